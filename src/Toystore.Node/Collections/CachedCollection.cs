@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Versions;
+using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 
 namespace Toystore.Node.Collections;
@@ -22,6 +23,7 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
 
     private ImmutableSortedSet<Key> _arrivals = [];
     private Dictionary<Key, Element>? _hashed; // the elements whose names are not in the keys of their records
+    private SlotBallot? _comparedUnder; // null after a round without a strict quorum
 
     /// <summary>The key of the collection.</summary>
     public Key Key { get; } = Key.From(key.Span.ToArray()); // the bytes of a request may be part of a large frame
@@ -91,6 +93,23 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     {
         ImmutableInterlocked.Update(ref _arrivals, static (arrivals, added) => arrivals.Add(added), record);
         return _arrivals.Count <= Math.Max(ArrivalsMin, collection.Count / ElementsOfArrival) || !Loading.IsCompleted;
+    }
+
+    /// <summary>
+    /// Notes that a round has found an unconfirmed head. With a strict quorum, <see cref="WholeUnder"/> then counts only if it comes from
+    /// comparing the owners under the same ballot (collections.md, rule 8). <paramref name="ballot"/>: null if the round has none.
+    /// </summary>
+    public void NoteUnconfirmedHead(bool hasQuorum, SlotBallot? ballot)
+    {
+        if (!hasQuorum)
+        {
+            _comparedUnder = null;
+        }
+        else if (_comparedUnder is null || (ballot is not null && ballot != _comparedUnder))
+        {
+            _comparedUnder = ballot.GetValueOrDefault();
+            WholeUnder = null;
+        }
     }
 
     /// <summary>Returns the records that have arrived, and forgets them.</summary>

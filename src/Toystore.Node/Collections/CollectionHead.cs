@@ -20,6 +20,7 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
     private const byte FormatWithEnd = ExpiringFields.HeadFormat;
     private const byte HasDigest = 1;
     private const byte ListsRecords = 2;
+    private const byte Unconfirmed = 4;
 
     /// <summary>
     /// The generations of the element records that show, ascending; none if all elements are packed (docs/protocols/packed.md, rule 7).
@@ -34,6 +35,9 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
 
     /// <summary>The sum of the stamps of all element records; null if the writer may not have known them all.</summary>
     public ulong? Digest { get; init; }
+
+    /// <summary>True if the writer had no strict quorum, so that most owners may lack its elements (collections.md, rule 8).</summary>
+    public bool IsUnconfirmed { get; init; }
 
     /// <summary>
     /// The reading that the floor has to reach before no more elements of earlier writes can arrive; 0 if none are awaited.
@@ -75,7 +79,7 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
         var from = new ByteReader(version.Value);
         var format = from.U8();
         from.Require(format is Format or FormatWithEnd);
-        var (type, flags, digest) = ((KeyType)from.U8((int)KeyType.Stream), from.U8(HasDigest | ListsRecords), from.U64());
+        var (type, flags, digest) = ((KeyType)from.U8((int)KeyType.Stream), from.U8(HasDigest | ListsRecords | Unconfirmed), from.U64());
         var (awaitsUntil, expirySetAt) = (new HybridTime(from.Number()), new UnixTime((long)from.Number()));
         var generations = ReadGenerations(ref from);
         var ofRecords = (flags & ListsRecords) != 0 ? ReadGenerations(ref from) : generations;
@@ -90,6 +94,7 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
             RecordGenerations = ofRecords,
             Parents = parents,
             Digest = (flags & HasDigest) != 0 ? digest : null,
+            IsUnconfirmed = (flags & Unconfirmed) != 0,
             AwaitsUntil = awaitsUntil,
             ExpiresAt = expiresAt,
             FieldsEndAt = format == Format ? null : version.ExpiresAt,
@@ -115,6 +120,9 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
     /// <summary>True if the collection has not expired.</summary>
     public bool IsAlive(UnixTime now) => !((FieldsEndAt ?? ExpiresAt) <= now);
 
+    /// <summary>Returns the digest that proves a copy whole, for a read with or without a strict quorum; null if none does.</summary>
+    public ulong? TrustedDigest(bool hasQuorum) => hasQuorum && IsUnconfirmed ? null : Digest;
+
     /// <summary>Returns the value to store.</summary>
     public Value ToValue()
     {
@@ -123,7 +131,7 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
         to.U8(FieldsEndAt is null ? Format : FormatWithEnd);
         to.U8((byte)Type);
         var listsRecords = !RecordGenerations.AsSpan().SequenceEqual(Generations);
-        to.U8((byte)((Digest is null ? 0 : HasDigest) | (listsRecords ? ListsRecords : 0)));
+        to.U8((byte)((Digest is null ? 0 : HasDigest) | (listsRecords ? ListsRecords : 0) | (IsUnconfirmed ? Unconfirmed : 0)));
         to.U64(Digest ?? 0);
         to.Number(AwaitsUntil.Value);
         to.Number((ulong)ExpirySetAt.Milliseconds);
@@ -212,6 +220,7 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
             RecordGenerations = Array.ConvertAll(ofRecords, static each => each.Own),
             Parents = Array.ConvertAll(ofRecords, static each => each.Parent),
             Digest = null,
+            IsUnconfirmed = heads.Exists(static head => head.IsUnconfirmed),
             FieldsEndAt = null,
             AwaitsUntil = heads.Max(static head => head.AwaitsUntil),
         };

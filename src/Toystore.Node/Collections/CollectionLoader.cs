@@ -34,16 +34,17 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
     public async Task LoadAsync(ClusterSnapshot cluster, CachedCollection cached, CollectionHead head, ulong record, bool hasQuorum)
     {
         cached.Loads++;
+        var trusted = head.TrustedDigest(hasQuorum);
 
         // Without a quorum, arrivals are read from this node's disk, which may have refused what memory has.
-        var isWhole = hasQuorum && cached.IsLoaded && (cached.WholeUnder == record || head.Digest == cached.Digest);
+        var isWhole = hasQuorum && cached.IsLoaded && (cached.WholeUnder == record || trusted == cached.Digest);
         cached.WholeUnder = null;
         try
         {
             if (!cached.IsLoaded)
             {
                 await ReadOwnAsync(cluster, cached);
-                isWhole = head.Digest == cached.Digest;
+                isWhole = trusted == cached.Digest;
             }
 
             var needed = hasQuorum ? cluster.Ring.QuorumsOf(Slot.Of(cached.Key)).Strict.Reads : 1;
@@ -61,7 +62,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
                 return;
             }
 
-            if (isWhole || head.Digest == cached.Digest || (hasQuorum && await CompareAsync(cluster, cached, head, needed)))
+            if (isWhole || trusted == cached.Digest || (hasQuorum && await CompareAsync(cluster, cached, head, needed)))
             {
                 cached.WholeUnder = record;
             }

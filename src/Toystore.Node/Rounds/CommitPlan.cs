@@ -351,6 +351,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
         var next = head with
         {
             Digest = isWhole ? cached?.Digest ?? 0 : null,
+            IsUnconfirmed = head.HasRecords && key.Certainty < Certainty.Strict && topology.Level.Number >= ClusterLevel.OfOneOrder,
             AwaitsUntil = awaits ? awaitsUntil : default,
             ExpiresAt = expiresAt,
             FieldsEndAt = isWhole && !awaits && !(expiresAt <= collection.EndsAt) ? collection.EndsAt : null,

@@ -124,7 +124,7 @@ internal sealed class ConditionalWork(
         if (Authority.HasSnapshotIn(Slot))
         {
             // The record may be the head of a collection, whose image has the elements too.
-            if (await Parts.Opener.OpenAsync(Cluster, Key, Slot, new DigestRead(current), now, Deadline) is not { } before)
+            if (await Parts.Opener.OpenAsync(Authority, Key, new DigestRead(current), now, Deadline) is not { } before)
             {
                 return Ending.RunAgain;
             }

@@ -34,15 +34,15 @@ internal sealed class KeyOpener(
     /// </summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<StoredKey?> OpenAsync(
-        ClusterSnapshot cluster,
+        Authority authority,
         Key key,
-        Slot slot,
         DigestRead read,
         DateTimeOffset now,
         Deadline deadline,
         TimeSpan? loadWait = null
     )
     {
+        var (cluster, slot) = (authority.Cluster, authority.SlotOf(key));
         var agreed = read.NeedsOwnCopy ? await ReadConfirmedAsync(cluster, key, read) : read.Record;
         if (
             (agreed is not null ? new Reading(agreed, Certainty.Strict, null) : await ReadAsync(cluster, key, read.Hold, deadline))
@@ -87,7 +87,7 @@ internal sealed class KeyOpener(
         if (cached is not null)
         {
             var wait = loadWait ?? deadline.Remaining(parts.Time) / 3;
-            if (!await TryLoadAsync(cluster, cached, head, record.Digest, hasQuorum: isAlive && certainty > Certainty.Sloppy, wait))
+            if (!await TryLoadAsync(authority, cached, head, record.Digest, hasQuorum: isAlive && certainty > Certainty.Sloppy, wait))
             {
                 return null;
             }
@@ -98,7 +98,8 @@ internal sealed class KeyOpener(
 
         var collection = cached?.Collection ?? head.Unpack(record);
         var digest = cached?.Digest ?? 0;
-        var isUntidy = collection is { Count: 0 } or { ExpiredCount: > 0 };
+        var canBeConfirmed = head.IsUnconfirmed && certainty == Certainty.Strict && head.Digest == digest;
+        var isUntidy = canBeConfirmed || collection is { Count: 0 } or { ExpiredCount: > 0 };
         if (isAlive && isUntidy)
         {
             tidier.Note(key);
@@ -274,7 +275,7 @@ internal sealed class KeyOpener(
     // Returns false if the collection is still being loaded or sorted. That goes on by itself, whatever becomes of this round.
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<bool> TryLoadAsync(
-        ClusterSnapshot cluster,
+        Authority authority,
         CachedCollection cached,
         CollectionHead head,
         ulong record,
@@ -287,7 +288,13 @@ internal sealed class KeyOpener(
             return false;
         }
 
-        if (cached is { IsLoaded: true, HasArrivals: false } && (cached.WholeUnder == record || head.Digest == cached.Digest))
+        if (head.IsUnconfirmed)
+        {
+            cached.NoteUnconfirmedHead(hasQuorum, authority.LeadOf(authority.SlotOf(cached.Key))?.Ballot);
+        }
+
+        var trusted = head.TrustedDigest(hasQuorum);
+        if (cached is { IsLoaded: true, HasArrivals: false } && (cached.WholeUnder == record || trusted == cached.Digest))
         {
             cached.WholeUnder = record;
         }
@@ -296,7 +303,7 @@ internal sealed class KeyOpener(
             // Catching up is waited for at any size: it may be needed before each round, which would then never find it done.
             var catchesUp = cached.IsLoaded;
             cached.HidePacked();
-            cached.Loading = loader.LoadAsync(cluster, cached, head, record, hasQuorum);
+            cached.Loading = loader.LoadAsync(authority.Cluster, cached, head, record, hasQuorum);
             if (!await (catchesUp ? EndsWithinAsync(cached, wait) : EndsUnlessLargeAsync(cached, wait)))
             {
                 return false;

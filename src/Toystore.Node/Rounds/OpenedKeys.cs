@@ -246,7 +246,7 @@ internal sealed class OpenedKeys(
         for (var index = 0; index < begun.Count && _openedBytes <= bytesMax; index++)
         {
             var (key, read) = begun[index];
-            var opening = Parts.Opener.OpenAsync(authority.Cluster, key, authority.SlotOf(key), read, keys.Now, deadline, _loadWait);
+            var opening = Parts.Opener.OpenAsync(authority, key, read, keys.Now, deadline, _loadWait);
             if (opening.IsCompletedSuccessfully)
             {
                 Add(key, opening.Result);

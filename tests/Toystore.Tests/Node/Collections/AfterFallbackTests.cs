@@ -1,0 +1,95 @@
+using Toystore.Core;
+using Toystore.Node.Peers.Messages;
+using Toystore.Tests.Node.Worlds;
+
+namespace Toystore.Tests.Node.Collections;
+
+/// <summary>Five nodes, N = 3: what one majority has shown of a fallback's write, the next shows too (collections.md, rule 8).</summary>
+public sealed class AfterFallbackTests
+{
+    private static readonly ClusterShape Five = new(Members: 5)
+    {
+        Level = ClusterLevel.Newest,
+        Seams = static seams => seams with { CollectionCacheBytes = 1 }, // only the last collection stays
+    };
+
+    [Theory]
+    [InlineData("sadd {t} a b", "sadd {t} c", "scard {t}", "3", false)]
+    [InlineData("sadd {t} a b", "sadd {t} c", "scard {t}", "3", true)]
+    [InlineData("sadd {t} a b", "srem {t} a", "smembers {t}", "[b]", false)]
+    [InlineData("hset {t} a 1", "hset {t} a 2", "hget {t} a", "2", false)]
+    [InlineData("exists {t}", "sadd {t} a", "scard {t}", "1", false)]
+    [InlineData("xadd {t} 1-1 f v", "xadd {t} * f v", "xlen {t}", "2", false)]
+    public void The_next_leader_shows_what_the_writer_has_shown(string before, string write, string read, string wanted, bool evicts) =>
+        Run(before, write, async (cluster, owners) =>
+        {
+            if (evicts)
+            {
+                await cluster.AskAsync(owners[0], "sadd {t}other x");
+            }
+
+            Assert.Equal(wanted, await AskPairAsync(cluster, owners[0], owners[1], read));
+            Assert.Equal(evicts, cluster.Nodes[owners[0]].Engine.CollectionReloads > 0);
+            Assert.Equal(wanted, await AskPairAsync(cluster, owners[1], owners[2], read));
+        });
+
+    [Fact]
+    public void Pops_at_two_leaders_keep_the_order_of_the_list() => Run("rpush {t} c", "lpush {t} b a", async (cluster, owners) =>
+        {
+            Assert.Equal("a", await AskPairAsync(cluster, owners[0], owners[1], "lpop {t}"));
+            Assert.Equal("b", await AskPairAsync(cluster, owners[1], owners[2], "lpop {t}"));
+        });
+
+    [Fact]
+    public void A_leader_that_had_only_the_head_compares_again_after_another_has_led() =>
+        Run("sadd {t} a b", "sadd {t} c", async (cluster, owners) =>
+        {
+            Join(cluster, owners[0], owners[1]);
+            await cluster[owners[0]].GetAsync("{t}"); // repairs the head alone
+            Assert.Equal("2", await AskPairAsync(cluster, owners[1], owners[2], "scard {t}"));
+            Assert.Equal("3", await AskPairAsync(cluster, owners[0], owners[2], "scard {t}"));
+            Assert.Equal("3", await AskPairAsync(cluster, owners[1], owners[2], "scard {t}"));
+        });
+
+    [Fact]
+    public void Leaders_stop_comparing_once_the_head_is_confirmed() => Run("sadd {t} a b", "sadd {t} c", async (cluster, owners) =>
+        {
+            cluster.Heal();
+            Assert.Equal("3", await cluster.AskAsync(owners[0], "scard {t}"));
+            await cluster.PassAsync(10_000);
+            cluster.Fabric.Sent.Clear();
+            Assert.Equal("3", await AskPairAsync(cluster, owners[1], owners[2], "scard {t}"));
+            Assert.DoesNotContain(cluster.Fabric.Sent, static sent => sent.Request is PeerRequest.ScanElements);
+        });
+
+    // The first owner takes the write with a stand-in, and then uses the collection once more.
+    private static void Run(string before, string write, Func<TestCluster, int[], Task> scenario) => Unpacked.Run(Five, async cluster =>
+        {
+            var owners = cluster.OwnersOf("{t}");
+            var standIn = Enumerable.Range(0, 5).Except(owners).First();
+            await cluster.AskAsync(owners[0], before);
+            await cluster.PassAsync(3000);
+            await AskPairAsync(cluster, owners[0], standIn, write);
+            await cluster.AskAsync(owners[0], "type {t}");
+            await scenario(cluster, owners);
+        });
+
+    private static Task<string> AskPairAsync(TestCluster cluster, int node, int other, string request)
+    {
+        Join(cluster, node, other);
+        return cluster.AskAsync(node, request);
+    }
+
+    // Leaves only two nodes connected, without anti-entropy.
+    private static void Join(TestCluster cluster, int node, int other)
+    {
+        cluster.Heal();
+        foreach (var alone in Enumerable.Range(0, 5).Except([node, other]))
+        {
+            cluster.Part(alone);
+        }
+
+        cluster.Link(node, other).Rule = cluster.Link(other, node).Rule = static request =>
+            request is PeerRequest.Rounds or PeerRequest.Repair ? Passage.Refuse : Passage.Deliver;
+    }
+}
