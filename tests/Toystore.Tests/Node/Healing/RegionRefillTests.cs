@@ -83,12 +83,23 @@ public sealed class RegionRefillTests
             await cluster.PassAsync(1500);
             Assert.Equal(duringCut, await cluster.ReadAsync(owner, "local/k", r: 3));
             cluster.Heal();
-            foreach (var link in cluster.Fabric.Links)
-            {
-                link.Rule = static request => request is PeerRequest.Rounds ? Passage.Refuse : Passage.Deliver;
-            }
+            RefuseRounds(cluster);
+            await cluster.PassAsync(10_000);
+            Assert.Equal("v", await cluster.ReadAsync(owner, "local/k", r: 3));
+        });
 
-            // In a large cluster, reports may change the stamp during every round trip.
+    [Fact]
+    public void A_damaged_record_is_restored_although_the_stamp_changes_during_every_round_trip() =>
+        TestCluster.Run(BothVote, async cluster =>
+        {
+            await cluster.PassAsync(3000);
+            await cluster.PutAsync(3, "local/k", "v", w: 3);
+            var owner = cluster.OwnersIn("west", "local/k")[0];
+            RefuseRounds(cluster);
+            await cluster.Nodes[owner].Store.CorruptAsync("local/k");
+            Assert.Equal("v", await cluster.ReadAsync(owner, "local/k"));
+
+            // In a large cluster, reports change the stamp this often.
             for (var reports = 0; reports < 200; reports++)
             {
                 await cluster.Nodes[owner].Engine.Marks.RestampAsync();
@@ -97,4 +108,12 @@ public sealed class RegionRefillTests
 
             Assert.Equal("v", await cluster.ReadAsync(owner, "local/k", r: 3));
         });
+
+    private static void RefuseRounds(TestCluster cluster)
+    {
+        foreach (var link in cluster.Fabric.Links)
+        {
+            link.Rule = static request => request is PeerRequest.Rounds ? Passage.Refuse : Passage.Deliver;
+        }
+    }
 }
