@@ -25,6 +25,11 @@ internal enum DiskLoss
 internal readonly record struct Loss(long Moment, int Node, DiskLoss How, Ring Ring)
 {
     /// <summary>True if the node owned a slot only outside a group, so that the group's quorums did not count on it.</summary>
-    public bool IsOutside(Group group, Slot slot) =>
-        Ring.IsOwner(slot, DotLedger.IdOf(Node)) && !group.In(Ring).IsOwner(slot, DotLedger.IdOf(Node));
+    public bool IsOutside(Group group, Slot slot)
+    {
+        // The ring that removes a lost region no longer has that region's group, and returns the voters instead.
+        var id = DotLedger.IdOf(Node);
+        var wasInGroup = group.IsLocal && Ring.Topology.FormerMember(id)?.Region == group.Region;
+        return !wasInGroup && Ring.IsOwner(slot, id) && !group.In(Ring).IsOwner(slot, id);
+    }
 }

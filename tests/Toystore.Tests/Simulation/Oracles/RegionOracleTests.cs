@@ -44,6 +44,31 @@ public sealed class RegionOracleTests
             Assert.Equal(isDelivered ? FailureKind.LostWrite : null, world.Violations.First?.Kind);
         });
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_region_that_is_removed_as_lost_may_lose_only_undelivered_writes(bool isDelivered) =>
+        RegionWorld.Run(new RegionPlan { Voting = ["west"] }, async world =>
+        {
+            await WriteInEastAsync(world, "local/key");
+            await world.Loop.PassAsync(TimeSpan.FromSeconds(isDelivered ? 1 : 0));
+            world.Oracles.History.NoteDelivered();
+            world.Nodes[..InWest].ForEach(static node => node.Kill(powerLoss: true));
+            var order = new ChangeOrder([new ClusterChange("remove-region") { Region = "east", Lost = true }])
+            {
+                StoppedForGood = true,
+                LostWrites = true,
+            };
+            await world.AtAsync(InWest, async _ => await world.Nodes[InWest].Running!.Changes.ChangeAsync(order));
+            Assert.True(world.Oracles.History.Ledger.IsRetired(InEast));
+
+            var read = world.Oracles.History.BeginRead(client: 1, InWest, "local/key", new ReadOptions());
+            read.Group = Group.All;
+            world.Oracles.History.End(read, new ReadOutcome.NotFound(null));
+
+            Assert.Equal(isDelivered ? FailureKind.LostWrite : null, world.Violations.First?.Kind);
+        });
+
     [Fact]
     public void Only_a_global_request_may_take_as_long_as_the_way_to_another_region() =>
         RegionWorld.Run(new RegionPlan { AreHealthyWithin = true }, async world =>
