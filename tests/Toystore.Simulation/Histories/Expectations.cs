@@ -32,7 +32,8 @@ internal sealed class Expectations(History history, DotLedger ledger, Clocks clo
     public Group Near { get; init; }
 
     /// <summary>Returns the model for the requests that another group serves.</summary>
-    public Expectations In(Group other) => other == group ? this : new(history, ledger, clocks, other) { AsksAllMembers = AsksAllMembers, Near = Near };
+    public Expectations In(Group other) =>
+        other == group ? this : new(history, ledger, clocks, other) { AsksAllMembers = AsksAllMembers, Near = Near };
 
     /// <summary>
     /// The fact that makes a read by <paramref name="r"/> owners that begins at <paramref name="begin"/> know of a write; null if there is

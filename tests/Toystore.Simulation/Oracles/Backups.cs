@@ -27,7 +27,11 @@ internal sealed record BackupContent(ILookup<Key, BackupEntry> Entries, IReadOnl
 /// </remarks>
 internal sealed class Backups(IClusterUnderTest cluster, History history, ItemExpectations items, BankBackups bank)
 {
-    private readonly Expectations _expectations = new(history, history.Ledger, history.Clocks) { AsksAllMembers = true, Near = history.Groups.RegionOf(cluster.Backups?.Near ?? 0) };
+    private readonly Expectations _expectations = new(history, history.Ledger, history.Clocks)
+    {
+        AsksAllMembers = true,
+        Near = history.Groups.RegionOf(cluster.Backups?.Near ?? 0),
+    };
 
     /// <summary>Returns the beginning of a backup that begins now.</summary>
     public BackupBegin Begin() => new(history.Tick(), TimeSpan.FromTicks(cluster.Loop.Now), bank.Answered());
@@ -159,8 +163,7 @@ internal sealed class Backups(IClusterUnderTest cluster, History history, ItemEx
     }
 
     // A write that the voters lack may be only in its client's region, which a backup in another one does not ask (regions.md, rule 15).
-    private bool MayBeElsewhere(CommandOp write) =>
-        write.Holders == 0 && history.Groups.RegionOf(write.Node) != _expectations.Near;
+    private bool MayBeElsewhere(CommandOp write) => write.Holders == 0 && history.Groups.RegionOf(write.Node) != _expectations.Near;
 
     private static string NameOf(CollectionElement element) =>
         Encoding.ASCII.GetString((element.Value.IsEmpty ? element.Name : element.Value).Span);
