@@ -21,7 +21,7 @@ public sealed class InitTlsTests : DeploymentTests
         for (var node = 0; node < Hosts.Count; node++)
         {
             var id = Regex.Match(steps, $"on {Hosts[node]}: systemctl enable --now toystore@(.*)").Groups[1].Value;
-            foreach (var file in copied.Select(name => name.Value.Replace("n1", id, StringComparison.Ordinal)))
+            foreach (var file in copied.Select(name => name.Value.Replace("ID", id, StringComparison.Ordinal)))
             {
                 Mount(node, $"/etc/toystore/{Path.GetFileName(file)}", Read(file));
             }
