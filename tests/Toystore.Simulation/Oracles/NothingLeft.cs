@@ -61,11 +61,19 @@ internal sealed class NothingLeft(IClusterUnderTest cluster, History history, Co
             return $"a {version.Kind}";
         }
 
-        var ofOtherType = HeadOfOtherType(held)?.Generations ?? [];
+        ulong[] kept = [.. HeadOfOtherType(held)?.Generations ?? [], .. GenerationsHiddenByString(held)];
         return PackedVersion
             .AllIn(held)
-            .Find(element => !ofOtherType.Contains(element.Generation) && !ShowsFieldOf(element.ItemName, last))
+            .Find(element => !kept.Contains(element.Generation) && !ShowsFieldOf(element.ItemName, last))
             ?.ToString();
+    }
+
+    // A head stays as the sibling of a later, concurrent string, and keeps its packed elements (packed.md, rule 9).
+    private static IEnumerable<ulong> GenerationsHiddenByString(Container held)
+    {
+        var versions = held.Siblings.ToArray();
+        var lastString = Array.FindLastIndex(versions, static version => version.Kind == ValueKind.Bytes);
+        return versions.Take(lastString + 1).SelectMany(static version => CollectionHead.Read(version)?.Generations ?? []);
     }
 
     private string? RestOfElement(Key record, Container held, Container ofKey, CommandOp last)

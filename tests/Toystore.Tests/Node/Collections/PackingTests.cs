@@ -237,6 +237,30 @@ public sealed class PackingTests
             Assert.Equal("[y z]", await cluster.AskAsync(0, "smembers {t}"));
         });
 
+    [Theory]
+    [InlineData("set {t} w", 1)]
+    [InlineData("del {t}", 0)]
+    public void Rule_9_packed_elements_stay_hidden_behind_a_concurrent_string_until_the_next_write(string write, int records) =>
+        RunParted(
+            async (cluster, owners, _) =>
+            {
+                await AskAllAsync(cluster, owners[2], "hset {t} c 3");
+                Assert.Equal("OK", await cluster.AskAsync(owners[0], "set {t} v"));
+                cluster.Heal();
+                await cluster.PassAsync(300_000);
+                Assert.Equal("v", await cluster.AskAsync(0, "get {t}"));
+                Assert.True(await HeadRecordAsync(cluster, owners[0]) is { Packed.Count: 1, Siblings.Length: 2 });
+
+                await AskAllAsync(cluster, owners[0], write);
+                await cluster.PassAsync(300_000);
+                foreach (var owner in owners)
+                {
+                    Assert.Equal(records, await cluster.RecordsAsync(owner));
+                    Assert.True(records == 0 || await HeadRecordAsync(cluster, owner) is { Packed.Count: 0, Siblings.Length: 1 });
+                }
+            }
+        );
+
     [Fact]
     public void A_stand_in_takes_a_write_whose_other_elements_are_below_its_mark() => TestCluster.Run(Five, async cluster =>
         {
