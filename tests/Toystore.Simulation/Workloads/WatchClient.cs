@@ -18,6 +18,7 @@ internal sealed class WatchClient(World world, string name, bool includesValues)
 
     private readonly Chance _chance = world.For(name);
     private readonly Dictionary<Key, IReadOnlyList<Value>?> _copy = []; // null for a collection
+    private readonly Dictionary<Key, int> _toldBy = []; // the node that reported each key last
     private readonly HashSet<Key> _unread = [];
     private readonly HashSet<(Key, string)> _replaced = []; // on this connection
     private readonly Dictionary<Key, long> _reads = []; // the serial of the latest event of each key; only reads that began after it count
@@ -79,6 +80,37 @@ internal sealed class WatchClient(World world, string name, bool includesValues)
         }
     }
 
+    /// <summary>Checks an event from a node, and applies it to the copy.</summary>
+    public void Take(WatchEvent change, int node)
+    {
+        world.Trace.Note(name, $"{WatchJson.NameOf(change)} {(change as WatchEvent.OfKey)?.Key}");
+        _cursor = WatchJson.CursorOf(change) ?? _cursor;
+        switch (change)
+        {
+            case WatchEvent.Progress when includesValues && Saves && world.Loop.Now < _savesUntil:
+                _saved = new WatchClient(world, $"{name} saved", includesValues) { Saves = false, _cursor = _cursor };
+                _copy.ToList().ForEach(each => _saved._copy.Add(each.Key, each.Value));
+                _toldBy.ToList().ForEach(each => _saved._toldBy.Add(each.Key, each.Value));
+                break;
+            case WatchEvent.Reset:
+                _copy.Clear();
+                _unread.Clear();
+                break;
+            case WatchEvent.OfKey { Key: var key } when !includesValues:
+                _unread.Add(key);
+                _reads[key] = ++_serial;
+                break;
+            case WatchEvent.OfKey { Key: var key }:
+                var values = change is WatchEvent.Written written ? (written.IsCollection ? null : written.Values) : [];
+                CheckOrder(key, values ?? [], node);
+                _toldBy[key] = node;
+                _copy[key] = values;
+                break;
+            default:
+                break;
+        }
+    }
+
     private static string TextOf(Value value) => Encoding.Latin1.GetString(value.Bytes.Span[..Math.Min(value.Bytes.Length, 40)]);
 
     private static string TextOf(IReadOnlyList<Value>? values, DateTimeOffset now) =>
@@ -110,7 +142,7 @@ internal sealed class WatchClient(World world, string name, bool includesValues)
         {
             await foreach (var change in store.WatchAsync("", options, leaving.Token))
             {
-                Take(change);
+                Take(change, node.Index);
                 await (includesValues ? Task.CompletedTask : ReadAsync(store));
             }
         }
@@ -136,41 +168,20 @@ internal sealed class WatchClient(World world, string name, bool includesValues)
         leaving.Cancel();
     }
 
-    private void Take(WatchEvent change)
-    {
-        world.Trace.Note(name, $"{WatchJson.NameOf(change)} {(change as WatchEvent.OfKey)?.Key}");
-        _cursor = WatchJson.CursorOf(change) ?? _cursor;
-        switch (change)
-        {
-            case WatchEvent.Progress when includesValues && Saves && world.Loop.Now < _savesUntil:
-                _saved = new WatchClient(world, $"{name} saved", includesValues) { Saves = false, _cursor = _cursor };
-                _copy.ToList().ForEach(each => _saved._copy.Add(each.Key, each.Value));
-                break;
-            case WatchEvent.Reset:
-                _copy.Clear();
-                _unread.Clear();
-                break;
-            case WatchEvent.OfKey { Key: var key } when !includesValues:
-                _unread.Add(key);
-                _reads[key] = ++_serial;
-                break;
-            case WatchEvent.OfKey { Key: var key }:
-                var values = change is WatchEvent.Written written ? (written.IsCollection ? null : written.Values) : [];
-                CheckOrder(key, values ?? []);
-                _copy[key] = values;
-                break;
-            default:
-                break;
-        }
-    }
-
     // A value that expires may come back with a clock that was set back.
-    private void CheckOrder(Key key, IReadOnlyList<Value> values)
+    private void CheckOrder(Key key, IReadOnlyList<Value> values, int node)
     {
         var names = values.Select(TextOf).ToList();
         if (names.Find(each => _replaced.Contains((key, each)) && IsUnique(key, each)) is { } back)
         {
             world.Violations.Add(FailureKind.Resurrection, nameof(WatchClient), $"{name} was told {back} of {key} after a later state.");
+        }
+
+        // The watcher may have resumed in a region that has yet to get the last writes of a local key.
+        var groups = world.Oracles.History.Groups;
+        if (groups.Of(key, _toldBy.GetValueOrDefault(key, node)) != groups.Of(key, node))
+        {
+            return;
         }
 
         var earlier = (_copy.GetValueOrDefault(key) ?? []).Where(static value => value.ExpiresAt is null).Select(TextOf);

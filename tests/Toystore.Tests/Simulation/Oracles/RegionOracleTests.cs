@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Simulation.Histories;
+using Toystore.Simulation.Workloads;
 using Toystore.Simulation.Worlds;
 using Toystore.Tests.Node.Worlds;
 
@@ -67,6 +68,24 @@ public sealed class RegionOracleTests
             world.Oracles.History.End(read, new ReadOutcome.NotFound(null));
 
             Assert.Equal(isDelivered ? FailureKind.LostWrite : null, world.Violations.First?.Kind);
+        });
+
+    [Theory]
+    [InlineData("global", InWest, true)]
+    [InlineData("local/key", InEast + 1, true)]
+    [InlineData("local/key", InWest, false)]
+    public void A_resumed_watch_may_show_an_older_state_only_of_a_local_key_in_another_region(string key, int node, bool isWrong) =>
+        RegionWorld.Run(new RegionPlan(), async world =>
+        {
+            await WriteInEastAsync(world, key);
+            var written = new WatchEvent.Written(key) { Values = [new Value(History.Payload("v1", 0))] };
+            var watcher = new WatchClient(world, "w0", includesValues: true);
+            watcher.Take(written, InEast);
+
+            watcher.Take(new WatchEvent.Deleted(key), node);
+            watcher.Take(written, node);
+
+            Assert.Equal(isWrong ? FailureKind.Resurrection : null, world.Violations.First?.Kind);
         });
 
     [Fact]
