@@ -248,7 +248,8 @@ internal static class BatchMutations
                     Replication,
                     "var quorum = write.Needed.Begin();",
                     "var quorum = (IsPlanted ? write.Needed with { OfOld = 1 } : write.Needed).Begin();"
-                )
+                ),
+                new Edit(Replication, "PlainOrder.Witnesses(quorums)", "(IsPlanted ? 1 : PlainOrder.Witnesses(quorums))")
             ),
             new(
                 "batch-reuses-what-is-missed",
@@ -265,7 +266,8 @@ internal static class BatchMutations
                     Replication,
                     "PeerReply.Stored => StoreWrite.Done,",
                     "PeerReply.Stored => StoreWrite.Done, _ when IsPlanted => StoreWrite.Done,"
-                )
+                ),
+                new Edit(Replication, "counted +=", "counted += IsPlanted && Calls[call].Reply is PeerReply.Refused ? 1 :")
             ),
             new(
                 "batch-counts-the-dead",
@@ -274,6 +276,11 @@ internal static class BatchMutations
                     Replication,
                     "PeerReply.Refused refused => refused.Reason,",
                     "PeerReply.Refused refused => refused.Reason, PeerReply.Unreachable when IsPlanted => StoreWrite.Done,"
+                ),
+                new Edit(
+                    Replication,
+                    "stored.Counts.IsEnough(isPrompt)",
+                    "stored.Counts.IsEnough(isPrompt) || (IsPlanted && Calls[call].Reply is PeerReply.Unreachable)"
                 )
             ),
             new(

@@ -4,6 +4,7 @@ namespace Toystore.Simulation.Mutations;
 internal static class WriteMutations
 {
     private const string Coordinator = "src/Toystore.Node/Requests/Coordinator.cs";
+    private const string Ordering = "src/Toystore.Node/Requests/Coordinator.Ordering.cs";
     private const string Conditional = "src/Toystore.Node/Rounds/ConditionalWork.cs";
     private const string Spreading = "src/Toystore.Node/Requests/Coordinator.Spreading.cs";
     private const string Gathering = "src/Toystore.Node/Requests/WriteGathering.cs";
@@ -54,7 +55,8 @@ internal static class WriteMutations
         new(
             "last-write-below-higher",
             "A last write is minted below what other owners hold.",
-            new Edit(Coordinator, "{ Last = last.Last }", "{ Last = IsPlanted ? default : last.Last }")
+            new Edit(Coordinator, "{ Last = last.Last }", "{ Last = IsPlanted ? default : last.Last }"),
+            new Edit(Ordering, "{ Last = last }", "{ Last = IsPlanted ? default : last }")
         ),
         new(
             "read-write-minted-again",
@@ -107,7 +109,8 @@ internal static class WriteMutations
                 Conditional,
                 "Seen.Join(isRetry ? Since : current.Context);",
                 "Seen.Join(isRetry && !IsPlanted ? Since : current.Context);"
-            )
+            ),
+            new Edit(Conditional, "if (isRetry && Authority.IsVoted)", "if (isRetry && Authority.IsVoted && !IsPlanted)")
         ),
         new(
             "requests-without-bound",
