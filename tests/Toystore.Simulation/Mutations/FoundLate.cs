@@ -183,7 +183,7 @@ internal static class FoundLate
         ["unordered-write-minted-again"] = 32_500_008,
         ["unreadable-written-over"] = 422,
         ["update-replaces-unseen"] = 23_000_309,
-        ["voted-ballot-forgotten"] = 25_000_053,
+        ["voted-ballot-forgotten"] = 25_001_013,
         ["voter-holds-nothing"] = 32_500_005,
         ["votes-are-data"] = 25_000_698,
         ["whole-with-w-silent"] = 19_000_108,
