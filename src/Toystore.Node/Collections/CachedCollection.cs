@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Versions;
@@ -23,7 +24,7 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
 
     private ImmutableSortedSet<Key> _arrivals = [];
     private Dictionary<Key, Element>? _hashed; // the elements whose names are not in the keys of their records
-    private SlotBallot? _comparedUnder; // null after a round without a strict quorum
+    private StrongBox<SlotBallot>? _comparedUnder; // null after a round without a strict quorum; boxed, since few collections need it
 
     /// <summary>The key of the collection.</summary>
     public Key Key { get; } = Key.From(key.Span.ToArray()); // the bytes of a request may be part of a large frame
@@ -105,9 +106,9 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
         {
             _comparedUnder = null;
         }
-        else if (_comparedUnder is null || (ballot is not null && ballot != _comparedUnder))
+        else if (_comparedUnder is null || (ballot is not null && ballot != _comparedUnder.Value))
         {
-            _comparedUnder = ballot.GetValueOrDefault();
+            _comparedUnder = new(ballot.GetValueOrDefault());
             WholeUnder = null;
         }
     }
