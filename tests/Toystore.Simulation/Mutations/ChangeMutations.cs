@@ -11,7 +11,7 @@ internal static class ChangeMutations
         {
             new(
                 "half-decides",
-                "Half of those who decide on the topology are enough.",
+                "Half of the acceptors are enough to decide a topology.",
                 new Edit(
                     "src/Toystore.Core/Agreement/Instance.cs",
                     "(acceptors / 2) + 1;",

@@ -117,7 +117,7 @@ internal static class MoveMutations
             ),
             new(
                 "floor-beside-a-gainer",
-                "The floor of a slot rises without a word of those who gain it.",
+                "The floor of a slot rises without reports from its gaining owners.",
                 new Edit(
                     Floors,
                     "shared[other] = members[other] == _self ? null : own.OwnedToo(ring, members[other]);",
