@@ -7,7 +7,8 @@ namespace Toystore.Node.Collections;
 /// Only a full garbage collection tells live objects from garbage. A cache that counted garbage as used would shrink for no reason, and one
 /// that waited for the collector would shrink too late. So there are three marks, as parts of the heap limit:
 /// <code>
-/// 55%   The cache grows until it and the other live objects take this much.
+/// 55%   The cache grows until it and the other live objects take this much. In a small heap it stops earlier, so that the
+///       memory for young objects fits below the next mark.
 /// 70%   With garbage, this much is used. A garbage collection is started, to find out how much of it is live. That is not
 ///       needed while the runtime's cheap collections of young objects bring the heap back to 60%.
 /// 80%   There is no time to wait for the result. The cache gives back a byte for each further byte that is used.
@@ -32,7 +33,7 @@ internal sealed class CacheCapacity(long share, IHeap heap, TimeProvider time)
     /// <summary>Returns the capacity, given the bytes in the cache, and those that it has evicted since the start.</summary>
     public long Measure(long cached, long evicted)
     {
-        var (limit, used, kept, live, lastFullGc) = heap.Read();
+        var (limit, used, kept, live, lastFullGc, young) = heap.Read();
         if (lastFullGc != _lastFullGc)
         {
             _lastFullGc = lastFullGc;
@@ -41,7 +42,7 @@ internal sealed class CacheCapacity(long share, IHeap heap, TimeProvider time)
         }
 
         _otherLiveBytes = Math.Max(0, Math.Min(_otherLiveBytes, used - cached));
-        var capacity = (limit * LivePercent / 100) - _otherLiveBytes;
+        var capacity = Math.Min(limit * LivePercent / 100, (limit * CollectPercent / 100) - young) - _otherLiveBytes;
         if (used <= limit * CollectPercent / 100)
         {
             _evictedBefore = evicted;

@@ -19,11 +19,14 @@ internal interface IHeap
 /// <param name="Kept">The size of all objects after the last garbage collection of any kind: without young garbage.</param>
 /// <param name="Live">The size of the objects that survived the last full garbage collection.</param>
 /// <param name="LastFullGc">A number that changes when a full garbage collection ends.</param>
-internal readonly record struct HeapReading(long Limit, long Used, long Kept, long Live, long LastFullGc);
+/// <param name="Young">The memory that the collector keeps ready for small new objects. Large objects cannot use it.</param>
+internal readonly record struct HeapReading(long Limit, long Used, long Kept, long Live, long LastFullGc, long Young = 0);
 
 /// <summary>The heap of this process.</summary>
 internal sealed class ProcessHeap : IHeap
 {
+    private const long YoungBytes = 64 << 20; // Gen0MaxBudget in Toystore.Cli.csproj
+
     /// <inheritdoc/>
     public HeapReading Read()
     {
@@ -35,7 +38,7 @@ internal sealed class ProcessHeap : IHeap
         var freeInMachine = FreeOnLinux() ?? (latest.HighMemoryLoadThresholdBytes - latest.MemoryLoadBytes);
         var limit = Math.Min(latest.TotalAvailableMemoryBytes, latest.TotalCommittedBytes + freeInMachine);
         var kept = latest.HeapSizeBytes - latest.FragmentedBytes;
-        return new HeapReading(limit, GC.GetTotalMemory(forceFullCollection: false), kept, full.PromotedBytes, full.Index);
+        return new HeapReading(limit, GC.GetTotalMemory(forceFullCollection: false), kept, full.PromotedBytes, full.Index, YoungBytes);
     }
 
     /// <inheritdoc/>

@@ -112,6 +112,16 @@ public sealed class FullCacheTests : IAsyncDisposable
         Assert.InRange(Cached, 39, 40);
     }
 
+    [Theory]
+    [InlineData(10, 50)]
+    [InlineData(33, 32)]
+    public void The_cache_leaves_room_for_young_objects_in_a_small_heap(int youngUnits, int kept)
+    {
+        Borrow();
+        Pass(_heap.Reading with { Young = youngUnits * Unit });
+        Assert.Equal(kept, Cached);
+    }
+
     [Fact]
     public void The_cache_shrinks_when_the_machine_runs_out_of_memory()
     {
