@@ -27,7 +27,7 @@ internal sealed class JobParts
         var (parts, coordinator, seams) = (requests.Coordination, requests.Coordinator, basis.Seams);
         Reloads = new CollectionReloads(seams.Log, seams.Time);
         Cache = new CollectionCache(seams.CollectionCacheBytes, seams.Heap, Reloads, seams.Time);
-        Local = new LocalElements(seams.Store, copies.Replica);
+        Local = new LocalElements(seams.Store, copies.Replica, copies.Floors);
         Tidier = new CollectionTidier(parts, Local, Cache, copies.Floors, copies.Untidy, basis.Options.ScrubPause, () => Commands!);
         var leader = new LeaderParts(
             parts,

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Runtime.CompilerServices;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Versions;
@@ -24,7 +23,6 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
 
     private ImmutableSortedSet<Key> _arrivals = [];
     private Dictionary<Key, Element>? _hashed; // the elements whose names are not in the keys of their records
-    private StrongBox<SlotBallot>? _comparedUnder; // null after a round without a strict quorum; boxed, since few collections need it
 
     /// <summary>The key of the collection.</summary>
     public Key Key { get; } = Key.From(key.Span.ToArray()); // the bytes of a request may be part of a large frame
@@ -52,6 +50,17 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
 
     /// <summary>The digest of the head's record under which nothing was missing here; null if something may be.</summary>
     public ulong? WholeUnder { get; set; }
+
+    /// <summary>
+    /// The ballot under which a majority is known to have these elements, apart from the arrivals (collections.md, rule 8); null if none.
+    /// </summary>
+    public SlotLead? ConfirmedUnder { get; set; }
+
+    /// <summary>Whether the next round has to write the head, even if it only reads (collections.md, rule 9).</summary>
+    public HeadRepair HeadRepair { get; set; }
+
+    /// <summary>True if a load has run out of memory. The next round reports that, and evicts the collection.</summary>
+    public bool LacksMemory { get; set; }
 
     /// <summary>
     /// The reading up to which elements may still arrive that no head accounts for (<see cref="CollectionHead.AwaitsUntil"/>).
@@ -96,21 +105,11 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
         return _arrivals.Count <= Math.Max(ArrivalsMin, collection.Count / ElementsOfArrival) || !Loading.IsCompleted;
     }
 
-    /// <summary>
-    /// Notes that a round has found an unconfirmed head. With a strict quorum, <see cref="WholeUnder"/> then counts only if it comes from
-    /// comparing the owners under the same ballot (collections.md, rule 8). <paramref name="ballot"/>: null if the round has none.
-    /// </summary>
-    public void NoteUnconfirmedHead(bool hasQuorum, SlotBallot? ballot)
+    /// <summary>Notes that nothing is missing under a head.</summary>
+    public void NoteWhole(in HeadReading reading)
     {
-        if (!hasQuorum)
-        {
-            _comparedUnder = null;
-        }
-        else if (_comparedUnder is null || (ballot is not null && ballot != _comparedUnder.Value))
-        {
-            _comparedUnder = new(ballot.GetValueOrDefault());
-            WholeUnder = null;
-        }
+        WholeUnder = reading.Record;
+        ConfirmedUnder = reading.Lead ?? ConfirmedUnder;
     }
 
     /// <summary>Returns the records that have arrived, and forgets them.</summary>
@@ -170,4 +169,17 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
 
     private Element? Find(Key record) =>
         Records.TryGetName(record, out var name) ? collection.FindStored(name) : _hashed?.GetValueOrDefault(record);
+}
+
+/// <summary>The states of the write that makes a head count the elements that its leader shows.</summary>
+internal enum HeadRepair : byte
+{
+    /// <summary>The head counted them when it was last read.</summary>
+    None,
+
+    /// <summary>It did not, so a round has to hold the key and write the head.</summary>
+    Due,
+
+    /// <summary>The owners have refused the head. The next round does without it, so that read-only disks still serve reads.</summary>
+    Refused,
 }

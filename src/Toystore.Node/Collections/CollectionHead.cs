@@ -36,7 +36,7 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
     /// <summary>The sum of the stamps of all element records; null if the writer may not have known them all.</summary>
     public ulong? Digest { get; init; }
 
-    /// <summary>True if the writer had no strict quorum, so that most owners may lack its elements (collections.md, rule 8).</summary>
+    /// <summary>True if no majority has voted on the write, so that most owners may lack its elements (collections.md, rule 8).</summary>
     public bool IsUnconfirmed { get; init; }
 
     /// <summary>
@@ -120,8 +120,8 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
     /// <summary>True if the collection has not expired.</summary>
     public bool IsAlive(UnixTime now) => !((FieldsEndAt ?? ExpiresAt) <= now);
 
-    /// <summary>Returns the digest that proves a copy whole, for a read with or without a strict quorum; null if none does.</summary>
-    public ulong? TrustedDigest(bool hasQuorum) => hasQuorum && IsUnconfirmed ? null : Digest;
+    /// <summary>The digest of elements that a majority has stored; null if the head has no such digest.</summary>
+    public ulong? ConfirmedDigest => IsUnconfirmed ? null : Digest;
 
     /// <summary>Returns the value to store.</summary>
     public Value ToValue()

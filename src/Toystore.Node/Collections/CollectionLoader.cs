@@ -26,25 +26,21 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
     /// <summary>
     /// Loads what is missing. Afterwards <see cref="CachedCollection.WholeUnder"/> says whether that was all. Never throws.
     /// </summary>
-    /// <param name="cluster">The topology.</param>
-    /// <param name="cached">The collection.</param>
-    /// <param name="head">The head.</param>
-    /// <param name="record">The digest of the head's record.</param>
-    /// <param name="hasQuorum">True if a strict quorum has given the head, so that other owners can be asked.</param>
-    public async Task LoadAsync(ClusterSnapshot cluster, CachedCollection cached, CollectionHead head, ulong record, bool hasQuorum)
+    public async Task LoadAsync(ClusterSnapshot cluster, CachedCollection cached, HeadReading reading)
     {
+        var (head, _, hasQuorum, _) = reading;
         cached.Loads++;
-        var trusted = head.TrustedDigest(hasQuorum);
 
         // Without a quorum, arrivals are read from this node's disk, which may have refused what memory has.
-        var isWhole = hasQuorum && cached.IsLoaded && (cached.WholeUnder == record || trusted == cached.Digest);
+        var isWhole = hasQuorum && reading.FindsWhole(cached);
+        cached.ConfirmedUnder = hasQuorum ? cached.ConfirmedUnder : null;
         cached.WholeUnder = null;
         try
         {
             if (!cached.IsLoaded)
             {
                 await ReadOwnAsync(cluster, cached);
-                isWhole = trusted == cached.Digest;
+                isWhole = reading.Proves(cached);
             }
 
             var needed = hasQuorum ? cluster.Ring.QuorumsOf(Slot.Of(cached.Key)).Strict.Reads : 1;
@@ -62,14 +58,18 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
                 return;
             }
 
-            if (isWhole || trusted == cached.Digest || (hasQuorum && await CompareAsync(cluster, cached, head, needed)))
+            if (isWhole || reading.Proves(cached) || (hasQuorum && await CompareAsync(cluster, cached, head, needed)))
             {
-                cached.WholeUnder = record;
+                cached.NoteWhole(reading);
             }
         }
         catch (Exception problem) when (problem is StoreException or ObjectDisposedException or OperationCanceledException)
         {
             // The collection is not known to be whole, and the next command tries again.
+        }
+        catch (OutOfMemoryException)
+        {
+            cached.LacksMemory = true;
         }
         finally
         {
@@ -177,8 +177,28 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         return left.Count == 0;
     }
 
-    // Returns true if so many owners have listed all their elements. All that can be reached are asked, since they may have more.
+    // A busy queue has far more tombstones than items, so they are listed only if a fallback may have removed something.
     private async Task<bool> CompareAsync(ClusterSnapshot cluster, CachedCollection cached, CollectionHead head, int needed)
+    {
+        var listsRemovals = cluster.HasOneOrder && head.ConfirmedDigest is null;
+        if (!await CompareOnceAsync(cluster, cached, needed, listsRemovals))
+        {
+            return false;
+        }
+
+        var mayLackRemovals = cluster.HasOneOrder && !listsRemovals && head.Digest != cached.Digest;
+        if (mayLackRemovals && !await CompareOnceAsync(cluster, cached, needed, listsRemovals: true))
+        {
+            return false;
+        }
+
+        // Writes that were done without these owners may have more elements than have come so far.
+        cached.AwaitsUntil = head.Digest == cached.Digest ? cached.AwaitsUntil : parts.Replica.Clock;
+        return true;
+    }
+
+    // Returns true if so many owners have listed all their elements. All that can be reached are asked, since they may have more.
+    private async Task<bool> CompareOnceAsync(ClusterSnapshot cluster, CachedCollection cached, int needed, bool listsRemovals)
     {
         var slot = Slot.Of(cached.Key);
         var others = cluster
@@ -187,18 +207,19 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
             .Where(owner => owner != cluster.Self && cluster.IsMember(owner) && parts.Peers.Health(owner).IsCountedOn)
             .ToList();
         var knowing = cluster.PositionToRead(slot) >= 0 && parts.Replica.Known?.Knows(slot) != false ? 1 : 0;
+        var enoughCopies = cluster.Ring.QuorumsOf(slot).Strict.Writes + 1 - knowing; // this node's page is there even if it does not count
         var listed = new HashSet<Key>();
         for (byte[]? from = []; from is not null; )
         {
-            var request = new PeerRequest.ScanElements(cached.Key, from);
+            var request = new PeerRequest.ScanElements(cached.Key, from, listsRemovals);
             var asking = AskAsync(cluster, request, others, needed - knowing);
             var own = await local.PageAsync(request);
             var pages = await asking;
             var answers = pages.Count + knowing;
             pages.Add(own);
-            listed.UnionWith(pages.SelectMany(static page => page.Page).Select(static held => held.Key));
+            listed.UnionWith(pages.SelectMany(static page => page.Page).Where(MayHaveElement).Select(static held => held.Key));
             var end = pages.Min(static page => page.Covered?.Key);
-            var (differing, stale) = Differences(cached, pages, end);
+            var (differing, stale) = Differences(cached, pages, end, enoughCopies);
             if (
                 answers < needed
                 || !await MergeAsync(cluster, cached, differing, answers, needed)
@@ -211,16 +232,9 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
             from = end is { } last ? KeyGroups.After(last) : null;
         }
 
-        // Nobody lists what was removed. An element that is in memory alone, since this node's disk never had it, has to be asked for.
+        // An element that is in memory alone, since this node's disk never had it, has to be asked for.
         var unlisted = cached.Collection.Stored.Select(cached.Records.KeyOf).Where(record => !listed.Contains(record)).ToList();
-        if (!await ReadAsync(cluster, cached, unlisted, needed))
-        {
-            return false;
-        }
-
-        // Writes that were done without these owners may have more elements than have come so far.
-        cached.AwaitsUntil = head.Digest == cached.Digest ? cached.AwaitsUntil : parts.Replica.Clock;
-        return true;
+        return await ReadAsync(cluster, cached, unlisted, needed);
     }
 
     // Returns the pages of other owners, and removes those from the list that give none. A page may take a cold disk longer than a request
@@ -232,7 +246,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         int needed
     )
     {
-        var epoch = cluster.EpochOf(Slot.Of(request.Key), ClusterLevel.OfCollections);
+        var epoch = cluster.EpochOf(Slot.Of(request.Key), request.Level);
         var late = Deadline.After(TimeoutsForPage * parts.Limits.Timeout, parts.Time);
         var calls = owners.ConvertAll(CallAsync);
         var all = Task.WhenAll(calls);
@@ -288,20 +302,31 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         await ReadAsync(cluster, cached, records, answers)
         || (answers > needed && await ReadAsync(cluster, cached, cached.TakeArrivals(), needed));
 
+    private static bool MayHaveElement(HeldKey held) => held.Unknowing || held.Container.Has(ValueKind.Element);
+
     // Returns the records in which the owners differ, and those in which only memory does: this node's disk may have got one since the
-    // arrivals were read.
-    private static (List<Key> Differing, List<Key> Stale) Differences(CachedCollection cached, List<PeerReply.Keys> pages, Key? end)
+    // arrivals were read. A removal that `enoughCopies` of the pages have needs no repair, unless another page has the element.
+    private static (List<Key> Differing, List<Key> Stale) Differences(
+        CachedCollection cached,
+        List<PeerReply.Keys> pages,
+        Key? end,
+        int enoughCopies
+    )
     {
         var (differing, stale) = (new List<Key>(), new List<Key>());
         var listed = pages.SelectMany(static page => page.Page).Where(held => end is not { } last || held.Key.CompareTo(last) <= 0);
         foreach (var copies in listed.GroupBy(static held => held.Key))
         {
             var first = copies.First().Container;
-            if (copies.Count() < pages.Count || copies.Any(held => held.Unknowing || held.Container.Digest != first.Digest))
+            var isRemoved = !copies.Any(MayHaveElement);
+            if (
+                copies.Count() < (isRemoved ? enoughCopies : pages.Count)
+                || copies.Any(held => held.Unknowing || held.Container.Digest != first.Digest)
+            )
             {
                 differing.Add(copies.Key);
             }
-            else if (!cached.Agrees(copies.Key, first))
+            else if (!isRemoved && !cached.Agrees(copies.Key, first))
             {
                 stale.Add(copies.Key);
             }

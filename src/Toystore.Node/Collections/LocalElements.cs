@@ -8,7 +8,7 @@ using Toystore.Storage;
 namespace Toystore.Node.Collections;
 
 /// <summary>Reads this node's records of a collection's elements.</summary>
-internal sealed class LocalElements(IStore store, Replica replica)
+internal sealed class LocalElements(IStore store, Replica replica, SlotFloors floors)
 {
     /// <summary>The bytes of values that end a page. Each load that waits for room holds a page or two.</summary>
     public const int PageBytes = 512 << 10;
@@ -95,7 +95,7 @@ internal sealed class LocalElements(IStore store, Replica replica)
     public async ValueTask<PeerReply.Keys> PageAsync(PeerRequest.ScanElements scan)
     {
         var (keys, next) = await KeysAsync(ElementKeys.PrefixOf(scan.Key), scan.From);
-        var page = new Page(isWanted: null, wantsValues: false);
+        var page = new Page(isWanted: null, wantsValues: false) { RemovalsAbove = scan.ListsRemovals ? floors[Slot.Of(scan.Key)] : null };
         await store.ShowKeysAsync(keys, page.See, CancellationToken.None);
         var held = await page.NextAsync(replica);
         return next is null ? new PeerReply.Keys(held, null) : PeerReply.Keys.UpTo(held, keys[^1]);
@@ -235,6 +235,9 @@ internal sealed class LocalElements(IStore store, Replica replica)
         private List<HeldKey> _found = [];
         private long _bytes; // of the values that were found
 
+        // The floor above which tombstones are collected too; null for none. All owners have those below it.
+        public HybridTime? RemovalsAbove { get; init; }
+
         public bool HasUnread => _unread.Count > 0;
 
         // Takes keys from a queue as long as the page has room for their records.
@@ -261,7 +264,7 @@ internal sealed class LocalElements(IStore store, Replica replica)
             {
                 _unread.Enqueue(key.Key);
             }
-            else if (container.Has(ValueKind.Element))
+            else if (container.Has(ValueKind.Element) || (RemovalsAbove is { } floor && ((VersionView)container).Listed > floor))
             {
                 Add(new HeldKey(key.Key, container, Unknowing: false));
             }

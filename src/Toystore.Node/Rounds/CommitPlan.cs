@@ -36,6 +36,9 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
     /// <summary>The view in which the keys were read.</summary>
     public required OwnerView View { get; init; }
 
+    /// <inheritdoc cref="Authority.CommitsAtomically"/>
+    public required bool IsAtomic { get; init; }
+
     /// <summary>The writes that have to be done before any client is answered.</summary>
     public List<PlannedWrite> Writes { get; } = new(1);
 
@@ -100,6 +103,15 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
 
         Writes.AddRange(CollectionsMarshal.AsSpan(_elements));
         Writes.AddRange(CollectionsMarshal.AsSpan(_deletes));
+
+        // Stand-ins may take these writes. Reading them again brings them to a majority, without comparing the whole collection.
+        foreach (var write in IsAtomic ? [] : CollectionsMarshal.AsSpan(Writes))
+        {
+            if (write.Collection is { ConfirmedUnder: not null })
+            {
+                cache.NoteArrival(write.Key);
+            }
+        }
     }
 
     /// <summary>
@@ -347,11 +359,17 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
             return;
         }
 
+        if (key.Certainty < Certainty.Strict)
+        {
+            cached?.ConfirmedUnder = null;
+        }
+
+        var isConfirmed = IsAtomic && key.Certainty == Certainty.Strict;
         var expiresAt = key.Content.CollectionExpiresAt is { } moment ? UnixTime.From(moment) : default(UnixTime?);
         var next = head with
         {
             Digest = isWhole ? cached?.Digest ?? 0 : null,
-            IsUnconfirmed = head.HasRecords && key.Certainty < Certainty.Strict && topology.Level.Number >= ClusterLevel.OfOneOrder,
+            IsUnconfirmed = head.HasRecords && !isConfirmed && topology.Level.Number >= ClusterLevel.OfOneOrder,
             AwaitsUntil = awaits ? awaitsUntil : default,
             ExpiresAt = expiresAt,
             FieldsEndAt = isWhole && !awaits && !(expiresAt <= collection.EndsAt) ? collection.EndsAt : null,

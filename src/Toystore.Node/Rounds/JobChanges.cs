@@ -52,6 +52,7 @@ internal sealed class JobChanges(
     );
 
     private bool _isAtomic;
+    private bool _onlyRepairsHeads;
     private bool? _needsRoom; // as the first job that has changed anything does; null unless disks are full
     private (long Records, long Bytes)? _indivisible; // the size of all changes; null unless an all-or-nothing transaction made some
     private FootprintWrites? _footprints;
@@ -69,6 +70,8 @@ internal sealed class JobChanges(
     private TimeProvider Time => Parts.Coordination.Time;
 
     private Keyspace Keys => opened.Keys;
+
+    private bool HasRecords => Keys.Journal.Count > 0 || commit.Receipts is { HaveChanged: true };
 
     /// <summary>
     /// Adds a job that has replied. Returns false, with the job undone, if it has to wait for the next round. <paramref name="before"/>:
@@ -132,8 +135,16 @@ internal sealed class JobChanges(
     public void SortAfterwards(OrderNeededException needed) => (_unsorted ??= []).Add(needed);
 
     /// <summary>Returns the ending of the work. If the changes take several write sets, it first stores all but the last.</summary>
-    public ValueTask<Ending> FinishAsync() =>
-        Keys.Journal.Count > 0 || commit.Receipts is { HaveChanged: true } ? StoreAsync() : new(FinishWithoutRecords());
+    public ValueTask<Ending> FinishAsync()
+    {
+        if (opened.HeadsToRepair is { } keys && authority.NeedsOwners)
+        {
+            _onlyRepairsHeads = !HasRecords;
+            keys.FindAll(static key => key.Changes == 0).ForEach(key => Keys.Touch(key.Key));
+        }
+
+        return HasRecords ? StoreAsync() : new(FinishWithoutRecords());
+    }
 
     /// <summary>Takes the outcome of the ending; null if nothing of it was stored, and the jobs have to run again.</summary>
     public void Conclude(WriteOutcome? outcome)
@@ -144,6 +155,10 @@ internal sealed class JobChanges(
         {
             KeepInMemory();
         }
+        else if (_onlyRepairsHeads)
+        {
+            PostponeReads(outcome);
+        }
         else if (_stored > 0)
         {
             FailJobs(PartlyStored);
@@ -151,7 +166,7 @@ internal sealed class JobChanges(
         else if (outcome is null || (commit.IsProposed && outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable }))
         {
             // If the ballot has ended, the next round refuses the atomic operations, and runs the others without one.
-            PostponeJobs();
+            PostponeJobs(mayBeStored: false);
         }
         else
         {
@@ -237,6 +252,7 @@ internal sealed class JobChanges(
         {
             Limits = packs ? Parts.Packing : PackingLimits.None,
             View = authority.Cluster.View,
+            IsAtomic = authority.CommitsAtomically,
         };
         _plan.Add(Keys);
 
@@ -356,10 +372,21 @@ internal sealed class JobChanges(
         }
     }
 
-    // A job without a reply is sent again.
-    private void PostponeJobs()
+    // No job has changed anything, so all can run again, whatever has become of the heads.
+    private void PostponeReads(WriteOutcome? outcome)
     {
-        _plan?.Revert(Keys, mayBeStored: false);
+        if (outcome is WriteOutcome.NotDone { Reason: not (NotDoneReason.Unavailable or NotDoneReason.Overloaded) })
+        {
+            opened.HeadsToRepair!.ForEach(static key => key.Cached!.HeadRepair = HeadRepair.Refused);
+        }
+
+        PostponeJobs(mayBeStored: _stored > 0 || outcome is WriteOutcome.Unknown);
+    }
+
+    // A job without a reply is sent again.
+    private void PostponeJobs(bool mayBeStored)
+    {
+        _plan?.Revert(Keys, mayBeStored);
         foreach (var (request, index, _) in Enumerable.Reverse(uncommitted))
         {
             request.Replies.RemoveRange(index, request.Replies.Count - index); // with those of skipped jobs

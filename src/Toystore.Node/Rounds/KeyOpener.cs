@@ -28,9 +28,13 @@ internal sealed class KeyOpener(
     private const int LargeCount = 2048; // elements, from which on a load holds up only its own key
     private static readonly TimeSpan UntilLarge = TimeSpan.FromMilliseconds(50);
 
+    private static readonly WriteOutcome.NotDone NoMemory = Refusals.Transient(
+        "The leader of the key ran out of memory while loading it; nothing was done. If this persists, give the nodes more memory."
+    );
+
     /// <summary>
     /// Opens a key that no other work of this node has open. <paramref name="read"/>: the round's read, which may have no result.
-    /// Returns null if the key has to be tried again: it is still being loaded, has just expired, or its slot has changed.
+    /// Returns null if the key has to be tried again: it is still being loaded, needs a hold, has just expired, or its slot has changed.
     /// </summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<StoredKey?> OpenAsync(
@@ -84,11 +88,32 @@ internal sealed class KeyOpener(
         var isAlive = head.IsAlive(moment);
         var cached = CachedOf(key, head, cluster.Topology.SinceOf(slot), cluster.View);
         var isNewlyLoaded = cached is { IsLoaded: false };
+        var repairsHead = false;
         if (cached is not null)
         {
             var wait = loadWait ?? deadline.Remaining(parts.Time) / 3;
-            if (!await TryLoadAsync(authority, cached, head, record.Digest, hasQuorum: isAlive && certainty > Certainty.Sloppy, wait))
+            var hasQuorum = isAlive && certainty > Certainty.Sloppy;
+            var reading = new HeadReading(head, record.Digest, hasQuorum, hasQuorum && cluster.HasOneOrder ? authority.LeadOf(slot) : null);
+            if (!await TryLoadAsync(cluster, cached, reading, wait))
             {
+                return null;
+            }
+
+            if (cached.LacksMemory)
+            {
+                cache.Remove(key);
+                transient = NoMemory;
+            }
+
+            if (reading.Lead is not null && certainty == Certainty.Strict && cached.WholeUnder is not null)
+            {
+                repairsHead = head.ConfirmedDigest != cached.Digest && cached.HeadRepair != HeadRepair.Refused;
+                cached.HeadRepair = repairsHead ? HeadRepair.Due : HeadRepair.None;
+            }
+
+            if (repairsHead && !authority.NeedsHolds)
+            {
+                tidier.Note(key); // in case the collection is evicted before each next round
                 return null;
             }
 
@@ -98,8 +123,7 @@ internal sealed class KeyOpener(
 
         var collection = cached?.Collection ?? head.Unpack(record);
         var digest = cached?.Digest ?? 0;
-        var canBeConfirmed = head.IsUnconfirmed && certainty == Certainty.Strict && head.Digest == digest;
-        var isUntidy = canBeConfirmed || collection is { Count: 0 } or { ExpiredCount: > 0 };
+        var isUntidy = collection is { Count: 0 } or { ExpiredCount: > 0 };
         if (isAlive && isUntidy)
         {
             tidier.Note(key);
@@ -121,10 +145,11 @@ internal sealed class KeyOpener(
             HasHiddenValue = !isAlive && record.Has(ValueKind.Bytes),
             Transient = transient,
             IsNewlyLoaded = isNewlyLoaded,
+            RepairsHead = repairsHead,
             Version = VersionOf(record, isAlive, digest + (ulong)collection.ExpiredCount),
 
             // An expired head is never swept while an earlier one without an expiry stands beside it.
-            IsUnsettled = isAlive ? head.Digest != digest || isUntidy : record.Siblings.Length > 1,
+            IsUnsettled = isAlive ? head.ConfirmedDigest != digest || isUntidy : record.Siblings.Length > 1,
         };
     }
 
@@ -274,36 +299,23 @@ internal sealed class KeyOpener(
 
     // Returns false if the collection is still being loaded or sorted. That goes on by itself, whatever becomes of this round.
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<bool> TryLoadAsync(
-        Authority authority,
-        CachedCollection cached,
-        CollectionHead head,
-        ulong record,
-        bool hasQuorum,
-        TimeSpan wait
-    )
+    private async ValueTask<bool> TryLoadAsync(ClusterSnapshot cluster, CachedCollection cached, HeadReading reading, TimeSpan wait)
     {
         if (!cached.Loading.IsCompleted && !await EndsUnlessLargeAsync(cached, wait))
         {
             return false;
         }
 
-        if (head.IsUnconfirmed)
+        if (!cached.HasArrivals && reading.FindsWhole(cached))
         {
-            cached.NoteUnconfirmedHead(hasQuorum, authority.LeadOf(authority.SlotOf(cached.Key))?.Ballot);
+            cached.NoteWhole(reading);
         }
-
-        var trusted = head.TrustedDigest(hasQuorum);
-        if (cached is { IsLoaded: true, HasArrivals: false } && (cached.WholeUnder == record || trusted == cached.Digest))
-        {
-            cached.WholeUnder = record;
-        }
-        else
+        else if (!cached.LacksMemory)
         {
             // Catching up is waited for at any size: it may be needed before each round, which would then never find it done.
             var catchesUp = cached.IsLoaded;
             cached.HidePacked();
-            cached.Loading = loader.LoadAsync(authority.Cluster, cached, head, record, hasQuorum);
+            cached.Loading = loader.LoadAsync(cluster, cached, reading);
             if (!await (catchesUp ? EndsWithinAsync(cached, wait) : EndsUnlessLargeAsync(cached, wait)))
             {
                 return false;
@@ -366,6 +378,9 @@ internal sealed class StoredKey(Key key, KeyContent found, Container record, Cer
 
     /// <summary>True if the collection was not in memory before.</summary>
     public bool IsNewlyLoaded { get; init; }
+
+    /// <summary>True if the head has to be written before the collection is shown (collections.md, rule 9).</summary>
+    public bool RepairsHead { get; init; }
 
     /// <summary>The stored element, or none, for each of its names that the round has changed; null if it has changed none.</summary>
     public Dictionary<Element, Element?>? Replaced { get; set; }

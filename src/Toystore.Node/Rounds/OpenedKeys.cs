@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Collections;
 using Toystore.Node.Jobs;
 using Toystore.Node.Requests;
 using Toystore.Tasks;
@@ -49,6 +50,9 @@ internal sealed class OpenedKeys(
     /// <summary>True if the round has loaded a collection or won a ballot, so that the next one would get further.</summary>
     public bool HasLoaded { get; private set; }
 
+    /// <summary>The keys with <see cref="StoredKey.RepairsHead"/>; null if there are none.</summary>
+    public List<StoredKey>? HeadsToRepair { get; private set; }
+
     /// <summary>The shifts of the node's clock when the round took its time.</summary>
     public required int ClockShifts { get; init; }
 
@@ -70,7 +74,7 @@ internal sealed class OpenedKeys(
     /// <summary>Begins to read the receipts and the named keys. Keys beyond the first wave are opened when a job misses them.</summary>
     public void BeginNamed(List<JobRequest> requests, DigestReads reads)
     {
-        authority.NeedsHolds = requests.Exists(RoundHolds.AreNeededBy);
+        authority.NeedsHolds = requests.Exists(RoundHolds.AreNeededBy) || HasHeadToRepair(requests);
         _loadWait = requests[0].IsShared ? WorkQueues.SharedWaitMax : null;
         _mayWrite = requests.Exists(static request => request.IsWrite);
         if (requests.Exists(static request => request.WantsVote) && !MayMeetOtherOwners(requests))
@@ -198,6 +202,23 @@ internal sealed class OpenedKeys(
         return lowest;
     }
 
+    // A read that writes a head has to hold its key as any write does, or it could undo a SET. Each of these jobs has one key.
+    private bool HasHeadToRepair(List<JobRequest> requests)
+    {
+        foreach (var request in requests)
+        {
+            foreach (var job in request.Jobs)
+            {
+                if (Parts.Cache.Find(job.Keys[0]) is { HeadRepair: HeadRepair.Due })
+                {
+                    return true;
+                }
+            }
+        }
+
+        return false;
+    }
+
     // True if a job may go on to a slot with other owners. It would be too late then to find out whether the first slots have a quorum.
     private bool MayMeetOtherOwners(List<JobRequest> requests) =>
         authority is Borrowed
@@ -299,6 +320,11 @@ internal sealed class OpenedKeys(
         }
 
         keys.Open(stored);
+        if (stored.RepairsHead)
+        {
+            (HeadsToRepair ??= []).Add(stored);
+        }
+
         HasLoaded |= stored.IsNewlyLoaded;
         _openedBytes += BytesOfOpenKey + (stored.Found.String?.Bytes.Length ?? stored.Found.Collection?.Size ?? 0);
     }

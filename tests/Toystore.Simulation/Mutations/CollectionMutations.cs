@@ -32,7 +32,7 @@ internal static class CollectionMutations
             new(
                 "own-elements-trusted",
                 "An owner takes the elements on its own disk for all, whatever the digest in the head says.",
-                new Edit(Loader, "isWhole = trusted == cached.Digest;", "isWhole = IsPlanted || trusted == cached.Digest;")
+                new Edit(Loader, "isWhole = reading.Proves(cached);", "isWhole = IsPlanted || reading.Proves(cached);")
             ),
             new(
                 "arrivals-ignored",

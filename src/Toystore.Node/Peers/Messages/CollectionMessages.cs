@@ -45,9 +45,10 @@ internal abstract partial record PeerRequest
 
     /// <summary>
     /// Asks an owner for the records of a collection that have an element, without their values, in the order of their keys from
-    /// <paramref name="From"/> on. Answered by <see cref="PeerReply.Keys"/>.
+    /// <paramref name="From"/> on. <paramref name="ListsRemovals"/>: true for the tombstones above the floor too. Answered by
+    /// <see cref="PeerReply.Keys"/>.
     /// </summary>
-    public sealed record ScanElements(Key Key, ReadOnlyMemory<byte> From) : PeerRequest
+    public sealed record ScanElements(Key Key, ReadOnlyMemory<byte> From, bool ListsRemovals) : PeerRequest
     {
         internal override FrameType Type => FrameType.ScanElements;
 
@@ -55,15 +56,19 @@ internal abstract partial record PeerRequest
 
         internal override string SpanName => "replica.list";
 
-        internal override int Level => ClusterLevel.OfCollections;
+        internal override int Level => ListsRemovals ? ClusterLevel.OfOneOrder : ClusterLevel.OfCollections;
 
         internal override void Write(FrameWriter to)
         {
             to.Key(Key);
             to.Bytes(From.Span);
+            if (ListsRemovals)
+            {
+                to.Bool(true);
+            }
         }
 
-        internal static PeerRequest Parse(ref ByteReader from) => new ScanElements(from.Key(), from.Bytes());
+        internal static PeerRequest Parse(ref ByteReader from) => new ScanElements(from.Key(), from.Bytes(), !from.IsAtEnd && from.Bool());
     }
 
     /// <summary>

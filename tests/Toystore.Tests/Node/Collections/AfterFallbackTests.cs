@@ -1,10 +1,14 @@
+using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Node;
+using Toystore.Node.Collections;
 using Toystore.Node.Peers.Messages;
+using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Collections;
 
-/// <summary>Five nodes, N = 3: what one majority has shown of a fallback's write, the next shows too (collections.md, rule 8).</summary>
+/// <summary>Five nodes, N = 3: what one majority has shown of a fallback's write, the next shows too (collections.md, rules 8 and 9).</summary>
 public sealed class AfterFallbackTests
 {
     private static readonly ClusterShape Five = new(Members: 5)
@@ -62,14 +66,97 @@ public sealed class AfterFallbackTests
             Assert.DoesNotContain(cluster.Fabric.Sent, static sent => sent.Request is PeerRequest.ScanElements);
         });
 
+    [Fact]
+    public void An_element_that_arrives_without_its_head_is_shown_by_a_leader_that_never_got_it() =>
+        RunWithArrival(
+            async (cluster, owners) =>
+            {
+                Assert.Equal("[a b]", await AskPairAsync(cluster, owners[1], owners[2], "smembers {t}"));
+                Assert.Equal("[a b]", await AskPairAsync(cluster, owners[0], owners[1], "smembers {t}"));
+            }
+        );
+
+    [Fact]
+    public void Only_the_first_read_after_an_arrival_writes() =>
+        RunWithArrival(
+            async (cluster, owners) =>
+            {
+                Assert.Equal("2", await AskPairAsync(cluster, owners[1], owners[2], "scard {t}"));
+                await cluster.PassAsync(100);
+                cluster.Nodes[owners[1]].Store.Asked.Clear();
+                Assert.Equal("2", await cluster.AskAsync(owners[1], "scard {t}"));
+                Assert.Empty(cluster.Nodes[owners[1]].Store.Asked);
+            }
+        );
+
+    [Theory]
+    [InlineData(StoreWrite.Full)]
+    [InlineData(StoreWrite.ReadOnly)]
+    public void A_read_is_answered_although_no_disk_takes_the_new_head(StoreWrite refusal) =>
+        RunWithArrival(
+            async (cluster, owners) =>
+            {
+                cluster.Nodes.ForEach(node => (node.Store.Rule, node.Store.Writable) = (_ => refusal, refusal));
+                Assert.Equal("1", await cluster.AskAsync(owners[1], "sismember {t} a"));
+            }
+        );
+
+    [Fact]
+    public void A_removal_stays_although_the_compared_owner_never_had_the_element() => Unpacked.Run(Five, async cluster =>
+        {
+            var owners = cluster.OwnersOf("{t}");
+            await cluster.AskAsync(owners[0], "sadd {t} a");
+            await cluster.PassAsync(3000);
+            Assert.Equal("1", await AskPairAsync(cluster, owners[0], owners[1], "sadd {t} b"));
+            Assert.Equal("1", await AskPairAsync(cluster, owners[1], StandInOf(owners), "srem {t} b"));
+            Assert.Equal("[a]", await AskPairAsync(cluster, owners[1], owners[2], "smembers {t}"));
+            Assert.Equal("[a]", await AskPairAsync(cluster, owners[0], owners[2], "smembers {t}"));
+        });
+
+    [Fact]
+    public void A_fallback_that_has_read_a_majority_but_stored_at_a_stand_in_is_unconfirmed() => Unpacked.Run(Five, async cluster =>
+        {
+            var owners = cluster.OwnersOf("{t}");
+            await cluster.AskAsync(owners[0], "sadd {t} a");
+            await cluster.PassAsync(3000);
+            cluster.Part(owners[2]);
+            var full = cluster.Nodes[owners[1]].Store;
+            (full.Rule, full.Writable) = (static batch => batch.MakesRoom ? StoreWrite.Done : StoreWrite.Full, StoreWrite.Full);
+            Assert.Equal("1", await cluster.AskAsync(owners[0], "sadd {t} b"));
+            (full.Rule, full.Writable) = (static _ => StoreWrite.Done, StoreWrite.Done);
+            Assert.Equal("[a b]", await AskPairAsync(cluster, owners[0], owners[1], "smembers {t}"));
+            Assert.Equal("[a b]", await AskPairAsync(cluster, owners[1], owners[2], "smembers {t}"));
+        });
+
+    private static int StandInOf(int[] owners) => Enumerable.Range(0, 5).Except(owners).First();
+
+    // The set has the member a. The second owner leads, and alone gets the record of b, as if from a hint.
+    private static void RunWithArrival(Func<TestCluster, int[], Task> scenario) => Unpacked.Run(Five, async cluster =>
+        {
+            var owners = cluster.OwnersOf("{t}");
+            await cluster.AskAsync(owners[0], "sadd {t} a");
+            await cluster.PassAsync(3000);
+            await AskPairAsync(cluster, owners[1], owners[2], "scard {t}");
+
+            var (leader, sender, records) = (cluster.Nodes[owners[1]], cluster.Nodes[owners[2]], new ElementRecords("{t}"));
+            var place = StoreKey.Data(records.KeyOf(Element.Of("a"u8, default)));
+            var stored = await leader.Store.Kept.GetAsync(place, CancellationToken.None);
+            Assert.True(RecordFormat.TryDecode(place, stored.Bytes, out var element, out _));
+            var added = records.KeyOf(Element.Of("b"u8, default));
+            var arrival = new PeerRequest.Store(added, element, Durability.Os, TellHigher: false, Completes: false);
+            var soon = Deadline.After(TimeSpan.FromSeconds(1), cluster.Time);
+            await sender.Network.CallAsync(leader.Id, sender.Engine.Snapshot.Epoch, arrival, soon, CancellationToken.None);
+            await scenario(cluster, owners);
+        });
+
     // The first owner takes the write with a stand-in, and then uses the collection once more.
     private static void Run(string before, string write, Func<TestCluster, int[], Task> scenario) => Unpacked.Run(Five, async cluster =>
         {
             var owners = cluster.OwnersOf("{t}");
-            var standIn = Enumerable.Range(0, 5).Except(owners).First();
+
             await cluster.AskAsync(owners[0], before);
             await cluster.PassAsync(3000);
-            await AskPairAsync(cluster, owners[0], standIn, write);
+            await AskPairAsync(cluster, owners[0], StandInOf(owners), write);
             await cluster.AskAsync(owners[0], "type {t}");
             await scenario(cluster, owners);
         });

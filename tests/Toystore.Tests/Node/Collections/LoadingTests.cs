@@ -60,6 +60,23 @@ public sealed class LoadingTests
             }
         );
 
+    [Theory]
+    [InlineData("scard {t}", "2")]
+    [InlineData("sadd {t} b", "0")]
+    public void A_load_that_runs_out_of_memory_asks_for_a_retry_and_does_not_fall_back(string request, string afterwards) =>
+        Unpacked.Run(
+            async (cluster, owners) =>
+            {
+                await cluster.AskAsync(owners[0], "sadd {t} a b");
+                await cluster.PassAsync(10);
+                cluster.Part(owners[0]);
+                cluster.Nodes[owners[1]].Store.Naming = static () => throw new InsufficientMemoryException();
+                Assert.Equal("TRYAGAIN", await cluster.AskAsync(owners[1], request));
+                cluster.Nodes[owners[1]].Store.Naming = null;
+                Assert.Equal(afterwards, await cluster.AskAsync(owners[1], request));
+            }
+        );
+
     [Fact]
     public void Owners_whose_disks_list_more_slowly_than_a_request_may_take_are_waited_for() =>
         Unpacked.Run(

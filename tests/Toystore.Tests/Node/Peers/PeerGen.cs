@@ -302,7 +302,7 @@ internal static class PeerGen
             )
             .Array[1, 4]
             .Select(each => (PeerRequest)new PeerRequest.StoreTogether(each)),
-        Gen.Select(Key, Bytes, (key, from) => (PeerRequest)new PeerRequest.ScanElements(key, from)),
+        Gen.Select(Key, Bytes, Gen.Bool, (key, from, removals) => (PeerRequest)new PeerRequest.ScanElements(key, from, removals)),
         Gen.Select(Key, Bytes, Gen.Bool, (key, jobs, acceptsStale) =>
             (PeerRequest)new PeerRequest.RunJobs(Slot.Of(key), jobs) { AcceptsStale = acceptsStale }
         ),
