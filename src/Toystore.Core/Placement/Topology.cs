@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Toystore.Core.Access;
 using Toystore.Core.Bytes;
 
@@ -9,7 +8,7 @@ namespace Toystore.Core.Placement;
 /// requests (docs/protocols/topology.md). Immutable: a change makes a new document with the next epoch. Every instance is valid. A cluster
 /// that never changes has one settled document.
 /// </summary>
-public sealed class Topology
+public sealed partial class Topology
 {
     /// <summary>The most members of a cluster.</summary>
     public const int MembersMax = 4096;
@@ -131,96 +130,12 @@ public sealed class Topology
 
     private Epoch NextEpoch => new(Epoch.Lineage, Epoch.Number + 1);
 
-    /// <summary>
-    /// Creates the first document of a cluster: number 1 of a lineage that follows from the cluster's id, with owners from
-    /// <see cref="Allocator"/>. The same arguments, in any order, give the same document everywhere.
-    /// </summary>
-    /// <exception cref="ArgumentException">The arguments have problems; the message lists them all.</exception>
-    public static Topology Found(
-        ClusterId cluster,
-        IReadOnlyCollection<Member> members,
-        Quorums quorums,
-        IReadOnlyCollection<PolicyRule> policies
-    ) => Found(cluster, members, quorums, policies, RegionLayout.None);
-
-    /// <summary>Creates the first document of a cluster that may have regions. With regions, it begins at their level.</summary>
-    /// <exception cref="ArgumentException">The arguments have problems; the message lists them all.</exception>
-    public static Topology Found(
-        ClusterId cluster,
-        IReadOnlyCollection<Member> members,
-        Quorums quorums,
-        IReadOnlyCollection<PolicyRule> policies,
-        RegionLayout regions
-    )
-    {
-        if (Problems(cluster, members, quorums, policies, regions) is { Count: > 0 } problems)
-        {
-            throw new ArgumentException(string.Join(" ", problems));
-        }
-
-        Member[] sorted = [.. members.OrderBy(member => member.Id)];
-        var since = new ulong[sorted.Length];
-        Array.Fill(since, 1UL);
-        var owners = regions.IsEmpty
-            ? Allocator.Allocate(sorted, quorums.Copies)
-            : RegionAllocator.Allocate(sorted, regions, previous: null);
-        return new Topology(
-            cluster,
-            regions.IsEmpty ? ClusterLevel.Unraised : new ClusterLevel(ClusterLevel.OfRegions, 1),
-            new Epoch(FirstLineage(cluster), 1),
-            quorums,
-            sorted,
-            since,
-            [],
-            new ConflictPolicies(policies),
-            Placements.Settled(owners, 1),
-            AccessSection.Empty,
-            settings: default,
-            regions
-        );
-    }
-
-    /// <summary>
-    /// Returns everything that is wrong with the arguments for a new cluster, each in a sentence for the operator; empty if nothing is.
-    /// </summary>
-    public static IReadOnlyList<string> Problems(
-        ClusterId cluster,
-        IReadOnlyCollection<Member> members,
-        Quorums quorums,
-        IReadOnlyCollection<PolicyRule> policies
-    ) => Problems(cluster, members, quorums, policies, RegionLayout.None);
-
-    /// <summary>Returns everything that is wrong with the arguments for a new cluster that may have regions.</summary>
-    public static IReadOnlyList<string> Problems(
-        ClusterId cluster,
-        IReadOnlyCollection<Member> members,
-        Quorums quorums,
-        IReadOnlyCollection<PolicyRule> policies,
-        RegionLayout regions
-    ) =>
-        [
-            .. TopologyProblems.Of(cluster, members, quorums, policies),
-            .. RegionProblems.Of(regions, members, quorums, ClusterLevel.OfRegions),
-            .. RegionProblems.OfNewVoting(regions, members),
-            .. new ConflictPolicies(policies).ConflictsWith(regions),
-            .. members
-                .Where(member => member.Phase != MemberPhase.Present)
-                .Select(member => $"{member.Id} cannot be leaving a cluster that is being founded."),
-        ];
-
     /// <summary>Returns the same document with another epoch, whose number is not lower than any that the document names.</summary>
     /// <exception cref="ArgumentException">The lineage or the number is 0.</exception>
     public Topology At(Epoch epoch) =>
         epoch is { Lineage: not 0, Number: not 0 }
             ? Copy(epoch)
             : throw new ArgumentException("A document has a lineage and a number.", nameof(epoch));
-
-    /// <summary>Returns the same document for a cluster that is founded at a level.</summary>
-    /// <exception cref="ArgumentException">This is not the first document of a cluster, or the release does not know the level.</exception>
-    public Topology FoundedAt(int level) =>
-        Epoch.Number == 1 && level is >= ClusterLevel.First and <= ClusterLevel.Newest
-            ? Copy(Epoch, level: level == ClusterLevel.First ? ClusterLevel.Unraised : new ClusterLevel(level, 1))
-            : throw new ArgumentException("A cluster is founded by its first document, at a level that the release knows.", nameof(level));
 
     /// <summary>Returns the next document, which raises the cluster to a level.</summary>
     /// <exception cref="ArgumentException">The cluster has reached the level already, or this release does not know it.</exception>
@@ -430,17 +345,6 @@ public sealed class Topology
 
     /// <summary>Returns the same document with other settings. The cluster must be at <see cref="ClusterLevel.OfOneOrder"/>.</summary>
     internal Topology With(ClusterSettings settings) => Copy(Epoch, settings: settings);
-
-    /// <summary>Returns the lineage that a cluster begins with.</summary>
-    internal static ulong FirstLineage(ClusterId cluster)
-    {
-        Span<byte> bytes = stackalloc byte[16];
-        _ = cluster.Value.TryWriteBytes(bytes, bigEndian: true, out _);
-        var lineage = SplitMix.Mix(
-            BinaryPrimitives.ReadUInt64BigEndian(bytes) ^ SplitMix.Mix(BinaryPrimitives.ReadUInt64BigEndian(bytes[8..]))
-        );
-        return lineage == 0 ? 1 : lineage;
-    }
 
     private static bool AreInOrder(Member[] members, ulong[] since, FormerMember[] former, ulong number)
     {
