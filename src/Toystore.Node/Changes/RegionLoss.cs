@@ -10,6 +10,7 @@ namespace Toystore.Node.Changes;
 internal sealed class RegionLoss
 {
     private readonly string _name;
+    private readonly bool _isWitness;
     private readonly bool _losesLocalWrites;
     private readonly bool _losesGlobalWrites;
     private readonly bool _losesQuorum;
@@ -23,6 +24,7 @@ internal sealed class RegionLoss
         var survives = Array.ConvertAll(nodes, node => topology.Member(node) is { } member && member.Region != region.Name);
         bool[] answers = [.. nodes.Select((node, index) => survives[index] && isUp(node))];
         _name = region.Name;
+        _isWitness = region.IsWitness;
         _losesLocalWrites = topology.Regions.HasLocalKeys && !region.IsWitness && isInside.Contains(true);
         for (var index = 0; index < Slot.Count; index++)
         {
@@ -56,7 +58,8 @@ internal sealed class RegionLoss
         (
             _losesGlobalWrites
                 ? $"Writes of global keys that {_name} has not delivered yet are lost, so a lock or a job can be granted again, and a transaction can be left half done."
-                : $"No write of a global key is lost, except those that {_name} accepted while it was cut off."
+            : _isWitness ? "No write is lost."
+            : $"No write of a global key is lost, except those that {_name} accepted while it was cut off."
         ) + (_losesLocalWrites ? " Its undelivered writes of local keys are lost." : "");
 
     private static int Count(ReadOnlySpan<ushort> owners, bool[] isCounted)

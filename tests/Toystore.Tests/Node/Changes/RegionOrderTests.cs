@@ -87,6 +87,8 @@ public sealed class RegionOrderTests
             Assert.All(status.Members, static member => Assert.Equal(16384, member.Slots));
             Assert.Equal(["home", "witness", "voter"], status.Layout!.Regions.Select(static region => region.Role));
             Assert.All(status.Layout.Regions, static region => Assert.StartsWith("No failover", region.IfLost, StringComparison.Ordinal));
+            Assert.Equal("No failover is needed. No write is lost.", status.Layout.Regions[1].IfLost);
+            Assert.Contains("west accepted while it was cut off", status.Layout.Regions[2].IfLost, StringComparison.Ordinal);
 
             Kill(world, 0, 1, 2);
             Assert.StartsWith("Atomic operations stop", (await StatusAsync(world, 3)).Layout!.Regions[1].IfLost, StringComparison.Ordinal);
