@@ -14,6 +14,7 @@ public sealed class PlayTests : LocalClusterTests
         var visit = await browser.OpenAsync(new Uri($"http://{Members()[0].Http}"), "");
         await visit.Page.GetByRole(AriaRole.Link, new() { Name = "Play" }).ClickAsync();
         await visit.SeesAsync("All nodes reach each other");
+        await UntilNodesSeeAsync(visit, alive: 20, dead: 0);
         await WriteAsync(visit, "n1", "tea");
         await visit.SeesAsync(Side(visit, "n5").GetByText("tea"));
         await UseAsync(visit, "n1", "Draw a number", "Your number is 1.");
@@ -26,7 +27,7 @@ public sealed class PlayTests : LocalClusterTests
         await WriteAsync(visit, "n1", "tea, milk");
         await WriteAsync(visit, "n5", "tea, sugar");
         await visit.SeesAsync("Each side has its own value");
-        await visit.SeesAsync(visit.Page.GetByRole(AriaRole.Cell, new() { Name = "dead" }));
+        await UntilNodesSeeAsync(visit, alive: 8, dead: 12);
         await visit.SeesAsync("The owners of these two keys are ");
         await UseAsync(visit, "n5", "Draw a number", "Your number is 2.");
         await UseAsync(visit, "n5", "Take the lock", "You hold the lock");
@@ -46,6 +47,7 @@ public sealed class PlayTests : LocalClusterTests
             await visit.SeesAsync(Side(visit, node).GetByText(value, new() { Exact = true }));
         }
 
+        await UntilNodesSeeAsync(visit, alive: 20, dead: 0);
         await visit.TakePictureAsync("play-healed");
         await WriteAsync(visit, "n5", "tea, milk, sugar");
         await visit.SeesAsync(Side(visit, "n1").GetByText("tea, milk, sugar"));
@@ -61,6 +63,7 @@ public sealed class PlayTests : LocalClusterTests
         await visit.SeesAsync(Side(visit, "n5").GetByText("Nothing there."));
         await visit.SeesAsync(Side(visit, "n1").GetByText("Nothing there."));
 
+        await UntilNodesSeeAsync(visit, alive: 20, dead: 0);
         await visit.PressAsync("Add a node");
         await visit.SeesAsync("n6 has joined.");
         await visit.PressAsync("Empty the disk of n6");
@@ -124,6 +127,18 @@ public sealed class PlayTests : LocalClusterTests
 
     private static ILocator Side(Browser.Visit visit, string node) =>
         visit.Page.Locator("section").Filter(new() { Has = visit.Page.GetByRole(AriaRole.Heading, new() { Name = $"Through {node}" }) });
+
+    // Each of the five nodes has its own view of the other four. A button is pressed only once, so all views must have settled.
+    private static async Task UntilNodesSeeAsync(Browser.Visit visit, int alive, int dead)
+    {
+        await UntilCountAsync("dead", dead);
+        await UntilCountAsync("alive", alive);
+
+        Task UntilCountAsync(string state, int count) =>
+            Assertions
+                .Expect(visit.Page.GetByRole(AriaRole.Cell, new() { Name = state, Exact = true }))
+                .ToHaveCountAsync(count, new() { Timeout = (float)Patience.Limit.TotalMilliseconds });
+    }
 
     private static async Task UseAsync(Browser.Visit visit, string node, string button, string answer)
     {

@@ -38,7 +38,14 @@ public sealed class SentinelFailoverTests : LocalClusterTests
 
         (await ToystoreAsync("dev", "cut", $"n{master}", "--data", Data)).Expect(0);
         await Task.WhenAll(UntilWritesAsync(referred), UntilWritesAsync(listed), QueueProgramTests.UntilProgressAsync(programs));
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, await WritableAsync(master));
+
+        // The other Sentinels may have moved the clients before the node itself has noticed the cut.
+        await Patience.UntilAsync(
+            "the cut-off node reports that it cannot write",
+            async () => await WritableAsync(master) == HttpStatusCode.ServiceUnavailable,
+            Cancel,
+            OutageMax
+        );
         Assert.Equal(HttpStatusCode.OK, await WritableAsync(nodes[1]));
 
         (await ToystoreAsync("dev", "heal", "--data", Data)).Expect(0);
