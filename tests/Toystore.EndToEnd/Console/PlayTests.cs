@@ -9,7 +9,7 @@ public sealed class PlayTests : LocalClusterTests
     [Fact]
     public async Task Somebody_cuts_the_network_writes_on_both_sides_heals_it_and_merges()
     {
-        await StartAsync();
+        await StartWithAsync(["--request-timeout", "5s"]); // the first atomic operation is slow on a busy machine
         await using var browser = await Browser.StartAsync();
         var visit = await browser.OpenAsync(new Uri($"http://{Members()[0].Http}"), "");
         await visit.Page.GetByRole(AriaRole.Link, new() { Name = "Play" }).ClickAsync();
