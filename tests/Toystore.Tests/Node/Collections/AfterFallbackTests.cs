@@ -108,6 +108,7 @@ public sealed class AfterFallbackTests
             await cluster.AskAsync(owners[0], "sadd {t} a");
             await cluster.PassAsync(3000);
             Assert.Equal("1", await AskPairAsync(cluster, owners[0], owners[1], "sadd {t} b"));
+            await cluster.AskAsync(owners[0], "incr {t}n"); // the next election repeats the last vote at the third owner
             Assert.Equal("1", await AskPairAsync(cluster, owners[1], StandInOf(owners), "srem {t} b"));
             Assert.Equal("[a]", await AskPairAsync(cluster, owners[1], owners[2], "smembers {t}"));
             Assert.Equal("[a]", await AskPairAsync(cluster, owners[0], owners[2], "smembers {t}"));
