@@ -43,7 +43,7 @@ internal sealed class DiskLife(IStore store, DotMint mint, ulong life, Guid boot
     /// <summary>The current tide of the disk.</summary>
     public ulong Tide => Volatile.Read(ref _tide);
 
-    /// <summary>The tide when this process started, or the higher one up to which lost data has been restored since.</summary>
+    /// <summary>The disk's tide at the start of this process. It is raised once data that was lost in a rollback is restored.</summary>
     public ulong TideAtStart { get; set; }
 
     /// <summary>True if this process has written any key, or <see cref="LookForKeysAsync"/> has found one.</summary>

@@ -32,7 +32,7 @@ internal sealed partial class KnownSlots
         return slots;
     }
 
-    // Votes count only for the since under which they were copied: in a topology that this node has missed, it may not have been a voter.
+    // Copied votes count only until the slot changes: in a topology that this node has missed, it may not have been a voter.
     private void FollowPromotions(ulong before)
     {
         var changed = SlotSet.ChangedAfter(_ring.Topology, before);

@@ -38,7 +38,7 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
     private readonly ConcurrentQueue<Slot> _mended = []; // unreadable slots in which a record was given back since
     private readonly HashSet<Slot> _alone = []; // slots to be scanned one by one: a lot with one of them could not be read
 
-    // The earlier lots, which the next visit ends.
+    // The lots (batches of slots) whose scans the next visit to the store finishes or abandons.
     private List<Lot> _ended = [];
     private int _slotsAtOnce = SlotsAtOnceMin; // more if there are few keys: each visit holds up all writers for a moment
     private int _from;

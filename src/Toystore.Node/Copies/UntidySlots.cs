@@ -223,7 +223,7 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins)
         }
     }
 
-    // An entry for the actor of a version costs the record nothing: without the entry, the version would name its actor.
+    // True if a version has this actor. Sweeping its context entry would save nothing, since the version would then store the actor.
     private static bool Names(Container container, ActorId actor)
     {
         foreach (var sibling in container.Siblings)

@@ -35,7 +35,7 @@ internal sealed partial class VoteLog(
     private ulong _fence;
     private ulong _highest;
 
-    /// <summary>Raised when there is a record, after there was none.</summary>
+    /// <summary>Raised when the log gets a record after being empty.</summary>
     public event Action? HasRecords;
 
     /// <summary>The highest number of a ballot that this node has heard of.</summary>

@@ -71,7 +71,7 @@ internal sealed partial class Coordinator
         var isPartial = reading.Container is null || reading.StandIns > 0;
         if (reading.Container is null && !cluster.Owns(Slot.Of(key)))
         {
-            // The count that one owner has is better than none.
+            // Without a quorum, a single owner's count is still better than none.
             var soon = Deadline.After(deadline.Remaining(parts.Time) / 3, parts.Time);
             reading = await _reader.ReadAsync(cluster, key, 1, sloppy: false, soon, CancellationToken.None);
         }

@@ -67,7 +67,7 @@ internal sealed class KeyCounter(CoordinationParts parts, KnownSlots known)
                 cancellationToken
             );
 
-            // Between regions a look takes so long that the deadline could cut off the next one.
+            // Polling another region takes so long that the deadline could cut off the next poll.
             var isShortOfTime = cluster.Region is not null && deadline.Remaining(parts.Time) < 2 * parts.Time.GetElapsedTime(began);
             var isLast = look == LooksMax || deadline.HasPassed(parts.Time) || isShortOfTime;
             var left = new SlotSet();

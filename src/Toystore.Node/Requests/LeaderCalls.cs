@@ -18,7 +18,7 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
     private readonly ConcurrentDictionary<NodeId, LeaderWatch> _watches = new();
     private NodeId[]? _hubs; // by slot; the node that was last said to have borrowed it
 
-    /// <summary>The relay routes around this node's broken links; null unless those cost it the quorum of some slot.</summary>
+    /// <summary>The routes that bypass this node's broken links; null unless it needs them for some slot's quorum.</summary>
     public Detours? Detours
     {
         get => Volatile.Read(ref field);
@@ -91,7 +91,7 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
             return false;
         }
 
-        // Each voting region has as many of a slot's voters, whatever its size. Without regions, all members are one.
+        // All voting regions have the same number of a slot's voters. A cluster without regions counts as one region.
         var regions = VotingMembers().GroupBy(static member => member.Region).ToList();
         return 2 * regions.Count(region => 2 * region.Count(member => CanReach(member.Id)) > region.Count()) <= regions.Count;
     }

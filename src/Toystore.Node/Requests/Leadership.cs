@@ -51,7 +51,7 @@ internal static class Leadership
             }
         }
 
-        // Without the last resort, a cluster whose disks are full could not be emptied.
+        // A full owner leads as the last resort. Otherwise a cluster whose disks are full could not be emptied.
         return full > owners.Length / 2 ? choice with { Node = firstFull, IsLastResort = true }
             : firstResigned is not null ? choice with { Node = firstResigned, IsLastResort = true }
             : kind == OperationKind.Merging ? choice with { Node = StandInOf(cluster, slot, stateOf), IsFallback = true }

@@ -21,7 +21,7 @@ internal sealed class OrderedWrite(CoordinationParts parts, ClusterSnapshot clus
     /// <summary>The conditions under which the write may fall back.</summary>
     public required WriteOrder Order { get; init; }
 
-    /// <summary>The name of its notices.</summary>
+    /// <summary>The identifier of the notices that the write leaves at owners.</summary>
     public ulong Notice { get; init; } = PlainOrder.NoNotice;
 
     /// <summary>The W that the client has asked for; null for the cluster's.</summary>

@@ -5,7 +5,7 @@ internal sealed class ReadGatherings(CoordinationParts parts)
 {
     private const int SpareMax = 256;
 
-    // Also the lock that guards it.
+    // The pool is also its own lock.
     private readonly Stack<ReadGathering> _spare = new();
 
     /// <summary>Takes an object from the pool, or creates one.</summary>

@@ -190,7 +190,7 @@ internal sealed partial class Router
 
         while (asked.Count < owners && (refused is null || !deadline.HasPassed(parts.Time)))
         {
-            // Owners that know the key come first: they write on top of what is there.
+            // Prefer owners that have lost no data of the key, since their write builds on its current value.
             var owner = parts.Choice.Pick(snapshot.Ring.Owners(slot), asked) is >= 0 and var readable
                 ? readable
                 : parts.Choice.Pick(snapshot.Ring.AllOwners(slot), asked);

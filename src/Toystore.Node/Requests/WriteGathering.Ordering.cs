@@ -64,7 +64,7 @@ internal sealed partial class WriteGathering
         }
     }
 
-    // The client's node may reach an owner that this one does not, but a disk that takes no writes is the same for all.
+    // The client's node may reach an owner that this one does not, but an unwritable disk refuses every coordinator.
     private void AddUnable(int owner, bool isByDisk)
     {
         if (Ordered?.Order == WriteOrder.Preferred || (Ordered?.Order == WriteOrder.Expected && isByDisk))

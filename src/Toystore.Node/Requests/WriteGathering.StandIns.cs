@@ -159,7 +159,7 @@ internal sealed partial class WriteGathering
 
         lock (_lock)
         {
-            // A write that did not happen must not happen later.
+            // A write that was reported as not done must not take effect later through a hint.
             if (!_isDecided || !_mayBeThere)
             {
                 _missed.Add(owner);

@@ -495,7 +495,7 @@ internal readonly record struct WriteResult(
     public Newer Newer { get; init; }
 }
 
-/// <summary>Ways to treat the share of an owner that a container does not reach.</summary>
+/// <summary>The ways to handle the copy (share) that an owner has missed.</summary>
 internal enum Shares : byte
 {
     /// <summary>Nothing is kept for the owner.</summary>

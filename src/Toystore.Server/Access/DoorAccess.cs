@@ -49,7 +49,7 @@ internal sealed class DoorAccess(IReadOnlyList<string> tokens, NodeAccess? node,
     /// <summary>The clock.</summary>
     public TimeProvider Time => time;
 
-    /// <summary>The tokens.</summary>
+    /// <summary>The node's tokens, each of which grants every right.</summary>
     public IReadOnlyList<string> Tokens => tokens;
 
     /// <summary>The most recent refusals.</summary>

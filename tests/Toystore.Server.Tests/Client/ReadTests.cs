@@ -32,7 +32,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task The_longest_key_of_the_worst_bytes_arrives_whole()
+    public async Task The_longest_key_arrives_whole_even_if_every_byte_is_escaped()
     {
         await using var node = await ScriptedNode.StartWithProblemAsync(404, "not-found");
         using var client = Client(node);

@@ -119,7 +119,7 @@ public abstract partial class TypedApiTests
     }
 
     [Fact]
-    public async Task A_negative_wait_is_none_and_the_longest_wait_is_endless()
+    public async Task A_dequeue_returns_at_once_with_a_negative_timeout_and_waits_with_the_maximum()
     {
         var queue = Store.GetQueue<int>("jobs");
         Assert.False((await queue.TryDequeueAsync(TimeSpan.MinValue, Cancel)).Found);

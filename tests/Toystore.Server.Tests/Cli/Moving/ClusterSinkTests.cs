@@ -12,7 +12,7 @@ public sealed class ClusterSinkTests
     private readonly MoveReport _report = new();
 
     [Fact]
-    public async Task Keys_that_are_written_twice_are_there_once_with_all_their_values()
+    public async Task Importing_a_key_twice_duplicates_no_sibling_or_item()
     {
         List<KeyPart> keys =
         [

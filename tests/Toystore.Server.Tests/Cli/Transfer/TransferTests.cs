@@ -68,7 +68,7 @@ public sealed class TransferTests : IDisposable
     }
 
     [Fact]
-    public async Task A_link_on_the_way_is_not_followed_out()
+    public async Task An_export_follows_no_symbolic_link_out_of_its_directory()
     {
         _values["link/x"] = [7];
         await using var node = await StoreAsync();

@@ -20,11 +20,11 @@ public sealed class AdmissionTests
         Assert.Equal(Admission.TooLow, Of(Container.Empty, Holding(100), newest: 100, isPresent: true));
 
     [Fact]
-    public void A_new_write_that_is_here_already_is_taken_again() =>
+    public void A_resent_write_that_is_already_stored_is_accepted() =>
         Assert.Equal(Admission.Taken, Of(Holding(90), Holding(90), newest: 90));
 
     [Fact]
-    public void A_new_write_that_is_here_already_and_replaced_is_taken_again() =>
+    public void A_resent_write_that_was_stored_and_replaced_is_accepted() =>
         Assert.Equal(
             Admission.Taken,
             Of(Container.Empty.Put(Sibling(120), VersionVector.Of(new Dot(Actor, new HybridTime(90)))), Holding(90), newest: 90)

@@ -167,7 +167,7 @@ public sealed class SlotTreesTests
     }
 
     [Fact]
-    public void A_doubt_makes_a_slot_unreadable_and_a_scan_that_had_begun_void()
+    public void Doubting_a_slot_hides_its_root_and_invalidates_its_running_scan()
     {
         var trees = new SlotTrees(isStoreEmpty: true);
         var scan = trees.Begin(Slot);
@@ -224,7 +224,7 @@ public sealed class SlotTreesTests
     }
 
     [Fact]
-    public void A_scan_that_is_abandoned_leaves_the_slot_wanting_one()
+    public void A_slot_still_needs_a_scan_after_one_is_abandoned()
     {
         var trees = new SlotTrees(isStoreEmpty: false);
         trees.Abandon(trees.Begin(Slot));

@@ -9,7 +9,7 @@ namespace Toystore.Tests.Node.Collections;
 public sealed class FieldExpiryTests
 {
     [Fact]
-    public void A_field_expires_alone_for_every_leader() =>
+    public void Only_the_field_with_an_expiry_expires_whichever_owner_leads() =>
         Run(
             async (cluster, owners) =>
             {

@@ -28,7 +28,7 @@ public sealed class GatheringTests
     }
 
     [Fact]
-    public async Task Of_signals_from_many_threads_none_is_missed()
+    public async Task No_signal_from_concurrent_threads_is_missed()
     {
         var gathering = new Answers();
         const int Each = 20_000;

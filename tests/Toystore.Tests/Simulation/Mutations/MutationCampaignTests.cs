@@ -136,7 +136,7 @@ public sealed class MutationCampaignTests : IDisposable
             TestContext.Current.CancellationToken
         );
 
-    // Found at the third seed, if ever.
+    // A scripted hunt, which finds a bug at its third seed or not at all.
     private static Task<SeedVerdict?> Scripted(
         string? mutation,
         int first,

@@ -110,7 +110,7 @@ internal sealed class PeerWorld
 /// <summary>A running node.</summary>
 internal sealed record LivePeer(Life Life, NodeClock Clock, SimulatedTransport Transport, PeerNetwork Network, FakeLogger Log)
 {
-    /// <summary>Asks another node, within 1 s unless said otherwise.</summary>
+    /// <summary>Calls another node, with a default timeout of 1 s.</summary>
     public Task<PeerReply> AskAsync(int node, PeerRequest request, TimeSpan? within = null, CancellationToken cancelled = default) =>
         InLifeAsync(async () => await CallAsync(node, request, within, cancelled));
 

@@ -115,7 +115,7 @@ internal sealed class Script : IClusterUnderTest
 
     public Chance For(string purpose) => Chance.For(1, purpose);
 
-    // A node that reads from those that it is told to; all three if R is 3.
+    // Every node answers through a scripted reader, which reads all three owners if R is 3.
     public Task<T> AskAsync<T>(int node, Func<IToystore, ValueTask<T>> ask, T whenGone) => ask(new Reader(this)).AsTask();
 
     /// <summary>A client begins to put a value.</summary>
@@ -165,7 +165,7 @@ internal sealed class Script : IClusterUnderTest
     public void Copy(int from, int to, Key? key = null, bool synced = true) =>
         Hold(to, key ?? K, Held(to, key ?? K).Merge(Held(from, key ?? K)), synced);
 
-    /// <summary>A record is written as it is.</summary>
+    /// <summary>Writes a record directly, without merging.</summary>
     public void Hold(int node, Key key, Container container, bool synced = true)
     {
         var place = StoreKey.Data(key);
@@ -244,7 +244,7 @@ internal sealed class Script : IClusterUnderTest
     /// <summary>Tells the client that a write was not done.</summary>
     public void NotDone(WriteOp write) => History.End(write, new WriteOutcome.NotDone(NotDoneReason.Unavailable, ""));
 
-    /// <summary>A client reads, and is shown what these owners hold together.</summary>
+    /// <summary>Records a client's read that returns the merged copies of these owners.</summary>
     public SeenContext? Read(int client, params int[] owners) => Read(client, K, owners);
 
     public SeenContext? Read(int client, Key key, params int[] owners)

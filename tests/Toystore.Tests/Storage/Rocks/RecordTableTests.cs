@@ -241,7 +241,7 @@ public sealed class RecordTableTests : IDisposable
     }
 
     [Fact]
-    public void A_piece_has_fewer_records_if_they_are_long()
+    public void Fewer_records_are_saved_at_a_time_if_they_are_large()
     {
         for (var i = 0; i < 30; i++)
         {
