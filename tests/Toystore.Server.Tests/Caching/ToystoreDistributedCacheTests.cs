@@ -4,6 +4,7 @@ using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Toystore.Caching;
+using Toystore.Core;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Caching;
@@ -224,6 +225,21 @@ public sealed class ToystoreDistributedCacheTests
         });
 
     [Fact]
+    public void Renewing_a_sliding_entry_does_not_undo_a_logout_that_follows_its_read() =>
+        TestCluster.Run(async cluster =>
+        {
+            var sliding = new DistributedCacheEntryOptions { SlidingExpiration = TimeSpan.FromSeconds(10) };
+            var other = CacheAt(cluster, 1);
+            await other.SetAsync("k", Bytes("ann"), sliding, Cancel);
+            await Task.Delay(TimeSpan.FromSeconds(5), cluster.Time);
+
+            var store = new InterruptedReads(cluster[0], () => other.RemoveAsync("k", Cancel));
+            var reader = new ToystoreDistributedCache(store, Options.Create(new ToystoreCacheOptions()), cluster.Time);
+            Assert.Equal("ann", await TextAsync(reader, "k"));
+            Assert.Null(await other.GetAsync("k", Cancel));
+        });
+
+    [Fact]
     public void Invalid_arguments_are_refused_with_a_reason() =>
         TestCluster.Run(async cluster =>
         {
@@ -300,4 +316,18 @@ public sealed class ToystoreDistributedCacheTests
 
     private static ToystoreDistributedCache CacheAt(TestCluster cluster, int node) =>
         new(cluster[node], Options.Create(new ToystoreCacheOptions()), cluster.Time);
+
+    private sealed class InterruptedReads(IToystore inner, Func<Task> afterRead) : DelegatingToystore(inner)
+    {
+        public override async ValueTask<ReadOutcome> GetAsync(
+            Key key,
+            ReadOptions? options = null,
+            CancellationToken cancellationToken = default
+        )
+        {
+            var outcome = await base.GetAsync(key, options, cancellationToken);
+            await afterRead();
+            return outcome;
+        }
+    }
 }
