@@ -32,7 +32,7 @@ internal sealed class OrderClients(World world, OrderPlan plan)
     {
         if (plan.HasRaces)
         {
-            return RaceAsync(until);
+            return plan.Staged is { } race ? StageAsync(race) : RaceAsync(until);
         }
 
         var raising = plan.RaisesLevel ? RaiseAsync() : Task.CompletedTask;
@@ -106,6 +106,27 @@ internal sealed class OrderClients(World world, OrderPlan plan)
         }
 
         await Task.WhenAll(races);
+    }
+
+    private async Task StageAsync(StagedRace race)
+    {
+        await world.Loop.PassAsync(world.Shape.Duration + plan.Beat); // the other clients expect a healthy cluster
+        var batches = new BatchRaces(world, BeginWith, SendAsync);
+        var racing = race switch
+        {
+            StagedRace.LostReply => batches.LoseRepliesAsync(),
+            StagedRace.SkippedJob => batches.SkipJobsAsync(),
+            StagedRace.LateElements => LateElements.RunAsync(world),
+            _ => throw new ArgumentOutOfRangeException(nameof(race)),
+        };
+        await racing;
+
+        Episode BeginWith(string[] tags)
+        {
+            var name = $"{OrderPlan.Prefix}{_episodes.Count}";
+            _episodes.Add(new Episode(plan.Mix with { Tags = tags }, name, world.For(name)));
+            return _episodes[^1];
+        }
     }
 
     private async Task RaiseAsync()

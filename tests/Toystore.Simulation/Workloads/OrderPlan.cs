@@ -3,6 +3,19 @@ using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Workloads;
 
+/// <summary>The races that make their own faults, because random ones rarely meet them.</summary>
+internal enum StagedRace
+{
+    /// <summary>See <see cref="BatchRaces.LoseRepliesAsync"/>.</summary>
+    LostReply,
+
+    /// <summary>See <see cref="BatchRaces.SkipJobsAsync"/>.</summary>
+    SkippedJob,
+
+    /// <summary>See <see cref="Workloads.LateElements"/>.</summary>
+    LateElements,
+}
+
 /// <summary>The work of the clients whose histories must be linearizable.</summary>
 /// <param name="Mix">Their requests.</param>
 /// <param name="Clients">Their number.</param>
@@ -18,11 +31,16 @@ internal sealed record OrderPlan(RequestMix Mix, int Clients, TimeSpan Beat)
     /// <summary>True if each beat has a <see cref="Race"/>, with clients and requests of its own.</summary>
     public bool HasRaces { get; init; }
 
+    /// <summary>The race that takes the place of the random ones; null for none.</summary>
+    public StagedRace? Staged { get; init; }
+
     /// <summary>The index of a node that races never ask, because it may lack a majority; null for none.</summary>
     public int? Avoided { get; init; }
 
     public bool MayAsk(SimulatedNode node) => node.IsUp && node.Index != Avoided;
 
     public override string ToString() =>
-        HasRaces ? $"races in order {Mix.Scope}" : $"{Clients} clients with {Mix}{(RaisesLevel ? ", after a raise of the level" : "")}";
+        Staged is { } race ? $"the staged race {race}"
+        : HasRaces ? $"races in order {Mix.Scope}"
+        : $"{Clients} clients with {Mix}{(RaisesLevel ? ", after a raise of the level" : "")}";
 }

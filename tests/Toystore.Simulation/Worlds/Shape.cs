@@ -112,6 +112,9 @@ internal sealed record Shape
     /// <summary>From this seed on one node's clock jumps far beyond the allowed skew.</summary>
     public const ulong FirstWithWrongClock = 33_000_000;
 
+    /// <summary>From this seed on races are staged step by step.</summary>
+    public const ulong FirstStaged = 34_000_000;
+
     /// <summary>From this seed on the cluster spans regions, and clients use plain global and local keys.</summary>
     public const ulong FirstInRegions = 35_000_000;
 
@@ -361,6 +364,11 @@ internal sealed record Shape
         if (seed >= FirstInRegions)
         {
             return Themes.Regions(shape, Chance.For(seed, "regions"), seed);
+        }
+
+        if (seed >= FirstStaged)
+        {
+            return Themes.Staged(shape, Chance.For(seed, "staged races"), seed);
         }
 
         if (seed >= FirstWithWrongClock)

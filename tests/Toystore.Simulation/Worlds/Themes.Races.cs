@@ -7,7 +7,7 @@ using Toystore.Simulation.Workloads;
 
 namespace Toystore.Simulation.Worlds;
 
-/// <content>The theme in which faults hit single races between rounds and plain requests.</content>
+/// <content>The themes in which faults hit single races.</content>
 internal static partial class Themes
 {
     private const int RacesPerRun = 40;
@@ -60,6 +60,25 @@ internal static partial class Themes
             Settings = new(ordersAll ? CommandOrder.All : CommandOrder.Slot, avoidsVictim ? WithoutMajority.Merge : WithoutMajority.Refuse),
             Work = InBackground(shape.Work) with { Duration = RacesPerRun * beat, Pause = beat, Patience = timeout },
             Order = new OrderPlan(mix, Clients: 0, beat) { HasRaces = true, Avoided = avoidsVictim ? some.Victim : null },
+        };
+    }
+
+    /// <summary>Returns the shape that a seed drew, without random faults. The seed modulo 3 chooses a <see cref="StagedRace"/>.</summary>
+    public static Shape Staged(Shape shape, Chance chance, ulong seed)
+    {
+        var race = (StagedRace)(seed % 3);
+        var needsStandIns = race == StagedRace.LateElements;
+        var beat = TimeSpan.FromSeconds(2);
+        var mix = new RequestMix { Tags = [], Scope = OrderScope.All };
+        return Healthy(shape, 3, chance) with
+        {
+            Members = needsStandIns ? 5 : 4,
+            Healing = shape.Healing,
+            HintBytesMax = shape.HintBytesMax,
+            StragglerMean = beat / 4,
+            Settings = new(CommandOrder.All, needsStandIns ? WithoutMajority.Merge : WithoutMajority.Refuse),
+            Work = InBackground(shape.Work) with { Duration = beat, Patience = beat },
+            Order = new OrderPlan(mix, Clients: 0, beat) { HasRaces = true, Staged = race },
         };
     }
 
