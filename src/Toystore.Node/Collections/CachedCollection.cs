@@ -56,9 +56,6 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     /// </summary>
     public SlotLead? ConfirmedUnder { get; set; }
 
-    /// <summary>Whether the next round has to write the head, even if it only reads (collections.md, rule 9).</summary>
-    public HeadRepair HeadRepair { get; set; }
-
     /// <summary>True if a load has run out of memory. The next round reports that, and evicts the collection.</summary>
     public bool LacksMemory { get; set; }
 
@@ -169,17 +166,4 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
 
     private Element? Find(Key record) =>
         Records.TryGetName(record, out var name) ? collection.FindStored(name) : _hashed?.GetValueOrDefault(record);
-}
-
-/// <summary>The states of the write that makes a head count the elements that its leader shows.</summary>
-internal enum HeadRepair : byte
-{
-    /// <summary>The head counted them when it was last read.</summary>
-    None,
-
-    /// <summary>It did not, so a round has to hold the key and write the head.</summary>
-    Due,
-
-    /// <summary>The owners have refused the head. The next round does without it, so that read-only disks still serve reads.</summary>
-    Refused,
 }

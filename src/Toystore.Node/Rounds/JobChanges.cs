@@ -375,11 +375,8 @@ internal sealed class JobChanges(
     // No job has changed anything, so all can run again, whatever has become of the heads.
     private void PostponeReads(WriteOutcome? outcome)
     {
-        if (outcome is WriteOutcome.NotDone { Reason: not (NotDoneReason.Unavailable or NotDoneReason.Overloaded) })
-        {
-            opened.HeadsToRepair!.ForEach(static key => key.Cached!.HeadRepair = HeadRepair.Refused);
-        }
-
+        var isRefused = outcome is WriteOutcome.NotDone { Reason: not (NotDoneReason.Unavailable or NotDoneReason.Overloaded) };
+        opened.HeadsToRepair!.ForEach(key => Parts.Opener.Repairs.Note(key.Key, isRefused ? HeadRepair.Refused : HeadRepair.Due));
         PostponeJobs(mayBeStored: _stored > 0 || outcome is WriteOutcome.Unknown);
     }
 

@@ -32,6 +32,9 @@ internal sealed class KeyOpener(
         "The leader of the key ran out of memory while loading it; nothing was done. If this persists, give the nodes more memory."
     );
 
+    /// <summary>The heads that reads have to write.</summary>
+    public HeadRepairs Repairs { get; } = new();
+
     /// <summary>
     /// Opens a key that no other work of this node has open. <paramref name="read"/>: the round's read, which may have no result.
     /// Returns null if the key has to be tried again: it is still being loaded, needs a hold, has just expired, or its slot has changed.
@@ -59,8 +62,6 @@ internal sealed class KeyOpener(
         // The owners in a region may all lack a write of the voters (regions.md, rule 3).
         certainty = cluster.View == OwnerView.Fallback && certainty > Certainty.InRegion ? Certainty.InRegion : certainty;
 
-        // One owner cannot say that a key does not exist.
-        var ifAbsent = certainty == Certainty.Stale ? Certainty.Alone : certainty;
         var moment = UnixTime.From(now);
         if (
             read.MustNotExpire
@@ -75,82 +76,39 @@ internal sealed class KeyOpener(
         if (CollectionHead.Of(record, moment) is not { } head)
         {
             cache.Remove(key);
-            var value = Presentation.Values(record, ConflictPolicy.LastWriteWins, moment) is [var shown] ? shown : default(Value?);
-            return new StoredKey(key, new KeyContent(value), record, value is null ? ifAbsent : certainty)
-            {
-                Version = VersionOf(record, value is not null, 0),
-                IsUnread = certainty < Certainty.Sloppy,
-                HasHiddenValue = value is null && Presentation.Values(record, ConflictPolicy.Siblings, moment).Length > 0,
-                Transient = transient,
-            };
+            return OpenString(key, new Reading(record, certainty, transient), moment);
         }
 
-        var isAlive = head.IsAlive(moment);
-        var cached = CachedOf(key, head, cluster.Topology.SinceOf(slot), cluster.View);
-        var isNewlyLoaded = cached is { IsLoaded: false };
-        var repairsHead = false;
-        if (cached is not null)
+        if (CachedOf(key, head, cluster.Topology.SinceOf(slot), cluster.View) is not { } cached)
         {
-            var wait = loadWait ?? deadline.Remaining(parts.Time) / 3;
-            var hasQuorum = isAlive && certainty > Certainty.Sloppy;
-            var reading = new HeadReading(head, record.Digest, hasQuorum, hasQuorum && cluster.HasOneOrder ? authority.LeadOf(slot) : null);
-            if (!await TryLoadAsync(cluster, cached, reading, wait))
-            {
-                return null;
-            }
-
-            if (cached.LacksMemory)
-            {
-                cache.Remove(key);
-                transient = NoMemory;
-            }
-
-            if (reading.Lead is not null && certainty == Certainty.Strict && cached.WholeUnder is not null)
-            {
-                repairsHead = head.ConfirmedDigest != cached.Digest && cached.HeadRepair != HeadRepair.Refused;
-                cached.HeadRepair = repairsHead ? HeadRepair.Due : HeadRepair.None;
-            }
-
-            if (repairsHead && !authority.NeedsHolds)
-            {
-                tidier.Note(key); // in case the collection is evicted before each next round
-                return null;
-            }
-
-            cached.ShowPacked(record.Packed, head);
-            cached.Collection.HideExpired(moment);
+            return OpenCollection(key, new Reading(record, certainty, transient), head, loaded: default, moment);
         }
 
-        var collection = cached?.Collection ?? head.Unpack(record);
-        var digest = cached?.Digest ?? 0;
-        var isUntidy = collection is { Count: 0 } or { ExpiredCount: > 0 };
-        if (isAlive && isUntidy)
+        var isNew = !cached.IsLoaded;
+        var hasQuorum = head.IsAlive(moment) && certainty > Certainty.Sloppy;
+        var reading = new HeadReading(head, record.Digest, hasQuorum, hasQuorum && cluster.HasOneOrder ? authority.LeadOf(slot) : null);
+        if (!await TryLoadAsync(cluster, cached, reading, loadWait ?? deadline.Remaining(parts.Time) / 3))
         {
-            tidier.Note(key);
+            return null;
         }
 
-        certainty = isAlive && collection.Count > 0 ? certainty : ifAbsent;
-        var isWhole = cached is null || cached.WholeUnder is not null;
-
-        // A read without a strict quorum may lack elements, but not because this node has failed to list its own.
-        var hasFailedToLoad = !isWhole && (certainty > Certainty.Sloppy || cached is { IsLoaded: false });
-        var content = isAlive ? new KeyContent(null, collection, head.ExpiresAt?.ToDateTimeOffset()) : default;
-        return new StoredKey(key, content, record, isAlive && hasFailedToLoad ? Certainty.Alone : certainty)
+        if (cached.LacksMemory)
         {
-            Head = head,
-            Cached = cached,
-            Overlay = cached?.Packed ?? PackedOverlay.None,
-            IsPartial = !isWhole,
-            IsUnread = !isAlive && certainty < Certainty.Sloppy,
-            HasHiddenValue = !isAlive && record.Has(ValueKind.Bytes),
-            Transient = transient,
-            IsNewlyLoaded = isNewlyLoaded,
-            RepairsHead = repairsHead,
-            Version = VersionOf(record, isAlive, digest + (ulong)collection.ExpiredCount),
+            cache.Remove(key);
+            transient = NoMemory;
+        }
 
-            // An expired head is never swept while an earlier one without an expiry stands beside it.
-            IsUnsettled = isAlive ? head.ConfirmedDigest != digest || isUntidy : record.Siblings.Length > 1,
-        };
+        var mayWriteHead = reading.Lead is not null && certainty == Certainty.Strict && cached.WholeUnder is not null;
+        var repairsHead = mayWriteHead && head.ConfirmedDigest != cached.Digest && Repairs.Of(key) != HeadRepair.Refused;
+        if (repairsHead && !authority.NeedsHolds)
+        {
+            Repairs.Note(key, HeadRepair.Due);
+            return null;
+        }
+
+        cached.ShowPacked(record.Packed, head);
+        cached.Collection.HideExpired(moment);
+        return OpenCollection(key, new Reading(record, certainty, transient), head, new Loaded(cached, isNew, repairsHead), moment);
     }
 
     /// <summary>Completes a round's read of one record with a strict quorum, and loads no collection.</summary>
@@ -204,6 +162,56 @@ internal sealed class KeyOpener(
     // A key that does not exist keeps its version when its tombstone or its expired value is swept only if both count as nothing, which
     // would hide that it was written and deleted in between. So a sweep counts as a change.
     private static long VersionOf(Container record, bool exists, ulong elements) => (long)(record.Digest + elements + (exists ? 1UL : 0));
+
+    // Also opens a key that does not exist.
+    private static StoredKey OpenString(Key key, Reading reading, UnixTime moment)
+    {
+        var (record, certainty, transient) = reading;
+        var value = Presentation.Values(record, ConflictPolicy.LastWriteWins, moment) is [var shown] ? shown : default(Value?);
+        return new StoredKey(key, new KeyContent(value), record, value is null ? reading.IfAbsent : certainty)
+        {
+            Version = VersionOf(record, value is not null, 0),
+            IsUnread = certainty < Certainty.Sloppy,
+            HasHiddenValue = value is null && Presentation.Values(record, ConflictPolicy.Siblings, moment).Length > 0,
+            Transient = transient,
+        };
+    }
+
+    private StoredKey OpenCollection(Key key, Reading reading, CollectionHead head, Loaded loaded, UnixTime moment)
+    {
+        var (record, certainty, transient) = reading;
+        var (cached, isAlive) = (loaded.Cached, head.IsAlive(moment));
+        var collection = cached?.Collection ?? head.Unpack(record);
+        var digest = cached?.Digest ?? 0;
+        var isUntidy = collection is { Count: 0 } or { ExpiredCount: > 0 };
+        if (isAlive && isUntidy)
+        {
+            tidier.Note(key);
+        }
+
+        certainty = isAlive && collection.Count > 0 ? certainty : reading.IfAbsent;
+        var isWhole = cached is null || cached.WholeUnder is not null;
+
+        // A read without a strict quorum may lack elements, but not because this node has failed to list its own.
+        var hasFailedToLoad = !isWhole && (certainty > Certainty.Sloppy || cached is { IsLoaded: false });
+        var content = isAlive ? new KeyContent(null, collection, head.ExpiresAt?.ToDateTimeOffset()) : default;
+        return new StoredKey(key, content, record, isAlive && hasFailedToLoad ? Certainty.Alone : certainty)
+        {
+            Head = head,
+            Cached = cached,
+            Overlay = cached?.Packed ?? PackedOverlay.None,
+            IsPartial = !isWhole,
+            IsUnread = !isAlive && certainty < Certainty.Sloppy,
+            HasHiddenValue = !isAlive && record.Has(ValueKind.Bytes),
+            Transient = transient,
+            IsNewlyLoaded = loaded.IsNew,
+            RepairsHead = loaded.RepairsHead,
+            Version = VersionOf(record, isAlive, digest + (ulong)collection.ExpiredCount),
+
+            // An expired head is never swept while an earlier one without an expiry stands beside it.
+            IsUnsettled = isAlive ? head.ConfirmedDigest != digest || isUntidy : record.Siblings.Length > 1,
+        };
+    }
 
     // Reads this node's copy from the disk. Returns null if the disk is slow, or if the digests of the round's read differ.
     private async Task<Container?> ReadConfirmedAsync(ClusterSnapshot cluster, Key key, DigestRead read)
@@ -345,7 +353,14 @@ internal sealed class KeyOpener(
     private ValueTask<bool> EndsWithinAsync(CachedCollection cached, TimeSpan time) =>
         cached.Loading.IsCompleted ? new(true) : Alarm.EndsBeforeAsync(cached.Loading, Deadline.After(time, parts.Time), parts.Wheel);
 
-    private readonly record struct Reading(Container Record, Certainty Certainty, WriteOutcome.NotDone? Transient);
+    private readonly record struct Reading(Container Record, Certainty Certainty, WriteOutcome.NotDone? Transient)
+    {
+        // One owner cannot say that a key does not exist.
+        public Certainty IfAbsent => Certainty == Certainty.Stale ? Certainty.Alone : Certainty;
+    }
+
+    // The default stands for a collection without element records.
+    private readonly record struct Loaded(CachedCollection? Cached, bool IsNew, bool RepairsHead);
 }
 
 /// <summary>An open key with what is stored of it.</summary>

@@ -209,7 +209,7 @@ internal sealed class OpenedKeys(
         {
             foreach (var job in request.Jobs)
             {
-                if (Parts.Cache.Find(job.Keys[0]) is { HeadRepair: HeadRepair.Due })
+                if (Parts.Opener.Repairs.Of(job.Keys[0]) == HeadRepair.Due)
                 {
                     return true;
                 }
@@ -320,6 +320,7 @@ internal sealed class OpenedKeys(
         }
 
         keys.Open(stored);
+        Parts.Opener.Repairs.Forget(key);
         if (stored.RepairsHead)
         {
             (HeadsToRepair ??= []).Add(stored);

@@ -28,6 +28,7 @@ internal static class Catalogue
             PlainMutations.All,
             BatchMutations.All,
             CollectionMutations.All,
+            AfterFallbackMutations.All,
             PackingMutations.All,
             CounterMutations.All,
             BackupMutations.All,

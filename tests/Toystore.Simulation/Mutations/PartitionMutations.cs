@@ -50,7 +50,7 @@ internal static class PartitionMutations
             new(
                 "one-owner-finds-no-collection",
                 "Fewer than R owners say that a collection does not exist.",
-                new Edit(Opener, "var ifAbsent = certainty == Certainty.Stale", "var ifAbsent = !IsPlanted && certainty == Certainty.Stale")
+                new Edit(Opener, "IfAbsent => Certainty == Certainty.Stale", "IfAbsent => !IsPlanted && Certainty == Certainty.Stale")
             ),
         }.Select(static mutation => mutation with { From = (int)Shape.FirstPartitioned }),
     ];

@@ -8,8 +8,8 @@ using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Collections;
 
-/// <summary>Five nodes, N = 3: what one majority has shown of a fallback's write, the next shows too (collections.md, rules 8 and 9).</summary>
-public sealed class AfterFallbackTests
+/// <summary>Five nodes: what one majority has shown of a fallback's write, the next shows too (collections.md, rules 8 and 9).</summary>
+public sealed partial class AfterFallbackTests
 {
     private static readonly ClusterShape Five = new(Members: 5)
     {
@@ -114,8 +114,11 @@ public sealed class AfterFallbackTests
             Assert.Equal("[a]", await AskPairAsync(cluster, owners[0], owners[2], "smembers {t}"));
         });
 
-    [Fact]
-    public void A_fallback_that_has_read_a_majority_but_stored_at_a_stand_in_is_unconfirmed() => Unpacked.Run(Five, async cluster =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_fallback_that_has_read_a_majority_but_stored_at_a_stand_in_is_unconfirmed(bool evicts) =>
+        Unpacked.Run(Five, async cluster =>
         {
             var owners = cluster.OwnersOf("{t}");
             await cluster.AskAsync(owners[0], "sadd {t} a");
@@ -125,6 +128,11 @@ public sealed class AfterFallbackTests
             (full.Rule, full.Writable) = (static batch => batch.MakesRoom ? StoreWrite.Done : StoreWrite.Full, StoreWrite.Full);
             Assert.Equal("1", await cluster.AskAsync(owners[0], "sadd {t} b"));
             (full.Rule, full.Writable) = (static _ => StoreWrite.Done, StoreWrite.Done);
+            if (evicts)
+            {
+                await cluster.AskAsync(owners[0], "sadd {t}other x");
+            }
+
             Assert.Equal("[a b]", await AskPairAsync(cluster, owners[0], owners[1], "smembers {t}"));
             Assert.Equal("[a b]", await AskPairAsync(cluster, owners[1], owners[2], "smembers {t}"));
         });
@@ -138,19 +146,23 @@ public sealed class AfterFallbackTests
             await cluster.AskAsync(owners[0], "sadd {t} a");
             await cluster.PassAsync(3000);
             await AskPairAsync(cluster, owners[1], owners[2], "scard {t}");
-
-            var (leader, sender, records) = (cluster.Nodes[owners[1]], cluster.Nodes[owners[2]], new ElementRecords("{t}"));
-            var place = StoreKey.Data(records.KeyOf(Element.Of("a"u8, default)));
-            var stored = await leader.Store.Kept.GetAsync(place, CancellationToken.None);
-            Assert.True(RecordFormat.TryDecode(place, stored.Bytes, out var element, out _));
-            var added = records.KeyOf(Element.Of("b"u8, default));
-            var arrival = new PeerRequest.Store(added, element, Durability.Os, TellHigher: false, Completes: false);
-            var soon = Deadline.After(TimeSpan.FromSeconds(1), cluster.Time);
-            await sender.Network.CallAsync(leader.Id, sender.Engine.Snapshot.Epoch, arrival, soon, CancellationToken.None);
+            await DeliverAsync(cluster, owners, "{t}");
             await scenario(cluster, owners);
         });
 
-    // The first owner takes the write with a stand-in, and then uses the collection once more.
+    private static async Task DeliverAsync(TestCluster cluster, int[] owners, Key key)
+    {
+        var (leader, sender, records) = (cluster.Nodes[owners[1]], cluster.Nodes[owners[2]], new ElementRecords(key));
+        var place = StoreKey.Data(records.KeyOf(Element.Of("a"u8, default)));
+        var stored = await leader.Store.Kept.GetAsync(place, CancellationToken.None);
+        Assert.True(RecordFormat.TryDecode(place, stored.Bytes, out var element, out _));
+        var added = records.KeyOf(Element.Of("b"u8, default));
+        var arrival = new PeerRequest.Store(added, element, Durability.Os, TellHigher: false, Completes: false);
+        var soon = Deadline.After(TimeSpan.FromSeconds(1), cluster.Time);
+        await sender.Network.CallAsync(leader.Id, sender.Engine.Snapshot.Epoch, arrival, soon, CancellationToken.None);
+    }
+
+    // The leader takes the write with a stand-in, and then uses the collection once more.
     private static void Run(string before, string write, Func<TestCluster, int[], Task> scenario) => Unpacked.Run(Five, async cluster =>
         {
             var owners = cluster.OwnersOf("{t}");

@@ -1,0 +1,65 @@
+using Toystore.Storage;
+using Toystore.Tests.Node.Worlds;
+
+namespace Toystore.Tests.Node.Collections;
+
+/// <content>A read that writes the head (collections.md, rule 9) is answered, and harms no other command.</content>
+public sealed partial class AfterFallbackTests
+{
+    [Theory]
+    [InlineData(StoreWrite.Full, 1)]
+    [InlineData(StoreWrite.Full, 2)]
+    [InlineData(StoreWrite.ReadOnly, 1)]
+    [InlineData(StoreWrite.ReadOnly, 2)]
+    public void A_read_is_answered_although_one_of_two_disks_refuses_the_new_head(StoreWrite refusal, int owner) =>
+        RunWithArrival(
+            async (cluster, owners) =>
+            {
+                var store = cluster.Nodes[owners[owner]].Store;
+                (store.Rule, store.Writable) = (_ => refusal, refusal);
+                Assert.Equal("1", await cluster.AskAsync(owners[1], "sismember {t} a"));
+                Assert.Equal("1", await cluster.AskAsync(owners[1], "sismember {t} a"));
+            }
+        );
+
+    [Fact]
+    public void A_read_repairs_the_head_although_its_collection_is_evicted_after_each_round() =>
+        RunWithArrival(
+            async (cluster, owners) =>
+            {
+                var other = cluster.KeyWhere(each => each.SequenceEqual(owners));
+                await cluster.AskAsync(owners[1], $"sadd {other} x");
+                cluster.Link(owners[1], owners[2]).Distance = TimeSpan.FromMilliseconds(1);
+                cluster.Link(owners[2], owners[1]).Distance = TimeSpan.FromMilliseconds(3);
+                var reading = cluster.AskAsync(owners[2], "scard {t}");
+                for (var evictions = 0; evictions < 100 && !reading.IsCompleted; evictions++)
+                {
+                    await cluster.AskAsync(owners[1], $"scard {other}");
+                }
+
+                Assert.True(reading.IsCompleted);
+                Assert.Equal("2", await reading);
+            }
+        );
+
+    [Theory]
+    [InlineData(5)]
+    [InlineData(15)] // the owners have the notice of the SET
+    [InlineData(25)] // the SET has its dot, and is on its way
+    public void A_read_that_repairs_the_head_does_not_undo_a_SET(int readAt) =>
+        RunWithArrival(
+            async (cluster, owners) =>
+            {
+                foreach (var link in owners[1..].Select(owner => cluster.Link(owners[0], owner)))
+                {
+                    (link.Rule, link.Believed, link.Distance) = (static _ => Passage.Deliver, null, TimeSpan.FromMilliseconds(10));
+                }
+
+                var setting = cluster.CallAsync(owners[0], "set {t} v");
+                await cluster.PassAsync(readAt);
+                Assert.Contains(await cluster.AskAsync(owners[1], "scard {t}"), (string[])["2", "WRONGTYPE"]);
+                Assert.Equal("OK", await setting);
+                Assert.Equal("v", await cluster.CallAsync(owners[1], "get {t}"));
+            }
+        );
+}
