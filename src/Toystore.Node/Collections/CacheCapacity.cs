@@ -7,8 +7,7 @@ namespace Toystore.Node.Collections;
 /// Only a full garbage collection tells live objects from garbage. A cache that counted garbage as used would shrink for no reason, and one
 /// that waited for the collector would shrink too late. So there are three marks, as parts of the heap limit:
 /// <code>
-/// 55%   The cache grows until it and the other live objects take this much. In a small heap it stops earlier, so that the
-///       memory for young objects fits below the next mark.
+/// 55%   The cache grows until it and the other live objects take this much.
 /// 70%   With garbage, this much is used. A garbage collection is started, to find out how much of it is live. That is not
 ///       needed while the runtime's cheap collections of young objects bring the heap back to 60%.
 /// 80%   There is no time to wait for the result. The cache gives back a byte for each further byte that is used.
@@ -33,7 +32,7 @@ internal sealed class CacheCapacity(long share, IHeap heap, TimeProvider time)
     /// <summary>Returns the capacity, given the bytes in the cache, and those that it has evicted since the start.</summary>
     public long Measure(long cached, long evicted)
     {
-        var (limit, used, kept, live, lastFullGc, young) = heap.Read();
+        var (limit, used, kept, live, lastFullGc) = heap.Read();
         if (lastFullGc != _lastFullGc)
         {
             _lastFullGc = lastFullGc;
@@ -42,7 +41,7 @@ internal sealed class CacheCapacity(long share, IHeap heap, TimeProvider time)
         }
 
         _otherLiveBytes = Math.Max(0, Math.Min(_otherLiveBytes, used - cached));
-        var capacity = Math.Min(limit * LivePercent / 100, (limit * CollectPercent / 100) - young) - _otherLiveBytes;
+        var capacity = (limit * LivePercent / 100) - _otherLiveBytes;
         if (used <= limit * CollectPercent / 100)
         {
             _evictedBefore = evicted;
@@ -55,5 +54,16 @@ internal sealed class CacheCapacity(long share, IHeap heap, TimeProvider time)
 
         var otherBytesMax = used - cached - (evicted - _evictedBefore);
         return Math.Max(share, Math.Min(capacity, (limit * UrgentPercent / 100) - otherBytesMax));
+    }
+
+    /// <summary>
+    /// Compacts the heap after an allocation has failed, and returns true if there is room now. The collector keeps the memory of evicted
+    /// small objects for a while, and may refuse a large one meanwhile, although most of the heap is free. Any thread may call this.
+    /// </summary>
+    public bool TryMakeRoom()
+    {
+        heap.Compact();
+        var reading = heap.Read();
+        return reading.Kept <= reading.Limit * CollectPercent / 100;
     }
 }

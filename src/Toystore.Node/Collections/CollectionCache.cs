@@ -75,6 +75,9 @@ internal sealed partial class CollectionCache(long share, IHeap? heap, Collectio
         }
     }
 
+    /// <inheritdoc cref="CacheCapacity.TryMakeRoom"/>
+    public bool TryMakeRoom() => _borrowing?.TryMakeRoom() == true;
+
     /// <summary>Returns a collection; null if it is not here.</summary>
     public CachedCollection? Find(Key key)
     {

@@ -95,6 +95,11 @@ internal sealed class KeyOpener(
         if (cached.LacksMemory)
         {
             cache.Remove(key);
+            if (cache.TryMakeRoom())
+            {
+                return null;
+            }
+
             transient = NoMemory;
         }
 

@@ -11,6 +11,9 @@ internal interface IHeap
 
     /// <summary>Starts a full garbage collection, in the background if possible.</summary>
     void Collect();
+
+    /// <summary>Collects all garbage at once, and returns the free memory to the system.</summary>
+    void Compact();
 }
 
 /// <summary>The state of the heap, in bytes.</summary>
@@ -19,14 +22,11 @@ internal interface IHeap
 /// <param name="Kept">The size of all objects after the last garbage collection of any kind: without young garbage.</param>
 /// <param name="Live">The size of the objects that survived the last full garbage collection.</param>
 /// <param name="LastFullGc">A number that changes when a full garbage collection ends.</param>
-/// <param name="Young">The memory that the collector keeps ready for small new objects. Large objects cannot use it.</param>
-internal readonly record struct HeapReading(long Limit, long Used, long Kept, long Live, long LastFullGc, long Young = 0);
+internal readonly record struct HeapReading(long Limit, long Used, long Kept, long Live, long LastFullGc);
 
 /// <summary>The heap of this process.</summary>
 internal sealed class ProcessHeap : IHeap
 {
-    private const long YoungBytes = 64 << 20; // Gen0MaxBudget in Toystore.Cli.csproj
-
     /// <inheritdoc/>
     public HeapReading Read()
     {
@@ -38,11 +38,14 @@ internal sealed class ProcessHeap : IHeap
         var freeInMachine = FreeOnLinux() ?? (latest.HighMemoryLoadThresholdBytes - latest.MemoryLoadBytes);
         var limit = Math.Min(latest.TotalAvailableMemoryBytes, latest.TotalCommittedBytes + freeInMachine);
         var kept = latest.HeapSizeBytes - latest.FragmentedBytes;
-        return new HeapReading(limit, GC.GetTotalMemory(forceFullCollection: false), kept, full.PromotedBytes, full.Index, YoungBytes);
+        return new HeapReading(limit, GC.GetTotalMemory(forceFullCollection: false), kept, full.PromotedBytes, full.Index);
     }
 
     /// <inheritdoc/>
     public void Collect() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+
+    /// <inheritdoc/>
+    public void Compact() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
 
     // Returns the machine's available memory beyond a tenth of all; null if it is not known. In a container, the runtime's own figure
     // counts the cached pages of the store's files as taken. The heap limit is what keeps a node within its container.

@@ -113,13 +113,12 @@ public sealed class FullCacheTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData(10, 50)]
-    [InlineData(33, 32)]
-    public void The_cache_leaves_room_for_young_objects_in_a_small_heap(int youngUnits, int kept)
+    [InlineData(55, true)]
+    [InlineData(90, false)]
+    public void A_failed_allocation_is_worth_a_retry_only_if_compacting_frees_the_heap(int liveUnits, bool hasRoom)
     {
-        Borrow();
-        Pass(_heap.Reading with { Young = youngUnits * Unit });
-        Assert.Equal(kept, Cached);
+        _heap.Reading = new HeapReading(100 * Unit, Used: 99 * Unit, Kept: 99 * Unit, liveUnits * Unit, LastFullGc: 1);
+        Assert.Equal(hasRoom, _cache.TryMakeRoom());
     }
 
     [Fact]
@@ -196,5 +195,7 @@ public sealed class FullCacheTests : IAsyncDisposable
         public HeapReading Read() => Reading;
 
         public void Collect() => Collections++;
+
+        public void Compact() => Reading = Reading with { Used = Reading.Live, Kept = Reading.Live };
     }
 }
