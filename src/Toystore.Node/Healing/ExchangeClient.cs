@@ -35,6 +35,7 @@ internal sealed class ExchangeClient(
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan HelloTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LongLinkMin = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan OverloadPause = TimeSpan.FromMilliseconds(100);
     private static readonly ExchangeLimits Limits = new();
     private static readonly ExchangeLimits RowsOnly = new(SlotsMax: 0);
     private static readonly ExchangeLimits RefillLimits = new(ContainerBytes: 16 << 20);
@@ -55,6 +56,7 @@ internal sealed class ExchangeClient(
     private const int SlotsMost = 256;
 
     private const int ConversationsMax = 16;
+    private const int RetriesMax = 4 * ConversationsMax;
     private const int SlotsOfConversationMin = 8;
 
     private readonly ConcurrentDictionary<NodeId, TimeSpan> _roundTrips = new(); // the shortest, which a busy or slow disk does not raise
@@ -71,37 +73,8 @@ internal sealed class ExchangeClient(
     }
 
     /// <summary>Asks a member; null if there was no valid answer.</summary>
-    public async Task<RoundsAnswer?> AskAsync(NodeId to, RoundsRequest request, CancellationToken cancellationToken)
-    {
-        var buffer = new ArrayBufferWriter<byte>();
-        RoundsCodec.Write(request, buffer);
-        Count(to, 1);
-        var sentAt = time.GetTimestamp();
-        var reply = await links.CallAsync(
-            to,
-            cluster().Epoch,
-            new PeerRequest.Rounds(buffer.WrittenMemory),
-            Deadline.After(request is RoundsRequest.Hello ? HelloTimeout : CallTimeout, time),
-            cancellationToken
-        );
-        Count(to, -1);
-        if (reply is not PeerReply.Rounds(var message))
-        {
-            pace.Slow();
-            return null;
-        }
-
-        var took = time.GetElapsedTime(sentAt);
-        _roundTrips.AddOrUpdate(to, took, (_, shortest) => took < shortest ? took : shortest);
-
-        // Requests of clients may be waiting for a greeting.
-        if (request is not RoundsRequest.Hello)
-        {
-            await pace.SpendAsync(buffer.WrittenCount + message.Length, cancellationToken);
-        }
-
-        return RoundsCodec.ReadAnswer(message);
-    }
+    public Task<RoundsAnswer?> AskAsync(NodeId to, RoundsRequest request, CancellationToken cancellationToken) =>
+        AskAsync(to, request, retries: 0, cancellationToken);
 
     /// <summary>
     /// Gives another owner the data that this node still has of slots that it no longer owns. Returns the slots of which the other owner
@@ -204,6 +177,43 @@ internal sealed class ExchangeClient(
                 results.Enqueue(result);
             }
         }
+    }
+
+    private async Task<RoundsAnswer?> AskAsync(NodeId to, RoundsRequest request, int retries, CancellationToken cancellationToken)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        RoundsCodec.Write(request, buffer);
+        var call = new PeerRequest.Rounds(buffer.WrittenMemory);
+        var deadline = Deadline.After(request is RoundsRequest.Hello ? HelloTimeout : CallTimeout, time);
+        var sentAt = time.GetTimestamp();
+        Count(to, 1);
+        var reply = await links.CallAsync(to, cluster().Epoch, call, deadline, cancellationToken);
+        Count(to, -1);
+
+        // A link without room for all conversations would refuse the same ones in every exchange, and their slots would never be repaired.
+        if (reply is PeerReply.Overloaded && request is RoundsRequest.Step && IsFar(to) && retries < RetriesMax)
+        {
+            pace.Slow();
+            await Task.Delay(OverloadPause, time, cancellationToken);
+            return await AskAsync(to, request, retries + 1, cancellationToken);
+        }
+
+        if (reply is not PeerReply.Rounds(var message))
+        {
+            pace.Slow();
+            return null;
+        }
+
+        var took = time.GetElapsedTime(sentAt);
+        _roundTrips.AddOrUpdate(to, took, (_, shortest) => took < shortest ? took : shortest);
+
+        // Requests of clients may be waiting for a greeting.
+        if (request is not RoundsRequest.Hello)
+        {
+            await pace.SpendAsync(buffer.WrittenCount + message.Length, cancellationToken);
+        }
+
+        return RoundsCodec.ReadAnswer(message);
     }
 
     // Slots that this node knows and the other node is just gaining: that node fetches them itself, so an exchange would bring them twice.

@@ -1,3 +1,5 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
 
@@ -15,25 +17,11 @@ public sealed class LongLinkRepairTests
     public void The_pages_in_flight_depend_on_the_round_trip(int roundTripMilliseconds, int pages, int roundTripsMax) =>
         TestCluster.Run(new ClusterShape(Members: 2, N: 2), async cluster =>
         {
-            await cluster.PassAsync(3000);
-            for (var index = 0; index < Keys; index++)
-            {
-                await cluster.PutAsync(0, $"k{index}", "v");
-            }
-
-            await cluster.StopAsync(1);
-            var disk = cluster.Nodes[1].Store.Kept;
-            for (var index = 0; index < Keys; index++)
-            {
-                await disk.WriteAsync(new StoreBatch().Delete(StoreKey.Data($"k{index}")), Durability.Fsync, default);
-            }
-
-            cluster.Link(1, 0).Distance = TimeSpan.FromMilliseconds(roundTripMilliseconds / 2);
-            cluster.Link(0, 1).Rule = static _ => Passage.Refuse;
-            await cluster.StartWithAsync(1, await cluster.Nodes[1].Store.CopyAsync());
-            await cluster.PassAsync(2000);
-            var node = cluster.Nodes[1];
-            Assert.Equal(0, node.Store.Trees.Keys);
+            var node = await LoseAsync(
+                cluster,
+                [.. Enumerable.Range(0, Keys).Select(static index => (Key)$"k{index}")],
+                roundTripMilliseconds
+            );
             node.Engine.Repairs.Look(null, true);
             var (roundTrips, inFlight) = (0, 0);
             for (; node.Store.Trees.Keys < Keys && roundTrips < 30_000; roundTrips++)
@@ -46,4 +34,43 @@ public sealed class LongLinkRepairTests
             Assert.Equal(pages, inFlight);
             Assert.InRange(roundTrips, 1, roundTripsMax);
         });
+
+    [Fact]
+    public void A_link_with_room_for_few_calls_repairs_the_last_slots_of_a_row_too() =>
+        TestCluster.Run(new ClusterShape(Members: 2, N: 2), async cluster =>
+        {
+            var key = Enumerable
+                .Range(0, 1000)
+                .Select(static index => (Key)$"k{index}")
+                .First(static key => Slot.Of(key).Index % 128 > 120);
+            var node = await LoseAsync(cluster, [key], roundTripMilliseconds: 80);
+            cluster.Link(1, 0).Rule = _ => node.Engine.HealingCallsTo(cluster.Nodes[0].Id) > 4 ? Passage.Overload : Passage.Deliver;
+            node.Engine.Repairs.Look(null, true);
+            await cluster.PassAsync(10_000);
+            Assert.Equal(1, node.Store.Trees.Keys);
+        });
+
+    // Writes keys, and returns the second node, which has lost them without noticing. Only that node can begin exchanges.
+    private static async Task<TestNode> LoseAsync(TestCluster cluster, List<Key> keys, int roundTripMilliseconds)
+    {
+        await cluster.PassAsync(3000);
+        foreach (var key in keys)
+        {
+            await cluster.PutAsync(0, key, "v");
+        }
+
+        await cluster.StopAsync(1);
+        var node = cluster.Nodes[1];
+        foreach (var key in keys)
+        {
+            await node.Store.Kept.WriteAsync(new StoreBatch().Delete(StoreKey.Data(key)), Durability.Fsync, default);
+        }
+
+        cluster.Link(1, 0).Distance = TimeSpan.FromMilliseconds(roundTripMilliseconds / 2);
+        cluster.Link(0, 1).Rule = static _ => Passage.Refuse;
+        await cluster.StartWithAsync(1, await node.Store.CopyAsync());
+        await cluster.PassAsync(2000);
+        Assert.Equal(0, node.Store.Trees.Keys);
+        return node;
+    }
 }
