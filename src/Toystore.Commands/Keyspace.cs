@@ -339,8 +339,17 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     /// <summary>Gives the collection of a key another expiry.</summary>
     public void SetExpiry(Key key, DateTimeOffset? expiresAt) => Set(key, this[key].Content with { CollectionExpiresAt = expiresAt });
 
-    /// <summary>Has a key written as it is.</summary>
-    public void Touch(Key key) => Set(key, this[key].Content);
+    /// <summary>
+    /// Has a key written as it is, for no client, unless it has changed anyway. A <see cref="OpenKey.ValueBehindRepair"/> takes its place.
+    /// </summary>
+    public void Repair(OpenKey key)
+    {
+        if (key.Changes == 0)
+        {
+            Set(key.Key, key.ValueBehindRepair is { } value ? new KeyContent(value) : key.Content);
+            key.IsOnlyRepaired = true;
+        }
+    }
 
     /// <summary>Publishes a message once the changes are stored.</summary>
     public void Publish(bool isSharded, ReadOnlyMemory<byte> channel, ReadOnlyMemory<byte> message) =>

@@ -168,9 +168,9 @@ internal static class NodeCommands
     private static Reply SettleHead(Keyspace keys, Words request)
     {
         var key = keys[request.Key(1)];
-        if (key is { IsUnsettled: true, Changes: 0 })
+        if (key.IsUnsettled)
         {
-            keys.Touch(key.Key);
+            keys.Repair(key);
         }
 
         return Reply.Of(key.IsUnsettled);

@@ -21,6 +21,7 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
     private const byte HasDigest = 1;
     private const byte ListsRecords = 2;
     private const byte Unconfirmed = 4;
+    private const byte Repair = 8;
 
     /// <summary>
     /// The generations of the element records that show, ascending; none if all elements are packed (docs/protocols/packed.md, rule 7).
@@ -38,6 +39,12 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
 
     /// <summary>True if no majority has voted on the write, so that most owners may lack its elements (collections.md, rule 8).</summary>
     public bool IsUnconfirmed { get; init; }
+
+    /// <summary>True if a read or the tidier has written the head, and no client (collections.md, rule 10).</summary>
+    public bool IsRepair { get; init; }
+
+    /// <summary>The reading of the last write that was no repair.</summary>
+    public HybridTime ChangedAt { get; init; }
 
     /// <summary>
     /// The reading that the floor has to reach before no more elements of earlier writes can arrive; 0 if none are awaited.
@@ -79,11 +86,16 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
         var from = new ByteReader(version.Value);
         var format = from.U8();
         from.Require(format is Format or FormatWithEnd);
-        var (type, flags, digest) = ((KeyType)from.U8((int)KeyType.Stream), from.U8(HasDigest | ListsRecords | Unconfirmed), from.U64());
+        var (type, flags, digest) = (
+            (KeyType)from.U8((int)KeyType.Stream),
+            from.U8(HasDigest | ListsRecords | Unconfirmed | Repair),
+            from.U64()
+        );
         var (awaitsUntil, expirySetAt) = (new HybridTime(from.Number()), new UnixTime((long)from.Number()));
         var generations = ReadGenerations(ref from);
         var ofRecords = (flags & ListsRecords) != 0 ? ReadGenerations(ref from) : generations;
         var parents = (flags & ListsRecords) != 0 ? ReadGenerations(ref from) : generations;
+        var changedAt = (flags & Repair) != 0 ? new HybridTime(from.Number()) : version.Dot.Time;
         var expiresAt =
             format == Format ? version.ExpiresAt
             : from.Number() is > 0 and var moment ? new UnixTime((long)moment)
@@ -95,6 +107,8 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
             Parents = parents,
             Digest = (flags & HasDigest) != 0 ? digest : null,
             IsUnconfirmed = (flags & Unconfirmed) != 0,
+            IsRepair = (flags & Repair) != 0,
+            ChangedAt = changedAt,
             AwaitsUntil = awaitsUntil,
             ExpiresAt = expiresAt,
             FieldsEndAt = format == Format ? null : version.ExpiresAt,
@@ -123,6 +137,10 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
     /// <summary>The digest of elements that a majority has stored; null if the head has no such digest.</summary>
     public ulong? ConfirmedDigest => IsUnconfirmed ? null : Digest;
 
+    /// <summary>Returns the version that would be the last write of a record, if repairs did not count.</summary>
+    public static Sibling LastChangeIn(Container record) =>
+        record.Siblings.ToArray().OrderBy(static version => Read(version)?.ChangedAt ?? version.Dot.Time).Last();
+
     /// <summary>Returns the value to store.</summary>
     public Value ToValue()
     {
@@ -131,7 +149,8 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
         to.U8(FieldsEndAt is null ? Format : FormatWithEnd);
         to.U8((byte)Type);
         var listsRecords = !RecordGenerations.AsSpan().SequenceEqual(Generations);
-        to.U8((byte)((Digest is null ? 0 : HasDigest) | (listsRecords ? ListsRecords : 0) | (IsUnconfirmed ? Unconfirmed : 0)));
+        var origin = (IsUnconfirmed ? Unconfirmed : 0) | (IsRepair ? Repair : 0);
+        to.U8((byte)((Digest is null ? 0 : HasDigest) | (listsRecords ? ListsRecords : 0) | origin));
         to.U64(Digest ?? 0);
         to.Number(AwaitsUntil.Value);
         to.Number((ulong)ExpirySetAt.Milliseconds);
@@ -140,6 +159,11 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
         {
             Write(to, RecordGenerations);
             Write(to, Parents);
+        }
+
+        if (IsRepair)
+        {
+            to.Number(ChangedAt.Value);
         }
 
         if (FieldsEndAt is not null)
@@ -187,7 +211,8 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
         }
 
         var living = heads.FindAll(head => head.Generations.Any(generation => Lives(heads, generation, now)));
-        return living.Count == 0 ? heads.MaxBy(static head => head.ExpirySetAt) : Merged(heads, living[^1].Type, now);
+        var last = living.OrderBy(static head => head.ChangedAt).LastOrDefault();
+        return last is null ? heads.MaxBy(static head => head.ExpirySetAt) : Merged(heads, last.Type, now);
     }
 
     // Fields that one side has added keep a hash alive whose other fields have expired.
@@ -221,6 +246,7 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
             Parents = Array.ConvertAll(ofRecords, static each => each.Parent),
             Digest = null,
             IsUnconfirmed = heads.Exists(static head => head.IsUnconfirmed),
+            ChangedAt = heads.Max(static head => head.ChangedAt),
             FieldsEndAt = null,
             AwaitsUntil = heads.Max(static head => head.AwaitsUntil),
         };

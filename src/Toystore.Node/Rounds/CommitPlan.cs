@@ -370,6 +370,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
         {
             Digest = isWhole ? cached?.Digest ?? 0 : null,
             IsUnconfirmed = head.HasRecords && !isConfirmed && topology.Level.Number >= ClusterLevel.OfOneOrder,
+            IsRepair = key.IsOnlyRepaired && topology.Level.Number >= ClusterLevel.OfOneOrder,
             AwaitsUntil = awaits ? awaitsUntil : default,
             ExpiresAt = expiresAt,
             FieldsEndAt = isWhole && !awaits && !(expiresAt <= collection.EndsAt) ? collection.EndsAt : null,

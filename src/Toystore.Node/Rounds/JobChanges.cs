@@ -140,7 +140,7 @@ internal sealed class JobChanges(
         if (opened.HeadsToRepair is { } keys && authority.NeedsOwners)
         {
             _onlyRepairsHeads = !HasRecords;
-            keys.FindAll(static key => key.Changes == 0).ForEach(key => Keys.Touch(key.Key));
+            keys.ForEach(Keys.Repair);
         }
 
         return HasRecords ? StoreAsync() : new(FinishWithoutRecords());

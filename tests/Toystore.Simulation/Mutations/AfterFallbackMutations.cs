@@ -18,7 +18,7 @@ internal static class AfterFallbackMutations
             new(
                 "unconfirmed-head-trusted",
                 "A leader trusts a copy that adds up to the digest of a fallback's head.",
-                new Edit(Reading, "=> Head.IsUnconfirmed &&", "=> !IsPlanted && Head.IsUnconfirmed &&")
+                new Edit(Reading, "=> Head.ConfirmedDigest is null &&", "=> !IsPlanted && Head.ConfirmedDigest is null &&")
             ),
             new(
                 "unvoted-head-confirmed",

@@ -22,6 +22,34 @@ public sealed partial class AfterFallbackTests
             }
         );
 
+    [Theory]
+    [InlineData("set {t} v", "scard {t}", "get {t}", "v")]
+    [InlineData("set {t} v px 1000", "scard {t}", "exists {t}", "0")]
+    [InlineData("del {t}; hset {t} f v", "scard {t}", "hget {t} f", "v")]
+    [InlineData("set {t} v", "sadd {t} c", "smembers {t}", "[a b c]")]
+    public void A_write_on_the_smaller_side_loses_to_a_later_write_but_not_to_a_repair(
+        string writes,
+        string later,
+        string read,
+        string wanted
+    ) =>
+        RunWithArrival(
+            async (cluster, owners) =>
+            {
+                Join(cluster, owners[0], StandInOf(owners));
+                foreach (var write in writes.Split("; "))
+                {
+                    Assert.Contains(await cluster.CallAsync(owners[0], write), (string[])["OK", "1"]);
+                }
+
+                await cluster.PassAsync(50);
+                await AskPairAsync(cluster, owners[1], owners[2], later);
+                cluster.Heal();
+                await cluster.PassAsync(20_000);
+                Assert.Equal(wanted, await cluster.CallAsync(owners[2], read));
+            }
+        );
+
     [Fact]
     public void A_read_repairs_the_head_although_its_collection_is_evicted_after_each_round() =>
         RunWithArrival(

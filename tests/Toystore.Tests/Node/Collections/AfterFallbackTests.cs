@@ -56,10 +56,11 @@ public sealed partial class AfterFallbackTests
         });
 
     [Fact]
-    public void Leaders_stop_comparing_once_the_head_is_confirmed() => Run("sadd {t} a b", "sadd {t} c", async (cluster, owners) =>
+    public void Leaders_stop_comparing_once_a_majority_has_written_the_head() =>
+        Run("sadd {t} a b", "sadd {t} c", async (cluster, owners) =>
         {
             cluster.Heal();
-            Assert.Equal("3", await cluster.AskAsync(owners[0], "scard {t}"));
+            Assert.Equal("1", await cluster.AskAsync(owners[0], "expire {t} 1000"));
             await cluster.PassAsync(10_000);
             cluster.Fabric.Sent.Clear();
             Assert.Equal("3", await AskPairAsync(cluster, owners[1], owners[2], "scard {t}"));
