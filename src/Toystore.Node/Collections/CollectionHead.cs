@@ -138,8 +138,7 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
     public ulong? ConfirmedDigest => IsUnconfirmed ? null : Digest;
 
     /// <summary>Returns the version that would be the last write of a record, if repairs did not count.</summary>
-    public static Sibling LastChangeIn(Container record) =>
-        record.Siblings.ToArray().OrderBy(static version => Read(version)?.ChangedAt ?? version.Dot.Time).Last();
+    public static Sibling LastChangeIn(Container record) => record.Siblings.ToArray().OrderBy(ChangeTimeOf).Last();
 
     /// <summary>Returns the value to store.</summary>
     public Value ToValue()
@@ -173,6 +172,8 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
 
         return new Value(bytes.WrittenMemory, HasRecords ? null : MediaTypes.OfPackedHead, (FieldsEndAt ?? ExpiresAt)?.ToDateTimeOffset());
     }
+
+    private static HybridTime ChangeTimeOf(Sibling version) => Read(version)?.ChangedAt ?? version.Dot.Time;
 
     private static ulong[] ReadGenerations(ref ByteReader from)
     {
@@ -212,7 +213,8 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
 
         var living = heads.FindAll(head => head.Generations.Any(generation => Lives(heads, generation, now)));
         var last = living.OrderBy(static head => head.ChangedAt).LastOrDefault();
-        return last is null ? heads.MaxBy(static head => head.ExpirySetAt) : Merged(heads, last.Type, now);
+        var changedAt = ChangeTimeOf(LastChangeIn(container)); // a repair replaces tombstones too, which an earlier string must not outlast
+        return last is null ? heads.MaxBy(static head => head.ExpirySetAt) : Merged(heads, last.Type, changedAt, now);
     }
 
     // Fields that one side has added keep a hash alive whose other fields have expired.
@@ -224,7 +226,7 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
     private static CollectionHead LastExpiryOf(List<CollectionHead> heads, ulong generation) =>
         heads.Where(head => head.Generations.Contains(generation)).OrderBy(static head => head.ExpirySetAt).Last();
 
-    private static CollectionHead Merged(List<CollectionHead> heads, KeyType type, UnixTime now)
+    private static CollectionHead Merged(List<CollectionHead> heads, KeyType type, HybridTime changedAt, UnixTime now)
     {
         var generations = heads
             .Where(head => head.Type == type)
@@ -246,7 +248,7 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
             Parents = Array.ConvertAll(ofRecords, static each => each.Parent),
             Digest = null,
             IsUnconfirmed = heads.Exists(static head => head.IsUnconfirmed),
-            ChangedAt = heads.Max(static head => head.ChangedAt),
+            ChangedAt = changedAt,
             FieldsEndAt = null,
             AwaitsUntil = heads.Max(static head => head.AwaitsUntil),
         };

@@ -2,7 +2,7 @@ using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Mutations;
 
-/// <summary>Mistakes in showing what a fallback has written (docs/protocols/collections.md, rules 8 and 9).</summary>
+/// <summary>Mistakes in showing what a fallback has written (docs/protocols/collections.md, rules 8 to 10).</summary>
 internal static class AfterFallbackMutations
 {
     private const string Scripted = "a majority has to read a fallback's write during its delivery; AfterFallbackTests has the case";
@@ -39,6 +39,11 @@ internal static class AfterFallbackMutations
                 "head-repaired-without-hold",
                 "A read writes a head without holding its key.",
                 new Edit(Opener, "if (repairsHead &&", "if (!IsPlanted && repairsHead &&")
+            ),
+            new(
+                "repair-counts-as-write",
+                "A head that a read or the tidier writes counts as a client's write.",
+                new Edit(Plan, "IsRepair = key.IsOnlyRepaired", "IsRepair = !IsPlanted && key.IsOnlyRepaired")
             ),
         }.Select(static mutation => mutation with { From = (int)Shape.FirstCollecting, MayEscape = Scripted }),
     ];
