@@ -90,10 +90,6 @@ internal static class Presentation
         return null;
     }
 
-    /// <summary>Returns the value of a version.</summary>
-    public static Value ValueOf(Sibling sibling) =>
-        new(sibling.Value, sibling.ContentType, sibling.ExpiresAt?.ToDateTimeOffset()) { ContentEncoding = sibling.ContentEncoding };
-
     /// <summary>Returns the version, value or tombstone, that was written with this request id; null if there is none.</summary>
     public static Sibling? WrittenBy(Guid requestId, Container container)
     {
@@ -192,4 +188,7 @@ internal static class Presentation
 
         return true;
     }
+
+    private static Value ValueOf(Sibling sibling) =>
+        new(sibling.Value, sibling.ContentType, sibling.ExpiresAt?.ToDateTimeOffset()) { ContentEncoding = sibling.ContentEncoding };
 }

@@ -339,14 +339,12 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     /// <summary>Gives the collection of a key another expiry.</summary>
     public void SetExpiry(Key key, DateTimeOffset? expiresAt) => Set(key, this[key].Content with { CollectionExpiresAt = expiresAt });
 
-    /// <summary>
-    /// Has a key written as it is, for no client, unless it has changed anyway. A <see cref="OpenKey.ValueBehindRepair"/> takes its place.
-    /// </summary>
+    /// <summary>Has a key written as it is, for no client, unless it has changed anyway.</summary>
     public void Repair(OpenKey key)
     {
         if (key.Changes == 0)
         {
-            Set(key.Key, key.ValueBehindRepair is { } value ? new KeyContent(value) : key.Content);
+            Set(key.Key, key.Content);
             key.IsOnlyRepaired = true;
         }
     }

@@ -53,9 +53,6 @@ internal class OpenKey(Key key, KeyContent found)
 
     /// <summary>True if the only change is that of <see cref="Keyspace.Repair"/>.</summary>
     public bool IsOnlyRepaired { get; set; }
-
-    /// <summary>A string that a client wrote after the collection's last change, and that only a repair hides; null if none.</summary>
-    public virtual Value? ValueBehindRepair => null;
 }
 
 /// <summary>The content of a key: a string, a collection, or nothing. A collection without elements counts as nothing.</summary>

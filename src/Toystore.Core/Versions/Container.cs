@@ -280,6 +280,9 @@ public sealed class Container
     internal Container Without(Predicate<Sibling> isGone) =>
         new(Array.FindAll(_siblings, sibling => sibling.Dot.Time > Context.Floor || !isGone(sibling)), Context, Packed);
 
+    /// <summary>Returns this container without the versions after one of its own. A merge with it removes them from any copy.</summary>
+    internal Container UpTo(Sibling last) => new(_siblings[..(Array.IndexOf(_siblings, last) + 1)], Context, Packed);
+
     /// <summary>True if a live version is of this kind.</summary>
     internal bool Has(ValueKind kind)
     {

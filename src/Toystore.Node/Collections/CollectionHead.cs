@@ -137,8 +137,15 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
     /// <summary>The digest of elements that a majority has stored; null if the head has no such digest.</summary>
     public ulong? ConfirmedDigest => IsUnconfirmed ? null : Digest;
 
-    /// <summary>Returns the version that would be the last write of a record, if repairs did not count.</summary>
-    public static Sibling LastChangeIn(Container record) => record.Siblings.ToArray().OrderBy(ChangeTimeOf).Last();
+    /// <summary>
+    /// Returns a record without the repairs that hide a string, if that string is its last real write (collections.md, rule 10). Returns
+    /// null if there are none.
+    /// </summary>
+    public static Container? WithoutOutdatedRepairs(Container record) =>
+        record.Siblings is [_, .., { Kind: ValueKind.Collection }]
+        && LastChangeIn(record) is { Kind: ValueKind.Bytes or ValueKind.Counter } last
+            ? record.UpTo(last)
+            : null;
 
     /// <summary>Returns the value to store.</summary>
     public Value ToValue()
@@ -172,6 +179,9 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
 
         return new Value(bytes.WrittenMemory, HasRecords ? null : MediaTypes.OfPackedHead, (FieldsEndAt ?? ExpiresAt)?.ToDateTimeOffset());
     }
+
+    // Returns the version that would be the last write, if repairs did not count.
+    private static Sibling LastChangeIn(Container record) => record.Siblings.ToArray().OrderBy(ChangeTimeOf).Last();
 
     private static HybridTime ChangeTimeOf(Sibling version) => Read(version)?.ChangedAt ?? version.Dot.Time;
 

@@ -166,6 +166,14 @@ internal sealed class CollectionTidier(
         }
 
         var (record, unknowing, _) = await parts.Replica.ReadAsync(key, _stopping.Token);
+        if (!unknowing && CollectionHead.WithoutOutdatedRepairs(record) is { } uncovered)
+        {
+            // This needs no dot, so the string keeps its place among later writes that have not arrived yet.
+            await parts.Replica.MergeAsync(key, uncovered, Durability.Os, completes: false);
+            Note(key, default);
+            return null;
+        }
+
         var isPlain = !isSuspect && record.Siblings is [{ Kind: ValueKind.Collection }];
         var head = CollectionHead.Of(record, UnixTime.From(parts.Time.GetUtcNow()));
         if (head is null && !unknowing && cache.Find(key) is { Loading.IsCompleted: true })

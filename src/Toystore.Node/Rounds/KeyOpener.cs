@@ -201,6 +201,9 @@ internal sealed class KeyOpener(
         // A read without a strict quorum may lack elements, but not because this node has failed to list its own.
         var hasFailedToLoad = !isWhole && (certainty > Certainty.Sloppy || cached is { IsLoaded: false });
         var content = isAlive ? new KeyContent(null, collection, head.ExpiresAt?.ToDateTimeOffset()) : default;
+
+        // An expired head is never swept while an earlier one without an expiry stands beside it.
+        var isUnsettled = isAlive ? head.ConfirmedDigest != digest || isUntidy : record.Siblings.Length > 1;
         return new StoredKey(key, content, record, isAlive && hasFailedToLoad ? Certainty.Alone : certainty)
         {
             Head = head,
@@ -214,8 +217,7 @@ internal sealed class KeyOpener(
             RepairsHead = loaded.RepairsHead,
             Version = VersionOf(record, isAlive, digest + (ulong)collection.ExpiredCount),
 
-            // An expired head is never swept while an earlier one without an expiry stands beside it.
-            IsUnsettled = isAlive ? head.ConfirmedDigest != digest || isUntidy : record.Siblings.Length > 1,
+            IsUnsettled = isUnsettled && CollectionHead.WithoutOutdatedRepairs(record) is null, // a new head would replace the string
         };
     }
 

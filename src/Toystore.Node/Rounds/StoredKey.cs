@@ -39,10 +39,6 @@ internal sealed class StoredKey(Key key, KeyContent found, Container record, Cer
     /// <summary>True if the head has to be written before the collection is shown (collections.md, rule 9).</summary>
     public bool RepairsHead { get; init; }
 
-    /// <inheritdoc/>
-    public override Value? ValueBehindRepair =>
-        Head is not null && CollectionHead.LastChangeIn(record) is { Kind: ValueKind.Bytes } write ? Presentation.ValueOf(write) : null;
-
     /// <summary>The stored element, or none, for each of its names that the round has changed; null if it has changed none.</summary>
     public Dictionary<Element, Element?>? Replaced { get; set; }
 }

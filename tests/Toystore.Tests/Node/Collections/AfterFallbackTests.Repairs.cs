@@ -50,6 +50,32 @@ public sealed partial class AfterFallbackTests
             }
         );
 
+    [Theory]
+    [InlineData("set {t} w", "get {t}", "w")]
+    [InlineData("del {t}", "exists {t}", "0")]
+    public void A_string_that_has_outlasted_a_repair_still_loses_to_a_later_write(string later, string read, string wanted) =>
+        RunWithArrival(
+            async (cluster, owners) =>
+            {
+                int[] standIns = [.. Enumerable.Range(0, 5).Except(owners)];
+                Join(cluster, owners[0], standIns[0]);
+                Assert.Equal("OK", await cluster.CallAsync(owners[0], "set {t} v"));
+                await cluster.PassAsync(50);
+                await AskPairAsync(cluster, owners[1], owners[2], "scard {t}");
+                await cluster.PassAsync(50);
+
+                // The stand-in with the string joins the majority, while the smaller side writes again.
+                cluster.Heal();
+                cluster.Part(owners[0], standIns[1]);
+                Assert.Contains(await cluster.CallAsync(owners[0], later), (string[])["OK", "1"]);
+                await cluster.PassAsync(20_000);
+                Assert.Equal("v", await cluster.CallAsync(owners[2], "get {t}"));
+                cluster.Heal();
+                await cluster.PassAsync(20_000);
+                Assert.Equal(wanted, await cluster.CallAsync(owners[2], read));
+            }
+        );
+
     [Fact]
     public void A_read_repairs_the_head_although_its_collection_is_evicted_after_each_round() =>
         RunWithArrival(
