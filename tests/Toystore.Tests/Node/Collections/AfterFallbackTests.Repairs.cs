@@ -1,4 +1,5 @@
 using Toystore.Storage;
+using Toystore.Tests.Node.Watching;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Collections;
@@ -73,6 +74,21 @@ public sealed partial class AfterFallbackTests
                 cluster.Heal();
                 await cluster.PassAsync(20_000);
                 Assert.Equal(wanted, await cluster.CallAsync(owners[2], read));
+            }
+        );
+
+    [Fact]
+    public void A_watch_reports_the_string_that_a_repair_had_hidden() =>
+        RunWithArrival(
+            async (cluster, owners) =>
+            {
+                using var watcher = await TestWatcher.StartAsync(cluster, owners[1], "{t}", new() { IncludesValues = true });
+                Join(cluster, owners[0], StandInOf(owners));
+                Assert.Equal("OK", await cluster.CallAsync(owners[0], "set {t} v"));
+                await cluster.PassAsync(50);
+                await AskPairAsync(cluster, owners[1], owners[2], "scard {t}");
+                cluster.Heal();
+                Assert.Equal("written {t} v", (await watcher.TakeAsync(20_000))[^1]);
             }
         );
 
