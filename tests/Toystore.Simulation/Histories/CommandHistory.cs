@@ -277,8 +277,8 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
             .Where(command.MayHaveWritten)
             .ToList();
         var own = command.Items.SelectMany(static item => item.Versions).ToList();
-        var isOneBatch = own.Count > 0 && own.Count == command.Items.Count && own.TrueForAll(static version => version.Batch.Count > 1);
-        var until = isOneBatch ? own[0].Batch[^1].Moment : long.MaxValue;
+        var isBatched = own.Count > 0 && own.Count == command.Items.Count && own.TrueForAll(static version => version.Batch.Count > 1);
+        var until = isBatched ? own.Max(static version => version.Batch[^1].Moment) : long.MaxValue; // a stand-in stores keys one by one
         var holders = history
             .Ledger.OwnersOf(command.Key, Group.Voters)
             .Count(owner =>

@@ -42,6 +42,10 @@ public sealed class SeedTests
         AssertPasses(seed, reaches: ["its disk is rolled back", SlotsAreLost, SlotsAreRefilled]);
 
     [Fact]
+    public void An_owner_with_one_key_of_a_stand_ins_transaction_does_not_count_as_having_the_other() =>
+        AssertPasses(15_890_427, reaches: ["first keeps packed m6.15", "spop {b}set: []"]);
+
+    [Fact]
     public void The_bank_survives_flipped_bits() => AssertPasses(26_500_002, reaches: [RecordIsDamaged, "everything is mended"]);
 
     [Fact]
