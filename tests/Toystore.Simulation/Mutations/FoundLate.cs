@@ -13,7 +13,7 @@ internal static class FoundLate
         ["actor-survives-restart"] = 11_002_284,
         ["always-run-again"] = 25_000_856,
         ["answered-when-chosen"] = 25_000_002,
-        ["arrivals-ignored"] = 15_000_725,
+        ["arrivals-ignored"] = 34_500_002,
         ["backup-reads-no-hints"] = 19_000_037,
         ["ballots-not-compared"] = 25_001_401,
         ["batch-asks-for-no-last"] = 11_000_404,
