@@ -232,10 +232,14 @@ internal sealed partial class Replica(
             Known?.NoteIncomplete(place.Key);
         }
 
+        var dropsRepair =
+            after.Siblings.Length < before.Siblings.Length && before.Has(ValueKind.Collection) && before.Context.Covers(after.Context);
+
         // The removal of an element writes the head of its collection again.
         makesRoom =
             isNothing
             || next.Container.IsTombstone
+            || dropsRepair
             || (next.Container.Has(ValueKind.Collection) && held.Container.Has(ValueKind.Collection) && !AddsPacked(before, after));
         byte[]? record = isNothing
             ? default

@@ -190,7 +190,8 @@ internal sealed class KeyOpener(
         var collection = cached?.Collection ?? head.Unpack(record);
         var digest = cached?.Digest ?? 0;
         var isUntidy = collection is { Count: 0 } or { ExpiredCount: > 0 };
-        if (isAlive && isUntidy)
+        var hidesString = CollectionHead.WithoutOutdatedRepairs(record) is not null;
+        if ((isAlive && isUntidy) || hidesString)
         {
             tidier.Note(key);
         }
@@ -217,7 +218,7 @@ internal sealed class KeyOpener(
             RepairsHead = loaded.RepairsHead,
             Version = VersionOf(record, isAlive, digest + (ulong)collection.ExpiredCount),
 
-            IsUnsettled = isUnsettled && CollectionHead.WithoutOutdatedRepairs(record) is null, // a new head would replace the string
+            IsUnsettled = isUnsettled && !hidesString, // a new head would replace the string
         };
     }
 

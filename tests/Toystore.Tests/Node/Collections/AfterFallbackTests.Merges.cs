@@ -1,3 +1,6 @@
+using Toystore.Storage;
+using Toystore.Tests.Node.Worlds;
+
 namespace Toystore.Tests.Node.Collections;
 
 /// <content>The tidier's merge of concurrent heads is a repair (collections.md, rule 10), whether or not elements are packed.</content>
@@ -14,8 +17,32 @@ public sealed partial class AfterFallbackTests
     public void A_SET_loses_to_a_later_DEL_whose_tombstone_a_merge_has_replaced() =>
         AssertAfterMerge("1 sadd {t} b; 0 set {t} v; 2 del {t}", "sismember {t} b", "1");
 
+    [Fact]
+    public void Full_disks_drop_a_repair_that_hides_a_string() =>
+        AssertAfterMerge("1 sadd {t} b; 2 sadd {t} c; 0 set {t} v", "get {t}", "v", async (cluster, owners) =>
+        {
+            Assert.Equal("WRONGTYPE", await cluster.CallAsync(owners[0], "get {t}"));
+            cluster.Nodes.ForEach(static node =>
+                node.Store.Rule = static batch =>
+                    batch.MakesRoom || batch.Changes[0].Key.Area == StoreArea.System ? StoreWrite.Done : StoreWrite.Full
+            );
+        });
+
+    [Fact]
+    public void A_read_after_a_restart_has_a_repair_dropped_that_hides_a_string() =>
+        AssertAfterMerge("1 sadd {t} b; 2 sadd {t} c; 0 set {t} v", "get {t}", "v", async (cluster, owners) =>
+        {
+            Assert.Equal("WRONGTYPE", await cluster.CallAsync(owners[0], "get {t}"));
+            await cluster.PassAsync(20);
+            await Task.WhenAll(owners.Select(cluster.StopAsync));
+            await Task.WhenAll(owners.Select(cluster.StartAsync));
+            await cluster.PassAsync(20_000);
+            await cluster.CallAsync(owners[2], "scard {t}");
+        });
+
     // Each write begins with the number of the owner that takes it, with a stand-in. Owners 1 and 2 merge theirs before owner 0 is back.
-    private static void AssertAfterMerge(string writes, string read, string wanted) => Unpacked.RunAlsoPacked(Five, async cluster =>
+    private static void AssertAfterMerge(string writes, string read, string wanted, Func<TestCluster, int[], Task>? whenHealed = null) =>
+        Unpacked.RunAlsoPacked(Five, async cluster =>
         {
             var owners = cluster.OwnersOf("{t}");
             int[] standIns = [.. Enumerable.Range(0, 5).Except(owners)];
@@ -32,6 +59,7 @@ public sealed partial class AfterFallbackTests
             Assert.Equal("1", await AskPairAsync(cluster, owners[1], owners[2], "sismember {t} b"));
             await cluster.PassAsync(5000);
             cluster.Heal();
+            await (whenHealed?.Invoke(cluster, owners) ?? Task.CompletedTask);
             await cluster.PassAsync(20_000);
             Assert.Equal(wanted, await cluster.CallAsync(owners[2], read));
         });
