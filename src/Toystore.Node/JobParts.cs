@@ -25,6 +25,7 @@ internal sealed class JobParts
     )
     {
         var (parts, coordinator, seams) = (requests.Coordination, requests.Coordinator, basis.Seams);
+        Events = new LeaderEvents(seams.Log, seams.Time);
         Reloads = new CollectionReloads(seams.Log, seams.Time);
         Cache = new CollectionCache(seams.CollectionCacheBytes, seams.Heap, Reloads, seams.Time);
         Local = new LocalElements(seams.Store, copies.Replica, copies.Floors);
@@ -70,7 +71,7 @@ internal sealed class JobParts
             new Voter(parts, copies.Votes, copies.Known, copies.Marks, copies.Floors.Loaded)
         )
         {
-            Events = new LeaderEvents(seams.Log, seams.Time),
+            Events = Events,
             Ahead = seams.BallotsAhead,
         };
         requests.Router.Leader = Leader = new Leader(leader, Voting);
@@ -106,6 +107,9 @@ internal sealed class JobParts
 
     /// <summary>This node as the leader of slots.</summary>
     public Leader Leader { get; }
+
+    /// <summary>Logs and counts changes of leadership.</summary>
+    public LeaderEvents Events { get; }
 
     /// <summary>Runs the commands of this node's clients.</summary>
     public CommandRouter Commands { get; }

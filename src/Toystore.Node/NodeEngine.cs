@@ -132,6 +132,9 @@ internal sealed class NodeEngine : IAsyncDisposable
     /// <summary>The number of times that a collection was loaded again after an eviction.</summary>
     public long CollectionReloads => _jobs.Reloads.Count;
 
+    /// <summary>The number of interrupted atomic operations that this node has recovered.</summary>
+    public long Recoveries => _jobs.Events.Recoveries;
+
     /// <summary>The cluster as backups read it and restores write it.</summary>
     public IClusterBackup Backup { get; }
 

@@ -19,6 +19,9 @@ internal sealed class LeaderEvents(ILogger logger, TimeProvider time)
     private Occurrences _loans;
     private Occurrences _returns;
 
+    /// <summary>The number of open votes that were proposed again.</summary>
+    public long Recoveries => Interlocked.Read(ref _recoveries.Count);
+
     /// <summary>Notes a new ballot in a slot that has had a leader before.</summary>
     public void NoteTakeover(Slot slot, NodeId leader)
     {

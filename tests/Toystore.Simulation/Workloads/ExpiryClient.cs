@@ -26,6 +26,8 @@ internal sealed class ExpiryClient(World world)
     private Subscriber? _subscriber;
     private bool _isOver;
 
+    private long Recoveries => world.Nodes.Sum(static node => node.Engine?.Recoveries ?? 0);
+
     /// <summary>Writes until a tick of the loop, and listens until <see cref="EndAsync"/> has ended.</summary>
     public Task RunAsync(long until) => Task.WhenAll(ListenAsync(), WriteAsync(until));
 
@@ -101,6 +103,7 @@ internal sealed class ExpiryClient(World world)
             return;
         }
 
+        var recoveries = Recoveries;
         while (world.Nodes.Exists(each => each.Clock.GetUtcNow() <= end))
         {
             await world.Loop.PassAsync(Step / 10);
@@ -115,7 +118,9 @@ internal sealed class ExpiryClient(World world)
 
         await world.Loop.PassAsync(Calm);
         Expect(hasKey, key);
-        Expect(hasField, hash);
+
+        // Even without a fault, a short timeout may interrupt the round that removes the field. Its events are not recovered with it.
+        Expect(hasField && Recoveries == recoveries, hash);
 
         void Expect(bool isWritten, Key expired)
         {

@@ -46,6 +46,10 @@ public sealed class SeedTests
         AssertPasses(15_890_427, reaches: ["first keeps packed m6.15", "spop {b}set: []"]);
 
     [Fact]
+    public void The_removal_of_an_expired_field_may_time_out_and_be_recovered_without_its_event() =>
+        AssertPasses(27_890_067, reaches: ["Recovering an interrupted atomic operation in slot 485"]);
+
+    [Fact]
     public void The_bank_survives_flipped_bits() => AssertPasses(26_500_002, reaches: [RecordIsDamaged, "everything is mended"]);
 
     [Fact]
