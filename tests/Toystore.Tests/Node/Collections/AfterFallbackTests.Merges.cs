@@ -32,7 +32,11 @@ public sealed partial class AfterFallbackTests
     public void A_read_after_a_restart_has_a_repair_dropped_that_hides_a_string() =>
         AssertAfterMerge("1 sadd {t} b; 2 sadd {t} c; 0 set {t} v", "get {t}", "v", async (cluster, owners) =>
         {
-            Assert.Equal("WRONGTYPE", await cluster.CallAsync(owners[0], "get {t}"));
+            foreach (var owner in owners)
+            {
+                Assert.Equal("WRONGTYPE", await cluster.CallAsync(owner, "get {t}"));
+            }
+
             await cluster.PassAsync(20);
             await Task.WhenAll(owners.Select(cluster.StopAsync));
             await Task.WhenAll(owners.Select(cluster.StartAsync));
