@@ -6,7 +6,7 @@ namespace Toystore.EndToEnd;
 public sealed class AtomicTests : LocalClusterTests
 {
     [Fact]
-    public async Task No_number_is_won_twice_and_no_transfer_is_there_in_part_when_nodes_die_hang_lose_their_disk_join_and_leave()
+    public async Task Increments_and_transfers_stay_atomic_when_nodes_die_hang_lose_their_disk_join_and_leave()
     {
         var cluster = await StartClusterAsync(new ClusterShape(4));
         using var bank = new BankLoad(token: null, Cancel);
@@ -44,7 +44,7 @@ public sealed class AtomicTests : LocalClusterTests
 
     [Fact]
     [Smoke]
-    public async Task No_number_is_won_twice_and_no_transfer_is_there_in_part_when_partitions_come_and_heal()
+    public async Task Increments_and_transfers_stay_atomic_when_partitions_come_and_heal()
     {
         var dev = await StartAsync();
         using var bank = new BankLoad(token: null, Cancel);
@@ -69,7 +69,7 @@ public sealed class AtomicTests : LocalClusterTests
     }
 
     [Fact]
-    public async Task No_number_is_won_twice_and_no_transfer_is_there_in_part_when_the_hub_is_cut_off_one_way()
+    public async Task Increments_and_transfers_stay_atomic_when_the_hub_is_cut_off_one_way()
     {
         const string token = "known-to-all-three-nodes";
         var network = KeepLongest(await PrivateNetwork.CreateAsync(Cancel));

@@ -17,7 +17,7 @@ public sealed class ElasticTests : RealProcessTests
     private long _since = TimeProvider.System.GetTimestamp();
 
     [Fact]
-    public async Task Members_join_leave_are_replaced_and_removed_under_load_and_nothing_is_lost_nothing_is_back_and_no_request_fails_twice()
+    public async Task Membership_changes_under_load_lose_no_write_undo_no_delete_and_fail_no_request_twice()
     {
         var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os" });
         var history = new WriteHistory();

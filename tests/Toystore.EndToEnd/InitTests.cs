@@ -60,7 +60,7 @@ public sealed class InitTests : RealProcessTests
     }
 
     [Fact]
-    public async Task Kubernetes_own_tool_puts_the_manifests_together()
+    public async Task Kubectl_kustomize_accepts_the_generated_manifests()
     {
         (await ToystoreAsync("init", Root, "--for", "kubernetes")).Expect(0);
         var manifests = (await Keep(RunningProcess.Start("kubectl", ["kustomize", Root])).EndAsync(Cancel)).Expect(0).Output; // talks to no cluster

@@ -32,7 +32,7 @@ public sealed class JoinTests : RealProcessTests
     }
 
     [Fact]
-    public async Task A_member_that_was_removed_comes_back_as_another_and_brings_nothing_back_that_was_deleted()
+    public async Task A_removed_member_rejoins_under_a_new_id_and_revives_no_deleted_key()
     {
         var cluster = await StartClusterAsync(new ClusterShape(4));
         (await cluster[1].RunAsync("put", "deleted", "old")).Expect(0);

@@ -102,7 +102,7 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
     [InlineData("Toystore.Core", "eggs\nmilk\n")]
     [InlineData("Toystore.Storage", "hello\n")]
     [InlineData("Toystore.Node", "\nhello\n")]
-    public async Task A_program_prints_what_it_should(string package, string printed) =>
+    public async Task A_program_that_uses_a_package_prints_the_expected_output(string package, string printed) =>
         Assert.Contains(printed, (await Keep(feed.Start(package)).EndAsync(Cancel)).Expect(0).Output, StringComparison.Ordinal);
 
     [Fact]
@@ -133,7 +133,7 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
     }
 
     [Fact]
-    public async Task The_program_of_the_page_for_applications_keeps_and_updates_an_object()
+    public async Task The_sample_from_the_application_guide_stores_and_updates_an_object()
     {
         using var browser = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{FreePorts.Take(1)[0]}") };
         Keep(feed.Start(PackageFeed.Page, "--urls", $"{browser.BaseAddress}", "--environment", "Development"));

@@ -65,7 +65,7 @@ public sealed class ReadmeTests : RealProcessTests
     }
 
     [Fact]
-    public async Task The_requests_of_the_page_on_http_are_served()
+    public async Task The_curl_examples_in_the_HTTP_guide_work()
     {
         Machine.RequireProgram("curl");
         var cluster = await StartClusterAsync(new ClusterShape(2) { Durability = "os" });

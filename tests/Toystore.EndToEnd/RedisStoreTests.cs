@@ -53,7 +53,7 @@ public sealed class RedisStoreTests : RealProcessTests
     }
 
     [Fact]
-    public async Task A_directory_beside_a_store_of_ones_own_is_refused()
+    public async Task A_data_directory_together_with_a_custom_store_is_refused()
     {
         using var host = Node(options => options.DataDirectory = Root);
         var problem = Assert.Single((await Assert.ThrowsAnyAsync<OptionsValidationException>(() => host.StartAsync(Cancel))).Failures);

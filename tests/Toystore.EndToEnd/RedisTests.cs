@@ -34,7 +34,7 @@ public sealed class RedisTests : RealProcessTests
 
     // The same by both doors: who asks, who is closed, and what is answered.
     [Fact]
-    public async Task Clients_are_silenced_closed_and_held_back_as_by_redis()
+    public async Task CLIENT_REPLY_KILL_and_PAUSE_behave_as_in_Redis()
     {
         var cluster = await StartClusterAsync(new ClusterShape(1) { N = 1, Durability = "os" });
         var answers = new List<string>();

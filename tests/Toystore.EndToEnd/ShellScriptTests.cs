@@ -47,7 +47,7 @@ public sealed partial class ShellScriptTests : RealProcessTests
         Assert.All(Scripts, script => Assert.DoesNotMatch(NotOnMacOS(), File.ReadAllText(Path.Combine(Dotnet.Repository, script))));
 
     [Fact]
-    public async Task The_first_run_outlasts_a_quiet_build_with_the_read_of_bash_3()
+    public async Task The_first_run_keeps_waiting_for_a_silent_build_when_read_times_out_as_in_bash_3()
     {
         // The first read times out, with the same status as at the end of the input.
         Write("bashrc", """read() { [ -n "${waited:-}" ] || { waited=yes; SECONDS=$((SECONDS + 8)); return 1; }; builtin read "$@"; }""");

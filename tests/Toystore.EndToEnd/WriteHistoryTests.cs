@@ -40,7 +40,7 @@ public sealed class WriteHistoryTests
     [InlineData(false, true, null, "beside", "two")]
     [InlineData(false, false, "'two' was acknowledged and is lost", "beside")]
     [InlineData(false, false, null, "beside", "two")]
-    public void A_delete_shows_as_nothing_and_replaces_what_it_has_seen(
+    public void A_delete_allows_an_empty_read_and_replaces_the_values_that_it_has_seen(
         bool isAcknowledged,
         bool? isUnknown,
         string? problem,

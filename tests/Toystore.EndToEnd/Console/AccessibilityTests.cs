@@ -43,7 +43,7 @@ public sealed class AccessibilityTests : LocalClusterTests
     private Browser.Visit _visit = null!;
 
     [Fact]
-    public async Task Everybody_can_use_every_page_also_with_a_dead_node_a_dialog_and_several_values()
+    public async Task Every_page_passes_the_accessibility_checks_even_with_a_dead_node_a_dialog_or_siblings()
     {
         var axe = await InstallAxeAsync();
         await StartAsync();

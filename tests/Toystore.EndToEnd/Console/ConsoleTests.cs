@@ -31,7 +31,7 @@ public sealed class ConsoleTests : RealProcessTests
     }
 
     [Fact]
-    public async Task A_chart_says_its_values_at_the_moment_under_the_pointer_or_chosen_by_keys()
+    public async Task A_chart_shows_its_values_at_the_time_chosen_with_the_pointer_or_the_arrow_keys()
     {
         var cluster = await StartClusterAsync(new ClusterShape(1));
         await using var browser = await Browser.StartAsync();
@@ -110,7 +110,7 @@ public sealed class ConsoleTests : RealProcessTests
     }
 
     [Fact]
-    public async Task A_page_of_the_only_node_goes_on_when_that_is_back_also_after_hours()
+    public async Task A_page_reloads_when_its_only_node_returns_even_after_Blazor_has_given_up()
     {
         var cluster = await StartClusterAsync(new ClusterShape(1));
         await using var browser = await Browser.StartAsync();
@@ -135,7 +135,7 @@ public sealed class ConsoleTests : RealProcessTests
     }
 
     [Fact]
-    public async Task Siblings_are_made_one_value_by_hand()
+    public async Task A_user_can_merge_siblings_into_one_value()
     {
         var cluster = await StartClusterAsync(new ClusterShape(3));
         await using var browser = await Browser.StartAsync();

@@ -84,7 +84,7 @@ public sealed class KeysTests : RealProcessTests
     }
 
     [Fact]
-    public async Task Names_are_told_apart_by_their_spaces_bytes_stay_what_they_are_and_a_list_is_made_anew()
+    public async Task The_keys_page_preserves_spaces_in_names_and_binary_values_and_can_refresh_its_list()
     {
         var cluster = await StartClusterAsync(new ClusterShape(1));
         using var client = cluster[1].Connect();

@@ -9,7 +9,7 @@ public sealed class UsersTests : RealProcessTests
     private const string Token = "the-token-of-this-cluster";
 
     [Fact]
-    public async Task An_admin_adds_a_user_who_sees_only_its_keys_and_is_out_when_it_is_removed()
+    public async Task A_user_added_by_an_admin_sees_only_its_keys_and_is_logged_out_when_removed()
     {
         var cluster = NewCluster(
             new ClusterShape(1)

@@ -58,7 +58,7 @@ public sealed class ToystoreDistributedCacheTests
         });
 
     [Fact]
-    public void An_entry_ends_when_its_time_is_over() =>
+    public void An_entry_expires_at_its_relative_or_absolute_expiration() =>
         TestCluster.Run(async cluster =>
         {
             var cache = CacheAt(cluster, 0);

@@ -17,7 +17,7 @@ public sealed class ClientAccessTests : IDisposable
     [InlineData("utf-8", "\n")]
     [InlineData("utf-8", "\r\n")]
     [InlineData("utf-16", "\r\n")]
-    public async Task A_certificate_is_read_in_any_encoding_that_is_marked(string encoding, string lineEnd)
+    public async Task A_certificate_file_is_read_in_any_encoding_with_a_byte_order_mark(string encoding, string lineEnd)
     {
         using var certificate = Certificate();
         var pem = certificate.ExportCertificatePem().ReplaceLineEndings(lineEnd) + lineEnd;
@@ -27,7 +27,7 @@ public sealed class ClientAccessTests : IDisposable
     }
 
     [Fact]
-    public async Task A_file_without_a_certificate_in_pem_is_refused_with_the_way_to_one()
+    public async Task A_DER_certificate_is_refused_with_the_command_that_converts_it_to_PEM()
     {
         using var certificate = Certificate();
         await File.WriteAllBytesAsync(_file, certificate.Export(X509ContentType.Cert), TestContext.Current.CancellationToken);
@@ -50,7 +50,7 @@ public sealed class ClientAccessTests : IDisposable
     [InlineData("\uFEFF{0}\r\n")]
     [InlineData("127.0.0.1:1\n{0}\n")]
     [InlineData("{0};127.0.0.1:1")]
-    public async Task Nodes_and_a_token_are_taken_from_the_environment_as_a_file_has_them(string nodes)
+    public async Task Node_and_token_variables_may_contain_line_ends_and_a_byte_order_mark(string nodes)
     {
         await using var node = await ScriptedNode.StartAsync(200, "v", ("Toystore-Context", "c"));
         var terminal = new TestTerminal();

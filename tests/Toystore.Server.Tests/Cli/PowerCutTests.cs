@@ -30,7 +30,7 @@ public sealed class PowerCutTests : IDisposable
     }
 
     [Fact]
-    public async Task The_files_of_a_new_cluster_are_there_once_they_are_said_to_be()
+    public async Task The_files_of_a_new_cluster_survive_a_power_cut_right_after_init()
     {
         var directory = _disk["new/cluster"];
         await InitAsync(directory);

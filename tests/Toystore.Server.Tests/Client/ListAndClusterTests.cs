@@ -81,7 +81,7 @@ public sealed class ListAndClusterTests
     }
 
     [Fact]
-    public async Task Repairs_are_asked_for_and_ordered_of_one_slot_or_all()
+    public async Task The_client_fetches_the_repair_report_of_a_slot_and_starts_a_full_repair()
     {
         await using var node = await ScriptedNode.StartAsync(
             200,
@@ -101,7 +101,7 @@ public sealed class ListAndClusterTests
     }
 
     [Fact]
-    public async Task Changes_are_ordered_and_their_moves_are_asked_for()
+    public async Task The_client_posts_a_cluster_change_and_fetches_its_moves()
     {
         await using var node = await ScriptedNode.StartAsync(context =>
             ScriptedNode.WriteAsync(
@@ -124,7 +124,7 @@ public sealed class ListAndClusterTests
     }
 
     [Fact]
-    public async Task A_read_that_stand_ins_answered_says_so_and_a_strict_one_asks_for_none()
+    public async Task The_client_sends_the_sloppy_option_and_reports_how_many_stand_ins_answered()
     {
         await using var node = await ScriptedNode.StartAsync(200, "v", ("Toystore-Context", "c"), ("Toystore-Stand-Ins", "2"));
         using var client = Client(node.Address);

@@ -25,7 +25,7 @@ public sealed class NodeTurnsTests
     }
 
     [Fact]
-    public void Owners_come_first_in_turn_or_in_their_order_and_nobody_is_asked_twice()
+    public void Owners_are_tried_first_in_rotating_or_fixed_order_and_no_node_is_tried_twice()
     {
         var turns = Of("a", "b");
         Uri[] owners = [Node('x'), Node('b'), Node('y')];

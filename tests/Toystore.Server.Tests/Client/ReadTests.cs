@@ -195,7 +195,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task With_nobody_there_a_read_is_unavailable()
+    public async Task A_read_is_unavailable_if_no_node_is_reachable()
     {
         using var client = Client(BrokenNode.Nobody());
         Assert.IsType<ReadOutcome.Unavailable>(await client.GetAsync("k", cancellationToken: Token));

@@ -111,7 +111,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Nonsense_is_invalid()
+    public async Task A_400_response_gives_an_invalid_outcome_with_its_reason()
     {
         await using var node = await ScriptedNode.StartWithProblemAsync(400, "invalid");
         using var client = Client(node.Address);
@@ -221,7 +221,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task With_nobody_there_a_write_is_not_done()
+    public async Task A_write_is_not_done_if_no_node_is_reachable()
     {
         using var client = Client(BrokenNode.Nobody(), BrokenNode.Nobody());
         Assert.Equal(

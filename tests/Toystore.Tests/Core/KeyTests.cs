@@ -17,7 +17,7 @@ public sealed class KeyTests
     }
 
     [Fact]
-    public void Bytes_that_are_no_key_are_named_in_the_error() =>
+    public void The_error_for_an_overlong_key_gives_its_length() =>
         Assert.Contains(
             "this one has 4097",
             Assert.Throws<ArgumentException>(() => Key.From(new byte[4097])).Message,
@@ -25,7 +25,7 @@ public sealed class KeyTests
         );
 
     [Fact]
-    public void An_empty_text_is_no_key() => Assert.Throws<ArgumentException>(() => Key.From(""));
+    public void An_empty_string_is_refused_as_a_key() => Assert.Throws<ArgumentException>(() => Key.From(""));
 
     [Fact]
     public void Text_becomes_its_utf8_bytes() => Assert.Equal("h\u00e9"u8, Key.From("h\u00e9").Span);
@@ -46,7 +46,7 @@ public sealed class KeyTests
             );
 
     [Fact]
-    public void Half_a_character_has_three_bytes_as_its_neighbours_have()
+    public void A_lone_surrogate_is_encoded_in_three_bytes()
     {
         Assert.Equal([0x61, 0xed, 0xa0, 0xbd, 0x62], Key.From("a\ud83db").Span.ToArray());
         Assert.Equal([0xed, 0xb8, 0x80, 0xed, 0xa0, 0xbd], Key.From("\ude00\ud83d").Span.ToArray());

@@ -47,7 +47,7 @@ public sealed class BrokenRuleTests
 
     [Theory]
     [MemberData(nameof(Scenes))]
-    public void A_scene_ends_well_with_the_rule_and_badly_without(string scene, string broken)
+    public void A_scene_violates_an_invariant_only_when_its_rule_is_broken(string scene, string broken)
     {
         Assert.Null(World.Play(scene, Broken.Nothing));
         Assert.NotNull(World.Play(scene, Enum.Parse<Broken>(broken)));

@@ -14,7 +14,7 @@ public sealed class ModelTests
     [InlineData(false)]
     [InlineData(true)]
     [Slow]
-    public void No_run_breaks_a_promise(bool hasMoves)
+    public void Random_runs_violate_no_invariant(bool hasMoves)
     {
         var first = Setting("TOYSTORE_MODEL_SEED", 0);
         var runs = Setting("TOYSTORE_MODEL_RUNS", RunsByDefault);
@@ -41,7 +41,7 @@ public sealed class ModelTests
     }
 
     [Fact]
-    public void Runs_with_moves_exercise_them()
+    public void Runs_with_moves_exercise_joins_removals_and_cancellations()
     {
         var runs = Run300(true);
         Assert.True(runs.Sum(run => run.Moves) > 300);

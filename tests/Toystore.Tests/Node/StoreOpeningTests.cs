@@ -60,7 +60,7 @@ public sealed class StoreOpeningTests : IDisposable
     }
 
     [Fact]
-    public async Task A_damaged_store_is_set_aside_whole_and_an_empty_one_opens_that_says_what_it_lost_until_that_is_noted()
+    public async Task A_damaged_store_is_set_aside_and_its_empty_replacement_reports_the_loss_until_it_is_recorded()
     {
         await WriteAsync();
         var files = Directory.GetFiles(Shard(_temporary["store"])).Select(Path.GetFileName).ToHashSet();
@@ -84,7 +84,7 @@ public sealed class StoreOpeningTests : IDisposable
     }
 
     [Fact]
-    public async Task Where_no_other_owner_could_give_it_back_nothing_is_set_aside()
+    public async Task A_damaged_store_is_not_set_aside_if_there_are_no_other_owners()
     {
         await WriteAsync();
         Damage();

@@ -79,7 +79,7 @@ public sealed class WrappingStoreTests : IDisposable
     }
 
     [Fact]
-    public async Task What_a_crash_after_the_wrapping_left_is_erased_at_the_next_start()
+    public async Task Plain_secrets_left_by_a_crash_after_wrapping_are_erased_at_the_next_start()
     {
         await WriteAsync(null);
         await using (var raw = Plain())

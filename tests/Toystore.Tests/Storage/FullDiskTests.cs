@@ -182,7 +182,7 @@ public sealed class FullDiskTests : IDisposable
     }
 
     [Fact]
-    public async Task A_store_that_had_no_room_at_all_removes_again_before_its_whole_reserve_is_free()
+    public async Task A_store_opened_on_a_full_disk_accepts_deletes_before_its_whole_reserve_is_free()
     {
         await Open(reserve: 0).DisposeAsync();
         _disk.Fill();

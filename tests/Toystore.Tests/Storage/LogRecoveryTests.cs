@@ -93,7 +93,7 @@ public sealed class LogRecoveryTests : IAsyncDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Logs_that_are_deleted_after_a_clean_stop_or_before_it_take_nothing_with_them(bool isRunning)
+    public async Task Deleting_the_logs_before_or_after_a_clean_stop_loses_no_writes(bool isRunning)
     {
         await WriteAsync();
         await (isRunning ? default : _store!.DisposeAsync());
@@ -204,7 +204,7 @@ public sealed class LogRecoveryTests : IAsyncDisposable
     [InlineData(Page, false)]
     [InlineData(Sector, true)]
     [InlineData(Page, true)]
-    public async Task Any_part_of_what_was_written_since_the_last_sync_may_be_missing(int missing, bool isSyncUnderWay)
+    public async Task A_hole_in_the_log_after_the_last_sync_loses_no_synced_write(int missing, bool isSyncUnderWay)
     {
         // The system writes the pages of a file in any order, and the disk the sectors of a page.
         var synced = (await WriteAsync())[^1];
@@ -236,7 +236,7 @@ public sealed class LogRecoveryTests : IAsyncDisposable
     [Theory]
     [InlineData(Sector)]
     [InlineData(Page)]
-    public async Task Whatever_is_missing_from_before_a_sync_that_ended_is_damage(int missing)
+    public async Task A_hole_in_the_log_before_a_completed_sync_is_reported_as_damage(int missing)
     {
         // The first sync has brought to disk what came before it, and the mark of the second one says so.
         _store = Open(_temporary["store"]);

@@ -16,7 +16,7 @@ public sealed class PowerCutTests : IDisposable
     public void Dispose() => _disk.Dispose();
 
     [Fact]
-    public void A_small_file_is_there_with_all_that_is_in_it_and_so_are_its_new_directories()
+    public void A_small_file_and_its_new_directories_survive_a_power_cut()
     {
         foreach (var text in (string[])["one", "two"])
         {

@@ -100,7 +100,7 @@ public sealed class RecordFormatTests
     [Theory]
     [InlineData(RecordFlags.None)]
     [InlineData(RecordFlags.Incomplete)]
-    public void A_large_record_comes_back_and_its_head_says_all_but_the_values(RecordFlags flags)
+    public void A_large_record_round_trips_and_its_head_has_everything_but_the_values(RecordFlags flags)
     {
         var record = RecordFormat.Encode(Place, Large, flags, level: 2);
         Assert.True(RecordFormat.TryDecode(Place, record, out var container, out var read));
@@ -149,7 +149,7 @@ public sealed class RecordFormatTests
     }
 
     [Fact]
-    public void Stores_of_level_1_and_small_values_keep_their_form()
+    public void The_large_record_format_is_not_used_at_level_1_or_for_small_values()
     {
         Assert.Equal(RecordFormat.Encode(Place, Large, RecordFlags.None), RecordFormat.Encode(Place, Large, RecordFlags.None, level: 1));
         Assert.Equal(RecordFormat.Encode(Place, Sample, RecordFlags.None), RecordFormat.Encode(Place, Sample, RecordFlags.None, level: 2));
@@ -193,7 +193,7 @@ public sealed class RecordFormatTests
     }
 
     [Fact]
-    public void A_system_record_comes_back_and_is_no_container()
+    public void A_system_record_round_trips_and_does_not_decode_as_a_container()
     {
         var key = StoreKey.System("self");
         var record = SystemRecord.Encode(key, [1, 2, 3]);

@@ -42,7 +42,7 @@ public abstract partial class StoreConformance
     }
 
     [Fact]
-    public async Task Keys_that_begin_with_the_highest_byte_are_found_by_it()
+    public async Task A_prefix_of_FF_bytes_finds_its_keys()
     {
         var store = Open();
         Key[] keys = [Key.From(new byte[] { 0xFE }), Key.From(new byte[] { 0xFF }), Key.From(new byte[] { 0xFF, 0xFF, 0 })];

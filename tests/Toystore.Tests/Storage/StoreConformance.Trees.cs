@@ -125,7 +125,7 @@ public abstract partial class StoreConformance
     }
 
     [Fact]
-    public async Task A_visit_sees_exactly_what_the_trees_had_been_told_whatever_is_written_meanwhile()
+    public async Task A_rescan_during_concurrent_writes_leaves_the_trees_correct()
     {
         var store = Open();
         var all = new Dictionary<StoreKey, VersionsHash>();

@@ -117,7 +117,7 @@ public abstract partial class StoreConformance : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Areas_are_apart()
+    public async Task A_system_record_is_not_visible_in_the_data_area()
     {
         var store = Open();
         var data = new StoreKey(StoreArea.Data, default, "x");
@@ -127,7 +127,7 @@ public abstract partial class StoreConformance : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Hints_are_apart_for_each_owner_and_from_everything_else()
+    public async Task Hints_are_stored_separately_for_each_owner_and_from_the_data()
     {
         var store = Open();
         var (one, other) = (StoreKey.Hint(new NodeId(1), "x"), StoreKey.Hint(new NodeId(2), "x"));
@@ -206,7 +206,7 @@ public abstract partial class StoreConformance : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Votes_are_apart_from_large_values_and_names_and_a_checkpoint_has_them()
+    public async Task Votes_are_stored_separately_from_large_values_and_included_in_checkpoints()
     {
         var (store, data) = (Open(), StoreKey.Data("x"));
         var vote = data with { Area = StoreArea.Votes };
@@ -337,7 +337,7 @@ public abstract partial class StoreConformance : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_store_is_raised_for_good_and_its_checkpoints_with_it()
+    public async Task The_level_of_a_store_never_falls_and_its_checkpoints_inherit_it()
     {
         var store = Open();
         Assert.Equal(1, store.Level);
@@ -496,7 +496,7 @@ public abstract partial class StoreConformance : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_checkpoint_never_touches_what_is_there()
+    public async Task A_checkpoint_refuses_a_target_that_already_exists()
     {
         var store = Open();
         Occupy(_temporary["mine"]);

@@ -54,7 +54,7 @@ public sealed partial class TidyTests
         );
 
     [Fact]
-    public void Nothing_is_left_for_later() =>
+    public void The_code_has_no_markers_of_unfinished_work() =>
         NoLine(Code, Unfinished(), "finish it, or say in the documentation that it is not there", except: "Tidy/");
 
     [Fact]

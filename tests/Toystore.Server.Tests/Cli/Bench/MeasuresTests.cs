@@ -5,7 +5,7 @@ namespace Toystore.Tests.Cli.Bench;
 public sealed class MeasuresTests
 {
     [Fact]
-    public void Sums_add_up()
+    public void Adding_two_measurements_sums_their_counts_errors_and_latency_samples()
     {
         Measures left = new(),
             right = new();
@@ -53,7 +53,8 @@ public sealed class MeasuresTests
     }
 
     [Fact]
-    public void A_node_that_was_restarted_has_no_cost() => Assert.Empty(NodeCost.Between(Status(1, 2.0, 0), Status(2, 0.5, 0), 10)!);
+    public void No_cost_is_reported_for_a_node_that_restarted_between_the_readings() =>
+        Assert.Empty(NodeCost.Between(Status(1, 2.0, 0), Status(2, 0.5, 0), 10)!);
 
     private static ClusterStatus Status(int processId, double processor, long allocated) =>
         new(

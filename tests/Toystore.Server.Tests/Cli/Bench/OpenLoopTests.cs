@@ -16,7 +16,7 @@ public sealed class OpenLoopTests
     [InlineData(0, 0)]
     [InlineData(1, 0.25)]
     [InlineData(400, 100)]
-    public void Requests_are_due_at_even_distances(long number, double seconds) =>
+    public void Requests_are_due_at_equal_intervals(long number, double seconds) =>
         Assert.Equal(TimeSpan.FromSeconds(seconds), new OpenLoop(4, TimeSpan.FromSeconds(1000)).DueAt(number));
 
     [Fact]

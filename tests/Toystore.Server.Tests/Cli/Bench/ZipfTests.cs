@@ -12,7 +12,7 @@ public sealed class ZipfTests
     [InlineData(1000, 0.5)]
     [InlineData(1000, 2.0)]
     [InlineData(100_000, 0.99)]
-    public void Each_rank_comes_up_in_proportion_to_its_power(int count, double exponent)
+    public void Rank_frequencies_follow_the_Zipf_distribution(int count, double exponent)
     {
         var zipf = new Zipf(count, exponent);
         var random = new Random(7);
@@ -33,7 +33,7 @@ public sealed class ZipfTests
     }
 
     [Fact]
-    public void A_single_key_is_always_that_key()
+    public void With_a_single_key_every_draw_is_rank_1()
     {
         var zipf = new Zipf(1, 0.99);
         var random = new Random(1);

@@ -110,7 +110,7 @@ public sealed class ClusterCommandTests
     }
 
     [Fact]
-    public async Task Watching_goes_on_until_the_data_have_followed_that_very_change()
+    public async Task Watching_continues_until_the_moves_of_the_requested_change_have_finished()
     {
         var moves = new Queue<string>([Moves("1.7", 0, true), Moves("1.8", 5, false), Moves("1.9", 5, false), Moves("1.10", 0, true)]);
         await using var node = await ScriptedNode.StartAsync(context =>
@@ -123,7 +123,7 @@ public sealed class ClusterCommandTests
     }
 
     [Fact]
-    public async Task On_a_terminal_a_bar_is_followed_by_the_last_sentence()
+    public async Task Watching_on_a_terminal_shows_a_progress_bar_and_then_the_final_summary()
     {
         var moves = new Queue<string>([Moves("1.8", 5, false), Moves("1.9", 0, true)]);
         await using var node = await ScriptedNode.StartAsync(context => ScriptedNode.WriteAsync(context, 200, moves.Dequeue()));

@@ -90,13 +90,7 @@ public sealed class DrainCommandTests
         """{"kept":[{"holder":"n2","target":"n1","count":5,"bytes":700,"oldestSeconds":1}],"unknown":[]}""",
         "n1 has not yet received all the writes that it missed (`toystore hints wait`)"
     )]
-    public async Task A_node_that_clients_would_miss_stays_unless_it_is_forced(
-        string reachable,
-        string state,
-        int unknown,
-        string hints,
-        string why
-    )
+    public async Task An_unsafe_drain_is_refused_unless_it_is_forced(string reachable, string state, int unknown, string hints, string why)
     {
         var asked = 0;
         await using var node = await NodeAsync(

@@ -37,7 +37,12 @@ public sealed class InitCommandTests : IDisposable
         "--namespace",
         "shop"
     )]
-    public async Task A_node_starts_with_the_files_as_the_member_that_it_is(string id, string host, string announced, params string[] flags)
+    public async Task A_node_started_with_the_generated_files_has_the_right_identity_and_settings(
+        string id,
+        string host,
+        string announced,
+        params string[] flags
+    )
     {
         await InitAsync(0, flags);
         using var terminal = NewTerminal();

@@ -20,7 +20,7 @@ public sealed class KeyCommandTests
     [Theory] // on a terminal the prompt comes on a line of its own
     [InlineData("line", "line\n")]
     [InlineData("line\n", "line\n")]
-    public async Task Get_ends_the_line_of_a_terminal(string value, string printed)
+    public async Task Get_ends_its_output_with_a_newline_on_a_terminal(string value, string printed)
     {
         await using var node = await ScriptedNode.StartAsync(200, value, Context);
         var terminal = new TestTerminal { IsLive = true };
@@ -29,7 +29,7 @@ public sealed class KeyCommandTests
     }
 
     [Fact]
-    public async Task Nothing_is_written_where_standard_input_is_empty_and_was_not_named()
+    public async Task Put_refuses_empty_standard_input_unless_it_was_requested_explicitly()
     {
         await using var node = await ScriptedNode.StartAsync(204, "", Context);
         var terminal = new TestTerminal();
@@ -256,7 +256,7 @@ public sealed class KeyCommandTests
     }
 
     [Fact]
-    public async Task Ring_shows_shares_and_one_keys_place()
+    public async Task Ring_shows_the_shares_of_the_members_or_the_placement_of_one_key()
     {
         await using var node = await ScriptedNode.StartAsync(context =>
             ScriptedNode.WriteAsync(

@@ -81,7 +81,7 @@ public sealed class KeysCommandTests
     }
 
     [Fact]
-    public async Task A_node_that_is_asked_from_elsewhere_says_where_to_go()
+    public async Task A_refusal_of_a_remote_caller_is_reported_as_a_usage_error()
     {
         await using var node = await ScriptedNode.StartWithProblemAsync(403, "not-from-here");
         var terminal = new TestTerminal();

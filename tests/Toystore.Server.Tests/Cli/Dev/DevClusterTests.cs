@@ -47,7 +47,7 @@ public sealed class DevClusterTests : IDisposable
     }
 
     [Fact]
-    public void Another_shape_than_the_directory_has_needs_fresh()
+    public void Changing_the_size_of_an_existing_cluster_requires_the_fresh_flag()
     {
         var old = DevCluster.New(Guid.Empty, 3, 1, 3, null, null, "fsync");
         new DevShape(3, null, null, null, null, null).CheckAgainst(old, "d");
@@ -92,7 +92,7 @@ public sealed class DevClusterTests : IDisposable
     }
 
     [Fact]
-    public void A_taken_port_is_known_and_so_is_who_has_it()
+    public void A_port_in_use_is_detected_and_its_process_is_named()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -122,7 +122,7 @@ public sealed class DevClusterTests : IDisposable
     }
 
     [Fact]
-    public void A_cluster_id_made_up_once_stays()
+    public void A_generated_cluster_id_is_saved_and_reused()
     {
         var made = ClusterIdFile.ReadOrCreate(_directory, Guid.NewGuid(), "start with --cluster-id");
         Assert.NotEqual(default, made);

@@ -103,7 +103,7 @@ public sealed class DevNetworkTests : IDisposable
     }
 
     [Fact]
-    public async Task No_connection_comes_about_across_a_cut()
+    public async Task Connecting_across_a_cut_hangs_until_it_is_cancelled()
     {
         Become(Cut);
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(Cancel);

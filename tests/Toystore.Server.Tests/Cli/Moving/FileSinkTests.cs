@@ -124,7 +124,7 @@ public sealed class FileSinkTests : IDisposable
     }
 
     [Fact]
-    public async Task A_line_has_all_that_its_key_has()
+    public async Task An_exported_line_has_all_siblings_with_their_type_encoding_and_expiry()
     {
         var file = await WriteAsync("keys.jsonl", [Siblings]);
         Assert.Equal(
@@ -136,7 +136,7 @@ public sealed class FileSinkTests : IDisposable
     }
 
     [Fact]
-    public async Task Lines_may_have_been_through_other_programs()
+    public async Task Lines_are_read_despite_reordered_properties_CRLF_and_a_byte_order_mark()
     {
         var value = new string('v', 200_000);
         var text = $$"""

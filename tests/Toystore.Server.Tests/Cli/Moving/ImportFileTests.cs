@@ -60,7 +60,7 @@ public sealed class ImportFileTests
     [InlineData("key,value\n", "line 1: This is neither")]
     [InlineData("\u00ff\u00feR\0E\0D\0I\0S\0", "converted to UTF-16")]
     [InlineData("\u00ff\u00fe{\0}", "reading UTF-16: The file is cut short")]
-    public async Task A_file_of_another_kind_is_named_as_that(string file, string problem) =>
+    public async Task A_file_in_an_unsupported_format_is_refused_with_a_specific_message(string file, string problem) =>
         Assert.Contains(problem, await RefusalAsync(Bytes(file)), StringComparison.Ordinal);
 
     [Fact]
@@ -72,7 +72,7 @@ public sealed class ImportFileTests
     }
 
     [Fact]
-    public async Task An_archive_in_gzip_is_named_as_that() =>
+    public async Task A_gzipped_tar_file_is_refused_as_a_tar_file() =>
         Assert.Contains(
             "This is a tar file",
             await RefusalAsync(Packed(Bytes(new string('x', 257) + "ustar\0" + new string('x', 999)))),

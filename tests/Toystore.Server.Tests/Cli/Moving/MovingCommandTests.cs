@@ -67,7 +67,7 @@ public sealed class MovingCommandTests
     }
 
     [Fact]
-    public async Task Lines_on_the_standard_output_have_it_to_themselves()
+    public async Task An_export_to_standard_output_prints_its_report_to_standard_error()
     {
         using var terminal = new TestTerminal();
         var nobody = BrokenNode.Nobody().Authority;

@@ -146,7 +146,7 @@ public sealed class ServeSettingsTests
         );
 
     [Fact]
-    public void Members_of_one_place_replace_those_of_another_as_a_whole()
+    public void Members_from_the_environment_replace_all_members_from_the_file()
     {
         var settings = Read(File, [("TOYSTORE_MEMBERS", "n7,peer=h:1;n8,peer=h:2,zone=z")], ("id", "n8"), ("data", "/d"));
         Assert.Equal(["n7", "n8"], settings.Members.Select(member => member.Id.ToString()));
@@ -174,14 +174,14 @@ public sealed class ServeSettingsTests
     }
 
     [Fact]
-    public void A_node_alone_is_found_where_it_listens()
+    public void A_single_node_announces_the_address_that_it_listens_on()
     {
         var settings = Read(null, [], ("data", "/d"), ("http", "127.0.0.1:80"));
         Assert.Equal("127.0.0.1:80", settings.Self.Http!.ToString());
     }
 
     [Fact]
-    public void Hints_have_a_limit_and_an_age_wherever_they_stand()
+    public void Hint_and_damaged_store_settings_have_defaults_that_can_be_overridden()
     {
         var plain = Read(null, [], ("data", "/d"));
         Assert.Equal((1L << 30, TimeSpan.FromHours(24)), (plain.Options().HintBytesMax, plain.Options().HintAgeMax));
@@ -243,7 +243,7 @@ public sealed class ServeSettingsTests
         });
 
     [Fact]
-    public void Membership_is_a_preset_and_what_overrides_it_wherever_it_stands()
+    public void Flags_variables_and_the_file_override_parts_of_the_membership_preset()
     {
         var settings = Read(
             File.Replace(

@@ -49,7 +49,7 @@ public sealed class TopCommandTests
     }
 
     [Fact]
-    public async Task As_json_it_gives_all_that_it_has_asked_for()
+    public async Task The_JSON_output_has_the_status_the_moves_and_the_history()
     {
         await using var node = await NodeAsync();
         var terminal = new TestTerminal { IsLive = true };
@@ -91,7 +91,7 @@ public sealed class TopCommandTests
     }
 
     [Fact]
-    public void A_member_that_does_not_answer_says_nothing()
+    public void An_unreachable_member_is_shown_with_dashes_instead_of_figures()
     {
         var away = new MemberStatus("n2", "z", 1, "p", null, null, 0, false, "It is away.", null)
         {

@@ -46,7 +46,7 @@ public sealed class FileNamesTests
     }
 
     [Fact]
-    public void A_part_that_is_too_long_for_a_file_name_has_no_file()
+    public void A_key_with_a_segment_over_255_bytes_gets_no_file_name()
     {
         Assert.NotNull(FileNames.PathOf(new string('a', 255), 0, out _, out _));
         Assert.Null(FileNames.PathOf(new string('a', 256), 0, out _, out var reason));
@@ -67,9 +67,9 @@ public sealed class FileNamesTests
             });
 
     [Fact]
-    public void A_path_is_a_key_behind_the_prefix() =>
+    public void The_key_of_a_file_is_the_prefix_followed_by_its_path() =>
         Assert.Equal("p:a/b", Encoding.UTF8.GetString(FileNames.KeyOf("p:", Path.Combine("a", "b"))!.Value.Span));
 
     [Fact]
-    public void A_path_too_long_for_a_key_has_none() => Assert.Null(FileNames.KeyOf("", new string('a', 4097)));
+    public void A_path_over_the_key_length_limit_gets_no_key() => Assert.Null(FileNames.KeyOf("", new string('a', 4097)));
 }

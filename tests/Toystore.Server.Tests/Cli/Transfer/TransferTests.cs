@@ -56,7 +56,7 @@ public sealed class TransferTests : IDisposable
     }
 
     [Fact]
-    public async Task A_key_that_would_lead_out_is_escaped_and_said_so()
+    public async Task A_key_that_points_outside_the_export_directory_is_escaped_and_reported()
     {
         _values["../x"] = [7];
         await using var node = await StoreAsync();

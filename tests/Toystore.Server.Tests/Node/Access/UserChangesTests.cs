@@ -33,7 +33,7 @@ public sealed class UserChangesTests
         });
 
     [Fact]
-    public void A_node_judges_by_its_disk_right_after_a_restart_and_alone() => AgreementWorld.RunFounded(3, async world =>
+    public void An_isolated_node_uses_its_stored_users_right_after_a_restart() => AgreementWorld.RunFounded(3, async world =>
         {
             await OrderAsync(world, 0, Admin);
             world.Crash(2);
@@ -100,7 +100,8 @@ public sealed class UserChangesTests
         });
 
     [Fact]
-    public void The_first_user_leaves_certificates_their_rights_if_any_member_takes_them() => AgreementWorld.RunFounded(3, async world =>
+    public void Client_certificates_keep_their_rights_after_the_first_user_is_added_if_any_member_accepts_them() =>
+        AgreementWorld.RunFounded(3, async world =>
         {
             world[2].Access.TakesCertificates = true;
             await OrderAsync(world, 0, new UserChange("shop", ["on", Hash]));

@@ -91,7 +91,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Where_names_do_not_count_one_certificate_serves_all()
+    public async Task Without_name_checks_nodes_can_share_one_certificate()
     {
         var tls = Tls("ours/n3")! with { ChecksNames = false };
         await using var nodes = await StartAsync(tls, tls);
@@ -99,7 +99,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Where_names_do_not_count_the_authority_still_does()
+    public async Task Without_name_checks_a_certificate_of_another_authority_is_still_refused()
     {
         await using var nodes = await StartAsync(Tls("theirs/n1"), Tls("ours/n2")! with { ChecksNames = false });
         await RefusedAsync(nodes, "The certificate of n1 was not issued by an authority");

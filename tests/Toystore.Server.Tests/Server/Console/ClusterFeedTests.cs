@@ -26,7 +26,7 @@ public sealed class ClusterFeedTests
     private readonly ManualTime _time = new();
 
     [Fact]
-    public async Task Rates_are_those_of_the_last_seconds_and_at_first_what_the_node_has_noted()
+    public async Task Rates_come_first_from_the_history_of_the_node_and_then_from_the_last_two_polls()
     {
         using var feed = new ClusterFeed(_cluster, _time, _cluster, _cluster);
         using var watching = feed.Watch(static () => Task.CompletedTask);

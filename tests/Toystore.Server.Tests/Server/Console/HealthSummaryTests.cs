@@ -23,7 +23,7 @@ public sealed class HealthSummaryTests
     }
 
     [Fact]
-    public void A_cluster_without_trouble_is_well()
+    public void A_healthy_cluster_has_no_findings()
     {
         var summary = HealthSummary.Of(Cluster(Up("n1"), Up("n2"), Up("n3")), Settled);
         Assert.Equal((Weight.Good, "All is well: all 3 nodes are up, and every key has 3 copies."), (summary.Weight, summary.Sentence));
@@ -83,7 +83,7 @@ public sealed class HealthSummaryTests
     [InlineData("n2", "Writes that n2 missed: 1,700. They are being delivered.")]
     [InlineData("n3", "Writes that n3 missed: 1,700. The other nodes keep them as hints until it is back.")]
     [InlineData("n4", "Writes that n4 missed: 1,700. They go to the owners that replaced it.")]
-    public void Writes_that_a_node_missed_are_told_once(string target, string text)
+    public void Hints_for_one_node_at_several_members_make_a_single_finding(string target, string text)
     {
         var (one, other) = (
             Up("n1") with
@@ -125,7 +125,7 @@ public sealed class HealthSummaryTests
     }
 
     [Fact]
-    public void Too_few_members_are_too_few_copies()
+    public void A_cluster_with_too_few_members_reports_its_missing_copies()
     {
         var summary = HealthSummary.Of(Cluster(Up("n1")) with { Copies = 1, R = 1, W = 1 }, Settled);
         Assert.Equal("Each key has 1 of 3 copies, because the cluster has 1 member. Add more nodes.", Assert.Single(summary.Findings).Text);

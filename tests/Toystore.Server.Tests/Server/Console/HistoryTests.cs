@@ -7,7 +7,7 @@ public sealed class HistoryTests
     private static readonly DateTimeOffset Noon = new(2026, 1, 2, 12, 0, 0, TimeSpan.Zero);
 
     [Fact]
-    public void Pieces_that_overlap_are_joined_and_what_is_old_goes()
+    public void Overlapping_histories_are_joined_without_duplicates_and_old_entries_are_dropped()
     {
         var known = History.Join(null, Told("n1", 0, 10, 20, 30), Noon);
         var joined = History.Join(known, Told("n1", 20, 30, 40), Noon.AddSeconds(5));

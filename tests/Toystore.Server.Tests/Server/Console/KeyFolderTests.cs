@@ -6,7 +6,7 @@ namespace Toystore.Tests.Server.Console;
 public sealed class KeyFolderTests
 {
     [Fact]
-    public void Separators_end_the_names_of_folders_and_what_is_both_is_one_line() =>
+    public void Keys_are_grouped_into_folders_at_separators_and_a_key_named_like_a_folder_shares_its_line() =>
         Assert.Equal(
             ["img/ 2", "user: 4", "a:b", "config"],
             Lines("", "user:1", "user:1:cart", "user:2", "user:", "config", "img/1.png", "img/2024/2.png", "a:b")
@@ -37,7 +37,7 @@ public sealed class KeyFolderTests
     }
 
     [Fact]
-    public void Names_have_a_bound_and_those_beyond_it_are_counted()
+    public void Names_beyond_the_limit_of_a_folder_are_counted_but_not_listed()
     {
         var folder = new KeyFolder(default);
         for (var i = 0; i < KeyFolder.NamesMax + 3; i++)

@@ -45,7 +45,7 @@ public sealed class KeyPartsTests
     }
 
     [Fact]
-    public async Task A_key_whose_values_were_merged_is_no_conflict_any_more()
+    public async Task A_merged_key_disappears_from_the_list_of_conflicts()
     {
         _store.Put("cart", "bread"u8.ToArray(), "milk"u8.ToArray());
         _store.Put("user", "{}"u8.ToArray());

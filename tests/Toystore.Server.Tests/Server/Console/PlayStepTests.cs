@@ -98,7 +98,7 @@ public sealed class PlayStepTests
         );
 
     [Fact]
-    public void A_killed_node_is_no_cut() =>
+    public void A_killed_node_is_not_mistaken_for_a_partition() =>
         Assert.Equal(
             PlayStep.Away,
             PlayStep.Of(

@@ -5,7 +5,7 @@ namespace Toystore.Tests.Server.Console;
 public sealed class RingPictureTests
 {
     [Fact]
-    public void Owners_are_numbers_also_those_that_are_no_members_any_more()
+    public void Every_owner_gets_an_index_even_if_it_is_no_longer_a_member()
     {
         var ring = new RingStatus(
             "1.1",

@@ -59,7 +59,7 @@ public sealed class TextTests
         Assert.Equal(form, ValueText.FormOf(Encoding.UTF8.GetBytes(value)));
 
     [Fact]
-    public void A_document_is_indented_only_if_it_can_be_sent_back_so()
+    public void A_JSON_document_is_not_indented_if_that_would_make_it_too_large_to_save()
     {
         var document = Encoding.UTF8.GetBytes($"[{string.Join(',', Enumerable.Repeat("[1,2]", 40_000))}]");
         Assert.Equal(ValueForm.Text, ValueText.FormOf(document));
@@ -101,7 +101,7 @@ public sealed class TextTests
         Assert.False(ValueText.TryTurn(new string('x', ValueText.BytesMax + 1), ValueForm.Text, ValueForm.Hex, out _, out _));
 
     [Fact]
-    public void Half_a_character_is_no_text() => Assert.False(ValueText.TryRead("\ud800", ValueForm.Text, out _, out _));
+    public void Text_with_a_lone_surrogate_is_refused() => Assert.False(ValueText.TryRead("\ud800", ValueForm.Text, out _, out _));
 
     [Fact]
     public void Figures_are_short()

@@ -149,7 +149,7 @@ public sealed class ClusterRoutesTests
     }
 
     [Fact]
-    public async Task The_front_page_links_to_what_is_there()
+    public async Task The_links_on_the_front_page_work()
     {
         await using var door = await Door.OpenAsync();
         var page = (await door.Get("/")).Text;

@@ -140,7 +140,7 @@ public sealed class CollectionRoutesTests : IDisposable
     }
 
     [Fact]
-    public async Task A_file_that_only_has_the_name_of_a_collections_is_a_value()
+    public async Task A_file_that_is_merely_named_like_a_collection_is_imported_as_a_plain_value()
     {
         await using var door = await Door.OpenAsync();
         Assert.Equal(ExitCode.Done, await ImportAsync(door, new TestTerminal(), LastItem));

@@ -100,7 +100,7 @@ public sealed class KeyRoutesTests
     }
 
     [Fact]
-    public async Task A_value_without_a_type_is_bytes()
+    public async Task A_value_without_a_content_type_is_served_as_octet_stream()
     {
         await using var door = await Door.OpenAsync();
         await door.Put("/v1/keys/k", "v");
@@ -109,7 +109,7 @@ public sealed class KeyRoutesTests
     }
 
     [Fact]
-    public async Task A_part_of_a_value_is_not_taken_for_the_whole()
+    public async Task A_PUT_with_Content_Range_is_refused_and_changes_nothing()
     {
         await using var door = await Door.OpenAsync();
         await door.Put("/v1/keys/k", "the whole");
@@ -190,7 +190,7 @@ public sealed class KeyRoutesTests
     [Theory]
     [InlineData("?policy=lww", 204)]
     [InlineData("", 412)]
-    public async Task A_tag_stands_for_values_that_its_answer_left_out_only_where_the_last_write_was_asked_for(string query, int status)
+    public async Task If_Match_ignores_older_siblings_only_for_a_tag_from_a_last_write_read(string query, int status)
     {
         await using var door = await Door.OpenAsync();
         var tag = (await door.Put("/v1/keys/k", "v")).Header("ETag")!;
@@ -428,7 +428,7 @@ public sealed class KeyRoutesTests
     }
 
     [Fact]
-    public async Task Fewer_copies_than_wanted_are_told_with_every_answer_about_values()
+    public async Task Key_responses_have_a_header_while_the_cluster_keeps_fewer_than_N_copies()
     {
         await using var door = await Door.OpenAsync();
         door.Cluster.Copies = new CopyCount(1, 3);

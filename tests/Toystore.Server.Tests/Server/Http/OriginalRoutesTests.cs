@@ -8,7 +8,7 @@ namespace Toystore.Tests.Server.Http;
 public sealed class OriginalRoutesTests
 {
     [Fact]
-    public async Task A_form_is_a_write_that_wins()
+    public async Task A_posted_form_is_stored_with_last_write_wins()
     {
         await using var door = await Door.OpenAsync();
         var reply = await door.Send("POST", "/", new FormUrlEncodedContent([new("key", "a b/\u00e9"), new("value", "1 + 1 = 2")]));
@@ -20,7 +20,7 @@ public sealed class OriginalRoutesTests
     }
 
     [Fact]
-    public async Task A_form_in_parts_is_one_too_and_its_bytes_stay_bytes()
+    public async Task A_multipart_form_is_stored_with_its_exact_bytes_and_content_type()
     {
         await using var door = await Door.OpenAsync();
         using var form = new MultipartFormDataContent();
@@ -37,7 +37,7 @@ public sealed class OriginalRoutesTests
     }
 
     [Fact]
-    public async Task Any_other_path_is_a_key_whose_last_write_is_answered()
+    public async Task A_GET_of_any_other_path_reads_that_key_with_last_write_wins()
     {
         await using var door = await Door.OpenAsync();
         await door.Send("POST", "/", new FormUrlEncodedContent([new("key", "dir/k"), new("value", "v")]));

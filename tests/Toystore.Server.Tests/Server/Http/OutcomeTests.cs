@@ -44,7 +44,7 @@ public sealed class OutcomeTests
         };
 
     [Fact]
-    public void Quotation_marks_can_be_read_in_a_terminal() =>
+    public void Single_quotes_in_a_problem_are_not_escaped() =>
         Assert.Contains(
             "'x' is no number",
             Encoding.UTF8.GetString(Problem.Unavailable("'x' is no number", null, null).ToJson()),
@@ -136,7 +136,7 @@ public sealed class OutcomeTests
     }
 
     [Fact]
-    public async Task A_fault_of_the_store_is_a_500_that_tells_nothing_of_the_inside()
+    public async Task An_exception_in_the_store_gives_a_500_that_hides_its_message()
     {
         await using var door = await Door.OpenAsync();
         door.Store.Fault = new InvalidOperationException("secret");

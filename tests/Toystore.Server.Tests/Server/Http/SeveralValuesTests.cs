@@ -17,7 +17,7 @@ public sealed class SeveralValuesTests
     );
 
     [Fact]
-    public async Task Several_values_are_json_unless_asked_otherwise()
+    public async Task Siblings_are_returned_as_JSON_by_default()
     {
         await using var door = await Door.OpenAsync();
         door.Store.NextRead = Three;
@@ -34,7 +34,7 @@ public sealed class SeveralValuesTests
     }
 
     [Fact]
-    public async Task Several_values_can_be_had_in_parts()
+    public async Task Siblings_are_returned_as_multipart_on_request()
     {
         await using var door = await Door.OpenAsync();
         door.Store.NextRead = Three;
@@ -90,7 +90,7 @@ public sealed class SeveralValuesTests
     }
 
     [Fact]
-    public async Task A_reader_that_knows_all_of_them_is_not_sent_them_again_in_the_same_form()
+    public async Task The_ETag_of_siblings_gets_304_only_for_the_same_format()
     {
         await using var door = await Door.OpenAsync();
         door.Store.NextRead = Three;

@@ -22,7 +22,7 @@ public sealed class TaggedWritesTests
         });
 
     [Fact]
-    public void A_write_that_names_tags_which_must_not_be_there_is_done_with_any_other_value_and_with_none() =>
+    public void A_write_with_If_None_Match_fails_only_if_the_current_tag_is_listed() =>
         TestCluster.Run(async cluster =>
         {
             Assert.IsType<WriteOutcome.Done>(await WriteAsync(cluster, 0, "a", IfNoneMatch(Tag("a"), Tag("b"))));
@@ -85,7 +85,7 @@ public sealed class TaggedWritesTests
         });
 
     [Fact]
-    public void Of_many_that_build_on_the_same_value_one_wins() =>
+    public void Only_one_of_many_concurrent_writes_with_the_same_If_Match_succeeds() =>
         TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, "k", "a");

@@ -130,14 +130,14 @@ public sealed class TargetTests
     [Theory]
     [InlineData("ab%%")]
     [InlineData("%41%41ab%%%")]
-    public void Percent_signs_without_digits_are_no_target(string text) => Assert.False(PercentEncoding.TryDecode(text, 16, out _));
+    public void A_percent_sign_without_two_hex_digits_is_refused(string text) => Assert.False(PercentEncoding.TryDecode(text, 16, out _));
 
     [Fact]
     public void A_dot_is_escaped_so_that_it_is_not_resolved_as_a_path_segment() =>
         Assert.Equal("%2E%2E%2Fa-b_c~D9", PercentEncoding.Encode("../a-b_c~D9"u8));
 
     [Fact]
-    public void Characters_that_are_not_ascii_are_no_target() =>
+    public void Unescaped_non_ASCII_characters_are_refused() =>
         Assert.False(PercentEncoding.TryDecode("é", 10, out _) || PercentEncoding.TryDecode("%41é", 10, out _));
 
     [Fact]

@@ -98,7 +98,7 @@ public sealed class CommandsInJobsTests : SingleNodeTests
     }
 
     [Fact]
-    public async Task A_script_asks_the_server()
+    public async Task A_script_can_call_PUBSUB_and_INFO()
     {
         await using var client = Server.Connect();
         await using var listener = Server.Connect();

@@ -53,7 +53,7 @@ public sealed class KeyspaceCommandsTests
     }
 
     [Fact]
-    public async Task A_search_for_any_key_that_was_not_finished_does_not_say_that_there_is_none()
+    public async Task RANDOMKEY_returns_a_transient_error_if_its_search_does_not_finish()
     {
         _store.NextList = new ListOutcome.Page([], "k");
         Assert.Equal(ErrorCause.Transient, Assert.IsType<Reply.Error>(await AskAsync("randomkey")).Cause);

@@ -24,7 +24,7 @@ public sealed class MessageTests
     [InlineData("SUBSCRIBE", "-ERR wrong number of arguments for 'subscribe' command")]
     [InlineData("PUBLISH a", "-ERR wrong number of arguments for 'publish' command")]
     [InlineData("PUBLISH a b; SPUBLISH a b; PUBSUB CHANNELS; PUBSUB NUMSUB a; PUBSUB NUMPAT", ":0; :0; []; [a :0]; :0")]
-    public async Task A_client_is_told_what_it_listens_to(string requests, string replies)
+    public async Task Pub_sub_commands_get_the_expected_confirmations_and_errors(string requests, string replies)
     {
         await using var client = _server.Connect();
         await client.SendAsync(string.Concat(requests.Split("; ").Select(request => request + "\r\n")));
@@ -65,7 +65,7 @@ public sealed class MessageTests
     }
 
     [Fact]
-    public async Task A_client_of_version_3_goes_on_with_other_commands_and_is_told_what_is_a_message()
+    public async Task A_subscribed_RESP3_client_can_run_other_commands_and_still_gets_messages()
     {
         await using var client = _server.Connect();
         await client.AskAsync("HELLO 3");

@@ -27,7 +27,7 @@ public sealed class OrderedReadsTests
 
     // What is given is let go of at once: nobody else knows how much is held.
     [Fact]
-    public async Task Of_long_values_only_a_few_are_read_before_the_first_are_taken()
+    public async Task Only_a_few_large_values_are_read_ahead_of_the_client()
     {
         var begun = 0;
         var reads = new OrderedReads(1000, _ =>

@@ -17,7 +17,7 @@ public sealed class PipelineTests
     [InlineData("SET k 1", "GET k")]
     [InlineData("SET k 1", "SET k 2")]
     [InlineData("INCR k", "INCR k")]
-    public async Task A_request_waits_for_one_before_it_that_has_to_do_with_the_same_key_if_one_of_them_writes(string first, string second)
+    public async Task A_request_waits_for_an_earlier_one_on_the_same_key_if_either_writes(string first, string second)
     {
         await using var client = _server.Connect();
         using (_server.Store.HoldNext())
@@ -131,7 +131,7 @@ public sealed class PipelineTests
     }
 
     [Fact]
-    public async Task A_write_gives_its_room_back_when_it_has_ended_whatever_replies_are_before_its_own()
+    public async Task A_finished_write_releases_its_memory_while_earlier_replies_are_still_pending()
     {
         var server = new RespServer(bodiesBytesMax: Padding.Length);
         await using var client = server.Connect();

@@ -143,7 +143,7 @@ public sealed class PlainRequestsTests : IAsyncLifetime
     [InlineData("MSET a 1 refused LARGE", "-UNKNOWN Some keys were written", "a refused")]
     [InlineData("MSET refused LARGE failed LARGE", "-UNKNOWN", "refused failed")]
     [InlineData("MSET failed 1 b LARGE", "-UNKNOWN", "failed b")]
-    public async Task No_key_of_an_MSET_is_written_twice_and_none_of_a_wrong_one(string request, string reply, string written)
+    public async Task An_MSET_writes_each_key_at_most_once_and_an_invalid_one_writes_nothing(string request, string reply, string written)
     {
         await using var client = _server.Connect();
         _store.Asked.Clear();

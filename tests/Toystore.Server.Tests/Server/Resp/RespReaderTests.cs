@@ -49,7 +49,7 @@ public sealed class RespReaderTests
     [InlineData("set  key 'a b'\r\n", "set|key|a b")]
     [InlineData("\r\n \r\nping\n", "ping")]
     [InlineData("a \"\\x41\\n\\\"\" ''\r\n", "a|A\n\"|")]
-    public void A_line_is_a_request_too(string line, string words) =>
+    public void An_inline_command_is_split_into_its_arguments(string line, string words) =>
         Assert.Equal([words.Split('|')], ReadAll(Encoding.Latin1.GetBytes(line), 1000));
 
     [Theory]

@@ -27,7 +27,7 @@ public sealed class TransactionTests : SingleNodeTests
     }
 
     [Fact]
-    public async Task A_watched_key_is_read_where_its_version_was()
+    public async Task A_watched_key_is_not_read_from_a_stale_copy()
     {
         var stale = new InMemoryToystore();
         await using var client = new RespServer(store: stale, node: Node, time: TimeProvider.System).Connect();

@@ -95,7 +95,7 @@ public sealed class AcceptorTests
         );
 
     [Fact]
-    public void An_instance_that_it_has_not_got_to_is_answered_with_behind()
+    public void An_acceptor_answers_Behind_for_an_instance_that_it_has_not_reached()
     {
         var ahead = Second("x").Instance;
         Assert.Equal(
@@ -116,7 +116,7 @@ public sealed class AcceptorTests
     }
 
     [Fact]
-    public void A_disk_in_doubt_is_another_acceptor_that_knows_what_is_chosen_and_has_promised_nothing()
+    public void A_disk_in_doubt_gets_a_new_id_keeps_its_decree_and_drops_its_promise_and_vote()
     {
         var doubted = (Aware with { Promised = Ballot(3), Vote = new Vote(Ballot(3), Second("x")) }).InDoubt(new DiskId(99));
         Assert.Equal((new DiskId(99), First, default, null), (doubted.Disk, doubted.Newest!, doubted.Promised, doubted.Vote));

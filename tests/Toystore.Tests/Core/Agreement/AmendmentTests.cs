@@ -134,7 +134,7 @@ public sealed class AmendmentTests
     }
 
     [Fact]
-    public void A_founding_does_not_take_what_other_seeds_founded()
+    public void A_founding_does_not_adopt_the_decree_of_another_seed_list()
     {
         var amendment = new Amendment(N(1), Seeds, names => Decree.First(Seeds, 77, names, Value("mine")), new Random(1));
         amendment.Begin();

@@ -28,7 +28,7 @@ public sealed class DecreeTests
     }
 
     [Fact]
-    public void Any_difference_is_another_fingerprint()
+    public void Different_decrees_have_different_fingerprints()
     {
         Decree[] different =
         [

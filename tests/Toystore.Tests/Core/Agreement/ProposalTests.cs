@@ -35,7 +35,7 @@ public sealed class ProposalTests
     }
 
     [Fact]
-    public void A_majority_that_accepts_has_chosen_and_all_whom_it_concerns_are_told()
+    public void A_decree_accepted_by_a_majority_is_chosen_and_sent_to_old_and_new_acceptors()
     {
         var proposal = new Proposal(First, Second("mine", 3, 4, 5), Ballot(5));
         proposal.Heard(new RegisterReply.Promised(Name(1), First.Instance, Ballot(5), null));

@@ -26,7 +26,7 @@ public sealed class RegisterWorldTests
 
     [Fact]
     [Slow]
-    public void No_run_breaks_a_promise()
+    public void Random_runs_violate_no_invariant()
     {
         var first = Setting("TOYSTORE_REGISTER_SEED", 0);
         var runs = Setting("TOYSTORE_REGISTER_RUNS", RunsByDefault);

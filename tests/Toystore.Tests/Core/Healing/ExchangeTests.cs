@@ -179,7 +179,7 @@ public sealed class ExchangeTests
     }
 
     [Fact]
-    public void Both_sides_may_know_something_new_of_a_key()
+    public void Concurrent_writes_of_a_key_on_both_sides_are_merged()
     {
         var (left, right) = Alike(100);
         left.PutBlind("key-3");
@@ -319,7 +319,7 @@ public sealed class ExchangeTests
     }
 
     [Fact]
-    public void Only_the_slots_it_is_about_are_compared()
+    public void Only_the_requested_slots_are_compared()
     {
         var left = new PureReplica(1);
         var right = new PureReplica(2);
@@ -360,7 +360,7 @@ public sealed class ExchangeTests
     }
 
     [Fact]
-    public void What_does_not_fit_into_one_exchange_is_left_to_the_next()
+    public void Differences_beyond_the_limits_of_one_exchange_are_repaired_by_later_ones()
     {
         var (left, right) = Alike(100);
         for (var i = 0; i < 3_000; i++)
@@ -395,7 +395,7 @@ public sealed class ExchangeTests
     }
 
     [Fact]
-    public void No_message_has_more_to_read_or_to_merge_than_others_can_wait_for()
+    public void No_step_of_an_exchange_exceeds_the_item_limit()
     {
         var (left, right) = Alike(10);
         for (var i = 0; i < 2_000; i++)
@@ -438,7 +438,7 @@ public sealed class ExchangeTests
     }
 
     [Fact]
-    public void Two_keys_with_one_prefix_go_together()
+    public void Two_keys_with_the_same_hash_prefix_are_both_repaired()
     {
         var (first, second) = SamePrefix();
         var (left, right) = Alike(100);

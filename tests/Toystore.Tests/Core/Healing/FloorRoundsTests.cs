@@ -104,7 +104,7 @@ public sealed class FloorRoundsTests
     }
 
     [Fact]
-    public void A_new_process_of_a_member_that_owns_nothing_of_the_slot_voids_tickets_pairs_and_rows()
+    public void A_restart_of_a_non_owner_voids_the_progress_towards_a_floor()
     {
         var pack = new FloorPack(5);
         pack.SetClocks(100);
@@ -152,7 +152,7 @@ public sealed class FloorRoundsTests
     }
 
     [Fact]
-    public void Tickets_that_speak_of_different_processes_make_none()
+    public void Tickets_from_different_process_sets_give_no_common_ticket()
     {
         var pack = new FloorPack(5);
         pack.SetClocks(100);
@@ -196,7 +196,7 @@ public sealed class FloorRoundsTests
     }
 
     [Fact]
-    public void A_row_that_speaks_of_other_processes_is_not_heard()
+    public void A_row_from_a_different_process_set_is_ignored()
     {
         var pack = new FloorPack();
         pack.SetClocks(100);
@@ -228,7 +228,7 @@ public sealed class FloorRoundsTests
     }
 
     [Fact]
-    public void An_exchange_that_began_with_other_processes_than_now_proves_nothing()
+    public void An_exchange_that_began_before_a_member_restarted_does_not_count_towards_a_floor()
     {
         var pack = new FloorPack(5);
         var owners = pack.OwnersOf(Slot);

@@ -15,7 +15,7 @@ public sealed class RefillingMovesTests
     private static readonly Slot Gained = new Ring(StageOne).SlotsGainedBy(Joiner)[0];
 
     [Fact]
-    public void A_gaining_owner_knows_what_two_old_owners_knew()
+    public void A_gained_slot_is_refilled_after_merges_from_two_old_owners()
     {
         var refilling = Begin(StageOne);
         Assert.False(refilling.Merged(Old(0), Gained, knew: true, hasStood: true));
@@ -69,7 +69,7 @@ public sealed class RefillingMovesTests
 
     // Three owners become two, W = 2 of each: what the one that leaves and one other had taken is with one of the two only.
     [Fact]
-    public void An_owner_that_stays_merges_where_a_write_may_be_with_too_few_of_those_that_stay()
+    public void A_remaining_owner_must_merge_if_a_write_may_be_on_too_few_remaining_owners()
     {
         var three = Topology.Found(Clusters.Id, Clusters.Of(3), new Quorums(5, 3, 3), []).After(new TopologyChange.Leave(Moving.Id(3)));
         var moving = three.Advance(three.Nothing(), Moving.NoLimits)!;

@@ -185,7 +185,7 @@ public sealed class RoundsCodecTests
     }
 
     [Fact]
-    public void A_slot_may_not_be_known_that_is_not_compared()
+    public void Terms_that_list_a_known_slot_outside_the_compared_slots_are_refused()
     {
         var slots = new SlotSet([new Slot(1)]);
         var terms = new ExchangeTerms(Actor, new ProcessSet(1), slots, new SlotReadings(), new SlotReadings(), new SlotSet([new Slot(2)]));

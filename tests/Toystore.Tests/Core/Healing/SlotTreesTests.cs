@@ -128,7 +128,7 @@ public sealed class SlotTreesTests
     }
 
     [Fact]
-    public void A_slot_with_nothing_but_records_that_may_show_a_value_does_not_look_empty()
+    public void A_slot_with_only_damaged_or_uninspected_records_does_not_look_empty()
     {
         var trees = new SlotTrees(isStoreEmpty: false);
         for (var slot = 0; slot < Slot.Count; slot++)
@@ -200,7 +200,7 @@ public sealed class SlotTreesTests
     }
 
     [Fact]
-    public void A_slot_that_is_dropped_is_empty_and_a_scan_that_had_begun_void()
+    public void Dropping_a_slot_empties_its_tree_and_invalidates_its_running_scan()
     {
         var trees = new SlotTrees(isStoreEmpty: true);
         trees.Apply(Write(1, 1));

@@ -170,7 +170,7 @@ public sealed class ExchangingTests
     }
 
     [Fact]
-    public void A_death_in_a_table_of_somebody_unknown_is_a_death()
+    public void An_unknown_member_that_a_table_lists_as_dead_is_recorded_as_dead()
     {
         var scene = new Scene();
         scene.Asked(2, Say.Row(9, Say.Boot, MemberState.Dead, by: 4));
@@ -178,7 +178,7 @@ public sealed class ExchangingTests
     }
 
     [Fact]
-    public void A_goodbye_in_a_table_is_a_goodbye()
+    public void A_member_that_a_table_lists_as_left_is_recorded_as_left()
     {
         var scene = new Scene();
         scene.Asked(2, Say.Row(3, Say.Boot, MemberState.Left));
@@ -226,7 +226,7 @@ public sealed class ExchangingTests
     }
 
     [Fact]
-    public void When_one_of_the_dead_is_back_it_looks_soon_whether_others_are()
+    public void The_return_of_a_dead_member_brings_the_next_table_exchange_forward()
     {
         var scene = new Scene(members: 5) { AnswersPings = true };
         scene.Receive(2, Say.Dead(3, by: 2), Say.Dead(4, by: 2));
@@ -263,7 +263,7 @@ public sealed class ExchangingTests
     }
 
     [Fact]
-    public void A_boot_number_that_was_lost_is_found_in_what_was_saved()
+    public void Restoring_a_saved_table_raises_the_incarnation_above_the_saved_one()
     {
         var before = new Scene(members: 5, boot: 40);
         var swim = new Swim(Id(1), Incarnation.OfBoot(1), Say.Facts(1), Lan, before.Seal, new Random(1));

@@ -8,7 +8,7 @@ public sealed class NewsTests
     private static readonly Incarnation First = Incarnation.OfBoot(1);
 
     [Fact]
-    public void A_new_member_joins_and_is_told_of()
+    public void A_new_member_is_added_and_its_arrival_is_gossiped()
     {
         var scene = new Scene();
         scene.Receive(2, Say.Alive(9));
@@ -31,7 +31,7 @@ public sealed class NewsTests
     }
 
     [Fact]
-    public void The_same_news_again_is_no_news()
+    public void Repeated_news_changes_nothing_and_is_not_gossiped_again()
     {
         var scene = new Scene();
         scene.Receive(2, Say.Alive(9));
@@ -76,7 +76,7 @@ public sealed class NewsTests
     }
 
     [Fact]
-    public void A_suspicion_of_somebody_unknown_is_kept_until_he_is_known()
+    public void A_suspicion_of_an_unknown_member_applies_once_that_member_is_known()
     {
         var scene = new Scene();
         scene.Receive(2, Say.Suspect(9, by: 2, Say.Boot + 1));
@@ -129,7 +129,7 @@ public sealed class NewsTests
     /// Trap 2: hashicorp/memberlist returns before it stores the later incarnation, and an alive between the two raises the dead.
     /// </summary>
     [Fact]
-    public void A_later_death_of_the_dead_is_remembered()
+    public void A_second_death_raises_the_recorded_incarnation_of_a_dead_member()
     {
         var scene = new Scene();
         scene.Receive(2, Say.Dead(3, by: 2));
@@ -216,7 +216,7 @@ public sealed class NewsTests
     }
 
     [Fact]
-    public void That_a_packet_comes_from_a_member_in_a_later_incarnation_refutes_too()
+    public void A_ping_with_a_later_incarnation_refutes_the_death_of_its_sender()
     {
         var scene = new Scene();
         scene.Receive(2, Say.Dead(3, by: 2));
@@ -285,7 +285,7 @@ public sealed class NewsTests
     }
 
     [Fact]
-    public void Its_own_word_that_comes_back_to_it_is_no_news()
+    public void A_member_ignores_the_echo_of_its_own_alive_message()
     {
         var scene = new Scene();
         scene.Receive(2, Say.Alive(1));

@@ -43,7 +43,7 @@ public sealed class PacketSealTests
     }
 
     [Fact]
-    public void Without_the_key_nothing_is_opened_and_with_a_key_nothing_open_is_taken()
+    public void A_sealed_packet_needs_its_key_and_a_node_with_a_key_refuses_unsealed_packets()
     {
         Assert.Equal(SealVerdict.NoKeyOpens, Open(Seal(Ring(Two)), Seal(Ring(One)).Seal(Body), out _));
         Assert.Equal(SealVerdict.NoKeyOpens, Open(Seal(KeyRing.Empty), Seal(Ring(One)).Seal(Body), out _));
@@ -68,7 +68,7 @@ public sealed class PacketSealTests
     }
 
     [Fact]
-    public void A_packet_that_no_key_opens_costs_no_exception_and_leaves_nothing_in_the_room()
+    public void A_packet_that_no_key_opens_throws_nothing_and_leaves_the_buffer_zeroed()
     {
         var seal = Seal(Ring(One, Two, Key(3), Key(4)));
         var packet = Seal(Ring(Key(5))).Seal(Body);
@@ -91,7 +91,7 @@ public sealed class PacketSealTests
     }
 
     [Fact]
-    public void A_letter_is_no_packet_and_a_packet_no_letter()
+    public void A_letter_cannot_be_opened_as_a_packet_or_a_packet_as_a_letter()
     {
         var seal = Seal(Ring(One));
         var open = Seal(KeyRing.Empty);

@@ -185,7 +185,7 @@ public sealed class ProbingTests
     }
 
     [Fact]
-    public void A_helper_says_that_it_hears_nothing_when_it_was_told_to_and_passes_a_late_ack_on_all_the_same()
+    public void A_helper_sends_its_nack_at_the_requested_time_and_still_relays_a_late_ack()
     {
         var scene = new Scene();
         scene.NextPeriod();

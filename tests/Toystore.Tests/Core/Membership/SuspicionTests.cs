@@ -27,7 +27,7 @@ public sealed class SuspicionTests
         Assert.Equal(seconds, SwimOptions.Lan.SuspicionShortest(members).TotalSeconds, 0.01);
 
     [Fact]
-    public void Nobody_expects_more_confirmations_than_there_are_others() =>
+    public void The_expected_confirmations_are_limited_by_the_cluster_size() =>
         Assert.Equal([0, 0, 1, 2, 3, 3], new[] { 1, 2, 3, 4, 5, 1000 }.Select(SwimOptions.Lan.ConfirmationsExpected));
 
     [Fact]
@@ -57,7 +57,7 @@ public sealed class SuspicionTests
     }
 
     [Fact]
-    public void A_confirmation_that_comes_when_the_time_it_leaves_is_over_ends_the_suspicion_and_is_no_pause()
+    public void A_confirmation_that_moves_the_deadline_into_the_past_declares_the_death_without_affecting_local_health()
     {
         var scene = new Scene(members: 10) { AnswersPings = true };
         scene.Receive(2, Say.Suspect(3, by: 2));
@@ -103,7 +103,7 @@ public sealed class SuspicionTests
     }
 
     [Fact]
-    public void A_suspect_that_refutes_is_alive_again_and_its_time_is_over()
+    public void A_suspect_that_refutes_is_alive_again_and_its_suspicion_never_times_out()
     {
         var scene = new Scene(members: 10) { AnswersPings = true };
         scene.Receive(2, Say.Suspect(3, by: 2));

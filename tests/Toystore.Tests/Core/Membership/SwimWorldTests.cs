@@ -26,7 +26,7 @@ public sealed class SwimWorldTests
         Assert.InRange(SwimMeasures.Spread(1, members: 40, trials: 9).Median, 0, 2 * Math.Log2(40));
 
     [Fact]
-    public void Lifeguard_keeps_slow_members_from_having_healthy_ones_held_dead()
+    public void Lifeguard_prevents_95_percent_of_the_false_deaths_that_slow_members_cause()
     {
         var trouble = new SwimTrouble
         {
@@ -61,7 +61,7 @@ public sealed class SwimWorldTests
         Assert.InRange(SwimMeasures.Split(seed, members, TimeSpan.FromHours(1), isOpen), Seconds(0), Seconds(60));
 
     [Fact]
-    public void A_cluster_that_was_stopped_whole_is_one_again_whoever_starts_and_although_the_seed_does_not()
+    public void A_fully_stopped_cluster_forms_again_without_its_seed()
     {
         var world = new SwimWorld(3, SwimOptions.Lan);
         world.Found(8);
@@ -84,7 +84,7 @@ public sealed class SwimWorldTests
     }
 
     [Fact]
-    public void Two_that_were_founded_apart_become_one_when_the_seed_comes()
+    public void Two_halves_that_started_in_a_partition_merge_when_it_heals()
     {
         var world = new SwimWorld(4, SwimOptions.Lan);
         for (var i = 0; i < 6; i++)
@@ -117,7 +117,7 @@ public sealed class SwimWorldTests
     }
 
     [Fact]
-    public void A_member_restarted_with_its_number_lost_is_held_alive_again()
+    public void A_member_that_restarts_without_its_boot_number_is_seen_as_alive_again()
     {
         var world = new SwimWorld(6, SwimOptions.Lan);
         world.Found(10);

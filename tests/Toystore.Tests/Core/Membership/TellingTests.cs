@@ -87,7 +87,7 @@ public sealed class TellingTests
     }
 
     [Fact]
-    public void Of_much_news_at_once_three_packets_go_to_each_and_nothing_twice()
+    public void A_burst_of_news_is_gossiped_in_three_packets_per_target_without_duplicates()
     {
         var scene = new Scene(members: 20);
         foreach (var node in Enumerable.Range(100, 200))
@@ -103,7 +103,7 @@ public sealed class TellingTests
     }
 
     [Fact]
-    public void Of_a_little_more_news_than_fits_a_packet_the_rest_follows_and_nothing_twice()
+    public void News_that_overflows_a_packet_continues_in_a_second_one_without_duplicates()
     {
         var scene = new Scene(members: 20);
         foreach (var node in Enumerable.Range(100, 35))

@@ -15,7 +15,7 @@ public sealed class WireTests
     [InlineData(300UL, "AC02")]
     [InlineData(1UL << 32, "8080808010")]
     [InlineData(ulong.MaxValue, "FFFFFFFFFFFFFFFFFF01")]
-    public void A_number_is_as_long_as_it_must_be(ulong value, string hex)
+    public void A_number_uses_its_shortest_encoding(ulong value, string hex)
     {
         var writer = new WireWriter(new byte[10]);
         writer.Number(value);
@@ -51,7 +51,7 @@ public sealed class WireTests
     }
 
     [Fact]
-    public void A_head_comes_back_and_its_usual_lineage_costs_nothing() =>
+    public void A_packet_head_round_trips_and_omits_the_default_lineage() =>
         Gen.Select(Gen.ULong, Gen.ULong[1, ulong.MaxValue / 4], Gen.Bool)
             .Sample(
                 (lineage, number, isUsual) =>

@@ -198,7 +198,7 @@ public sealed class AllocatorMoveTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Members_that_share_slots_with_each_other_only_have_their_duty_among_themselves()
+    public void Leadership_is_balanced_without_moves_when_owners_form_disjoint_groups()
     {
         var owners = Enumerable
             .Range(0, Slot.Count)

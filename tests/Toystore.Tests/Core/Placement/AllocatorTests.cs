@@ -29,7 +29,7 @@ public sealed class AllocatorTests
     [InlineData(7)]
     [InlineData(100)]
     [InlineData(300)]
-    public void Equal_members_hold_equally_much(int count)
+    public void The_loads_of_equal_members_differ_by_at_most_one_slot(int count)
     {
         var loads = Allocator.Allocate(Clusters.Of(count), 3).Loads().Values;
         Assert.InRange(loads.Max() - loads.Min(), 0, 1);

@@ -98,7 +98,7 @@ public sealed class ChangeRefusalTests
     }
 
     [Fact]
-    public void A_cluster_that_has_fewer_members_than_copies_may_have_fewer_yet()
+    public void A_member_may_leave_a_cluster_that_already_has_fewer_than_N_members()
     {
         var two = Clusters.Topology(Clusters.Of(2)).After(new TopologyChange.Leave(Moving.Id(1))).Finish();
         Assert.All(Clusters.Slots(), slot => Assert.Equal([Moving.Id(2)], two.OwnersOf(slot)));
@@ -173,7 +173,7 @@ public sealed class ChangeRefusalTests
     }
 
     [Fact]
-    public void Two_owners_of_one_slot_are_not_removed_until_the_first_is_made_up_for()
+    public void A_second_owner_of_a_slot_cannot_be_removed_until_the_copies_of_the_first_are_restored()
     {
         var five = Clusters.Topology(Clusters.Of(6));
         Assert.Contains(

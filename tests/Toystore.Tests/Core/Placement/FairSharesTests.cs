@@ -26,7 +26,7 @@ public sealed class FairSharesTests
     [InlineData("a1 a1 b1 b1 b1", 3, "9831 9830 9831 9830 9830")] // 19660.8 and 29491.2 are within 1 to 2 copies of each slot
     [InlineData("a1 a1 a1 a1 b1 c1 d1", 3, "4096 4096 4096 4096 10923 10923 10922")] // four zones: none has more than one copy of each slot
     [InlineData("a4 b1 c1 d1", 3, "16384 10923 10923 10922")]
-    public void A_zone_has_no_more_copies_than_keeps_them_apart(string members, int copies, string shares) =>
+    public void The_share_of_a_zone_is_capped_so_that_copies_stay_spread_over_zones(string members, int copies, string shares) =>
         Check(members, copies, shares);
 
     [Theory]
@@ -39,7 +39,7 @@ public sealed class FairSharesTests
         Assert.Equal(Math.Min(copies, members) * Slot.Count, Allocator.Shares(Clusters.Of(members, zones, weighted: true), copies).Sum());
 
     [Fact]
-    public void A_share_that_is_not_whole_is_rounded_up_for_who_holds_more_already()
+    public void A_fractional_share_is_rounded_up_for_the_member_that_already_holds_more()
     {
         var zones = ZoneMap.Create(Clusters.Parse("a1 a1 a1"), copies: 1);
         Assert.Equal([5462, 5461, 5461], FairShares.Of([1, 1, 1], zones, 1, [0, 0, 0]));

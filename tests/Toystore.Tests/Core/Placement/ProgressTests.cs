@@ -184,7 +184,7 @@ public sealed class ProgressTests
     [InlineData("1 2 3", "2 3", 3, 3, 1, true)]
     [InlineData("1 2 3 4 5", "1 2 3", 5, 3, 3, true)]
     [InlineData("1 2 3 4", "1 2 3 4 5", 5, 1, 5, true)]
-    public void Owners_that_stay_must_merge_where_old_writes_would_be_with_fewer_than_W_of_the_new(
+    public void Remaining_owners_must_merge_if_old_writes_could_be_on_fewer_than_W_new_owners(
         string from,
         string to,
         int n,
@@ -261,7 +261,7 @@ public sealed class ProgressTests
     }
 
     [Fact]
-    public void A_move_from_owners_that_are_the_goal_again_is_called_off_and_that_is_all()
+    public void A_moving_slot_settles_at_once_if_its_old_owners_become_the_goal_again()
     {
         var next = Clusters.Topology(Clusters.Of(4)).After(new TopologyChange.Join(Moving.Newcomer(5, weight: 4)));
         next = next.Step(next.Nothing())!.After(new TopologyChange.Reweigh(Moving.Id(5), 1));

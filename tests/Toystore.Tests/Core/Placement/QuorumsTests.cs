@@ -11,8 +11,15 @@ public sealed class QuorumsTests
     [InlineData(3, 2, 2, 1, 1, 1, 1)]
     [InlineData(5, 1, 1, 4, 4, 3, 3)]
     [InlineData(3, 2, 2, 5, 5, 3, 3)]
-    public void Any_other_number_of_owners_than_N_has_its_majority(int n, int r, int w, int owners, int copies, int reads, int writes) =>
-        Assert.Equal(new Quorums(copies, reads, writes), new Quorums(n, r, w).ForOwners(owners));
+    public void A_slot_with_more_or_fewer_than_N_owners_uses_majority_quorums(
+        int n,
+        int r,
+        int w,
+        int owners,
+        int copies,
+        int reads,
+        int writes
+    ) => Assert.Equal(new Quorums(copies, reads, writes), new Quorums(n, r, w).ForOwners(owners));
 
     [Theory]
     [InlineData(3, 2, 2, true)]

@@ -13,7 +13,7 @@ public sealed class RingTests
         Assert.All(Clusters.Slots(), slot => Assert.Equal(Topology.Owners.OwnersOf(slot), Ring.Owners(slot).ToArray()));
 
     [Fact]
-    public void Only_owners_are_owners() =>
+    public void IsOwner_is_true_for_exactly_the_owners_in_the_topology() =>
         Assert.All(Clusters.Slots(), slot =>
             Assert.Equal(
                 Topology.Owners.OwnersOf(slot).Order(),

@@ -89,7 +89,7 @@ public sealed class TopologyChangeTests
     }
 
     [Fact]
-    public void Two_who_replace_two_others_take_each_its_own_places()
+    public void Two_simultaneous_replacements_each_take_the_slots_of_the_member_that_they_replace()
     {
         var six = Clusters.Topology(Clusters.Of(6));
         var next = six.After(
@@ -119,7 +119,7 @@ public sealed class TopologyChangeTests
     }
 
     [Fact]
-    public void Another_zone_moves_copies_apart()
+    public void Changing_the_zones_of_members_spreads_copies_over_the_new_zones()
     {
         var next = Clusters
             .Topology(Clusters.Of(6))
@@ -129,7 +129,7 @@ public sealed class TopologyChangeTests
     }
 
     [Fact]
-    public void Another_address_moves_nothing()
+    public void Changing_an_address_moves_no_slots()
     {
         var next = Four.After(new TopologyChange.Readdress(Moving.Id(1), new Endpoint("elsewhere", 1), new Endpoint("elsewhere", 2), null));
         Assert.True(next.IsSettled);
@@ -140,7 +140,7 @@ public sealed class TopologyChangeTests
     }
 
     [Fact]
-    public void Other_policies_move_nothing()
+    public void Changing_the_policies_moves_no_slots()
     {
         var next = Four.After(new TopologyChange.SetPolicies([new PolicyRule("a", ConflictPolicy.LastWriteWins)]));
         Assert.True(next.IsSettled);
@@ -306,6 +306,6 @@ public sealed class TopologyChangeTests
     }
 
     [Fact]
-    public void Settings_of_other_members_are_not_taken() =>
+    public void Copying_settings_from_a_topology_with_different_members_throws() =>
         Assert.Throws<ArgumentException>(() => Four.WithSettingsOf(Clusters.Topology(Clusters.Of(3))));
 }

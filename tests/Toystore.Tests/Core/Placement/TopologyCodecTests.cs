@@ -118,7 +118,7 @@ public sealed class TopologyCodecTests
         Assert.InRange(TopologyCodec.Encode(Clusters.Topology(Clusters.Of(members))).Length, owners, owners + others);
 
     [Fact]
-    public void That_slots_could_move_costs_a_settled_document_less_than_a_hundredth() =>
+    public void Move_state_adds_at_most_one_percent_to_a_settled_document() =>
         Assert.InRange(TopologyCodec.Encode(Clusters.Topology(Clusters.Of(3))).Length, 0, (49_152 + 167) * 1.01);
 
     [Theory]
@@ -207,7 +207,7 @@ public sealed class TopologyCodecTests
     }
 
     [Fact]
-    public void Equal_numbers_are_written_one_way_only()
+    public void A_run_of_equal_numbers_that_is_split_in_two_is_refused()
     {
         var bytes = TopologyCodec.Encode(Clusters.Topology(Clusters.Of(3)));
         var since = bytes.Length - 8; // 2 of 8 bytes each: a run of 16384 times 0, and one of 49152
@@ -265,7 +265,7 @@ public sealed class TopologyCodecTests
     [Theory]
     [MemberData(nameof(ContradictionNames))]
     [Slow]
-    public void Parts_that_contradict_each_other_are_no_document(string what)
+    public void A_document_with_contradictory_parts_is_refused(string what)
     {
         var parts = Parts.Of(Moved());
         Assert.NotNull(parts.Make());
@@ -292,7 +292,7 @@ public sealed class TopologyCodecTests
     [Theory]
     [MemberData(nameof(BadRowNames))]
     [Slow]
-    public void A_slot_that_contradicts_itself_is_in_no_document(string what)
+    public void An_inconsistent_slot_placement_throws(string what)
     {
         var topology = Moved();
         var draft = new PlacementDraft(topology.Placements);

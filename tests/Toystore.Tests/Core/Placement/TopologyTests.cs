@@ -110,14 +110,14 @@ public sealed class TopologyTests
 
     [Theory]
     [MemberData(nameof(BadMembers))]
-    public void Each_problem_of_a_member_is_a_sentence(Member bad, string problem) =>
+    public void An_invalid_member_gets_a_specific_message(Member bad, string problem) =>
         Assert.Equal([problem], Topology.Problems(Clusters.Id, [Clusters.Member(1), bad], Quorums.Default, []));
 
     [Theory]
     [InlineData(17, 2, 2, "N is 17; it must be 1 to 16.")]
     [InlineData(3, 0, 2, "R is 0; with N = 3 it must be 1 to 3.")]
     [InlineData(3, 2, 4, "W is 4; with N = 3 it must be 1 to 3.")]
-    public void Each_problem_of_the_quorums_is_a_sentence(int n, int r, int w, string problem) =>
+    public void Invalid_quorums_get_a_specific_message(int n, int r, int w, string problem) =>
         Assert.Equal([problem], Topology.Problems(Clusters.Id, Clusters.Of(3), new Quorums(n, r, w), []));
 
     public static TheoryData<PolicyRule, string> BadRules() =>
@@ -132,7 +132,7 @@ public sealed class TopologyTests
 
     [Theory]
     [MemberData(nameof(BadRules))]
-    public void Each_problem_of_the_policies_is_a_sentence(PolicyRule bad, string problem) =>
+    public void An_invalid_policy_gets_a_specific_message(PolicyRule bad, string problem) =>
         Assert.Equal(
             [problem],
             Topology.Problems(Clusters.Id, Clusters.Of(3), Quorums.Default, [new PolicyRule("a", ConflictPolicy.Siblings), bad])

@@ -34,7 +34,7 @@ public sealed class ContainerTests
     }
 
     [Fact]
-    public void A_put_with_a_context_from_elsewhere_keeps_out_what_that_had_seen()
+    public void A_put_supersedes_the_values_in_its_context_even_if_they_arrive_later()
     {
         var elsewhere = Container.Empty.Put(Value("b", 2, "x"), default);
         var here = Container.Empty.Put(Value("a", 3, "y"), elsewhere.Context);
@@ -89,7 +89,7 @@ public sealed class ContainerTests
     }
 
     [Fact]
-    public void A_partial_copy_of_what_a_coordinator_holds_would_lose_a_write()
+    public void Replicating_only_the_new_value_would_lose_an_earlier_sibling()
     {
         // Why the whole container is sent, never only the new value: contexts are closed downwards per actor, so "a2" says "a1" too.
         var first = Container.Empty.Put(Value("a", 1, "x"), default);

@@ -38,7 +38,7 @@ public sealed class HybridClockTests
     }
 
     [Fact]
-    public void A_clock_that_jumps_back_does_not_take_the_readings_with_it()
+    public void Readings_keep_rising_when_the_wall_clock_jumps_back()
     {
         var clock = new HybridClock(Actor, default, Skew);
         clock.Mint(new UnixTime(1000));

@@ -34,7 +34,7 @@ public sealed class VersionVectorTests
     [InlineData("a2 b1", "a1", true)]
     [InlineData("a2 b1", "a1 b2", false)]
     [InlineData("a2 b1", "c1", false)]
-    public void Covers_means_has_seen_all_of(string left, string right, bool covers) =>
+    public void A_vector_covers_another_only_if_it_has_seen_all_its_dots(string left, string right, bool covers) =>
         Assert.Equal(covers, Parse(left).Covers(Parse(right)));
 
     [Fact]

@@ -35,7 +35,7 @@ public sealed class KeyHoldsTests
     }
 
     [Fact]
-    public void A_held_key_takes_no_notice()
+    public void A_notice_for_a_held_key_is_refused()
     {
         _holds.TryHold(Home, X, Round(1), At(0));
         Assert.Equal(HoldState.Held, _holds.TryNotice(Home, X, name: 5, At(0)));

@@ -4,7 +4,7 @@ namespace Toystore.Tests.Model.Collections;
 public sealed class CollectionRuleTests
 {
     [Fact]
-    public void No_run_breaks_a_promise() => Assert.Empty(Violations(BrokenCollection.Nothing, 2_000));
+    public void Random_runs_violate_no_invariant() => Assert.Empty(Violations(BrokenCollection.Nothing, 2_000));
 
     [Theory]
     [InlineData(BrokenCollection.Rule1AddLeavesTheHead)]
@@ -38,7 +38,7 @@ public sealed class CollectionRuleTests
     [InlineData("dropped expiry", "0 add x, part 2, 0 expire, part 34, 3 add y", "")]
     [InlineData("early sweep", "0 add x, part 24, 0 expire, 2 add y, wait, drain, floor, 0 sweep", "")]
     [InlineData("delivered add", "part 34, 3 add x, drain, part 03, 0 add y, part 34, 3 remove x", "y")]
-    public void A_scene_ends_as_promised(string scene, string steps, string shown) =>
+    public void A_scripted_scene_ends_with_the_expected_contents(string scene, string steps, string shown) =>
         Assert.Equal((scene, shown), (scene, CollectionWorld.Play(steps)));
 
     private static IEnumerable<string> Violations(BrokenCollection broken, int runs) =>

@@ -70,7 +70,7 @@ public sealed class BackupRunTests
         });
 
     [Fact]
-    public void A_slot_that_nobody_can_read_is_that_of_the_last_backup_and_says_so() =>
+    public void An_unreadable_slot_is_taken_from_the_previous_backup_and_marked_incomplete() =>
         BackupWorld.Run(
             async world =>
             {
@@ -218,7 +218,7 @@ public sealed class BackupRunTests
 
     [Fact]
     [Slow]
-    public void Small_packs_and_those_that_are_mostly_outdated_are_packed_anew() =>
+    public void Small_and_mostly_outdated_packs_are_repacked() =>
         BackupWorld.Run(async world =>
         {
             var large = new string('x', 20_000);

@@ -158,7 +158,7 @@ public sealed class KeyRestorerTests
         });
 
     [Fact]
-    public void Nothing_is_put_beside_a_last_write() => TestCluster.Run(Three, async cluster =>
+    public void Restoring_as_a_sibling_is_refused_under_last_write_wins() => TestCluster.Run(Three, async cluster =>
         {
             await cluster.PutAsync(1, Last, "now");
             Assert.Equal(Restored.Refused, await SendAsync(cluster, 0, await BeginAsync(cluster, RestoreMode.Beside), Entry(Last, "old")));
@@ -253,7 +253,7 @@ public sealed class KeyRestorerTests
         });
 
     [Fact]
-    public void Nothing_is_put_beside_a_counter_that_has_shares() => TestCluster.Run(Counting, async cluster =>
+    public void Restoring_as_a_sibling_is_refused_for_a_counter_with_shares() => TestCluster.Run(Counting, async cluster =>
         {
             await ShareAsync(cluster);
             Assert.Equal(Restored.Refused, await SendAsync(cluster, 0, await BeginAsync(cluster, RestoreMode.Beside), Entry("hits", "50")));

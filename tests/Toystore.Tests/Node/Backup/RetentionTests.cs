@@ -51,7 +51,7 @@ public sealed class RetentionTests
     public void An_invalid_rule_is_refused(string text) => Assert.Null(KeepRule.Read(text));
 
     [Fact]
-    public void A_file_goes_when_two_passes_two_days_apart_find_it_unnamed_and_an_unfinished_run_keeps_its_own_and_its_base() =>
+    public void A_file_is_deleted_after_two_days_without_a_reference_unless_an_unfinished_run_needs_it() =>
         BackupWorld.Run(async world =>
         {
             await world.FillAsync(200);
@@ -83,7 +83,7 @@ public sealed class RetentionTests
         });
 
     [Fact]
-    public void Nothing_goes_while_a_row_is_damaged() =>
+    public void A_sweep_fails_and_names_the_backup_if_a_row_is_damaged() =>
         BackupWorld.Run(async world =>
         {
             var backup = await world.BackUpAsync();
@@ -95,7 +95,7 @@ public sealed class RetentionTests
         });
 
     [Fact]
-    public void No_backup_goes_for_a_newer_one_that_is_damaged_or_of_a_cluster_that_was_founded_anew() =>
+    public void A_newer_backup_that_is_damaged_or_of_another_lineage_does_not_expire_an_older_one() =>
         BackupWorld.Run(async world =>
         {
             var rule = KeepRule.Read("1m:all")!;

@@ -107,8 +107,7 @@ public sealed class SurveyTests
         });
 
     [Fact]
-    public void A_slot_does_not_look_unchanged_because_the_only_record_of_a_write_that_answers_is_damaged() =>
-        TestCluster.Run(Three, async cluster =>
+    public void A_slot_is_in_doubt_if_the_only_reachable_copy_of_a_write_is_damaged() => TestCluster.Run(Three, async cluster =>
         {
             cluster.Nodes.ForEach(static node => node.Store.Rule = RefuseHints);
             cluster.Isolate(2);

@@ -59,7 +59,7 @@ public sealed class FoundingTests
         });
 
     [Fact]
-    public void A_majority_founds_the_cluster_and_who_comes_later_decides_from_then_on() => AgreementWorld.Run(3, async world =>
+    public void A_majority_founds_the_cluster_and_a_late_seed_becomes_an_acceptor() => AgreementWorld.Run(3, async world =>
         {
             await world.StartAsync(1);
             await world.StartAsync(2);
@@ -244,7 +244,7 @@ public sealed class FoundingTests
         });
 
     [Fact]
-    public void Options_that_were_changed_later_are_said_to_count_for_nothing() => AgreementWorld.RunFounded(3, async world =>
+    public void Options_that_differ_from_the_cluster_after_a_restart_are_ignored_and_logged() => AgreementWorld.RunFounded(3, async world =>
         {
             world.Crash(0);
             var options = AgreementWorld.Options(3);

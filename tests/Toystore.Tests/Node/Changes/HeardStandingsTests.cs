@@ -58,7 +58,7 @@ public sealed class HeardStandingsTests
         Assert.Equal(new MoveLimits(perMember, 32 * perMember), MoveLimits.ForSlotsOf(bytesEach));
 
     [Fact]
-    public void Steps_are_told_in_words()
+    public void The_summary_of_a_step_counts_the_slots_in_each_stage()
     {
         Assert.Equal("100 slots begin to move. 12288 are left.", MoveSteps.Between(Planned, Begun).ToString());
         var read = Begun.Step(Begun.AllDone(), new MoveLimits(1, 1))!;

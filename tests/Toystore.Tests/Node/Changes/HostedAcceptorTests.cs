@@ -95,7 +95,7 @@ public sealed class HostedAcceptorTests
         });
 
     [Fact]
-    public void A_damaged_record_is_another_disk_that_founds_nothing() =>
+    public void An_acceptor_with_a_damaged_record_gets_a_new_disk_id_and_cannot_found_a_cluster() =>
         Pump.Run(async loop =>
         {
             var disk = new MemoryStore();
@@ -109,7 +109,7 @@ public sealed class HostedAcceptorTests
         });
 
     [Fact]
-    public void A_store_that_lost_something_is_another_disk_that_knows_what_was_chosen() =>
+    public void An_acceptor_whose_store_lost_data_gets_a_new_disk_id_and_keeps_its_decree() =>
         Pump.Run(async loop =>
         {
             var disk = new MemoryStore();
@@ -123,7 +123,7 @@ public sealed class HostedAcceptorTests
         });
 
     [Fact]
-    public void A_disk_in_doubt_gets_another_id_and_must_read_also_after_a_restart() =>
+    public void A_disk_in_doubt_gets_a_new_id_and_must_read_the_register_even_after_a_restart() =>
         Pump.Run(async loop =>
         {
             var disk = new MemoryStore();
@@ -153,7 +153,7 @@ public sealed class HostedAcceptorTests
         });
 
     [Fact]
-    public void Nothing_is_promised_before_others_have_said_what_they_remember() =>
+    public void A_restarted_acceptor_promises_nothing_until_it_is_allowed_to_vote() =>
         Pump.Run(async loop =>
         {
             var disk = new MemoryStore();

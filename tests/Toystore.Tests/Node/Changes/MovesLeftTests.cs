@@ -25,7 +25,7 @@ public sealed class MovesLeftTests
     }
 
     [Fact]
-    public void A_copy_on_its_way_is_not_there_before_it_answers_reads()
+    public void A_moving_copy_counts_for_its_new_owner_only_once_it_answers_reads()
     {
         var topology = Clusters.Topology(Clusters.Of(4)).After(new TopologyChange.Join(Moving.Newcomer(5)));
         topology = topology.Step(topology.Nothing())!;

@@ -17,7 +17,7 @@ public sealed class ReturnedStoresTests
     private static readonly TimeSpan UntilMarksHaveRisen = TimeSpan.FromMinutes(5);
 
     [Fact]
-    public void A_write_that_only_the_removed_member_had_and_that_is_new_enough_is_there_again() =>
+    public void A_recent_write_that_only_the_removed_member_had_is_recovered() =>
         TestCluster.Run(async cluster =>
         {
             await cluster.PassAsync(UntilMarksHaveRisen.TotalMilliseconds);

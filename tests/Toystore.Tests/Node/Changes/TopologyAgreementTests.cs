@@ -20,7 +20,7 @@ public sealed class TopologyAgreementTests
     [Theory]
     [InlineData(2)]
     [InlineData(7)]
-    public void A_change_is_on_the_disk_of_the_node_that_says_it_holds(int members) => AgreementWorld.RunFounded(members, async world =>
+    public void A_node_stores_a_change_before_it_reports_success(int members) => AgreementWorld.RunFounded(members, async world =>
         {
             for (var node = 0; node < members; node++)
             {
@@ -182,7 +182,7 @@ public sealed class TopologyAgreementTests
         });
 
     [Fact]
-    public void A_disk_in_doubt_has_its_new_id_named() => AgreementWorld.RunFounded(3, async world =>
+    public void A_disk_in_doubt_becomes_an_acceptor_again_under_its_new_id() => AgreementWorld.RunFounded(3, async world =>
         {
             world.Crash(1);
             await world.StartAsync(1);

@@ -90,7 +90,7 @@ public sealed class EditionTests
     }
 
     [Fact]
-    public void No_cut_and_no_damage_to_its_head_reads_as_something_else()
+    public void A_truncated_edition_is_refused_and_a_damaged_head_never_gives_another_epoch()
     {
         var edition = Edition.First(Topology, new(2), Now, "Founded.");
         var bytes = edition.Encode();

@@ -89,7 +89,7 @@ public sealed class FailingDiskTests
         );
 
     [Fact]
-    public void A_collection_that_falls_back_to_a_disk_that_lacks_an_element_is_not_taken_for_whole() =>
+    public void A_collection_read_from_an_incomplete_disk_in_a_partition_is_complete_after_the_heal() =>
         Unpacked.Run(
             async (cluster, owners) =>
             {

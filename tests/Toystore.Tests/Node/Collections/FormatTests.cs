@@ -79,7 +79,7 @@ public sealed class FormatTests
     }
 
     [Fact]
-    public void A_transaction_keeps_a_string_once_that_it_changes_again_and_again()
+    public void A_string_that_a_transaction_changes_repeatedly_counts_once_towards_its_memory_limit()
     {
         var keys = new Keyspace(
             DateTimeOffset.UnixEpoch,

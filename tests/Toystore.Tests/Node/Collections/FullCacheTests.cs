@@ -34,7 +34,7 @@ public sealed class FullCacheTests : IAsyncDisposable
     [InlineData(30, 1, 9)]
     [InlineData(30, 3, 9)]
     [InlineData(100, 1, 79)]
-    public void Of_collections_that_are_used_in_turn_21_stay(int count, int usesEach, int loadsEachPass)
+    public void Cycling_through_collections_reloads_a_constant_number_on_each_pass(int count, int usesEach, int loadsEachPass)
     {
         Assert.Equal(count, LoadsOfPass("a", count, usesEach));
         Assert.All(Enumerable.Range(0, 50), _ => Assert.Equal(loadsEachPass, LoadsOfPass("a", count, usesEach)));

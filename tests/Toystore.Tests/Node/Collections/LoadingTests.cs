@@ -39,7 +39,7 @@ public sealed class LoadingTests
         );
 
     [Fact]
-    public void An_element_that_the_others_have_answered_for_without_the_leaders_disk_is_read_again() =>
+    public void An_element_that_was_read_while_the_leaders_disk_hung_is_read_again_later() =>
         Unpacked.Run(
             async (cluster, owners) =>
             {

@@ -48,7 +48,7 @@ public sealed class OpeningTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void An_owner_that_has_lost_a_record_does_not_agree_that_there_is_none(int loser) =>
+    public void An_owner_with_a_corrupt_record_does_not_confirm_that_the_key_is_absent(int loser) =>
         Run(
             async (cluster, _) =>
             {
@@ -75,7 +75,7 @@ public sealed class OpeningTests
         });
 
     [Fact]
-    public void What_a_round_finds_in_a_slot_that_moves_is_with_the_new_owners_first() =>
+    public void A_round_that_reads_a_key_in_a_moving_slot_writes_it_back_before_it_answers() =>
         TestCluster.Run(new ClusterShape(Members: 5) { Level = ClusterLevel.Newest }, async cluster =>
         {
             var key = cluster.KeyWhere(static owners => owners is [< 3, >= 3, >= 3]);

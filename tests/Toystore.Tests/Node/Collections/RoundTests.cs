@@ -67,7 +67,7 @@ public sealed class RoundTests
     [Theory]
     [InlineData(ClusterLevel.OfBallots)]
     [InlineData(ClusterLevel.OfOneOrder)] // the round runs again instead
-    public void An_element_of_a_new_collection_that_had_to_get_another_dot_is_removed_for_good(int level) =>
+    public void An_element_of_a_new_collection_can_be_removed_after_its_dot_was_minted_again(int level) =>
         Unpacked.RunAt(level, async (cluster, owners) =>
         {
             var ahead = HybridTime.At(UnixTime.From(cluster.Time.GetUtcNow()) + TimeSpan.FromMinutes(1));

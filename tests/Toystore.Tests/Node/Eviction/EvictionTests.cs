@@ -36,7 +36,7 @@ public sealed class EvictionTests
         Run(Three with { Members = members }, cluster => OverfillAsync(cluster, write, read));
 
     [Fact]
-    public void A_cache_with_more_keys_than_its_pool_holds_does_the_same() =>
+    public void A_cache_with_more_keys_than_its_pool_holds_keeps_its_size_and_the_keys_that_are_read() =>
         Run(Three with { Seams = static seams => seams with { CacheMemory = new(PoolBytes: 4000) } }, static cluster =>
             OverfillAsync(cluster)
         );

@@ -11,7 +11,7 @@ namespace Toystore.Tests.Node.Healing;
 public sealed class IntroductionsTests
 {
     [Fact]
-    public void A_node_serves_again_although_its_emptied_disk_refused_the_first_note_of_that() =>
+    public void A_wiped_node_serves_again_even_if_the_first_attempt_to_record_the_loss_fails() =>
         TestCluster.Run(async cluster =>
         {
             // The first node has told the others no tide yet, so only the change of disks reveals the loss.

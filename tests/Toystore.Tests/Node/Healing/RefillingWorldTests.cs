@@ -15,7 +15,7 @@ public sealed class RefillingWorldTests
     private static readonly Key K = "key";
 
     [Fact]
-    public void While_a_cluster_is_founded_there_is_nothing_to_know() =>
+    public void A_newly_founded_cluster_needs_no_refill() =>
         TestCluster.Run(async cluster =>
         {
             await cluster.PassAsync(3000);
@@ -24,7 +24,7 @@ public sealed class RefillingWorldTests
         });
 
     [Fact]
-    public void An_owner_with_an_emptied_disk_does_not_know_before_it_has_merged_from_both_others() =>
+    public void A_wiped_owner_stays_incomplete_until_it_has_merged_from_both_other_owners() =>
         TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, K, "value");
@@ -52,7 +52,7 @@ public sealed class RefillingWorldTests
         });
 
     [Fact]
-    public void An_owner_that_does_not_know_takes_writes() =>
+    public void An_owner_accepts_writes_before_its_refill_is_complete() =>
         TestCluster.Run(async cluster =>
         {
             cluster.Crash(2);
@@ -85,7 +85,7 @@ public sealed class RefillingWorldTests
         });
 
     [Fact]
-    public void A_disk_that_is_an_older_copy_of_itself_is_found_out_by_what_the_others_remember() =>
+    public void A_disk_restored_from_an_older_copy_is_detected_and_refilled() =>
         TestCluster.Run(async cluster =>
         {
             await cluster.PassAsync(1000);
@@ -201,7 +201,7 @@ public sealed class RefillingWorldTests
         });
 
     [Fact]
-    public void Floors_come_back_from_those_that_know_although_no_round_of_reports_is_whole() =>
+    public void A_wiped_owner_gets_its_floors_from_the_other_owners_while_a_member_is_down() =>
         TestCluster.Run(new ClusterShape(Members: 4), async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners.Contains(0) && owners.Contains(1) && owners.Contains(2));

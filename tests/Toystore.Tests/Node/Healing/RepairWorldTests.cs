@@ -52,7 +52,7 @@ public sealed class RepairWorldTests
         });
 
     [Fact]
-    public void A_cluster_whose_floors_have_not_passed_what_it_holds_does_not_rest() =>
+    public void Comparisons_stay_frequent_while_the_floors_are_below_stored_writes() =>
         TestCluster.Run(async cluster =>
         {
             await cluster.PutAsync(0, K, "value");

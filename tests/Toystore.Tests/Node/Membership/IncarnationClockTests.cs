@@ -11,7 +11,7 @@ public sealed class IncarnationClockTests
     [InlineData(0.5, 0, 1u << 31)]
     [InlineData(1, 1, 0)]
     [InlineData(8760.25, 8760, 1u << 30)]
-    public void An_incarnation_is_hours_and_parts_of_an_hour(double hours, uint boot, uint counter)
+    public void An_incarnation_has_whole_hours_as_its_boot_and_the_fraction_as_its_counter(double hours, uint boot, uint counter)
     {
         var incarnation = IncarnationClock.At(Beginning + TimeSpan.FromHours(hours));
         Assert.Equal((boot, counter), (incarnation.Boot, incarnation.Counter));
@@ -21,7 +21,7 @@ public sealed class IncarnationClockTests
     public void A_clock_before_the_beginning_still_gives_a_number() => Assert.True(IncarnationClock.At(DateTimeOffset.UnixEpoch).Value > 0);
 
     [Fact]
-    public void A_process_begins_where_the_numbers_of_the_one_before_end() =>
+    public void A_process_starts_at_the_end_of_the_incarnations_that_its_predecessor_reserved() =>
         Assert.Equal(
             IncarnationClock.At(Beginning.AddHours(9)),
             IncarnationClock.First(Beginning.AddHours(8), IncarnationClock.At(Beginning.AddHours(9)), Skew)
@@ -35,7 +35,7 @@ public sealed class IncarnationClockTests
         );
 
     [Fact]
-    public void An_empty_disk_leaves_the_clock_which_may_have_gone_back() =>
+    public void With_an_empty_disk_the_first_incarnation_is_the_clock_plus_the_skew_bound() =>
         Assert.Equal(IncarnationClock.At(Beginning.AddHours(9) + Skew), IncarnationClock.First(Beginning.AddHours(9), null, Skew));
 
     [Fact]
@@ -48,6 +48,6 @@ public sealed class IncarnationClockTests
     }
 
     [Fact]
-    public void After_years_of_rest_others_believe_the_first_number() =>
+    public void The_first_incarnation_after_years_of_downtime_is_still_plausible() =>
         Assert.True(IncarnationClock.First(Beginning.AddYears(4), null, Skew).IsPlausibleAfter(IncarnationClock.At(Beginning)));
 }

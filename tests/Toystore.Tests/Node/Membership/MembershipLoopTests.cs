@@ -28,7 +28,7 @@ public sealed class MembershipLoopTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _wire.DisposeAsync();
 
     [Fact]
-    public void A_packet_of_nobody_in_the_topology_is_refused_with_an_event() => Run(KeyRing.Empty, loop =>
+    public void Packets_from_a_non_member_are_refused_and_logged_once() => Run(KeyRing.Empty, loop =>
         {
             _wire.Receive(Stranger, PacketOf(9, Three.ClusterId, KeyRing.Empty));
             _wire.Receive(Stranger, PacketOf(9, Three.ClusterId, KeyRing.Empty));

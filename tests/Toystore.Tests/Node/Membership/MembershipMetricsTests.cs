@@ -69,7 +69,7 @@ public sealed class MembershipMetricsTests : IDisposable
         );
 
     [Fact]
-    public void Probes_that_fail_are_counted_and_the_doubts_that_come_of_them() =>
+    public void Failed_probes_are_counted_and_raise_the_health_multiplier() =>
         Run(
             async (world, _) =>
             {

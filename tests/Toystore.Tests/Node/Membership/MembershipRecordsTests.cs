@@ -17,7 +17,7 @@ public sealed class MembershipRecordsTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _store.DisposeAsync();
 
     [Fact]
-    public async Task An_empty_disk_tells_nothing_and_never_could()
+    public async Task An_empty_disk_has_no_saved_membership_and_does_not_count_as_damaged()
     {
         Assert.Equal((null, false), await Records(1).ReadEndAsync(Cancel));
         Assert.True((await Records(1).ReadMembersAsync(Cancel)).IsEmpty);

@@ -11,7 +11,7 @@ public sealed class MembershipWorldTests
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     [Fact]
-    public void Nodes_that_start_hold_one_another_alive() => Run(3, async world =>
+    public void Newly_started_nodes_see_each_other_as_alive() => Run(3, async world =>
         {
             await world.Loop.PassAsync(5 * Second);
             Assert.All(world.Nodes, node => Assert.All(world.Nodes, other => Assert.Equal(MemberState.Alive, StateOf(node, other))));
@@ -94,7 +94,7 @@ public sealed class MembershipWorldTests
         });
 
     [Fact]
-    public void An_incarnation_is_above_those_before_also_on_an_empty_disk() => Run(3, async world =>
+    public void The_incarnation_rises_with_every_restart_even_after_a_wipe() => Run(3, async world =>
         {
             var node = world.Nodes[1];
             var highest = default(Incarnation);
@@ -115,7 +115,7 @@ public sealed class MembershipWorldTests
         });
 
     [Fact]
-    public void Status_says_what_is_held_of_each_member_and_who_says_so() => Run(3, async world =>
+    public void Status_shows_the_state_of_each_member_and_its_accuser() => Run(3, async world =>
         {
             await world.Loop.PassAsync(5 * Second);
             world.Nodes[2].Kill(powerLoss: false);

@@ -61,7 +61,7 @@ public sealed class SteeredPeersTests
     }
 
     [Fact]
-    public async Task A_suspect_is_asked_all_the_same_if_it_comes_to_that()
+    public async Task A_request_to_a_suspect_is_still_sent()
     {
         _verdict = Held(MemberState.Suspect, since: 100);
         Assert.Same(PeerReply.Overloaded.Instance, await AskAsync(Request));

@@ -91,7 +91,7 @@ public sealed class CopyReaderTests
         Assert.Equal(sentence, CopyText.Sentence(reason));
 
     [Fact]
-    public void A_context_is_told_in_words()
+    public void A_context_is_described_by_its_nodes_and_times()
     {
         var dot = new Dot(new ActorId(new(1), 7), HybridTime.At(new(1_000)));
         Assert.Equal("no write", CopyText.Of(default));

@@ -33,7 +33,7 @@ public sealed class LatencyTests
     }
 
     [Fact]
-    public void Windows_begin_and_end_without_each_other()
+    public void Resetting_one_window_does_not_affect_another()
     {
         var (one, other) = (new LatencyWindow(_counts), new LatencyWindow(_counts));
         Take(99, 10);

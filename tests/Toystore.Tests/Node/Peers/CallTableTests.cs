@@ -44,7 +44,7 @@ public sealed class CallTableTests
     }
 
     [Fact]
-    public void A_late_answer_finds_nobody_although_its_place_is_taken_again()
+    public void A_late_answer_does_not_match_a_newer_call_that_reuses_its_entry()
     {
         using var table = Table();
         var late = table.TryAdd(In(TimeSpan.FromSeconds(1)), null)!.Id;
@@ -56,7 +56,7 @@ public sealed class CallTableTests
     }
 
     [Fact]
-    public void An_id_from_nowhere_finds_nobody()
+    public void An_unknown_id_matches_no_call()
     {
         using var table = Table();
         Assert.Null(table.TryTake(ulong.MaxValue));

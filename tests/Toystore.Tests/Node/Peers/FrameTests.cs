@@ -118,7 +118,7 @@ public sealed class FrameTests
     }
 
     [Fact]
-    public void A_reply_is_no_request() => Assert.Null(FrameDecoder.Request(FrameType.HeldDigest, default));
+    public void A_reply_frame_is_not_decoded_as_a_request() => Assert.Null(FrameDecoder.Request(FrameType.HeldDigest, default));
 
     [Fact]
     public void A_local_only_reply_is_sent_as_a_failure()

@@ -223,7 +223,7 @@ public sealed class PeerServerTests
     }
 
     [Fact]
-    public async Task A_large_answer_without_room_is_a_failure_not_the_end()
+    public async Task An_answer_over_the_frame_limit_fails_only_its_own_call()
     {
         await using var both = await new Neighbours
         {

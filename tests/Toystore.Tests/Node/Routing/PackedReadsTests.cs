@@ -82,7 +82,7 @@ public sealed class PackedReadsTests
     [InlineData("sort_ro a")]
     [InlineData("eval_ro s 1 a")]
     [InlineData("toy.whole a 1 0 0 x")]
-    public void Only_a_read_of_one_named_key_suits(string request)
+    public void Anything_but_a_read_of_one_named_key_is_ineligible_for_a_batch(string request)
     {
         var words = Asking.WordsOf(request);
         Assert.False(PackedReads.Suits(words.Command!, words));

@@ -71,7 +71,7 @@ public sealed class ForegroundTests
     }
 
     [Fact]
-    public void Repairs_are_slower_while_clients_notice_them_but_never_below_their_least()
+    public void Repairs_slow_down_to_their_minimum_rate_while_they_delay_clients()
     {
         var foreground = new Foreground(_time);
         var pace = new HealingPace(_time, foreground);
@@ -92,7 +92,7 @@ public sealed class ForegroundTests
     }
 
     [Fact]
-    public void A_node_is_alone_when_nobody_has_waited_for_it_for_a_second()
+    public void A_node_counts_as_alone_after_a_second_without_requests()
     {
         var foreground = new Foreground(_time);
         Assert.False(foreground.IsAlone); // a process that has just begun does not know

@@ -11,7 +11,7 @@ public sealed class LatenessTests
 
     // The clocks of the two have nothing in common: theirs is 900 s ahead.
     [Fact]
-    public void The_delay_of_a_request_is_what_exceeds_the_least_that_was_seen()
+    public void Lateness_is_measured_against_the_shortest_transit_time_seen()
     {
         var lateness = new Lateness(sent: 900_000_100, arrived: 1_000);
         Assert.Equal(0, lateness.Of(900_010_100, 11_000));
@@ -19,7 +19,7 @@ public sealed class LatenessTests
     }
 
     [Fact]
-    public void The_pace_of_two_clocks_that_differ_a_little_makes_nothing_late()
+    public void A_slight_clock_drift_does_not_make_requests_late()
     {
         var lateness = new Lateness(sent: 0, arrived: 5_000);
         for (var second = 1; second <= 100_000; second += 10)
@@ -38,7 +38,7 @@ public sealed class LatenessTests
 
     // Three values at a time that take 1.5 s each to arrive: the last of them is 4.5 s late, again and again.
     [Fact]
-    public void Large_requests_that_wait_for_each_other_say_nothing_of_clocks()
+    public void Queued_large_requests_are_not_mistaken_for_a_stopped_clock()
     {
         var lateness = new Lateness(sent: 0, arrived: 0);
         for (var second = 0L; second < 60; second += 5)
@@ -90,7 +90,7 @@ public sealed class LatenessTests
     }
 
     [Fact]
-    public void A_request_that_was_held_up_for_less_has_less_time_left()
+    public void A_delay_in_transit_is_deducted_from_the_deadline_of_a_request()
     {
         var world = new PeerWorld();
         world.Run(

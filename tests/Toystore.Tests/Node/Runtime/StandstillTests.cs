@@ -7,7 +7,7 @@ public sealed class StandstillTests
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(2);
 
     [Fact]
-    public void After_a_long_standstill_what_clients_sent_may_be_outdated_for_a_moment()
+    public void A_long_process_pause_is_reported_only_for_a_short_time_after_it_ends()
     {
         var time = new ManualTime();
         using var standstill = new Standstill(time, Longest);

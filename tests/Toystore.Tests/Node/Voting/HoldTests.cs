@@ -207,7 +207,7 @@ public sealed class HoldTests
         );
 
     [Fact]
-    public void A_key_that_was_held_during_a_read_has_not_stayed_free() =>
+    public void A_read_detects_a_hold_that_began_and_ended_while_it_ran() =>
         Run(
             async (cluster, key) =>
             {

@@ -151,7 +151,7 @@ public sealed class SharedBatchTests
         });
 
     [Fact]
-    public void The_read_is_not_saved_while_an_owner_is_out_of_reach() =>
+    public void A_proposal_carries_no_read_digests_while_an_owner_is_unreachable() =>
         Run(async () =>
         {
             _cluster.Crash(3);

@@ -10,7 +10,7 @@ public sealed class DeterminismTests
         Assert.Equal((Stormy(7), Stormy(7), true), (Stormy(7), Stormy(7), Stormy(7) != Stormy(8)));
 
     [Fact]
-    public void Nothing_escapes_from_a_storm_and_every_call_ends()
+    public void Under_random_network_faults_every_call_ends_and_no_work_escapes_the_simulation()
     {
         for (var seed = 0UL; seed < 50; seed++)
         {

@@ -74,7 +74,7 @@ public sealed class RedisStoreTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_store_whose_raising_nobody_answered_for_goes_on_and_can_be_raised_again()
+    public async Task A_store_stays_usable_after_a_level_raise_times_out_and_can_be_raised_again()
     {
         _options = _options with { Timeout = TimeSpan.FromSeconds(1) };
         await using var store = await OpenAsync();
@@ -164,7 +164,7 @@ public sealed class RedisStoreTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_server_without_memory_takes_what_makes_room_and_the_rest_once_there_is_some()
+    public async Task A_server_that_is_out_of_memory_accepts_deletes_and_refuses_puts_until_it_has_room()
     {
         await using var store = await OpenAsync();
         Assert.Equal(StoreWrite.Done, await PutAsync(store, 1));

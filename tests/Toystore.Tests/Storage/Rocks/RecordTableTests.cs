@@ -163,7 +163,7 @@ public sealed class RecordTableTests : IDisposable
     }
 
     [Fact]
-    public void Of_a_new_database_the_table_knows_what_is_absent_until_it_lacks_a_record_of_the_slot()
+    public void The_table_of_a_new_database_reports_absent_keys_only_while_it_has_the_whole_slot()
     {
         _table.BeginEmpty();
         Write("{large}k", new string('x', RecordTable.RecordBytesMax));
@@ -218,7 +218,7 @@ public sealed class RecordTableTests : IDisposable
     }
 
     [Fact]
-    public void Short_records_in_the_place_of_long_ones_leave_room_for_others()
+    public void Replacing_long_records_with_short_ones_frees_room_for_others()
     {
         var keys = Enumerable.Range(0, 300).Select(static number => $"k{number}").ToList();
         keys.ForEach(key => Write(key, new string('x', 4000)));

@@ -6,7 +6,7 @@ namespace Toystore.Tests.Storage.Rocks;
 public sealed class UnsavedNamesTests
 {
     [Fact]
-    public void Names_are_due_at_512_KiB_and_too_many_at_4_MiB_until_they_are_taken_in_order()
+    public void Unsaved_names_are_due_at_512_KiB_reach_their_limit_at_4_MiB_and_are_taken_in_order()
     {
         var names = new UnsavedNames();
         var keys = Enumerable.Range(0, 4096).Select(number => (Key)$"{number * 7 % 4096}".PadRight(1023)).ToList(); // 1 KiB as a name
