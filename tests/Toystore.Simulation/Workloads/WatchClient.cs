@@ -20,6 +20,7 @@ internal sealed class WatchClient(World world, string name, bool includesValues)
     private readonly Dictionary<Key, IReadOnlyList<Value>?> _copy = []; // null for a collection
     private readonly Dictionary<Key, int> _toldBy = []; // the node that reported each key last
     private readonly HashSet<Key> _unread = [];
+    private readonly Dictionary<Key, DateTimeOffset> _expiredAt = []; // by the reporting clock; the default after other events
     private readonly HashSet<(Key, string)> _replaced = []; // on this connection
     private readonly Dictionary<Key, long> _reads = []; // the serial of the latest event of each key; only reads that began after it count
     private readonly long _savesUntil = world.Loop.Now + world.For($"{name} saves").Between(Step, world.Shape.Duration).Ticks;
@@ -99,6 +100,7 @@ internal sealed class WatchClient(World world, string name, bool includesValues)
             case WatchEvent.OfKey { Key: var key } when !includesValues:
                 _unread.Add(key);
                 _reads[key] = ++_serial;
+                _expiredAt[key] = change is WatchEvent.Expired ? world.Nodes[node].Clock.GetUtcNow() : default;
                 break;
             case WatchEvent.OfKey { Key: var key }:
                 var values = change is WatchEvent.Written written ? (written.IsCollection ? null : written.Values) : [];
@@ -200,9 +202,16 @@ internal sealed class WatchClient(World world, string name, bool includesValues)
         foreach (var key in _unread.ToList())
         {
             var serial = _reads[key];
+            var isAnyClockBehind = world.Nodes.Exists(node => node.Clock.GetUtcNow() < _expiredAt[key]);
             if (TryTake(await store.GetAsync(key, Strictly), out var values) && _reads[key] == serial && _unread.Remove(key))
             {
                 _copy[key] = values;
+
+                // An owner whose clock is behind still shows an expired key. A string comes with its expiry, but a collection does not.
+                if (values is null && isAnyClockBehind)
+                {
+                    _unread.Add(key);
+                }
             }
         }
     }

@@ -50,6 +50,10 @@ public sealed class SeedTests
         AssertPasses(27_890_067, reaches: ["Recovering an interrupted atomic operation in slot 485"]);
 
     [Fact]
+    public void A_watcher_may_hear_of_an_expiry_before_the_clock_of_an_owner_reaches_it() =>
+        AssertPasses(27_900_314, reaches: ["expired {b}hash"]);
+
+    [Fact]
     public void The_bank_survives_flipped_bits() => AssertPasses(26_500_002, reaches: [RecordIsDamaged, "everything is mended"]);
 
     [Fact]
