@@ -77,7 +77,8 @@ internal sealed class ClusterToJoin : ISettingSource
                     )
             )
             .ToArray();
-        var (cluster, report) = await AskAsync(clientOf(nodes), directory, cancellationToken);
+        var client = await JoinTls.SecureAsync(clientOf(nodes), name => Said(name) is not null, cancellationToken);
+        var (cluster, report) = await AskAsync(client, directory, cancellationToken);
         var id = new OwnId(directory).Find(
             Said(SettingNames.Id) is { } named ? Named(named) : null,
             report,
@@ -94,7 +95,7 @@ internal sealed class ClusterToJoin : ISettingSource
 
         if (isNew && report is not null)
         {
-            using var members = new ToystoreHttpClient(clientOf(nodes) with { Timeout = PatienceAtFirst });
+            using var members = new ToystoreHttpClient(client with { Timeout = PatienceAtFirst });
             var status = await members.StatusAsync(cancellationToken);
             if (entry is null)
             {

@@ -44,6 +44,9 @@ internal sealed class Visitor(IServiceProvider services)
     /// <summary>The slow, hot and big keys; null if this process has no node.</summary>
     public GuardedInsight? Insight => ClusterServices.Of(services).Node is { } node ? new(node, Caller) : null;
 
+    /// <summary>True if this node requires TLS of its clients.</summary>
+    public bool UsesTls => ClusterServices.Of(services).Node?.EndpointCertificate is not null;
+
     /// <summary>True if the page of users has anything to show.</summary>
     public bool SeesUsers => Caller.Access.Node is not null && May(GuardedCluster.ListUsers);
 
