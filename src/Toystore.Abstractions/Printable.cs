@@ -11,6 +11,21 @@ internal static class Printable
     private const int BytesMax = 200;
     private const int ByteOrderMark = 0xfeff; // browsers drop it from the start of a text
 
+    /// <summary>
+    /// True for Unicode's bidirectional controls. They are invisible and reorder the text around them, so that one name can pass for
+    /// another.
+    /// </summary>
+    public static bool Reorders(int character) =>
+        character is 0x061c or 0x200e or 0x200f or (>= 0x202a and <= 0x202e) or (>= 0x2066 and <= 0x2069);
+
+    /// <summary>Returns text with the characters that reorder it written as in JSON, <c>\u202e</c>.</summary>
+    public static string InOrder(string text) =>
+        text.Any(static letter => Reorders(letter))
+            ? string.Concat(
+                text.Select(static letter => Reorders(letter) ? FormattableString.Invariant($"\\u{(int)letter:x4}") : $"{letter}")
+            )
+            : text;
+
     /// <summary>Returns bytes as text without loss: a backslash is doubled, and an unprintable byte becomes <c>\xNN</c>.</summary>
     public static string Escaped(ReadOnlySpan<byte> bytes)
     {
@@ -20,6 +35,7 @@ internal static class Printable
             if (
                 Rune.DecodeFromUtf8(bytes, out var rune, out var consumed) == OperationStatus.Done
                 && !Rune.IsControl(rune)
+                && !Reorders(rune.Value)
                 && rune.Value is not ('\\' or ByteOrderMark)
             )
             {

@@ -7,7 +7,8 @@ namespace Toystore.Cli;
 
 /// <summary>
 /// Keeps text from controlling the terminal. Keys, values, rules and other servers' messages may hold escape sequences, which could hide
-/// output, retitle the window or set the clipboard. <see cref="Terminal"/> passes all that verbs print through <see cref="Of"/>.
+/// output, retitle the window or set the clipboard, and characters that reverse text. <see cref="Terminal"/> passes all that verbs print
+/// through <see cref="Of"/>.
 /// </summary>
 internal static class SafeText
 {
@@ -37,7 +38,8 @@ internal static class SafeText
         var (safe, copied) = (default(StringBuilder), 0);
         for (var at = 0; at < text.Length; at++)
         {
-            if (char.IsControl(text[at]) && !(keepsLayout && text.AsSpan(at) is ['\t' or '\n', ..] or ['\r', '\n', ..]))
+            var isControl = char.IsControl(text[at]) || Printable.Reorders(text[at]);
+            if (isControl && !(keepsLayout && text.AsSpan(at) is ['\t' or '\n', ..] or ['\r', '\n', ..]))
             {
                 safe ??= new StringBuilder();
                 safe.Append(text, copied, at - copied).Append(CultureInfo.InvariantCulture, $"\\u{(int)text[at]:x4}");

@@ -33,10 +33,12 @@ internal static class ValueText
     };
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    /// <summary>Returns the form that suits a value best.</summary>
+    /// <summary>Returns the form that suits a value best. An editor for text would hide the characters that reorder it.</summary>
     public static ValueForm FormOf(ReadOnlyMemory<byte> value) =>
         !Utf8.IsValid(value.Span) || value.Span.IndexOfAnyInRange((byte)0, (byte)8) >= 0 ? ValueForm.Hex
         : IsDocument(value) ? ValueForm.Json
+        : Encoding.UTF8.GetString(value.Span[..Math.Min(value.Length, BytesMax)]).Any(static letter => Printable.Reorders(letter))
+            ? ValueForm.Hex
         : ValueForm.Text;
 
     /// <summary>Returns a value as text in a form; only its beginning, if it is longer than <see cref="BytesMax"/>.</summary>
@@ -120,7 +122,7 @@ internal static class ValueText
         try
         {
             using var document = JsonDocument.Parse(value);
-            indented = JsonSerializer.Serialize(document.RootElement, Indented);
+            indented = Printable.InOrder(JsonSerializer.Serialize(document.RootElement, Indented));
             return indented.Length <= BytesMax; // a longer text could not be sent back
         }
         catch (JsonException)

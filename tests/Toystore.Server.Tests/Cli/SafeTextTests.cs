@@ -18,6 +18,7 @@ public sealed class SafeTextTests : IDisposable
     [InlineData("grüße \\ 😀\ta\nb\r\n", "grüße \\ 😀\ta\nb\r\n")]
     [InlineData("\e[2Jx\a", @"\u001b[2Jx\u0007")]
     [InlineData("a\rb\b\0\x7f\u009b", @"a\u000db\u0008\u0000\u007f\u009b")]
+    [InlineData("a\u202egpj.exe\u2066 שלום", @"a\u202egpj.exe\u2066 שלום")]
     public void Control_characters_are_escaped_and_the_layout_stays(string text, string safe) => Assert.Equal(safe, SafeText.Of(text));
 
     [Fact]

@@ -24,6 +24,7 @@ public sealed class TextTests
     [InlineData("Ünïcode ☃ 🎉", "Ünïcode ☃ 🎉")]
     [InlineData("a\\b", @"a\\b")]
     [InlineData("a\nb", @"a\x0ab")]
+    [InlineData("a\u202eb", @"a\xe2\x80\xaeb")]
     public void Keys_are_as_readable_as_they_can_be(string key, string shown) => Assert.Equal(shown, KeyName.Of(key));
 
     [Theory]
@@ -55,8 +56,17 @@ public sealed class TextTests
     [InlineData("""{"half a character":"\ud800"}""", ValueForm.Text)]
     [InlineData("hello\nyou", ValueForm.Text)]
     [InlineData("\0", ValueForm.Hex)]
+    [InlineData("a\u202eb", ValueForm.Hex)]
     public void The_display_format_is_detected_from_the_value(string value, ValueForm form) =>
         Assert.Equal(form, ValueText.FormOf(Encoding.UTF8.GetBytes(value)));
+
+    [Fact]
+    public void Characters_that_reverse_text_are_escaped_in_JSON_and_in_sentences()
+    {
+        var json = ValueText.Write(Encoding.UTF8.GetBytes("[\"a\u202eb\"]"), ValueForm.Json);
+        Assert.Contains(@"a\u202eb", json, StringComparison.OrdinalIgnoreCase);
+        Assert.Equal(@"~a\u2067* 🎉", Printable.InOrder("~a\u2067* 🎉"));
+    }
 
     [Fact]
     public void A_JSON_document_is_not_indented_if_that_would_make_it_too_large_to_save()
