@@ -147,8 +147,20 @@ public sealed class ConditionalTests
         });
 
     [Fact]
-    public void Without_ballots_nobody_takes_over_from_a_leader_with_a_full_disk() =>
+    public void The_next_owner_takes_over_from_a_leader_with_a_full_disk() =>
         TestCluster.Run(async cluster =>
+        {
+            var key = cluster.KeyWhere(owners => owners[0] == 1);
+            cluster.Nodes[1].Store.Writable = StoreWrite.Full;
+            cluster.Nodes[1].Store.Rule = _ => StoreWrite.Full;
+            Assert.IsType<WriteOutcome.Done>(await cluster[0].PutAsync(key, TestCluster.Value("v"), IfAbsent));
+            Assert.IsType<WriteOutcome.PreconditionFailed>(await cluster[1].PutAsync(key, TestCluster.Value("w"), IfAbsent));
+            Assert.Equal("v", await cluster.ReadAsync(2, key));
+        });
+
+    [Fact]
+    public void Without_ballots_nobody_takes_over_from_a_leader_with_a_full_disk() =>
+        TestCluster.Run(new ClusterShape { Level = ClusterLevel.OfBallots - 1 }, async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners[0] == 1);
             cluster.Nodes[1].Store.Writable = StoreWrite.Full;

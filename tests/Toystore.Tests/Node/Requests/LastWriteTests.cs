@@ -151,7 +151,8 @@ public sealed class LastWriteTests
         TestCluster.RunBothWays(async cluster =>
         {
             var options = new WriteOptions { RequestId = new Guid(1, 2, 3, new byte[8]) };
-            cluster.Isolate(0, Passage.BreakBefore);
+            cluster.Link(0, 1).Rule = cluster.Link(0, 2).Rule = static request =>
+                request is PeerRequest.ReadLast ? Passage.Deliver : Passage.BreakBefore;
             Assert.IsType<WriteOutcome.Unknown>(await cluster[0].PutAsync("lww:k", TestCluster.Value("first"), options));
             cluster.Heal();
             await cluster.PassAsync(1);

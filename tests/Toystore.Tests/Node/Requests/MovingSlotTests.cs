@@ -169,8 +169,11 @@ public sealed class MovingSlotTests
             }
         );
 
-    [Fact]
-    public void Only_one_of_two_conditional_writes_under_different_topologies_wins() => TestCluster.RunBothWays(Five, async cluster =>
+    [Theory]
+    [InlineData(ClusterLevel.OfBallots - 1)]
+    [InlineData(ClusterLevel.Newest)]
+    public void Only_one_of_two_conditional_writes_under_different_topologies_wins(int level) =>
+        TestCluster.RunBothWays(Five with { Level = level }, async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners[0] == 3 && owners.Contains(4));
             var (begun, absent) = (Begun(cluster), new WriteOptions { Precondition = new Precondition.Absent() });
@@ -183,7 +186,7 @@ public sealed class MovingSlotTests
                 var link = cluster.Link(first, other);
                 link.Rule = request =>
                 {
-                    if (request is PeerRequest.Store or PeerRequest.StorePlain)
+                    if (CarriesWrite(request))
                     {
                         link.Hold();
                     }
@@ -199,73 +202,41 @@ public sealed class MovingSlotTests
             var won = await cluster[next].PutAsync(key, TestCluster.Value("new"), absent);
             cluster.Heal();
             Assert.IsType<WriteOutcome.Done>(won);
-            Assert.IsType<WriteOutcome.Unknown>(await old);
+            Assert.IsType(
+                level < ClusterLevel.OfBallots ? typeof(WriteOutcome.Unknown) : typeof(WriteOutcome.PreconditionFailed),
+                await old
+            );
         });
 
-    // Between the update's read and its write, the other nodes learn a newer topology, with the same leader or a different one.
+    // Between the update's read and its proposal, the other nodes learn a newer topology, with the same leader or a different one.
+    [Theory]
+    [InlineData(1, true, false)]
+    [InlineData(1, false, false)]
+    [InlineData(1, false, true)] // and that one has decided already
+    [InlineData(2, true, false)]
+    public void An_update_survives_a_topology_change_and_happens_once(int documents, bool isSame, bool hasDecided) =>
+        TestCluster.RunBothWays(Five, async cluster =>
+        {
+            var (outcome, sum) = await AddAcrossChangeAsync(cluster, documents, isSame, hasDecided);
+            Assert.IsType<WriteOutcome.Done>(outcome);
+            Assert.Equal(hasDecided ? 3 : 2, sum);
+        });
+
     [Theory]
     [InlineData(1, true, false, true)]
     [InlineData(1, false, false, true)]
-    [InlineData(1, false, true, false)] // and that one has decided already
+    [InlineData(1, false, true, false)] // the new leader has decided already
     [InlineData(2, true, false, false)] // and so may somebody have done in the document between
-    public void An_update_survives_a_topology_change_unless_another_leader_may_have_written(
+    public void Without_ballots_an_update_survives_a_topology_change_unless_another_leader_may_have_written(
         int documents,
         bool isSame,
         bool hasDecided,
         bool isDone
-    ) => TestCluster.RunBothWays(Five, async cluster =>
+    ) => TestCluster.RunBothWays(Five with { Level = ClusterLevel.OfBallots - 1 }, async cluster =>
         {
-            var (begun, add) = (Begun(cluster), new Update.Add(1));
-            var newer = documents == 1 ? Next(begun) : Next(Next(begun));
-            var key = Enumerable
-                .Range(0, 1000)
-                .Select(i => (Key)$"key{i}")
-                .First(key => cluster.OwnersOf(key).Contains(3) && (cluster.OwnersOf(key)[0] == IndexOf(cluster, newer, key)) == isSame);
-            var (first, next, isOver) = (cluster.OwnersOf(key)[0], IndexOf(cluster, newer, key), false);
-            cluster.FollowAll(begun);
-            var other = new TaskCompletionSource<WriteOutcome>();
-            for (var node = 0; node < 5; node++)
-            {
-                cluster.Link(first, node).Rule = request =>
-                {
-                    if (request is PeerRequest.Store or PeerRequest.StorePlain && !isOver)
-                    {
-                        isOver = true;
-                        cluster.Follow(newer, Enumerable.Range(0, 5).Where(node => node != first));
-                    }
-
-                    return Passage.Deliver;
-                };
-            }
-
-            var updating = cluster[first].UpdateAsync(key, add, LastWrite).AsTask();
-            if (hasDecided)
-            {
-                cluster.Link(first, next).Hold();
-                while (!isOver)
-                {
-                    await cluster.PassAsync(1);
-                }
-
-                Assert.IsType<WriteOutcome.Done>(await cluster[next].UpdateAsync(key, add, LastWrite));
-                cluster.Link(first, next).Release();
-            }
-
-            var outcome = await updating;
+            var (outcome, sum) = await AddAcrossChangeAsync(cluster, documents, isSame, hasDecided);
             Assert.Equal((isDone, !isDone), (outcome is WriteOutcome.Done, outcome is WriteOutcome.Unknown));
-            var sum = int.Parse(
-                Encoding.UTF8.GetString(
-                    Assert.IsType<WriteOutcome.Done>(await cluster[next].UpdateAsync(key, add, LastWrite)).Update!.Value!.Value.Bytes.Span
-                ),
-                System.Globalization.CultureInfo.InvariantCulture
-            );
-            Assert.InRange(
-                sum,
-                isDone ? 2
-                    : hasDecided ? 2
-                    : 1,
-                hasDecided ? 3 : 2
-            );
+            Assert.InRange(sum, isDone || hasDecided ? 2 : 1, hasDecided ? 3 : 2);
         });
 
     [Fact]
@@ -402,6 +373,62 @@ public sealed class MovingSlotTests
                 Assert.False(await HoldsAsync(cluster, node, key));
             }
         });
+
+    private static bool CarriesWrite(PeerRequest request) =>
+        request is PeerRequest.Store or PeerRequest.StorePlain or PeerRequest.Votes { Kind: VoteKind.Propose, Each.Length: > 0 };
+
+    // Returns the outcome of the update that meets the change, and the sum after one more.
+    private static async Task<(WriteOutcome Outcome, int Sum)> AddAcrossChangeAsync(
+        TestCluster cluster,
+        int documents,
+        bool isSame,
+        bool hasDecided
+    )
+    {
+        var (begun, add) = (Begun(cluster), new Update.Add(1));
+        var newer = documents == 1 ? Next(begun) : Next(Next(begun));
+        var key = Enumerable
+            .Range(0, 1000)
+            .Select(i => (Key)$"key{i}")
+            .First(key => cluster.OwnersOf(key).Contains(3) && (cluster.OwnersOf(key)[0] == IndexOf(cluster, newer, key)) == isSame);
+        var (first, next, isOver) = (cluster.OwnersOf(key)[0], IndexOf(cluster, newer, key), false);
+        cluster.FollowAll(begun);
+        var other = new TaskCompletionSource<WriteOutcome>();
+        for (var node = 0; node < 5; node++)
+        {
+            cluster.Link(first, node).Rule = request =>
+            {
+                if (CarriesWrite(request) && !isOver)
+                {
+                    isOver = true;
+                    cluster.Follow(newer, Enumerable.Range(0, 5).Where(node => node != first));
+                }
+
+                return Passage.Deliver;
+            };
+        }
+
+        var updating = cluster[first].UpdateAsync(key, add, LastWrite).AsTask();
+        if (hasDecided)
+        {
+            cluster.Link(first, next).Hold();
+            while (!isOver)
+            {
+                await cluster.PassAsync(1);
+            }
+
+            Assert.IsType<WriteOutcome.Done>(await cluster[next].UpdateAsync(key, add, LastWrite));
+            cluster.Link(first, next).Release();
+        }
+
+        var outcome = await updating;
+        Assert.True(isOver);
+        var last = Assert.IsType<WriteOutcome.Done>(await cluster[next].UpdateAsync(key, add, LastWrite));
+        return (
+            outcome,
+            int.Parse(Encoding.UTF8.GetString(last.Update!.Value!.Value.Bytes.Span), System.Globalization.CultureInfo.InvariantCulture)
+        );
+    }
 
     private static void Run(Func<TestCluster, Key, int, Task> scenario) => TestCluster.RunBothWays(Five, cluster =>
         {

@@ -33,11 +33,11 @@ public sealed class DeadlineTests
         });
 
     [Theory]
-    [InlineData(1, "k", true)]
-    [InlineData(1, "k", false)]
-    [InlineData(2, "k", false)]
-    [InlineData(3, "lww:k", false)]
-    public void A_write_whose_peers_and_disk_hang_ends_in_time_as_unknown_or_not_done(int w, string key, bool alsoReads) =>
+    [InlineData(1, true)]
+    [InlineData(1, false)]
+    [InlineData(2, false)]
+    [InlineData(3, false)]
+    public void A_write_whose_peers_and_disk_hang_ends_in_time_as_unknown_or_not_done(int w, bool alsoReads) =>
         TestCluster.Run(async cluster =>
         {
             for (var node = 0; node < 3; node++)
@@ -52,9 +52,32 @@ public sealed class DeadlineTests
 
             var outcome = await InTimeAsync(
                 cluster,
-                cluster[0].PutAsync(key, TestCluster.Value("v"), new WriteOptions { W = w, Timeout = Patience })
+                cluster[0].PutAsync("k", TestCluster.Value("v"), new WriteOptions { W = w, Timeout = Patience })
             );
             Assert.True(alsoReads ? outcome is WriteOutcome.NotDone : outcome is WriteOutcome.Unknown, $"{outcome}");
+        });
+
+    [Fact]
+    public void A_last_write_whose_stores_hang_ends_in_time_as_unknown() =>
+        TestCluster.Run(async cluster =>
+        {
+            cluster.Nodes.ForEach(node => node.Store.HoldWrites());
+            var options = new WriteOptions { W = 3, Timeout = Patience };
+            Assert.IsType<WriteOutcome.Unknown>(await InTimeAsync(cluster, cluster[0].PutAsync("lww:k", TestCluster.Value("v"), options)));
+        });
+
+    // Such a write first leaves notices at a majority, and stores nothing without their answers.
+    [Fact]
+    public void A_last_write_whose_peers_hang_ends_in_time_as_not_done_and_is_not_done_later() =>
+        TestCluster.Run(async cluster =>
+        {
+            cluster.Link(0, 1).Hold();
+            cluster.Link(0, 2).Hold();
+            var options = new WriteOptions { W = 3, Timeout = Patience };
+            Assert.IsType<WriteOutcome.NotDone>(await InTimeAsync(cluster, cluster[0].PutAsync("lww:k", TestCluster.Value("v"), options)));
+            cluster.Heal();
+            await cluster.PassAsync(5000);
+            Assert.Equal("-", await cluster.ReadAsync(0, "lww:k", r: 3));
         });
 
     // The disk gave up its answer after the client was told that nothing was done: then nothing may be done any more.

@@ -21,7 +21,7 @@ namespace Toystore.Tests.Node.Worlds;
 internal sealed record ClusterShape(int Members = 3, int N = 3, int R = 2, int W = 2)
 {
     /// <summary>The level that the cluster is founded at.</summary>
-    public int Level { get; init; } = ClusterLevel.First;
+    public int Level { get; init; } = ClusterLevel.Newest;
 
     /// <summary>The settings that the cluster is founded with; null for the defaults.</summary>
     public ClusterSettings? Settings { get; init; }
@@ -41,7 +41,7 @@ internal sealed record ClusterShape(int Members = 3, int N = 3, int R = 2, int W
     public Func<NodeSeams, NodeSeams> Seams { get; init; } = static seams => seams;
 
     /// <summary>Returns the shape of a cluster with regions.</summary>
-    public static ClusterShape Of(RegionPlan regions) => new(regions.Founders) { Regions = regions, Level = ClusterLevel.Newest };
+    public static ClusterShape Of(RegionPlan regions) => new(regions.Founders) { Regions = regions };
 }
 
 /// <summary>One node of a test, and what it outlives a crash with.</summary>
