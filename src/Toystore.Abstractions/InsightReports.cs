@@ -108,6 +108,11 @@ internal sealed record BigReport(
     IReadOnlyList<MissingMember> Missing
 )
 {
+    /// <summary>
+    /// The totals of each database, of those keys that a cache with the scanned prefix would have. Null from a node of release 0.7.
+    /// </summary>
+    public IReadOnlyList<SizeGroup>? Evictable { get; init; }
+
     /// <summary>Returns a sentence for each reason why figures may be too low.</summary>
     public IEnumerable<string> Caveats()
     {

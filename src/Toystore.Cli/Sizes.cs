@@ -23,20 +23,26 @@ internal static class Sizes
         return bytes.ToString(format, CultureInfo.InvariantCulture) + " " + Units[unit];
     }
 
-    /// <summary>Reads a size like <c>1.5GiB</c>. As in Redis, <c>gb</c> means the same. Returns null for any other text.</summary>
+    /// <summary>
+    /// Reads a size like <c>1.5GiB</c>; null for any other text. As in Redis, <c>g</c> is a power of 1000 and <c>gb</c> one of 1024. As in
+    /// Kubernetes, so is <c>Gi</c>.
+    /// </summary>
     public static long? ParseBytes(string text)
     {
         var digits = text.TakeWhile(static letter => char.IsAsciiDigit(letter) || letter == '.').Count();
-        var suffix = text[digits..].Trim();
-        var power =
-            suffix.Length == 0
-                ? 0
-                : Array.FindIndex(Units, unit => IsSuffix(unit) || IsSuffix(unit.Replace("i", "", StringComparison.Ordinal)));
-        return power >= 0 && double.TryParse(text.AsSpan(0, digits), CultureInfo.InvariantCulture, out var number)
-            ? long.CreateSaturating(number * Math.Pow(1024, power))
+        double? unit = text[digits..].Trim().ToUpperInvariant() switch
+        {
+            "" or "B" => 1,
+            [var letter] => PowerOf(1000, letter),
+            [var letter, .. "B" or "I" or "IB"] => PowerOf(1024, letter),
+            _ => null,
+        };
+        return unit is not null && double.TryParse(text.AsSpan(0, digits), CultureInfo.InvariantCulture, out var number)
+            ? long.CreateSaturating(number * unit.Value)
             : null;
 
-        bool IsSuffix(string unit) => suffix.Equals(unit, StringComparison.OrdinalIgnoreCase);
+        static double? PowerOf(int radix, char letter) =>
+            Array.FindIndex(Units, unit => unit[0] == letter) is > 0 and var power ? Math.Pow(radix, power) : null;
     }
 
     /// <summary>Returns a whole number with commas between the thousands.</summary>

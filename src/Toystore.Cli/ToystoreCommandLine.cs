@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
+using System.CommandLine.Parsing;
 using Toystore.Cli.Commands;
 using Toystore.Cli.Serve;
 using Toystore.Client;
@@ -36,6 +37,11 @@ internal static class ToystoreCommandLine
 
             await terminal.Error.WriteLineAsync($"Try '{CommandPath(parsed)} --help'.");
             return ExitCode.Usage;
+        }
+
+        foreach (var prefix in PrefixesIn(parsed).Where(static prefix => prefix.EndsWith('*')))
+        {
+            await terminal.Error.WriteLineAsync($"Warning: the prefix \"{prefix}\" is not a pattern, so its * stands only for a star.");
         }
 
         return await parsed.InvokeAsync(
@@ -144,14 +150,24 @@ internal static class ToystoreCommandLine
             }
         );
 
+    // Finds the prefixes of keys by the names of their options and arguments, so that no verb can forget the warning.
+    private static IEnumerable<string> PrefixesIn(ParseResult parsed) =>
+        parsed.CommandResult.Children.SelectMany(static given =>
+            given switch
+            {
+                ArgumentResult { Argument.Name: "PREFIX" } or OptionResult { Option.Name: "--prefix" or "--local-prefix" } =>
+                    given.Tokens.Select(static token => token.Value),
+                OptionResult { Option.HelpName: "PREFIX=POLICY" } => given.Tokens.Select(static token =>
+                    token.Value[..Math.Max(0, token.Value.LastIndexOf('='))]
+                ),
+                _ => [],
+            }
+        );
+
     private static string CommandPath(ParseResult parsed)
     {
         var names = new Stack<string>();
-        for (
-            System.CommandLine.Parsing.SymbolResult? at = parsed.CommandResult;
-            at is System.CommandLine.Parsing.CommandResult command;
-            at = command.Parent
-        )
+        for (SymbolResult? at = parsed.CommandResult; at is CommandResult command; at = command.Parent)
         {
             names.Push(command.Command is RootCommand ? "toystore" : command.Command.Name);
         }

@@ -4,7 +4,8 @@ using Toystore.Core.Bytes;
 namespace Toystore.Core.Placement;
 
 /// <summary>
-/// The databases and prefixes that operators have marked as caches. A key belongs to the mark with its longest prefix. Immutable.
+/// The databases and prefixes that operators have marked as caches. A key belongs to the mark with its longest prefix, unless it
+/// <see cref="IsExempt"/>. Immutable.
 /// </summary>
 internal sealed class CacheMarks : IEquatable<CacheMarks>
 {
@@ -42,8 +43,22 @@ internal sealed class CacheMarks : IEquatable<CacheMarks>
             index--;
         }
 
-        return index;
+        return index < 0 || IsExempt(name) ? -1 : index;
     }
+
+    /// <summary>True if a client's key would be in the cache if the first bytes of its name were marked in its database.</summary>
+    public bool WouldJoin(ReadOnlySpan<byte> key, int prefixBytes) =>
+        IndexOf(key) is >= 0 and var index ? _prefixes[index].Length <= prefixBytes : !IsExempt(Databases.NameOf(key));
+
+    /// <summary>
+    /// True for a name that is in no cache, whatever is marked: that of a work queue, or the default name of a lock or of ASP.NET Core's
+    /// data protection keys, with our provider or that for Redis.
+    /// </summary>
+    public static bool IsExempt(ReadOnlySpan<byte> name) =>
+        name.StartsWith("queue:{"u8)
+        || name.StartsWith("lock:{"u8)
+        || name.SequenceEqual("data-protection-keys"u8)
+        || name.SequenceEqual("DataProtection-Keys"u8);
 
     /// <summary>Returns the problem if a cache has local keys, which no leader could evict; null if none has.</summary>
     public string? ConflictWith(IEnumerable<string> localPrefixes) =>

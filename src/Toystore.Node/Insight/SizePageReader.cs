@@ -118,8 +118,14 @@ internal sealed class SizePageReader(CoordinationParts parts, SizeQuery query, P
             return new CollectionCursor(type, head.RecordGenerations, From: [], SizeOf(key, record));
         }
 
-        _totals.Add(key, type, SizeOf(key, record), query.Prefix.Length);
+        AddToTotals(key, type, SizeOf(key, record));
         return null;
+    }
+
+    private void AddToTotals(byte[] key, string type, long bytes)
+    {
+        var isEvictable = parts.Cluster.Now.Topology.Settings.Caches.WouldJoin(key, query.Prefix.Length);
+        _totals.Add(key, type, bytes, query.Prefix.Length, isEvictable);
     }
 
     // A scan omits the values of a large record. Only those of a head or a counter are needed.
@@ -162,7 +168,7 @@ internal sealed class SizePageReader(CoordinationParts parts, SizeQuery query, P
             }
             else
             {
-                _totals.Add(key, collection.Type, bytes, query.Prefix.Length);
+                AddToTotals(key, collection.Type, bytes);
                 _cursor = new SizeCursor(key, Collection: null);
             }
         }

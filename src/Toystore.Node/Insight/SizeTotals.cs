@@ -16,17 +16,24 @@ internal sealed class SizeTotals
     private readonly Groups _prefixes = new();
     private readonly Groups _types = new();
     private readonly Groups _databases = new();
+    private readonly Groups _evictable = new();
     private bool _prefixesAreExact = true;
 
     /// <summary>Counts a key. Its prefix ends with the first <c>:</c> or <c>/</c> after <paramref name="skip"/> bytes.</summary>
-    public void Add(ReadOnlySpan<byte> key, string type, long bytes, int skip)
+    public void Add(ReadOnlySpan<byte> key, string type, long bytes, int skip, bool isEvictable)
     {
         var database = Databases.Of(key);
         var name = Databases.NameOf(key);
         var end = skip + name[skip..Math.Min(name.Length, InsightLimits.PrefixBytesMax)].IndexOfAny(":/"u8) + 1;
         _prefixes.Add(Printable.Escaped(name[..end]), 1, bytes);
         _types.Add(type, 1, bytes);
-        _databases.Add(database.ToString(CultureInfo.InvariantCulture), 1, bytes);
+        var number = database.ToString(CultureInfo.InvariantCulture);
+        _databases.Add(number, 1, bytes);
+        if (isEvictable)
+        {
+            _evictable.Add(number, 1, bytes);
+        }
+
         if (_largest.Count < InsightLimits.RowsMax || bytes > _largest.Peek().Bytes)
         {
             Keep(new BigKey(database, Printable.Escaped(name), type, bytes));
@@ -39,6 +46,7 @@ internal sealed class SizeTotals
         _prefixes.Add(page.Prefixes);
         _types.Add(page.Types);
         _databases.Add(page.Databases);
+        _evictable.Add(page.Evictable ?? page.Databases);
         foreach (var key in page.Largest)
         {
             Keep(key);
@@ -68,7 +76,10 @@ internal sealed class SizeTotals
             _databases.Largest(_databases.Count),
             _prefixesAreExact,
             Missing: []
-        );
+        )
+        {
+            Evictable = _evictable.Largest(_evictable.Count),
+        };
     }
 
     private void Keep(BigKey key)

@@ -58,9 +58,14 @@ public sealed class EvictionTests : SingleNodeTests
     [InlineData("65536", 65536L)]
     [InlineData("1.5GiB", 3L << 29)]
     [InlineData("512 mb", 512L << 20)]
+    [InlineData("2g", 2_000_000_000L)]
+    [InlineData("512M", 512_000_000L)]
+    [InlineData("2Gi", 2L << 30)]
+    [InlineData("100KB", 100L << 10)]
+    [InlineData("2bb", null)]
     [InlineData("-1MiB", null)]
     [InlineData("2 lots", null)]
-    public void A_size_has_a_binary_unit(string text, long? bytes) => Assert.Equal(bytes, Sizes.ParseBytes(text));
+    public void A_size_has_the_units_of_Redis_and_Kubernetes(string text, long? bytes) => Assert.Equal(bytes, Sizes.ParseBytes(text));
 
     private async Task MarkAsync()
     {

@@ -3,6 +3,7 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Eviction;
 using Toystore.Node.Peers.Messages;
+using Toystore.Queues;
 using Toystore.Simulation.Worlds;
 using Toystore.Storage;
 using Toystore.Tests.Core.Placement;
@@ -138,6 +139,22 @@ public sealed class EvictionTests
             Assert.StartsWith("ERR", await cluster.AskAsync(0, $"{NodeCommands.Evict} c:0"), StringComparison.Ordinal);
             await cluster.PassAsync(3000);
             Assert.Equal(3 * Fill, await CountAsync(cluster, "c:#", 3 * Fill));
+        });
+
+    [Fact]
+    public void Queues_locks_and_data_protection_keys_are_never_evicted() => TestCluster.Run(Three, static async cluster =>
+        {
+            string[] names = [new QueueKeys("mail").Jobs.ToString(), "lock:{7}:job", "data-protection-keys", "DataProtection-Keys"];
+            await Task.WhenAll(names.Append("lock:other").Select(name => cluster.CallAsync(0, $"set {name} kept")));
+            await MarkAsync(cluster, Mark with { Prefix = "" });
+            await WriteAsync(cluster, "set c:# $", 3 * Fill);
+            await cluster.PassAsync(3000);
+            Assert.Equal("0", await cluster.CallAsync(0, "exists lock:other"));
+            foreach (var name in names)
+            {
+                Assert.StartsWith("ERR", await cluster.AskAsync(0, $"{NodeCommands.Evict} {name}"), StringComparison.Ordinal);
+                Assert.Equal("kept", await cluster.CallAsync(0, $"get {name}"));
+            }
         });
 
     [Fact]

@@ -99,8 +99,8 @@ public sealed class SizeScanTests
         foreach (var numbers in Enumerable.Range(0, 30_000).Chunk(1000))
         {
             var page = new SizeTotals();
-            page.Add("large:k"u8, "string", 100, skip: 0);
-            Array.ForEach(numbers, number => page.Add(Encoding.ASCII.GetBytes($"{number}:k"), "string", 1, skip: 0));
+            page.Add("large:k"u8, "string", 100, skip: 0, isEvictable: true);
+            Array.ForEach(numbers, number => page.Add(Encoding.ASCII.GetBytes($"{number}:k"), "string", 1, skip: 0, isEvictable: true));
             totals.Add(page.ToReport(0, int.MaxValue));
         }
 
