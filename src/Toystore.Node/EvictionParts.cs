@@ -1,16 +1,18 @@
 using Toystore.Node.Eviction;
+using Toystore.Node.Watching;
 
 namespace Toystore.Node;
 
 /// <summary>The parts that keep marked caches within their sizes, wired together.</summary>
 internal sealed class EvictionParts
 {
-    public EvictionParts(NodeBasis basis, RequestParts requests, JobParts jobs)
+    public EvictionParts(NodeBasis basis, RequestParts requests, JobParts jobs, LocalChanges local)
     {
         var parts = requests.Coordination;
-        Caches = new MarkedCaches(parts, basis.Seams.CacheMemory);
+        var fields = new ExpiredFields(parts, local, hash => Caches!.Now?.CacheOf(hash) is not null, () => jobs.Commands);
+        Caches = new MarkedCaches(parts, basis.Seams.CacheMemory, fields.Timers);
         Survey = new CacheSurvey(parts, Caches);
-        Evictor = new Evictor(parts, Caches, Survey, jobs.Commands, basis.Seams.Log);
+        Evictor = new Evictor(parts, Caches, Survey, fields, jobs.Commands, basis.Seams.Log);
         parts.Replica.Applied += Caches.NoteApplied;
         parts.NoteCacheUse = Caches.NoteUse;
         if (basis.Seams.Meter is { } meter)

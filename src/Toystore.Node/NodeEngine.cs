@@ -72,7 +72,7 @@ internal sealed class NodeEngine : IAsyncDisposable
         Streams = new ChangeStreams(_requests.Coordination, _copies.Floors, () => Introductions.MayServe, () => Commands);
         Feed = new Feed(_requests.Coordination, _requests.Coordinator.Reader, Streams);
         _jobs = new JobParts(_basis, _copies, _requests, Publisher, Streams, () => Introductions is { IsDecided: true, MayServe: true });
-        _eviction = new EvictionParts(_basis, _requests, _jobs);
+        _eviction = new EvictionParts(_basis, _requests, _jobs, Streams.Local);
         _operators = new OperatorParts(_basis, _copies, _requests, _healing, _jobs, _eviction, Membership, Peers);
         _changes = new ChangeParts(_basis, _copies, _healing, _jobs, Membership, Peers);
         _healing.Scrubber.FoundBareHead = _jobs.Tidier.Note;

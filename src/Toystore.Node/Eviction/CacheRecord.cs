@@ -16,6 +16,11 @@ namespace Toystore.Node.Eviction;
 /// <param name="HasHead">True for the head of a collection.</param>
 internal readonly record struct CacheRecord(Key Key, long Bytes, UnixTime Written, UnixTime ExpiresAt, bool HasHead)
 {
+    /// <summary>
+    /// The expiry of the hash field that a scan has found; <c>default</c> for none. If its value was omitted, the time of its write.
+    /// </summary>
+    public UnixTime FieldDueAt { get; init; }
+
     /// <summary>Describes a record that has just been written.</summary>
     public static CacheRecord Of(in AppliedChange change) =>
         new(
@@ -39,13 +44,13 @@ internal readonly record struct CacheRecord(Key Key, long Bytes, UnixTime Writte
 
         var length = (long)place.Key.Length + bytes.Length + LargeRecord.MissingLengthOf(bytes);
         var expiresAt = container.Siblings.Length > 1 ? null : last.ExpiresAt;
-        return new CacheRecord(
-            place.Key,
-            length,
-            last.Dot.Time.Physical,
-            expiresAt ?? ShownKeys.Never,
-            container.Has(ValueKind.Collection)
-        );
+        return new CacheRecord(place.Key, length, last.Dot.Time.Physical, expiresAt ?? ShownKeys.Never, container.Has(ValueKind.Collection))
+        {
+            FieldDueAt =
+                last.ContentType == ExpiringFields.ContentType && last.Kind == ValueKind.Element
+                    ? ExpiryIn(place, bytes) ?? last.Dot.Time.Physical
+                    : default,
+        };
     }
 
     /// <summary>Finds the client's key that a record belongs to. False for a record of the node's own, such as a receipt.</summary>
@@ -54,6 +59,9 @@ internal readonly record struct CacheRecord(Key Key, long Bytes, UnixTime Writte
         key = record;
         return !ElementKeys.Has(record.Span) || ElementKeys.TryGetCollection(record, out key);
     }
+
+    private static UnixTime? ExpiryIn(in StoreKey place, ReadOnlySpan<byte> bytes) =>
+        RecordFormat.TryDecode(place, bytes.ToArray(), out var container, out _) ? ExpiringFields.ExpiryOf(container) : null;
 }
 
 /// <summary>The slot of a key and 50 bits of its hash. Two keys with one id only blur a size or an age.</summary>

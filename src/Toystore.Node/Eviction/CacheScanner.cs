@@ -1,15 +1,17 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Requests;
+using Toystore.Node.Watching;
 using Toystore.Storage;
 
 namespace Toystore.Node.Eviction;
 
 /// <summary>
 /// Shows this node's stored records to the caches' indexes, going round the store page by page. A <em>full scan</em> follows a start, a new
-/// mark and a move. Otherwise the scanner only refills partial pools. Not thread-safe.
+/// mark and a move, and finds the fields for which there was no timer left. Otherwise the scanner only refills partial pools. Not
+/// thread-safe.
 /// </summary>
-internal sealed class CacheScanner(CoordinationParts parts)
+internal sealed class CacheScanner(CoordinationParts parts, ExpiryQueue fieldTimers)
 {
     /// <summary>The number of keys that a page counts for even if it has fewer. This bounds the work for a sparse cache.</summary>
     public const int PageKeysMin = PageRecords / 6;
@@ -19,11 +21,13 @@ internal sealed class CacheScanner(CoordinationParts parts)
 
     private static readonly TimeSpan BetweenFullScans = TimeSpan.FromHours(6); // a write that failed may be on the disk after all
     private static readonly TimeSpan AfterFailure = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan BetweenScansForFields = TimeSpan.FromMinutes(1);
     private static readonly StorePlace End = new(StoreArea.Data, new Slot(Slot.Count - 1));
 
     private Cache[] _scanned = []; // the caches when the last full scan began
     private ulong _scannedMoves;
     private Deadline _nextFullScan;
+    private Deadline _nextScanForFields;
     private int _slot;
     private Key? _after;
     private long _owed; // the keys to find for partial pools
@@ -46,7 +50,7 @@ internal sealed class CacheScanner(CoordinationParts parts)
     {
         var cluster = parts.Cluster.Now;
         var hasMoved = cluster.Topology.IsSettled && cluster.Ring.LastChange != _scannedMoves;
-        if (set.All.Except(_scanned).Any() || (!IsInFullScan && (hasMoved || _nextFullScan.HasPassed(parts.Time))))
+        if (set.All.Except(_scanned).Any() || (!IsInFullScan && (hasMoved || _nextFullScan.HasPassed(parts.Time) || LacksFieldTimers())))
         {
             _scannedMoves = cluster.Ring.LastChange;
             _nextFullScan = Deadline.After(BetweenFullScans, parts.Time);
@@ -64,6 +68,9 @@ internal sealed class CacheScanner(CoordinationParts parts)
 
     /// <summary>Lets go of the caches, since none is marked any more.</summary>
     public void Clear() => _scanned = [];
+
+    private bool LacksFieldTimers() =>
+        _nextScanForFields.HasPassed(parts.Time) && fieldTimers.TakeDropped(UnixTime.From(parts.Time.GetUtcNow())) is not null;
 
     private async Task ReadAsync(CacheSet set, bool readsPage, CancellationToken cancellationToken)
     {
@@ -101,6 +108,7 @@ internal sealed class CacheScanner(CoordinationParts parts)
 
         if (endsScan)
         {
+            _nextScanForFields = IsInFullScan ? Deadline.After(BetweenScansForFields, parts.Time) : _nextScanForFields;
             IsInFullScan = false;
             _owed = 0;
             MoveTo(0);
@@ -121,6 +129,11 @@ internal sealed class CacheScanner(CoordinationParts parts)
             )
             {
                 cache.Index.NoteFound(key, record, now);
+                if (record.FieldDueAt != default && IsInFullScan)
+                {
+                    fieldTimers.Add(stored.Key, record.FieldDueAt);
+                }
+
                 found += ElementKeys.Has(name) ? 0 : 1;
             }
         }

@@ -3,6 +3,7 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
+using Toystore.Node.Watching;
 
 namespace Toystore.Node.Eviction;
 
@@ -10,8 +11,14 @@ namespace Toystore.Node.Eviction;
 /// Keeps the caches within their sizes (docs/protocols/eviction.md). Each node surveys the members, finds the oldest keys of the whole
 /// cache that make up its excess, and evicts those that are in its own slots.
 /// </summary>
-internal sealed class Evictor(CoordinationParts parts, MarkedCaches caches, CacheSurvey survey, ICommandRunner commands, ILogger logger)
-    : IBackgroundJob
+internal sealed class Evictor(
+    CoordinationParts parts,
+    MarkedCaches caches,
+    CacheSurvey survey,
+    ExpiredFields fields,
+    ICommandRunner commands,
+    ILogger logger
+) : IBackgroundJob
 {
     private const int ScannedPerEviction = 10; // keys, if the pool is partial; about one in N is assigned to this node
 
@@ -21,9 +28,10 @@ internal sealed class Evictor(CoordinationParts parts, MarkedCaches caches, Cach
     private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(5);
 
     private readonly CancellationTokenSource _stopping = new();
-    private readonly CacheScanner _scanner = new(parts);
+    private readonly CacheScanner _scanner = new(parts, fields.Timers);
     private readonly Dictionary<KeyId, Task<Reply>> _underway = []; // the eviction of a large collection outlasts many surveys
     private Task _loop = Task.CompletedTask;
+    private Task _removingFields = Task.CompletedTask; // beside the surveys, for which writers wait
     private long _tidiedAt;
     private string? _lastFailure;
 
@@ -57,6 +65,8 @@ internal sealed class Evictor(CoordinationParts parts, MarkedCaches caches, Cach
     {
         Stop();
         await _loop;
+        fields.Timers.Clear();
+        await _removingFields;
         _stopping.Dispose();
     }
 
@@ -92,6 +102,7 @@ internal sealed class Evictor(CoordinationParts parts, MarkedCaches caches, Cach
                 if (caches.Now is null)
                 {
                     _scanner.Clear();
+                    fields.Timers.Clear();
                     await caches.SurveyDue.WaitAsync();
                     continue;
                 }
@@ -200,12 +211,34 @@ internal sealed class Evictor(CoordinationParts parts, MarkedCaches caches, Cach
         }
 
         _tidiedAt = parts.Time.GetTimestamp();
+        if (_removingFields.IsCompleted)
+        {
+            _removingFields = RemoveFieldsAsync();
+        }
+
         foreach (var cache in set.All)
         {
             if (cache.Index.Tidy(parts.Cluster.Now, Now))
             {
                 _scanner.Rescan(cache);
             }
+        }
+    }
+
+    private async Task RemoveFieldsAsync()
+    {
+        try
+        {
+            await Task.Yield();
+            await fields.RemoveAsync();
+        }
+        catch (Exception problem) when (problem is OperationCanceledException or ObjectDisposedException)
+        {
+            // the node stops
+        }
+        catch (Exception problem)
+        {
+            logger.EvictionFailed(problem);
         }
     }
 

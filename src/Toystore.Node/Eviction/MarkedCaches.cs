@@ -6,6 +6,7 @@ using Toystore.Core.Placement;
 using Toystore.Node.Copies;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
+using Toystore.Node.Watching;
 
 namespace Toystore.Node.Eviction;
 
@@ -13,7 +14,7 @@ namespace Toystore.Node.Eviction;
 /// The caches that the topology marks, and the place where requests and stored writes are reported to them. While none is marked, each
 /// call only finds that out. Safe to call from any thread.
 /// </summary>
-internal sealed class MarkedCaches(CoordinationParts parts, CacheMemory memory)
+internal sealed class MarkedCaches(CoordinationParts parts, CacheMemory memory, ExpiryQueue fieldTimers)
 {
     private const int RecordBytes = 64; // about what a record takes beside its key and value
 
@@ -120,6 +121,11 @@ internal sealed class MarkedCaches(CoordinationParts parts, CacheMemory memory)
         if (_now is { } set && !change.HasFailed && CacheRecord.TryGetClientKey(change.Key, out var key) && set.CacheOf(key) is { } cache)
         {
             cache.Index.NoteWritten(key, CacheRecord.Of(change), Time);
+            if (change.FieldExpiresAt != default)
+            {
+                fieldTimers.Add(change.Key, change.FieldExpiresAt);
+            }
+
             if (cache.CountWritten(change.Bytes))
             {
                 SurveyDue.Set();

@@ -20,7 +20,7 @@ internal sealed partial class Expiries
     public async Task LoadAsync()
     {
         var now = local.Now;
-        var (keysFrom, fieldsFrom) = (_keys.TakeDropped(now), _fields.TakeDropped(now));
+        var (keysFrom, fieldsFrom) = (_keys.TakeDropped(now), _fields.Timers.TakeDropped(now));
         foreach (var prefix in keysFrom is null && fieldsFrom is null ? [] : streams.Prefixes())
         {
             _loads.Enqueue(new Load(prefix, keysFrom ?? (now, default), fieldsFrom ?? (now, default)));
@@ -107,11 +107,11 @@ internal sealed partial class Expiries
     {
         if (!RecordFormat.TryDecode(record, bytes.ToArray(), out var container, out _))
         {
-            _fields.Add(record.Key, local.Now); // a scan omits the value of a large record, so the timer reads it
+            _fields.Timers.Add(record.Key, local.Now); // a scan omits the value of a large record, so the timer reads it
         }
         else if (ExpiringFields.ExpiryOf(container) is { } end && load.FieldsFrom.CompareTo((end, record.Key)) <= 0)
         {
-            _fields.Add(record.Key, end);
+            _fields.Timers.Add(record.Key, end);
         }
     }
 

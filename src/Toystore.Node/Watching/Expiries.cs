@@ -20,20 +20,18 @@ internal sealed partial class Expiries(CoordinationParts parts, LocalChanges loc
     public static readonly TimeSpan ClockSkewMax = TimeSpan.FromMilliseconds(100);
 
     private const int DueAtOnce = 1000;
-    private const int HashesAtOnce = 32;
 
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan RetryPauseMax = TimeSpan.FromSeconds(5);
 
     private readonly ExpiryQueue _keys = new();
-    private readonly ExpiryQueue _fields = new(); // by the keys of their records
+    private readonly ExpiredFields _fields = new(parts, local, hash => streams.Watches(hash.Span), commands);
 
     /// <summary>Sets the timer for a change of a watched key, or of one of its fields.</summary>
     public void Note(in AppliedChange change)
     {
         if (change.FieldExpiresAt != default)
         {
-            _fields.Add(change.Key, change.FieldExpiresAt);
+            _fields.Timers.Add(change.Key, change.FieldExpiresAt);
         }
         else if (change.Shows != default && change.Shows != ShownKeys.Never)
         {
@@ -60,11 +58,14 @@ internal sealed partial class Expiries(CoordinationParts parts, LocalChanges loc
             : null;
     }
 
+    /// <inheritdoc cref="ExpiredFields.RemoveAsync"/>
+    public Task RemoveExpiredFieldsAsync() => _fields.RemoveAsync();
+
     /// <summary>Forgets all timers.</summary>
     public void Clear()
     {
         _keys.Clear();
-        _fields.Clear();
+        _fields.Timers.Clear();
     }
 
     /// <summary>Gives the streams a notice for each key that has expired, as long as they have room.</summary>
@@ -86,66 +87,4 @@ internal sealed partial class Expiries(CoordinationParts parts, LocalChanges loc
             }
         }
     }
-
-    /// <summary>Asks the leaders to remove the fields that have expired. Every owner asks, and the first request does the work.</summary>
-    public async Task RemoveExpiredFieldsAsync()
-    {
-        while (_fields.TakeDue(local.Now, DueAtOnce) is { Count: > 0 } due)
-        {
-            var expired = new List<Field>();
-            foreach (var record in due)
-            {
-                if (await ReadFieldAsync(record) is not { } field)
-                {
-                    continue;
-                }
-
-                if (field.End <= local.Now)
-                {
-                    expired.Add(field);
-                }
-                else
-                {
-                    _fields.Add(record, field.End);
-                }
-            }
-
-            foreach (var hashes in expired.GroupBy(static field => field.Hash).Chunk(HashesAtOnce))
-            {
-                await Task.WhenAll(hashes.Select(RemoveAsync));
-            }
-        }
-    }
-
-    private async ValueTask<Field?> ReadFieldAsync(Key record)
-    {
-        var held = await parts.Replica.ReadRecordAsync(record, CancellationToken.None);
-        return ExpiringFields.ExpiryOf(held.Container) is { } end && ElementKeys.TryGetCollection(record, out var hash)
-            ? new Field(hash, record, end)
-            : null;
-    }
-
-    private async Task RemoveAsync(IGrouping<Key, Field> fields)
-    {
-        // The head expires with the last field, and the timer of the key reports that.
-        var (hash, head) = (fields.Key, (await local.ReadAsync(fields.Key)).Container);
-        if (!streams.Watches(hash.Span) || local.EventOf(hash, head, local.Now) is not WatchEvent.Written { IsCollection: true })
-        {
-            return;
-        }
-
-        // The leader's clock may be behind, so the fields are checked again for a few seconds even if the request succeeds.
-        var hasFailed = await commands().RunAsync(Words.Of(NodeCommands.Settle, hash)) is Reply.Error;
-        var now = local.Now;
-        foreach (var field in fields)
-        {
-            var isRecent = now < field.End + RetryPauseMax;
-            if (isRecent || hasFailed)
-            {
-                _fields.Add(field.Record, now + (isRecent ? Second : RetryPauseMax));
-            }
-        }
-    }
-
-    private readonly record struct Field(Key Hash, Key Record, UnixTime End);
 }

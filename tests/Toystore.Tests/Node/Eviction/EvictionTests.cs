@@ -126,6 +126,24 @@ public sealed class EvictionTests
             Assert.InRange(cluster.Nodes[0].Engine.Caches.Status()![0].Bytes, 1, 4000);
         });
 
+    [Theory]
+    [InlineData(true, "$")]
+    [InlineData(false, "$")]
+    [InlineData(false, "$$$$$$$$$$$$$$$$$$$$")]
+    public void Expired_fields_take_no_room_and_leave_the_disk(bool isMarkedFirst, string value) => TestCluster.Run(Three, async cluster =>
+        {
+            await MarkAsync(cluster, isMarkedFirst ? [Mark] : []);
+            await WriteAsync(cluster, $"hset c:# stays 1 goes {value}", 5);
+            await WriteAsync(cluster, "hpexpire c:# 8000 fields 1 goes", 5);
+            await MarkAsync(cluster, Mark);
+            Assert.InRange(cluster.Nodes[0].Engine.Caches.Status()![0].Bytes, 5000, Size);
+
+            await cluster.PassAsync(8000);
+            Assert.InRange(cluster.Nodes[0].Engine.Caches.Status()![0].Bytes, 1, 2000);
+            Assert.Equal(0, await LiveBytesAsync(cluster));
+            Assert.Equal(5, await CountAsync(cluster, "c:#", 5));
+        });
+
     [Fact]
     public void A_key_counts_for_its_longest_prefix_alone_and_is_safe_once_that_is_unmarked() => Run(Three, static async cluster =>
         {
