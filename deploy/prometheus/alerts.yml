@@ -69,6 +69,14 @@ groups:
           summary: "Data deleted in the last {{ $value | humanizeDuration }} still takes up space: a member is down, a region is cut off, or a member cannot complete anti-entropy. `toystore repair status` shows which."
           runbook: docs/operations/monitoring.md#toystore-repair-status
 
+      - alert: ToystorePurgeBacklog
+        expr: toystore_floor_backlog > 1000000 and toystore_floor_backlog > 900 * rate(toystore_floor_purged_total[15m])
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value | humanize }} deleted or expired records, more than it purges in 15 minutes. Start the members that are down, or add capacity."
+          runbook: docs/operations/memory.md#deleted-records
+
       - alert: ToystoreRegionLags
         expr: max by (job, toystore_region_target) (toystore_region_lag_seconds) > 60
         for: 5m

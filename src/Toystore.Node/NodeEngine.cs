@@ -76,6 +76,7 @@ internal sealed class NodeEngine : IAsyncDisposable
         _operators = new OperatorParts(_basis, _copies, _requests, _healing, _jobs, _eviction, Membership, Peers);
         _changes = new ChangeParts(_basis, _copies, _healing, _jobs, Membership, Peers);
         _healing.Scrubber.FoundBareHead = _jobs.Tidier.Note;
+        _healing.Sweeper.Gate = Caches.Purges;
         _healing.Sweeper.IsAhead = () => _jobs.Tidier.IsBehind;
         var store = new CollectionStore(_requests.Router, _jobs.Commands, (prefix, wanted, cancellationToken) =>
             Watch.RunAsync(Feed, _requests.Router, prefix, wanted, cancellationToken)

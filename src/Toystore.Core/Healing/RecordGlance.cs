@@ -19,6 +19,7 @@ public ref struct RecordGlance : IContainerVisitor
     private UnixTime? _shownUntil; // the latest expiry of those values that expire
     private bool _showsForEver;
     private bool _hasHead;
+    private bool _hasValue;
     private PackedRange _packed;
 
     private RecordGlance(KeyHash key) => _key = key;
@@ -38,6 +39,9 @@ public ref struct RecordGlance : IContainerVisitor
 
     /// <summary>True if the record has several versions.</summary>
     public readonly bool IsSplit => _versions > 1;
+
+    /// <summary>True if the record has versions, and all of them are tombstones.</summary>
+    internal readonly bool IsTombstone => _versions > 0 && !_hasValue;
 
     /// <summary>The moment until which the last write shows a value, as in <see cref="TreeChange.Shows"/>.</summary>
     public UnixTime Shows { get; private set; }
@@ -72,6 +76,7 @@ public ref struct RecordGlance : IContainerVisitor
         _hash = VersionsHash.Next(_hash, version.Dot);
         _unnamed &= version.Entry < _entries ? ~(1UL << version.Entry) : ulong.MaxValue;
         _hasHead |= version.Kind == ValueKind.Collection;
+        _hasValue |= version.Kind != ValueKind.Tombstone;
         _endsOrLost |= version.Kind == ValueKind.Tombstone || version.ExpiresAt is not null;
         Shows = TreeChange.UntilOf(version.Kind, version.ExpiresAt); // the last version is the last write
         if (version.Kind is not (ValueKind.Tombstone or ValueKind.Element))

@@ -105,6 +105,21 @@ public sealed class ShownKeys
         }
     }
 
+    /// <summary>Returns the number of keys in all databases that have expired.</summary>
+    internal int ExpiredAt(UnixTime now)
+    {
+        lock (_lock)
+        {
+            var expired = _count - At(now);
+            foreach (var other in _others ?? [])
+            {
+                expired += other?.ExpiredAt(now) ?? 0;
+            }
+
+            return expired;
+        }
+    }
+
     /// <summary>Returns the counts of the databases that have keys now. The cost grows with the number of moments.</summary>
     public List<DatabaseCount> ByDatabaseAt(UnixTime now)
     {

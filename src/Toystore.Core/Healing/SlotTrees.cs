@@ -67,6 +67,7 @@ public sealed class SlotTrees
         var depth = BitOperations.Log2((uint)leaves.Length);
         leaves[change.Key.Leaf(depth)] ^= change.Delta;
         tree.Root ^= change.Delta;
+        tree.Tombstones += change.Tombstones;
         tree.Scan?.Note(change);
         if (change.Showed != change.Shows || change.Unclear != 0)
         {
@@ -103,7 +104,7 @@ public sealed class SlotTrees
     {
         ref var tree = ref _trees[slot.Index];
         tree.Scan = null;
-        Publish(ref tree, null, 0, null, Volatile.Read(ref tree.Suspicions));
+        Publish(ref tree, null, 0, 0, null, Volatile.Read(ref tree.Suspicions));
     }
 
     /// <summary>
@@ -156,13 +157,13 @@ public sealed class SlotTrees
         }
 
         tree.Scan = null;
-        var (suspicions, keys, shown, leaves) = scan.ResultOf(slot);
+        var (suspicions, keys, tombstones, shown, leaves) = scan.ResultOf(slot);
         if (suspicions != Volatile.Read(ref tree.Suspicions))
         {
             return false;
         }
 
-        Publish(ref tree, leaves, keys, shown, suspicions);
+        Publish(ref tree, leaves, keys, tombstones, shown, suspicions);
         return true;
     }
 
@@ -210,6 +211,19 @@ public sealed class SlotTrees
 
             return keys;
         }
+    }
+
+    /// <summary>Returns the number of deleted and expired records that have not been purged, in the slots that are ready.</summary>
+    internal long DeadAt(UnixTime now)
+    {
+        var dead = 0L;
+        for (var slot = 0; slot < _trees.Length; slot++)
+        {
+            ref var tree = ref _trees[slot];
+            dead += IsReady(tree) ? Volatile.Read(ref tree.Tombstones) + (Volatile.Read(ref tree.Shown)?.ExpiredAt(now) ?? 0) : 0;
+        }
+
+        return dead;
     }
 
     /// <summary>
@@ -401,7 +415,7 @@ public sealed class SlotTrees
     private static bool WantsScan(in Tree tree) =>
         Volatile.Read(in tree.Scan) is null && (!IsReady(tree) || TreeShape.IsOutgrown(DepthOf(tree), Volatile.Read(in tree.Keys)));
 
-    private static void Publish(ref Tree tree, ulong[]? leaves, int keys, ShownKeys? shown, int suspicions)
+    private static void Publish(ref Tree tree, ulong[]? leaves, int keys, int tombstones, ShownKeys? shown, int suspicions)
     {
         if (IsSuspected(tree))
         {
@@ -418,6 +432,7 @@ public sealed class SlotTrees
         Volatile.Write(ref tree.Leaves, leaves);
         Volatile.Write(ref tree.Root, root);
         Volatile.Write(ref tree.Keys, keys);
+        Volatile.Write(ref tree.Tombstones, tombstones);
         Volatile.Write(ref tree.Shown, shown);
         Volatile.Write(ref tree.Cleared, suspicions);
         Volatile.Write(ref tree.State, (tree.State | 1) + 1);
@@ -431,6 +446,7 @@ public sealed class SlotTrees
         public TreeScan? Scan;
         public ShownKeys? Shown; // null if no key shows a value
         public int Keys;
+        public int Tombstones; // the keys that have no other version
 
         // Even if the tree is ready. Changes whenever that does: a reader that finds the same even number before and after has read valid
         // data.

@@ -24,6 +24,9 @@ public readonly record struct TreeChange(Slot Slot, KeyHash Key, VersionsHash Be
     /// </summary>
     public int Unclear { get; init; }
 
+    /// <summary>1 if the record now has only tombstones and had not before, -1 for the reverse, otherwise 0.</summary>
+    internal int Tombstones { get; init; }
+
     /// <summary>The database of the key.</summary>
     public int Database { get; init; }
 
@@ -34,6 +37,7 @@ public readonly record struct TreeChange(Slot Slot, KeyHash Key, VersionsHash Be
             Showed = UntilOf(before),
             Shows = UntilOf(after),
             Unclear = (after.Siblings.Length > 1 ? 1 : 0) - (before.Siblings.Length > 1 ? 1 : 0),
+            Tombstones = (after.IsTombstone ? 1 : 0) - (before.IsTombstone ? 1 : 0),
         };
 
     /// <summary>The value to XOR into the leaf and the root.</summary>
@@ -41,6 +45,8 @@ public readonly record struct TreeChange(Slot Slot, KeyHash Key, VersionsHash Be
 
     /// <summary>1 if the write adds a key, -1 if it removes one, otherwise 0.</summary>
     public int Keys => (After.IsNothing ? 0 : 1) - (Before.IsNothing ? 0 : 1);
+
+    internal static int TombstonesOf(in PlainContainer container) => container is { HasVersion: true, Kind: ValueKind.Tombstone } ? 1 : 0;
 
     private static UnixTime UntilOf(Container container) => container.LastWrite is { } last ? UntilOf(last.Kind, last.ExpiresAt) : default;
 

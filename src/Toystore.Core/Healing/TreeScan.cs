@@ -53,6 +53,9 @@ public sealed class TreeScan(Slot first, Slot last)
         part.Shown.AddUnclear(1);
     }
 
+    /// <summary>Notes that a record which the scanner has added has only tombstones.</summary>
+    internal void AddTombstone(Slot slot) => PartOf(slot).TombstonesScanned++;
+
     /// <summary>
     /// Begins the scan of a slot, into 2^<paramref name="depth"/> leaves; for the slot's writer only. <paramref name="suspicions"/>: the
     /// number of times that the slot has been suspected so far.
@@ -67,6 +70,7 @@ public sealed class TreeScan(Slot first, Slot last)
         part.Since ??= new ulong[1 << part.Depth];
         part.Since[change.Key.Leaf(part.Depth)] ^= change.Delta;
         part.KeysSince += change.Keys;
+        part.TombstonesSince += change.Tombstones;
         part.Shown.Add(change.Showed, -1, change.Database);
         part.Shown.Add(change.Shows, 1, change.Database);
         part.Shown.AddUnclear(change.Unclear);
@@ -74,12 +78,12 @@ public sealed class TreeScan(Slot first, Slot last)
 
     /// <summary>
     /// Returns the result for a slot after the scanner is done; for the slot's writer only. Consists of the number of suspicions when the
-    /// scan began, the number of keys, the keys that show a value, and the leaves: as many as suit the keys, but no more than were
-    /// collected; null if the slot is empty.
+    /// scan began, the numbers of keys and tombstones, the keys that show a value, and the leaves: as many as suit the keys, but no more
+    /// than were collected; null if the slot is empty.
     /// </summary>
-    internal (int Suspicions, int Keys, ShownKeys? Shown, ulong[]? Leaves) ResultOf(Slot slot) =>
+    internal (int Suspicions, int Keys, int Tombstones, ShownKeys? Shown, ulong[]? Leaves) ResultOf(Slot slot) =>
         _parts[slot.Index - first.Index] is { } part
-            ? (part.Suspicions, part.KeysScanned + part.KeysSince, part.Shown, part.Leaves())
+            ? (part.Suspicions, part.KeysScanned + part.KeysSince, part.TombstonesScanned + part.TombstonesSince, part.Shown, part.Leaves())
             : default;
 
     // The scanner and the writer may both be the first to need the part.
@@ -98,6 +102,8 @@ public sealed class TreeScan(Slot first, Slot last)
         public ulong[]? Since;
         public int KeysScanned;
         public int KeysSince;
+        public int TombstonesScanned;
+        public int TombstonesSince;
 
         public ulong[]? Leaves()
         {

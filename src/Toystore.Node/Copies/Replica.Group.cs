@@ -288,6 +288,7 @@ internal sealed partial class Replica
                 _tree = new TreeChange(place.Slot, hash, VersionsHash.Of(hash, _copy), default)
                 {
                     Showed = TreeChange.UntilOf(_copy),
+                    Tombstones = -TreeChange.TombstonesOf(_copy),
                     Database = Databases.Of(place.Key.Span),
                 };
             }
@@ -305,7 +306,12 @@ internal sealed partial class Replica
             _recordsBytes += length;
             RecordFormat.Encode(place, _copy, type, value, record.Span, packed);
             var part = PartFor(replica.Store.PartOf(place.Slot));
-            var tree = _tree with { After = VersionsHash.Of(_tree.Key, _copy), Shows = TreeChange.UntilOf(_copy) };
+            var tree = _tree with
+            {
+                After = VersionsHash.Of(_tree.Key, _copy),
+                Shows = TreeChange.UntilOf(_copy),
+                Tombstones = _tree.Tombstones + TreeChange.TombstonesOf(_copy),
+            };
             _parts[part]
                 .Batch.Add(new StoreChange(place, record, Delete: false) { Tree = tree }, makesRoom: _copy.Kind == ValueKind.Tombstone);
             var followsWrite = _latest is not null;

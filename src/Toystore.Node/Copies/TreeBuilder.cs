@@ -293,6 +293,11 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
             glance.IsSplit || flags.HasFlag(RecordFlags.Incomplete),
             Databases.Of(key)
         );
+        if (glance.IsTombstone)
+        {
+            scan.AddTombstone(place.Slot);
+        }
+
         if (flags.HasFlag(RecordFlags.Incomplete))
         {
             FoundDamaged?.Invoke(Key.From(key.ToArray()), false);

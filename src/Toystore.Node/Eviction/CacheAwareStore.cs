@@ -42,6 +42,12 @@ internal sealed class CacheAwareStore(IToystore inner, MarkedCaches caches) : De
             : base.PutAsync(key, value, options, cancellationToken);
 
     /// <inheritdoc/>
+    public override ValueTask<WriteOutcome> DeleteAsync(Key key, WriteOptions? options = null, CancellationToken cancellationToken = default) =>
+        options is not { OmitsContext: true } && caches.Purges.Enter(records: 1) is { } ticket
+            ? InTurnAsync(ticket, key, value: null, options, cancellationToken)
+            : base.DeleteAsync(key, options, cancellationToken);
+
+    /// <inheritdoc/>
     public override async ValueTask<WriteOutcome> UpdateAsync(
         Key key,
         Update update,
@@ -63,9 +69,9 @@ internal sealed class CacheAwareStore(IToystore inner, MarkedCaches caches) : De
         CancellationToken cancellationToken = default
     )
     {
-        using var ticket = caches.Now is null
-            ? null
-            : caches.BeginWrite(key, elements.Sum(static each => (long)each.Name.Length + each.Value.Length), elements.Count);
+        using var ticket = caches.WantsRequests
+            ? caches.BeginWrite(key, elements.Sum(static each => (long)each.Name.Length + each.Value.Length), elements.Count)
+            : null;
         await (ticket?.WaitAsync() ?? Task.CompletedTask);
         return await base.AddElementsAsync(key, type, elements, options, cancellationToken);
     }
@@ -76,7 +82,7 @@ internal sealed class CacheAwareStore(IToystore inner, MarkedCaches caches) : De
     private async ValueTask<WriteOutcome> InTurnAsync(
         WriteGate.Ticket ticket,
         Key key,
-        Value value,
+        Value? value,
         WriteOptions? options,
         CancellationToken cancellationToken
     )
@@ -84,7 +90,9 @@ internal sealed class CacheAwareStore(IToystore inner, MarkedCaches caches) : De
         using (ticket)
         {
             await ticket.WaitAsync();
-            return await base.PutAsync(key, value, options, cancellationToken);
+            return value is { } given
+                ? await base.PutAsync(key, given, options, cancellationToken)
+                : await base.DeleteAsync(key, options, cancellationToken);
         }
     }
 }

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace Toystore.Node.Eviction;
 
-/// <summary>The metrics of marked caches; docs/operations/monitoring.md says what each means.</summary>
+/// <summary>The metrics of marked caches and of the purge gate; docs/operations/monitoring.md says what each means.</summary>
 internal static class CacheMetrics
 {
     /// <summary>Publishes the metrics.</summary>
@@ -31,6 +31,18 @@ internal static class CacheMetrics
             () => Each(static cache => cache.Gate.Waits),
             "{wait}",
             "Writes that waited for a cache to be measured or to make room."
+        );
+        meter.CreateObservableUpDownCounter(
+            "toystore.floor.backlog",
+            () => caches.Purges.Backlog,
+            "{record}",
+            "Deleted, evicted and expired records that have not been purged yet."
+        );
+        meter.CreateObservableCounter(
+            "toystore.floor.waits",
+            () => caches.Purges.Waits,
+            "{wait}",
+            "Writes that waited because purging was behind."
         );
 
         IEnumerable<Measurement<long>> Each(Func<Cache, long> read) =>

@@ -12,7 +12,7 @@ namespace Toystore.Node.Eviction;
 
 /// <summary>
 /// The caches that the topology marks, and the place where requests and stored writes are reported to them. While none is marked, each
-/// call only finds that out. Safe to call from any thread.
+/// call only finds that out. Writes pass the <see cref="PurgeGate"/> here too. Safe to call from any thread.
 /// </summary>
 internal sealed class MarkedCaches(CoordinationParts parts, CacheMemory memory, ExpiryQueue fieldTimers)
 {
@@ -22,6 +22,12 @@ internal sealed class MarkedCaches(CoordinationParts parts, CacheMemory memory, 
 
     /// <summary>The caches; null if there are none.</summary>
     public CacheSet? Now => _now;
+
+    /// <summary>The gate for all writes while purging is behind.</summary>
+    public PurgeGate Purges { get; } = new(parts.Store.Trees, parts.Time);
+
+    /// <summary>False if requests need not be reported.</summary>
+    public bool WantsRequests => _now is not null || Purges.IsEngaged;
 
     /// <summary>The signal that starts the next survey.</summary>
     public Signal SurveyDue { get; } = new();
@@ -69,18 +75,46 @@ internal sealed class MarkedCaches(CoordinationParts parts, CacheMemory memory, 
         }
     }
 
-    /// <summary>Lines up a client's write of so many bytes and records. Returns null if its key is in no cache.</summary>
+    /// <summary>Lines up a client's write of so many bytes and records. Returns null if it need pass no gate.</summary>
     public WriteGate.Ticket? BeginWrite(Key key, long bytes, int records = 1) =>
-        _now?.CacheOf(key)?.Gate.Enter(bytes + ((long)records * (RecordBytes + key.Length)));
+        Purges.Enter(records, _now?.CacheOf(key)?.Gate.Enter(bytes + ((long)records * (RecordBytes + key.Length))));
 
-    /// <summary>Notes the keys that a client's request uses, and lines it up if it may add to a cache. Otherwise returns null.</summary>
+    /// <summary>Notes the keys that a client's request uses, and lines it up if it is a write that has to pass a gate.</summary>
     public WriteGate.Ticket? Begin(StoreCommand command, Words request)
     {
-        if (_now is not { } set || !command.Takes(request.Count) || OnlyLooks(command))
+        if (!WantsRequests || !command.Takes(request.Count) || OnlyLooks(command))
         {
             return null;
         }
 
+        // A blocking pop would keep its ticket while it waits, and can take only what others have pushed.
+        var ticket = _now is { } set ? BeginInCaches(set, command, request) : null;
+        return Purges.IsEngaged && command.WaitsFor is null && command.Writes(request)
+            ? Purges.Enter(Math.Max(1, (request.Count - 1) / 2), ticket)
+            : ticket;
+    }
+
+    /// <summary>Takes a change of one of this node's copies.</summary>
+    public void NoteApplied(in AppliedChange change)
+    {
+        if (_now is { } set && !change.HasFailed && CacheRecord.TryGetClientKey(change.Key, out var key) && set.CacheOf(key) is { } cache)
+        {
+            cache.Index.NoteWritten(key, CacheRecord.Of(change), Time);
+            if (change.FieldExpiresAt != default)
+            {
+                fieldTimers.Add(change.Key, change.FieldExpiresAt);
+            }
+
+            if (cache.CountWritten(change.Bytes))
+            {
+                SurveyDue.Set();
+            }
+        }
+    }
+
+    // Notes the keys that a request uses, and lines it up if it may add to a cache. Otherwise returns null.
+    private WriteGate.Ticket? BeginInCaches(CacheSet set, StoreCommand command, Words request)
+    {
         var used = 0UL; // a bit for each cache
         var keyBytes = 0;
         var isPlainWrite = command.IsPlain(request); // it leaves its time in the record
@@ -113,24 +147,6 @@ internal sealed class MarkedCaches(CoordinationParts parts, CacheMemory memory, 
         }
 
         return ticket;
-    }
-
-    /// <summary>Takes a change of one of this node's copies.</summary>
-    public void NoteApplied(in AppliedChange change)
-    {
-        if (_now is { } set && !change.HasFailed && CacheRecord.TryGetClientKey(change.Key, out var key) && set.CacheOf(key) is { } cache)
-        {
-            cache.Index.NoteWritten(key, CacheRecord.Of(change), Time);
-            if (change.FieldExpiresAt != default)
-            {
-                fieldTimers.Add(change.Key, change.FieldExpiresAt);
-            }
-
-            if (cache.CountWritten(change.Bytes))
-            {
-                SurveyDue.Set();
-            }
-        }
     }
 
     // As in Redis, these commands do not count as a use.

@@ -4,6 +4,7 @@ using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Node.Copies;
+using Toystore.Node.Eviction;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
 
@@ -34,6 +35,7 @@ internal sealed class Sweeper(
     private const int ScannedAtOnce = 1024; // records; other scans wait behind them
     private static readonly TimeSpan PauseWhenAhead = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan WithoutPause = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan LateAfter = TimeSpan.FromSeconds(5); // floors rise every 30 s, and a sweep should end well before
 
     private readonly CancellationTokenSource _stopping = new();
     private readonly Channel<(Slot Slot, long RoseAt)> _risen = Channel.CreateUnbounded<(Slot Slot, long RoseAt)>(
@@ -51,6 +53,9 @@ internal sealed class Sweeper(
 
     /// <summary>Returns true while the work that follows sweeps cannot keep up with them. They are slowed down meanwhile.</summary>
     public Func<bool> IsAhead { get; set; } = static () => false;
+
+    /// <summary>The gate that slows down writers while sweeps cannot keep up with them; null for none.</summary>
+    public PurgeGate? Gate { get; set; }
 
     /// <summary>True while there are slots to sweep that need not wait.</summary>
     public bool IsPurging
@@ -100,7 +105,12 @@ internal sealed class Sweeper(
         {
             while (true)
             {
-                IsPurging &= _risen.Reader.TryPeek(out _);
+                IsPurging &= _risen.Reader.TryPeek(out var waiting);
+                if (!IsPurging || !IsLate(waiting))
+                {
+                    Gate?.Open();
+                }
+
                 var first = await _risen.Reader.ReadAsync(_stopping.Token);
                 var wait = WaitOf(first);
                 if (wait > TimeSpan.Zero)
@@ -117,16 +127,22 @@ internal sealed class Sweeper(
                     due.Add(Take(next.Slot));
                 }
 
-                await SweepAsync(due);
+                await SweepAsync(due, first);
             }
         }
         catch (Exception problem) when (problem is OperationCanceledException or ObjectDisposedException)
         {
             // the node stops
         }
+        finally
+        {
+            Gate?.Open();
+        }
     }
 
     private TimeSpan WaitOf((Slot Slot, long RoseAt) risen) => Patience(risen.Slot) - time.GetElapsedTime(risen.RoseAt);
+
+    private bool IsLate((Slot Slot, long RoseAt) risen) => -WaitOf(risen) >= LateAfter;
 
     private (Slot Slot, ulong Parts) Take(Slot slot)
     {
@@ -134,17 +150,28 @@ internal sealed class Sweeper(
         return (slot, untidy.Take(slot, floors[slot]));
     }
 
-    private async Task SweepAsync(List<(Slot Slot, ulong Parts)> due)
+    private async Task SweepAsync(List<(Slot Slot, ulong Parts)> due, (Slot Slot, long RoseAt) first)
     {
         for (var scans = new Queue<SweepScan>(SweepScan.Cover(due, store, floors, untidy)); scans.Count > 0; )
         {
             var began = time.GetTimestamp();
+            int purged;
             using (var watch = replica.WatchWrites())
             {
-                await SweepAsync(await ScanAsync(scans), watch);
+                purged = await SweepAsync(await ScanAsync(scans), watch);
             }
 
-            await PauseAsync(time.GetElapsedTime(began));
+            if (IsLate(first))
+            {
+                Gate?.NoteLateStep(purged);
+            }
+
+            // A pause is of no use to clients that have to wait for the sweep.
+            if (Gate is not { IsEngaged: true })
+            {
+                await PauseAsync(time.GetElapsedTime(began));
+            }
+
             if (IsAhead())
             {
                 await Task.Delay(PauseWhenAhead, time, _stopping.Token);
@@ -200,7 +227,8 @@ internal sealed class Sweeper(
         }
     }
 
-    private async Task SweepAsync(List<DueKey> due, WriteWatch watch)
+    // Returns the number of records that were swept.
+    private async Task<int> SweepAsync(List<DueKey> due, WriteWatch watch)
     {
         var outcomes = await replica.SweepAsync(due.ConvertAll(each => new KeySweep(each.Key, each.Seen, lastWriteWins(each.Key))), watch);
         foreach (var ((key, _, at), outcome) in due.Zip(outcomes))
@@ -214,6 +242,8 @@ internal sealed class Sweeper(
                 untidy.Note(Slot.Of(key), StoreOrder.HashOf(key), at);
             }
         }
+
+        return outcomes.Count(static outcome => outcome == StoreWrite.Done);
     }
 
     // Pauses for as long as it has worked, so that at least half of a processor is left to clients.

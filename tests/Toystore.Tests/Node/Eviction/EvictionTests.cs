@@ -160,6 +160,24 @@ public sealed class EvictionTests
         });
 
     [Fact]
+    public void The_backlog_counts_deleted_and_expired_records_until_they_are_purged() => TestCluster.Run(Three, static async cluster =>
+        {
+            await WriteAsync(cluster, "set k# v", 10);
+            await WriteAsync(cluster, "del k#", 7);
+            await WriteAsync(cluster, "set k# again", 2);
+            await WriteAsync(cluster, "set e# v px 100", 3);
+            await cluster[0].DeleteAsync("k9");
+            await cluster.PassAsync(200);
+            await cluster.StopAsync(2);
+            await cluster.StartAsync(2);
+            await cluster.PassAsync(2000);
+            Assert.All(cluster.Nodes, static node => Assert.Equal(9, node.Engine.Caches.Purges.Backlog));
+
+            await cluster.PassAsync(300_000);
+            Assert.All(cluster.Nodes, static node => Assert.Equal(0, node.Engine.Caches.Purges.Backlog));
+        });
+
+    [Fact]
     public void Queues_locks_and_data_protection_keys_are_never_evicted() => TestCluster.Run(Three, static async cluster =>
         {
             string[] names = [new QueueKeys("mail").Jobs.ToString(), "lock:{7}:job", "data-protection-keys", "DataProtection-Keys"];

@@ -3,6 +3,7 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Copies;
+using Toystore.Node.Eviction;
 using Toystore.Node.Healing;
 using Toystore.Node.Runtime;
 using Toystore.Simulation.Scheduling;
@@ -32,6 +33,37 @@ public sealed class SweeperTests
             await world.RaiseAsync("{t}", 200);
             Assert.Equal(150, await world.CountAsync());
             Assert.Equal(50, world.Counters.Swept);
+        });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_late_sweep_slows_down_writers_only_if_they_make_garbage_as_fast(bool deletes) =>
+        Run(async world =>
+        {
+            var time = new NodeClock(world.Loop);
+            var gate = new PurgeGate(world.Store.Trees, time);
+            world.Sweeper.Gate = gate;
+            for (var i = 0; i < 6000; i++)
+            {
+                await world.MergeAsync($"{{t}}{i}", Deleted(A, 1));
+            }
+
+            // The sweep purges at most 256 records in 800 ms, and the writer would write 400.
+            world.Store.Paging = () => Task.Delay(TimeSpan.FromMilliseconds(400), time);
+            await world.RaiseAsync("{t}", 1);
+            for (var i = 0; world.Sweeper.IsPurging; i++)
+            {
+                using var ticket = gate.Enter(records: 1);
+                await (ticket?.WaitAsync() ?? Task.CompletedTask);
+                await world.MergeAsync($"new{i}", deletes ? Deleted(A, 2) : Written(A, 2));
+                await Task.Delay(TimeSpan.FromMilliseconds(2), time);
+            }
+
+            Assert.Equal(6000, world.Counters.Swept);
+            Assert.Equal(deletes, gate.Waits > 0);
+            Assert.InRange(gate.Backlog, 0, 6000);
+            Assert.False(gate.IsEngaged);
         });
 
     [Fact]
