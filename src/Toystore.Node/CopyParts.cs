@@ -16,6 +16,7 @@ internal sealed class CopyParts
 
     private readonly NodeSeams _seams;
     private readonly CurrentCluster _cluster;
+    private readonly ShardCounters _shardCounters;
 
     public CopyParts(NodeBasis basis)
     {
@@ -30,7 +31,9 @@ internal sealed class CopyParts
             ReadingMax = () => HybridTime.At(UnixTime.From(basis.Clock.Read().SystemTime + options.ClockSkewMax)),
         };
         Untidy = new UntidySlots(basis.IsLastWriteWins);
-        Floors = new SlotFloors(seams.Store, Mint, seams.Time, seams.Log);
+        _shardCounters = new ShardCounters(seams.Store, seams.Time);
+        Floors = new SlotFloors(seams.Store, Mint, seams.Time, seams.Log) { Counters = _shardCounters };
+        Check = new DiskCheck(_cluster.Now.Whole.Ring, basis.Self, basis.Limits.Timeout, seams.Time);
         Known = new KnownSlots(seams.Store, setup.Ring, basis.Self, seams.Time, seams.Log) { Marks = Marks };
         Life = new DiskLife(seams.Store, Mint, DiskLife.NumberOf(seams.Disk, basis.Random.Next()), seams.Boot, seams.Time, seams.Log);
         Met = new MetMembers(seams.Store, seams.Time);
@@ -83,6 +86,8 @@ internal sealed class CopyParts
 
     public KnownSlots Known { get; }
 
+    public DiskCheck Check { get; }
+
     public DiskLife Life { get; }
 
     public MetMembers Met { get; }
@@ -105,13 +110,20 @@ internal sealed class CopyParts
         var lost = await Life.LoadAsync(cancellationToken);
         await Known.LoadAsync(cancellationToken);
         await Met.LoadAsync(cancellationToken);
+        if (Known.IsNew)
+        {
+            Check.EndAll();
+        }
+
         if (Known.IsNew && Met.HadMetAnyone)
         {
             // A founder takes writes once it has met another, which is before it notes the founding. It may have been killed in between.
             await Life.LookForKeysAsync();
         }
 
-        var isLossKnown = _seams.Loss is not null && await Known.LoseAllAsync(_seams.Loss.Why);
+        var hasOlderShard = await _shardCounters.FindOlderShardAsync(cancellationToken);
+        var lostRecords = _seams.Loss?.Why ?? (hasOlderShard ? "the log of a shard has lost its end" : null);
+        var isLossKnown = lostRecords is not null && await Known.LoseAllAsync(lostRecords);
 
         if (lost is not null && await Known.LoseAllAsync(lost))
         {
@@ -121,13 +133,13 @@ internal sealed class CopyParts
 
         await Votes.LoadAsync(() => Known.LoseAllAsync("a promise or a vote is damaged"), cancellationToken);
         Replica.Holds.Load(_cluster.Now);
-        if (_seams.Loss is not { } loss)
+        if (lostRecords is null)
         {
             await Floors.LoadAsync(cancellationToken);
         }
-        else if (await Floors.DiscardAsync() && isLossKnown)
+        else if (await Floors.DiscardAsync(isLossKnown))
         {
-            loss.Noted();
+            _seams.Loss?.Noted();
         }
 
         if (Floors.Lost is { Count: > 0 } slots && !cancellationToken.IsCancellationRequested)

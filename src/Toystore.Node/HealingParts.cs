@@ -78,6 +78,7 @@ internal sealed class HealingParts
         {
             Count = requests.Counter.Count,
             Votes = copies.Votes,
+            Check = copies.Check,
         };
         Pace = new HealingPace(seams.Time, basis.Foreground, seams.Healing.HoweverBusy);
         Results = new ExchangeResults(seams.Time, Rounds.Sharing());
@@ -113,7 +114,10 @@ internal sealed class HealingParts
             basis.Random,
             seams.Time,
             seams.Log
-        );
+        )
+        {
+            Check = copies.Check,
+        };
         Former = Rounds.Former = new FormerCopies(
             cluster,
             seams.Store,

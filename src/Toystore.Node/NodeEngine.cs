@@ -1,4 +1,5 @@
 using Toystore.Core;
+using Toystore.Core.Membership;
 using Toystore.Core.Placement;
 using Toystore.Node.Backup;
 using Toystore.Node.Changes;
@@ -56,6 +57,7 @@ internal sealed class NodeEngine : IAsyncDisposable
         Membership = seams.Gossip is { } gossip ? MembershipOver(gossip, links) : null;
         _rollbackGate = new RollbackGate(() => Introductions, GreetAsync, _basis.Limits.Timeout, _basis.Wheel, seams.Time);
         Peers = _rollbackGate.Around(Membership is null ? links : new SteeredPeers(links, Membership.VerdictOf));
+        _copies.Check.IsDown = IsDown;
         _requests = new RequestParts(_basis, _copies, Peers, () => Introductions.IsInDoubt);
         _healing = new HealingParts(_basis, _copies, _requests, links, Peers);
         _clockMonitor = new ClockMonitor(Clock, _basis.Cluster, links, seams.ClockInterval, seams.Log);
@@ -75,6 +77,7 @@ internal sealed class NodeEngine : IAsyncDisposable
         _eviction = new EvictionParts(_basis, _requests, _jobs, Streams.Local);
         _operators = new OperatorParts(_basis, _copies, _requests, _healing, _jobs, _eviction, Membership, Peers);
         _changes = new ChangeParts(_basis, _copies, _healing, _jobs, Membership, Peers);
+        _healing.Exchanges.CopyVotes = _jobs.VoteRefill.CopyFromAsync;
         _healing.Scrubber.FoundBareHead = _jobs.Tidier.Note;
         _healing.Sweeper.Gate = Caches.Purges;
         _healing.Sweeper.IsAhead = () => _jobs.Tidier.IsBehind;
@@ -194,6 +197,9 @@ internal sealed class NodeEngine : IAsyncDisposable
     /// <summary>The slots that this node knows.</summary>
     public KnownSlots Known => _copies.Known;
 
+    /// <inheritdoc cref="DiskCheck.IsUnverified"/>
+    public bool IsUnverified => _copies.Check.IsUnverified;
+
     /// <summary>The builder of the trees of this node's slots.</summary>
     public TreeBuilder Trees => _copies.Trees;
 
@@ -286,7 +292,7 @@ internal sealed class NodeEngine : IAsyncDisposable
 
         _loading = _copies.LoadAsync(_stopping.Token);
         await EndsBeforeAsync(Floors.Loaded, JoinTimeout);
-        await _seams.Network.StartAsync(_rollbackGate.Around(_service), cancellationToken);
+        await _seams.Network.StartAsync(_rollbackGate.Around(_service, _copies.Check), cancellationToken);
         foreach (var job in Jobs)
         {
             job.Start();
@@ -332,6 +338,10 @@ internal sealed class NodeEngine : IAsyncDisposable
         _basis.Wheel.DisarmIfIdle();
         _stopping.Dispose();
     }
+
+    // A member that refuses only this node's connections stays alive for membership.
+    private bool IsDown(NodeId member) =>
+        Peers.Health(member).State == PeerState.Refusing && Membership?.VerdictOf(member) is not { State: MemberState.Alive };
 
     private Task GreetAsync(NodeId member)
     {

@@ -118,7 +118,9 @@ internal sealed partial class PeerService(
         var mayServe = healing.Introductions.MayServe && basis.Clock.State != ClockState.Checking;
         if (!mayServe && call.Request is not (PeerRequest.Rounds or PeerRequest.Repair or PeerRequest.AskRoom))
         {
-            return new ValueTask<PeerReply>(PeerReply.Overloaded.Instance);
+            return new ValueTask<PeerReply>(
+                healing.Introductions.IsInDoubt ? PeerReply.Unreachable.LostDisk : PeerReply.Overloaded.Instance
+            );
         }
 
         if (IsForLeader(snapshot, call.Request) && requests.Coordination.Leaders.IsCutOffFrom(call.From))

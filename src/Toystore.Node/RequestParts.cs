@@ -44,6 +44,7 @@ internal sealed class RequestParts
             ShareTime = seams.ShareTime,
             BatchesSingleWrites = seams.BatchesSingleWrites,
             IsInDoubt = isInDoubt,
+            Check = copies.Check,
         };
         Detours = new DetourSurvey(Coordination, seams.Log);
         Coordinator = new Coordinator(Coordination);

@@ -31,6 +31,9 @@ internal sealed class SlotFloors(IStore store, DotMint mint, TimeProvider time, 
     /// </summary>
     public event Action<SlotSet>? Rose;
 
+    /// <summary>The counters that rise before floors do; null if there are none.</summary>
+    public ShardCounters? Counters { get; init; }
+
     /// <summary>
     /// The task that completes when the disk has been read. Until then the floors, and so the meaning of an absent key, are unknown.
     /// </summary>
@@ -89,13 +92,14 @@ internal sealed class SlotFloors(IStore store, DotMint mint, TimeProvider time, 
 
     /// <summary>
     /// Starts without floors, like a new disk. Call it instead of <see cref="LoadAsync"/> if the store has lost records, which the floors
-    /// would make look deleted. Returns false if the floors could not be removed from the disk.
+    /// would make look deleted. <paramref name="isLossStored"/>: true if the disk says that no slot is known. Returns true if the next
+    /// process need not hear of the loss, because the floors are gone from the disk too.
     /// </summary>
-    public async Task<bool> DiscardAsync()
+    public async Task<bool> DiscardAsync(bool isLossStored)
     {
-        var areGone = await WriteAsync(SlotSet.All(), _view);
+        var isOver = await WriteAsync(SlotSet.All(), _view) && isLossStored && await RaiseCountersAsync();
         _loaded.SetResult();
-        return areGone;
+        return isOver;
     }
 
     /// <summary>
@@ -181,7 +185,7 @@ internal sealed class SlotFloors(IStore store, DotMint mint, TimeProvider time, 
 
         // The clock comes first, so that a writer who has read under a new floor mints above it.
         mint.Raise(floors.Within(risen).Highest);
-        if (!await WriteAsync(risen, next))
+        if (!await RaiseCountersAsync() || !await WriteAsync(risen, next))
         {
             return false;
         }
@@ -190,6 +194,8 @@ internal sealed class SlotFloors(IStore store, DotMint mint, TimeProvider time, 
         Rose?.Invoke(risen);
         return true;
     }
+
+    private ValueTask<bool> RaiseCountersAsync() => Counters?.RaiseAsync() ?? new(true);
 
     private async ValueTask<bool> WriteAsync(SlotSet risen, View next)
     {

@@ -10,8 +10,9 @@ namespace Toystore.Node.Copies;
 /// </summary>
 internal static class StoreBarrier
 {
-    // The maximum number of writers of a store. Slots are assigned to them in turn.
-    private const int WritersMax = 32;
+    /// <summary>The maximum number of writers of a store, one for each shard. Slots are assigned to them in turn.</summary>
+    public const int WritersMax = 32;
+
     private static readonly Key Name = "healing/barrier";
 
     /// <summary>Passes the barrier. Returns false if the store failed, for whatever reason.</summary>

@@ -16,4 +16,13 @@ internal sealed partial class VoteLog
                 : vote;
         }
     }
+
+    /// <summary>True if this node was told to drop a vote that another owner still shows.</summary>
+    public bool HasFinished(Slot slot, SlotVote vote)
+    {
+        lock (_lock)
+        {
+            return _entries?[slot.Index]?.Acceptor.HasFinished(vote) == true;
+        }
+    }
 }

@@ -219,10 +219,9 @@ internal sealed class ExchangeClient(
     // Slots that this node knows and the other node is just gaining: that node fetches them itself, so an exchange would bring them twice.
     private SlotSet FetchedBy(NodeId other, SlotSet known)
     {
-        var ring = cluster().Ring;
-        return new SlotSet(
-            ring.SlotsGainedBy(other).ToArray().Where(slot => known.Contains(slot) && ring.Placement(slot).Stage == MoveStage.ReadOld)
-        );
+        var fetched = DiskCheck.CopiedBy(cluster().Ring, other);
+        fetched.IntersectWith(known);
+        return fetched;
     }
 
     private void Count(NodeId to, int change)

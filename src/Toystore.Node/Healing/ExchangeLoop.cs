@@ -90,15 +90,25 @@ internal sealed partial class ExchangeLoop : IBackgroundJob
     /// <summary>Completes when this process takes new writes, and knows whether its disk is an older copy of itself.</summary>
     public Task Introduced => _introduced.Task;
 
+    /// <summary>The comparison of this node's disk after a restart, which this loop carries out.</summary>
+    public required DiskCheck Check { get; init; }
+
+    /// <summary>Copies the latest votes of a member. Returns false if that fails.</summary>
+    public Func<NodeId, Task<bool>> CopyVotes { get; set; } = static _ => Task.FromResult(true);
+
     /// <summary>Starts the loop.</summary>
     public void Start()
     {
         _results.Missed += Miss;
         _replica.FoundGarbled += FoundGarbled;
         _reportFrom = Later(_timing.BetweenReports);
-        foreach (var course in _courses.Values)
+        foreach (var (other, course) in _courses)
         {
             course.From = Later(_timing.BetweenExchanges);
+            if (Check.Awaits(other) && Check.From.Timestamp < course.From.Timestamp)
+            {
+                course.From = Check.From;
+            }
         }
 
         _loop = WorkAsync();
@@ -109,6 +119,7 @@ internal sealed partial class ExchangeLoop : IBackgroundJob
     /// </summary>
     public void Follow(ClusterSnapshot cluster)
     {
+        Check.Follow(cluster.Whole.Ring);
         lock (_lock)
         {
             var courses = new Dictionary<NodeId, Course>();
@@ -386,6 +397,7 @@ internal sealed partial class ExchangeLoop : IBackgroundJob
         }
 
         var now = _stillness.Look(course.Shared);
+        var mayVerify = Check.From.HasPassed(_time);
         lock (_lock)
         {
             (course.IsWanted, course.Rested, course.HintsUntil) = (false, 0, null);
@@ -397,7 +409,13 @@ internal sealed partial class ExchangeLoop : IBackgroundJob
             wanted.Count > 0 ? await _run.RefillAsync(other, wanted, _stopping.Token)
             : await RunAsync(other, null) is { } one ? [one]
             : [];
-        var isWhole = results.Count > 0 && results.All(result => result.Problem is null && result.Unfinished.Count == 0);
+        if (mayVerify && Check.NoteSettled(other, results.Select(static result => result.Settled)) && await CopyVotes(other))
+        {
+            Check.End(other);
+        }
+
+        var isWhole =
+            results.Count > 0 && results.All(result => result.Problem is null && result.Unfinished.Count == 0) && !Check.Awaits(other);
         var isNext = wanted.Count > 0 || IsWanted(other);
         lock (_lock)
         {

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
+using Toystore.Node.Copies;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
@@ -49,8 +50,8 @@ internal sealed class RollbackGate(
     /// <summary>Returns the other nodes, with their replies behind this gate.</summary>
     public IPeers Around(IPeers peers) => new GatedPeers(this, peers);
 
-    /// <summary>Returns a handler whose requests are behind this gate.</summary>
-    public IPeerHandler Around(IPeerHandler handler) => new GatedHandler(this, handler);
+    /// <summary>Returns a handler whose requests are behind this gate, and whose answers say whether the disk is unverified.</summary>
+    public IPeerHandler Around(IPeerHandler handler, DiskCheck check) => new GatedHandler(this, handler, check);
 
     /// <summary>Keeps the requests under way from reaching a quorum, since they may have counted the older disk already.</summary>
     public void NoteRollback() => Volatile.Write(ref _staleUntil, Deadline.After(requestTimeout, time).Timestamp);
@@ -59,7 +60,7 @@ internal sealed class RollbackGate(
     private static bool ReliesOnDisk(PeerRequest request) =>
         request switch
         {
-            PeerRequest.Votes => true,
+            PeerRequest.Votes or PeerRequest.HoldKey => true,
             PeerRequest.ReadContainer or PeerRequest.ReadDigest or PeerRequest.ReadValue or PeerRequest.ReadLast => true,
             PeerRequest.ScanElements or PeerRequest.ScanKeys or PeerRequest.ScanNames or PeerRequest.ScanSlots => true,
             PeerRequest.Many many => many.Each.Any(ReliesOnDisk),
@@ -202,13 +203,13 @@ internal sealed class RollbackGate(
         public void HeardFrom(NodeId node) => peers.HeardFrom(node);
     }
 
-    private sealed class GatedHandler(RollbackGate gate, IPeerHandler handler) : IPeerHandler
+    private sealed class GatedHandler(RollbackGate gate, IPeerHandler handler, DiskCheck check) : IPeerHandler
     {
         public ValueTask<PeerReply> HandleAsync(PeerCall call, CancellationToken cancellationToken)
         {
             if (gate.IsCleared(call.From))
             {
-                return handler.HandleAsync(call, cancellationToken);
+                return PassAsync(call, cancellationToken);
             }
 
             // A member greets all others when it starts. Greeting it back now spares its first request the wait.
@@ -221,8 +222,22 @@ internal sealed class RollbackGate(
         }
 
         private async ValueTask<PeerReply> WaitAndHandleAsync(PeerCall call, CancellationToken cancellationToken) =>
-            await gate.ClearAsync(call.From, call.Deadline)
-                ? await handler.HandleAsync(call, cancellationToken)
-                : PeerReply.Overloaded.Instance;
+            await gate.ClearAsync(call.From, call.Deadline) ? await PassAsync(call, cancellationToken) : PeerReply.Overloaded.Instance;
+
+        private ValueTask<PeerReply> PassAsync(in PeerCall call, CancellationToken cancellationToken) =>
+            check.IsUnverified && ReliesOnDisk(call.Request)
+                ? MarkAsync(handler.HandleAsync(call, cancellationToken))
+                : handler.HandleAsync(call, cancellationToken);
+
+        private static async ValueTask<PeerReply> MarkAsync(ValueTask<PeerReply> answering)
+        {
+            var reply = await answering;
+            return reply is PeerReply.OfCopy or PeerReply.Many or PeerReply.Votes or PeerReply.Keys
+                ? reply with
+                {
+                    IsUnverified = true,
+                }
+                : reply;
+        }
     }
 }

@@ -72,6 +72,9 @@ internal sealed class RoundsService
     /// <summary>The votes of this node.</summary>
     public required VoteLog Votes { get; init; }
 
+    /// <summary>The comparison of this node's disk after a restart.</summary>
+    public required DiskCheck Check { get; init; }
+
     /// <summary>Follows a newer topology. All writes accepted under older ones must be visible to comparisons by now.</summary>
     public void Follow(ClusterSnapshot cluster)
     {
@@ -361,6 +364,11 @@ internal sealed class RoundsService
     {
         var slots = isGift ? SlotSet.OwnedBy(_cluster.Now.Whole.Ring, _cluster.Now.Self) : SharedWith(from);
         slots.IntersectWith(theirs.Slots);
+        if (!isGift && Check.DelaysMoves)
+        {
+            slots.ExceptWith(DiskCheck.CopiedBy(_cluster.Now.Whole.Ring, from));
+        }
+
         var mine = TermsFor(slots);
         mine = mine with { Slots = Unchanged(mine.Slots, mine, theirs) };
         mine = mine with

@@ -212,7 +212,7 @@ internal sealed class PeerConnection : IDisposable
                         throw new PeerProtocolException(FrameDecoder.Farewell(header, payload) ?? "a farewell without a reason");
                     }
 
-                    var reply = FrameDecoder.Reply(header.Type, payload)
+                    var reply = FrameDecoder.Reply(header, payload)
                         ?? throw new PeerProtocolException($"a frame of type {(byte)header.Type} is not a valid answer");
                     HasAnswered = true;
                     answered(header, reply);

@@ -19,10 +19,15 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
 {
     private const long MessageBytesMax = FrameFormat.BulkBytesMin - 1024; // larger ones would travel on another lane, and be overtaken
 
+    private static readonly PeerReply Unverified = new PeerReply.Failed("it has restarted, and counts only with one more owner");
+
     private readonly List<Call> _calls = new(expected);
     private readonly List<NodeId> _receivers = [];
     private int _underway;
     private volatile bool _isDue;
+
+    /// <summary>True if the caller waits for an <see cref="ExtraOwner"/>. Otherwise unverified copies count as failures.</summary>
+    public bool TakesUnverified { get; init; }
 
     /// <summary>The number of requests.</summary>
     public int Count => _calls.Count;
@@ -195,10 +200,11 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
         {
             if (calls[number].To == calls[0].To)
             {
-                calls[number].Reply =
+                var answer =
                     each is null ? reply
                     : each.Length == count ? each[given]
                     : null;
+                calls[number].Reply = reply.IsUnverified && answer is PeerReply.OfCopy copy ? OfUnverified(calls[0].To, copy) : answer;
                 given++;
                 if (calls[number].Reply is PeerReply.StaleEpoch(var shown) && !parts.Cluster.Now.HasReached(shown))
                 {
@@ -206,6 +212,12 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
                 }
             }
         }
+    }
+
+    private PeerReply OfUnverified(NodeId owner, PeerReply.OfCopy copy)
+    {
+        parts.Choice.Laggards.SaidUnknowing(owner);
+        return TakesUnverified ? copy with { IsUnverified = true } : Unverified;
     }
 
     private async Unawaited SendAsync(int first, Deadline deadline)

@@ -73,6 +73,9 @@ internal sealed record CoordinationParts(
     /// </summary>
     public Func<bool> IsInDoubt { get; init; } = static () => false;
 
+    /// <summary>The comparison of this node's disk with the other owners after a restart.</summary>
+    public required DiskCheck Check { get; init; }
+
     /// <summary>The clock behind <see cref="Time"/>.</summary>
     public required ClusterClock Clock { get; init; }
 

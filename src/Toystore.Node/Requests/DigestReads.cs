@@ -46,6 +46,7 @@ internal sealed class DigestReads(CoordinationParts parts, ClusterSnapshot clust
         var own = self < 0 ? null : parts.Replica.PeekKnown(new StoreKey(StoreArea.Data, slot, key));
         if (
             Spans.Current is not null
+            || (self >= 0 && parts.Check.IsUnverified)
             || !cluster.Ring.IsSettled(slot)
             || (others > 0 && !LeavesTime(deadline))
             || !parts.Cluster.IsSince(slot, parts.Cluster.SinceUnder(cluster, slot))

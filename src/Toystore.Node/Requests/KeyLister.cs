@@ -301,12 +301,14 @@ internal sealed class KeyLister(CoordinationParts parts, LocalKeys local, Coordi
     }
 
     // Returns the number of owners that must list a key for it to count as existing. A key with fewer is read with this number as R. It is
-    // normally R, but all owners that answered if R + W <= N, because R of them may have missed a delete.
-    private static int Enough(ClusterSnapshot cluster, Dictionary<NodeId, PeerReply.Keys> pages, Slot slot, int? r)
+    // normally R, but all owners that answered if R + W <= N, because R of them may have missed a delete. The same goes while
+    // one of them is unverified.
+    private int Enough(ClusterSnapshot cluster, Dictionary<NodeId, PeerReply.Keys> pages, Slot slot, int? r)
     {
         var quorums = cluster.Ring.QuorumsOf(slot);
         quorums = quorums with { Reads = r ?? quorums.Reads };
-        return quorums.Overlap ? quorums.Reads : Answering(cluster, pages, slot);
+        var areVerified = !parts.Check.IsUnverified && !pages.Values.Any(static page => page.IsUnverified);
+        return quorums.Overlap && areVerified ? quorums.Reads : Answering(cluster, pages, slot);
     }
 
     private static int Answering(ClusterSnapshot cluster, Dictionary<NodeId, PeerReply.Keys> pages, Slot slot)

@@ -73,11 +73,18 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
     private OwnerSet _unable; // owners that cannot be reached, or do not know the key
     private bool _isHeld;
     private bool _isOverloaded;
+    private OwnerSet _ended; // owners whose question is over, with or without an answer
+    private bool _hasUnverified; // among the owners whose answers count
+    private bool _isWaitTimed;
 
     /// <summary>The write for which the question leaves notices; null to ignore holds.</summary>
     public OrderedWrite? Write { get; init; }
 
     private int Covering => cluster.Ring.QuorumsOf(_slot).Covering;
+
+    private bool LacksExtraOwner => _hasUnverified && _answers <= Covering && needed >= Covering;
+
+    private OwnerSet ExtraOwners => LacksExtraOwner ? ExtraOwner.Candidates(parts, cluster.Ring.Owners(_slot), _ended) : default;
 
     private bool NeedsLeader => _isHeld && _knowing.Count >= Covering;
 
@@ -94,6 +101,7 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
             _asked.Add(self);
             var hold = Write is null ? HoldState.Free : parts.Replica.Holds.StateOf(StoreKey.Data(key));
             AddAnswer(self, hold, knows: parts.Replica.Known?.Knows(_slot) != false);
+            End(self, parts.Check.IsUnverified);
         }
 
         if (!Step())
@@ -167,12 +175,20 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
             int owner;
             lock (_lock)
             {
-                if (_answers >= needed || _newer.IsThere || _isOver || NeedsLeader)
+                if ((_answers >= needed && ExtraOwners.Count == 0) || _newer.IsThere || _isOver || NeedsLeader)
                 {
                     return true;
                 }
 
-                if (_answers + _underway >= needed + _spare || (owner = parts.Choice.Pick(cluster.Ring.Owners(_slot), _asked)) < 0)
+                if (_answers >= needed)
+                {
+                    owner = NextExtraOwner();
+                    if (owner < 0)
+                    {
+                        return _underway == 0;
+                    }
+                }
+                else if (_answers + _underway >= needed + _spare || (owner = parts.Choice.Pick(cluster.Ring.Owners(_slot), _asked)) < 0)
                 {
                     return _underway == 0;
                 }
@@ -186,11 +202,47 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
         }
     }
 
+    // Most answers come before the hedge, and need no timer.
+    private int NextExtraOwner()
+    {
+        if (_isHedged && !_isWaitTimed)
+        {
+            _isWaitTimed = true;
+            _ = ExtraOwner.EndLaterAsync(parts, _half, EndWait);
+        }
+
+        return ExtraOwner.FirstOf(ExtraOwners - _asked);
+    }
+
+    private void EndWait()
+    {
+        lock (_lock)
+        {
+            if (_isOver)
+            {
+                return;
+            }
+
+            ExtraOwner.GiveUp(parts, cluster.Ring.Owners(_slot), ExtraOwners);
+            _isOver = true;
+        }
+
+        SignalElsewhere();
+    }
+
+    private void End(int position, bool isUnverified)
+    {
+        _ended.Add(position);
+        _hasUnverified |= isUnverified && _noticed.Has(position);
+    }
+
     private NoticeState StateOfNotices()
     {
         if (_knowing.Count >= Covering)
         {
-            return _answers >= Covering && !_isHeld && Write!.IsPrompt ? NoticeState.Left : NoticeState.Held;
+            // An unverified owner may have forgotten a hold that only an unsure one remembers.
+            var mayBeHeld = _isHeld || (LacksExtraOwner && _knowing.Count > _answers);
+            return _answers >= Covering && !mayBeHeld && Write!.IsPrompt ? NoticeState.Left : NoticeState.Held;
         }
 
         var owners = cluster.Ring.Owners(_slot);
@@ -258,7 +310,7 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
             parts.Replica.Adopt(marked.Mark);
         }
 
-        if (reply is PeerReply.OfCopy { Hold: HoldState.Unsure })
+        if (reply is PeerReply.OfCopy { Hold: HoldState.Unsure } or { IsUnverified: true })
         {
             parts.Choice.Laggards.SaidUnknowing(owner);
         }
@@ -273,6 +325,7 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
         {
             _underway--;
             AddReply(position, reply, knows: last is not null);
+            End(position, reply is { IsUnverified: true });
             _last = last is { } dot && dot.CompareTo(_last) > 0 ? dot : _last;
             _newer =
                 reply is PeerReply.StaleEpoch(var theirs) && Newer.Of(cluster, owner, theirs) is { IsThere: true } newer ? newer : _newer;

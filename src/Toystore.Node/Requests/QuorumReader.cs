@@ -182,7 +182,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
         var began = parts.Time.GetTimestamp();
         Task<HeldContainer>? own = null;
         var slot = Slot.Of(key);
-        if (needed == 1 && cluster.PositionToRead(slot) >= 0 && order == ReadOrder.None)
+        if (needed == 1 && cluster.PositionToRead(slot) >= 0 && order == ReadOrder.None && !parts.Check.IsUnverified)
         {
             var reading = parts.Replica.ReadAsync(key, CancellationToken.None);
             if (!reading.IsCompletedSuccessfully)
@@ -296,6 +296,12 @@ internal sealed class QuorumReader(CoordinationParts parts)
         if (state == ReadState.Hopeless)
         {
             return order == ReadOrder.SecondTry || (!read.Newer.IsThere && (read.HasHeardOwners || read.EndsAsHeld));
+        }
+
+        // The unsure owners that were left out may be the only ones with a write that an unverified one has lost.
+        if (order == ReadOrder.SecondTry && read.LacksExtraOwner)
+        {
+            return true;
         }
 
         // Without a majority the read falls back, whatever is held.

@@ -54,6 +54,7 @@ internal sealed partial class ReadGathering
         (_hedged, _hedgeDue, _isLate, _expired, _decided) = (false, false, false, false, false);
         (_detail, _newer, _overloaded) = (null, default, default);
         (_order, _knowing, _held, _unsure) = (default, default, default, default);
+        (_hasUnverified, _isWaitTimed, _hasWaited) = (false, false, false);
         Reset();
     }
 }

@@ -257,7 +257,7 @@ internal sealed partial class ReadGathering : Gathering
             bool container;
             lock (_lock)
             {
-                var state = _fold.State;
+                var state = State();
                 if ((_expired || _newer.IsThere || EndsAsHeld) && state is (ReadState.Pending or ReadState.NeedsContainers))
                 {
                     _decided = true;
@@ -266,6 +266,7 @@ internal sealed partial class ReadGathering : Gathering
 
                 owner = state switch
                 {
+                    ReadState.Pending when _fold.Answers >= _needed => NextExtraOwner(),
                     ReadState.Pending => NextOwner(),
                     ReadState.NeedsContainers => NextContainer(),
                     _ => -1,
@@ -273,7 +274,7 @@ internal sealed partial class ReadGathering : Gathering
                 if (owner < 0)
                 {
                     // Stand-ins that are known to be out of reach have been counted as failed meanwhile.
-                    state = _fold.State;
+                    state = State();
                     _decided = state is not (ReadState.Pending or ReadState.NeedsContainers);
                     return state;
                 }
@@ -362,6 +363,7 @@ internal sealed partial class ReadGathering : Gathering
     {
         var watch = _parts.Replica.Holds.Watch(_slot);
         var began = _parts.Time.GetTimestamp();
+        var isUnverified = _parts.Check.IsUnverified;
         var held = _own is not null ? await _own : await _parts.Replica.ReadAsync(_key, CancellationToken.None);
         _parts.Waits?.NoteDisk(_key, began);
         lock (_lock)
@@ -383,6 +385,7 @@ internal sealed partial class ReadGathering : Gathering
             else
             {
                 AddContainer(_self, held.Container, held.Unknowing);
+                _hasUnverified |= isUnverified && !held.Unknowing;
                 if (_order != ReadOrder.None && !held.Unknowing)
                 {
                     AddHold(_self, _parts.Replica.Holds.StateSince(new StoreKey(StoreArea.Data, _slot, _key), watch));
@@ -413,12 +416,14 @@ internal sealed partial class ReadGathering : Gathering
                     if (!held.Unknowing)
                     {
                         AddHold(owner, held.Hold);
+                        _hasUnverified |= held.IsUnverified;
                     }
 
                     break;
                 case PeerReply.HeldDigest { Unknowing: false } digest:
                     _fold.AddDigest(owner, digest.Digest);
                     AddHold(owner, digest.Hold);
+                    _hasUnverified |= digest.IsUnverified;
                     break;
                 case PeerReply.HeldDigest:
                     _fold.AddUnknowing(owner, Container.Empty);
@@ -454,6 +459,7 @@ internal sealed partial class ReadGathering : Gathering
             is PeerReply.Held { Unknowing: true }
                 or PeerReply.HeldDigest { Unknowing: true }
                 or PeerReply.OfCopy { Hold: HoldState.Unsure }
+                or { IsUnverified: true }
         )
         {
             _parts.Choice.Laggards.SaidUnknowing(node);

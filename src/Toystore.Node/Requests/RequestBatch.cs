@@ -437,7 +437,7 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
 
         if (_cluster is null)
         {
-            if (parts.Doubt is not null)
+            if (parts.Doubt is not null || parts.Check.IsUnverified)
             {
                 return false;
             }

@@ -20,7 +20,8 @@ namespace Toystore.Node.Voting;
 internal sealed class HoldingRead(CoordinationParts parts, Coordinator coordinator, ClusterSnapshot cluster, Key key, HoldName hold)
 {
     private readonly StoreKey _place = StoreKey.Data(key);
-    private readonly BatchCalls _calls = new(parts, cluster);
+    private readonly BatchCalls _calls = new(parts, cluster) { TakesUnverified = true };
+    private readonly bool _isOwnUnverified = parts.Check.IsUnverified && cluster.Owns(Slot.Of(key));
     private Task<bool>? _own; // null if this node is no owner
 
     /// <summary>The number of owners that have just answered another read. If they are enough, late owners are only busy.</summary>
@@ -52,6 +53,12 @@ internal sealed class HoldingRead(CoordinationParts parts, Coordinator coordinat
         var due = NextStep();
         Ask(due);
         await _calls.UntilAsync(due, CanRead);
+        if (CanRead() && ExtraOwners().Count > 0)
+        {
+            await _calls.UntilAsync(ExtraOwner.Due(parts, deadline.Remaining(parts.Time)), () => ExtraOwners().Count == 0);
+            ExtraOwner.GiveUp(parts, cluster.Ring.Owners(Slot), ExtraOwners());
+        }
+
         var holders = Holders();
         if (!IsQuorum(holders))
         {
@@ -97,13 +104,21 @@ internal sealed class HoldingRead(CoordinationParts parts, Coordinator coordinat
         return _own is null or { IsCompleted: true } && IsQuorum(Holders()) && (knowing & Readable).Count >= ReadsNeeded;
     }
 
+    private bool HasUnverified() => _isOwnUnverified || OwnersWith(static reply => reply is { IsUnverified: true }, own: false).Count > 0;
+
+    // A call that has timed out counts as unanswered, so that its owner is given up.
+    private OwnerSet ExtraOwners() =>
+        HasUnverified() && (Holders() & Readable).Count <= ReadsNeeded
+            ? ExtraOwner.Candidates(parts, cluster.Ring.Owners(Slot), OwnersWith(static reply => reply is not (null or PeerReply.Lost)))
+            : default;
+
     private bool IsQuorum(OwnerSet owners) =>
         VotingParts.VotesNeeded(cluster, Slot).Missing(owners) == 0 && (owners & Readable).Count >= ReadsNeeded;
 
     private OwnerSet Holders() => OwnersWith(static reply => reply is PeerReply.HeldDigest);
 
     // Returns the other owners with such a reply, and this node if it holds the key.
-    private OwnerSet OwnersWith(Func<PeerReply?, bool> suits)
+    private OwnerSet OwnersWith(Func<PeerReply?, bool> suits, bool own = true)
     {
         var owners = default(OwnerSet);
         for (var call = 0; call < _calls.Count; call++)
@@ -114,7 +129,7 @@ internal sealed class HoldingRead(CoordinationParts parts, Coordinator coordinat
             }
         }
 
-        if (_own is { IsCompletedSuccessfully: true, Result: true })
+        if (own && _own is { IsCompletedSuccessfully: true, Result: true })
         {
             owners.Add(cluster.PositionOfSelf(Slot));
         }
@@ -128,9 +143,11 @@ internal sealed class HoldingRead(CoordinationParts parts, Coordinator coordinat
         && cluster.Ring.IsSettled(Slot)
         && parts.Replica.PeekKnown(_place) is { } own
         && parts.Cluster.IsSince(Slot, parts.Cluster.SinceUnder(cluster, Slot))
-        && IsQuorum(OwnersWith(reply => reply is PeerReply.HeldDigest { Unknowing: false } other && other.Digest == own.Digest))
+        && AreEnoughToConfirm(OwnersWith(reply => reply is PeerReply.HeldDigest { Unknowing: false } other && other.Digest == own.Digest))
             ? new QuorumReading(own, ReadsNeeded, 0, "")
             : null;
+
+    private bool AreEnoughToConfirm(OwnerSet agreeing) => IsQuorum(agreeing) && (!HasUnverified() || agreeing.Count == Holders().Count);
 
     private async Task<QuorumReading> ReadAtAsync(OwnerSet holders, Deadline due)
     {

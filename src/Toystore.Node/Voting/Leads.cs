@@ -51,6 +51,7 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
             && cluster.Ring.QuorumsOf(lead.Slot).Strict.Reads == 2
             && cluster.Ring.IsSettled(lead.Slot)
             && cluster.Owns(lead.Slot)
+            && !parts.Coordination.Check.IsUnverified
             && !parts.Known.Missing.All.Contains(lead.Slot);
     }
 

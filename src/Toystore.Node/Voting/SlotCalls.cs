@@ -17,7 +17,7 @@ namespace Toystore.Node.Voting;
 /// <param name="parts">The parts.</param>
 /// <param name="cluster">The topology under which the owners are asked.</param>
 /// <param name="message">The message, without questions.</param>
-internal sealed class SlotCalls(VotingParts parts, ClusterSnapshot cluster, PeerRequest.Votes message) : Gathering
+internal sealed partial class SlotCalls(VotingParts parts, ClusterSnapshot cluster, PeerRequest.Votes message) : Gathering
 {
     private const long MessageBytesMax = 32 << 20;
 
@@ -56,7 +56,14 @@ internal sealed class SlotCalls(VotingParts parts, ClusterSnapshot cluster, Peer
     public int Add(NodeId to, SlotQuestion question, bool isHeld = false)
     {
         var answer = cluster.IsMember(to) ? null : SlotAnswer.Of(VoteVerdict.Unreachable);
-        _calls.Add(new Call(to, question) { Answer = answer, IsDue = !isHeld && answer is null });
+        _calls.Add(
+            new Call(to, question)
+            {
+                Answer = answer,
+                IsHeld = isHeld,
+                IsDue = !isHeld && answer is null,
+            }
+        );
         return _calls.Count - 1;
     }
 
@@ -73,7 +80,12 @@ internal sealed class SlotCalls(VotingParts parts, ClusterSnapshot cluster, Peer
     }
 
     /// <summary>Lets the next <see cref="Send"/> send a question that was held.</summary>
-    public void Release(int number) => CollectionsMarshal.AsSpan(_calls)[number].IsDue = true;
+    public void Release(int number)
+    {
+        ref var call = ref CollectionsMarshal.AsSpan(_calls)[number];
+        call.IsHeld = false;
+        call.IsDue = true;
+    }
 
     /// <summary>Returns the positions of a slot's owners by their answers, given the number of the first of their questions.</summary>
     public (OwnerSet Agreed, OwnerSet Awaited) Tally(int first, int owners)
@@ -174,6 +186,7 @@ internal sealed class SlotCalls(VotingParts parts, ClusterSnapshot cluster, Peer
             },
             cluster.EpochFor(cluster.Epoch with { Number = since }, ClusterLevel.OfBallots)
         );
+        var isOwnUnverified = to == cluster.Self && parts.Coordination.Check.IsUnverified;
         var reply =
             to == cluster.Self
                 ? await parts.Voter.AnswerAsync(request)
@@ -187,13 +200,20 @@ internal sealed class SlotCalls(VotingParts parts, ClusterSnapshot cluster, Peer
                     deadline,
                     CancellationToken.None
                 );
-        Distribute(to, numbers, reply);
+        var isWithheld = (isOwnUnverified || reply.IsUnverified) && message.Kind is VoteKind.Promise or VoteKind.Propose;
+        Distribute(to, numbers, reply, isWithheld);
+        if (isWithheld)
+        {
+            await CountWithOthersAsync(numbers, deadline);
+        }
+
         Interlocked.Increment(ref _arrivals);
         Interlocked.Decrement(ref _underway);
+        WakeWithheld();
         Signal();
     }
 
-    private void Distribute(NodeId from, List<int> numbers, PeerReply reply)
+    private void Distribute(NodeId from, List<int> numbers, PeerReply reply, bool withholdsYes)
     {
         var votes = reply is PeerReply.Votes given && given.Each.Length == numbers.Count ? given : null;
         if (votes is not null)
@@ -218,7 +238,8 @@ internal sealed class SlotCalls(VotingParts parts, ClusterSnapshot cluster, Peer
                 parts.Coordination.Cluster.HeardOf(from, cluster.Epoch with { Number = cluster.Epoch.Number + 1 });
             }
 
-            Volatile.Write(ref calls[numbers[index]].Answer, answer);
+            ref var call = ref calls[numbers[index]];
+            Volatile.Write(ref withholdsYes && answer.Verdict == VoteVerdict.Yes ? ref call.Withheld : ref call.Answer, answer);
         }
     }
 
@@ -227,6 +248,8 @@ internal sealed class SlotCalls(VotingParts parts, ClusterSnapshot cluster, Peer
         public readonly NodeId To = to;
         public readonly SlotQuestion Question = question;
         public SlotAnswer? Answer;
+        public SlotAnswer? Withheld; // the agreement of an unverified owner, before it counts
+        public bool IsHeld;
         public bool IsDue;
     }
 }

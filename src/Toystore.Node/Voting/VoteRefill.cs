@@ -50,6 +50,55 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : IBackg
         _stopping.Dispose();
     }
 
+    /// <summary>
+    /// Adopts the votes of a member that are later than this node's, which may have lost them (docs/protocols/restarts.md, rule 1).
+    /// Returns false if that fails in some slot.
+    /// </summary>
+    public async Task<bool> CopyFromAsync(NodeId member)
+    {
+        var cluster = parts.Coordination.Cluster.Now;
+        if (!cluster.HasBallots || SlotSet.OwnedBy(cluster.Ring, cluster.Self).OwnedToo(cluster.Ring, member) is not { } shared)
+        {
+            return true;
+        }
+
+        if (!await AnswersAsync(cluster, member, shared))
+        {
+            return false;
+        }
+
+        var slots = parts.Log.Highest == 0 ? [] : shared.ToArray();
+        var calls = new SlotCalls(parts, cluster, new PeerRequest.Votes(VoteKind.Copy, cluster.Self, []));
+        Array.ForEach(slots, slot => calls.Add(member, QuestionOf(cluster, slot)));
+        var deadline = Soon;
+        calls.Send(deadline);
+        await calls.UntilAsync(deadline);
+        var (later, areAll) = (new List<(Slot Slot, SlotVote Vote)>(), true);
+        for (var number = 0; number < slots.Length; number++)
+        {
+            var own = parts.Log.VoteOf(slots[number]);
+            if (calls[number] is not { Verdict: VoteVerdict.Yes or VoteVerdict.Refilling } answer)
+            {
+                areAll = false;
+            }
+            else if (SlotVote.Later(own, answer.Vote) != own && !parts.Log.HasFinished(slots[number], answer.Vote))
+            {
+                later.Add((slots[number], answer.Vote));
+            }
+        }
+
+        // The round of an open vote may hold keys that this node has forgotten (holds.md, rule 6).
+        if (cluster.HasOneOrder)
+        {
+            parts.Holds.HoldSlots(later.Where(static each => each.Vote.Open is not null).Select(static each => each.Slot));
+        }
+
+        return (later.Count == 0 || await parts.Log.AdoptAsync(later)) && areAll;
+    }
+
+    private static SlotQuestion QuestionOf(ClusterSnapshot cluster, Slot slot) =>
+        new(slot, new SlotVote(new SlotBallot(cluster.Topology.SinceOf(slot), 1, 0), 0, null));
+
     private async Task WorkAsync()
     {
         try
@@ -179,12 +228,7 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : IBackg
     )
     {
         var calls = new SlotCalls(parts, cluster, new PeerRequest.Votes(VoteKind.Copy, cluster.Self, []) { Fence = fence });
-        var firsts = Array.ConvertAll(slots, slot =>
-            calls.AddForOwners(
-                new SlotQuestion(slot, new SlotVote(new SlotBallot(cluster.Topology.SinceOf(slot), 1, 0), 0, null)),
-                holdsOwn: true
-            )
-        );
+        var firsts = Array.ConvertAll(slots, slot => calls.AddForOwners(QuestionOf(cluster, slot), holdsOwn: true));
         var deadline = Soon;
         calls.Send(deadline);
         await calls.UntilAsync(deadline);

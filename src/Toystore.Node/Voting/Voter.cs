@@ -167,6 +167,7 @@ internal sealed partial class Voter(CoordinationParts parts, VoteLog log, KnownS
     private SlotAnswer? RefusalOf(SlotQuestion question, MissingVotes missing) =>
         missing.Lost.Contains(question.Slot) ? SlotAnswer.Of(VoteVerdict.Refilling)
         : question.Digests.Length > 0 && !log.Admits(question.Slot, question.Vote.Ballot) ? SlotAnswer.Of(VoteVerdict.Outvoted)
+        : question.Digests.Length > 0 && parts.Check.IsUnverified ? SlotAnswer.Of(VoteVerdict.Differs) // the leader reads again
         : question.Options.HasFlag(VoteOptions.NeedsRoom) && parts.Store.State.Writable == StoreWrite.Full ? SlotAnswer.Of(VoteVerdict.Full)
         : null;
 

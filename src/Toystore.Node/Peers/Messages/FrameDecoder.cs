@@ -81,6 +81,7 @@ internal static class FrameDecoder
         )
         {
             IsTraced = (head[5] & FrameFormat.FlagTraced) != 0,
+            IgnorableFlags = (byte)(head[5] & FrameFormat.FlagsIgnorable),
             Sent = isDated ? BinaryPrimitives.ReadUInt64LittleEndian(head[FrameFormat.HeaderBytes..]) : null,
         };
         var before = isDated ? FrameFormat.MomentBytes : 0;
@@ -96,6 +97,15 @@ internal static class FrameDecoder
     /// <summary>The reply in a frame; null if the frame is no reply that this release knows, or not a sound one.</summary>
     public static PeerReply? Reply(FrameType type, in ReadOnlySequence<byte> payload) =>
         MessageTable.Reply(type) is { } row ? Read(row, payload) : null;
+
+    /// <summary>The reply in a frame, with what its flags say; null if there is no sound one.</summary>
+    public static PeerReply? Reply(in FrameHeader header, in ReadOnlySequence<byte> payload) =>
+        Reply(header.Type, payload) switch
+        {
+            PeerReply.Overloaded when (header.IgnorableFlags & FrameFormat.FlagLostDisk) != 0 => PeerReply.Unreachable.LostDisk,
+            { } reply when (header.IgnorableFlags & FrameFormat.FlagUnverified) != 0 => reply with { IsUnverified = true },
+            var reply => reply,
+        };
 
     /// <summary>
     /// Reads the hello in a frame; returns false if there is none. Ignores bytes after the fields of this version, so that a hello may

@@ -85,9 +85,15 @@ internal static class FrameFormat
     public const ushort VersionOfInsight = 12;
 
     /// <summary>
-    /// The flag bits that a receiver ignores if it does not know them. Any other unknown bit closes the connection. None is used yet.
+    /// The flag bits that a receiver ignores if it does not know them. Any other unknown bit closes the connection.
     /// </summary>
     public const byte FlagsIgnorable = 0xF0;
+
+    /// <summary>The flag of an answer that <see cref="PeerReply.IsUnverified"/>.</summary>
+    public const byte FlagUnverified = 0x10;
+
+    /// <summary>The flag with which <see cref="FrameType.Overloaded"/> stands for <see cref="PeerReply.Unreachable.LostDisk"/>.</summary>
+    public const byte FlagLostDisk = 0x20;
 
     /// <summary>The flag of a request whose payload begins with the name of its span, which takes <see cref="TraceBytes"/>.</summary>
     public const byte FlagTraced = 0x01;
@@ -387,6 +393,9 @@ internal readonly record struct FrameHeader(FrameType Type, ulong RequestId, Epo
 {
     /// <summary>True if the payload begins with the name of the request's span.</summary>
     public bool IsTraced { get; init; }
+
+    /// <summary>The flags that older releases ignore.</summary>
+    public byte IgnorableFlags { get; init; }
 
     /// <summary>The sender's monotonic clock in µs when it sent the request; null if the frame does not say.</summary>
     public ulong? Sent { get; init; }

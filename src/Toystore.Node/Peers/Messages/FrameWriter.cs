@@ -61,8 +61,18 @@ internal sealed class FrameWriter : IBufferWriter<byte>
     /// <summary>Appends a reply as one frame. Replies that are only made locally go as <see cref="PeerReply.Failed"/>.</summary>
     public void Reply(ulong requestId, Epoch epoch, PeerReply reply)
     {
-        Begin(reply.Type, requestId, epoch, microsecondsLeft: 0);
-        reply.Write(this);
+        if (ReferenceEquals(reply, PeerReply.Unreachable.LostDisk))
+        {
+            Begin(FrameType.Overloaded, requestId, epoch, microsecondsLeft: 0);
+            _buffer[_frame + 5] = FrameFormat.FlagLostDisk;
+        }
+        else
+        {
+            Begin(reply.Type, requestId, epoch, microsecondsLeft: 0);
+            _buffer[_frame + 5] = reply.IsUnverified ? FrameFormat.FlagUnverified : default;
+            reply.Write(this);
+        }
+
         End();
     }
 

@@ -19,6 +19,9 @@ internal abstract partial record PeerReply
 
     private PeerReply() { }
 
+    /// <summary>True if the sender has restarted, and its disk may have lost writes unnoticed (docs/protocols/restarts.md).</summary>
+    public bool IsUnverified { get; init; }
+
     /// <summary>The type of the frame that carries it.</summary>
     internal virtual FrameType Type => FrameType.Failed;
 
@@ -146,9 +149,14 @@ internal abstract partial record PeerReply
         internal static PeerReply Parse(ref ByteReader from) => new Failed(from.Text());
     }
 
-    /// <summary>Made by the sender, and never sent: the request cannot have arrived.</summary>
+    /// <summary>The request cannot have arrived. Made by the sender, except for <see cref="LostDisk"/>.</summary>
     public sealed record Unreachable(string Detail) : PeerReply
     {
+        /// <summary>The answer of a node that is as good as down, because it has to read the topology from a majority first.</summary>
+        public static readonly Unreachable LostDisk = new(
+            "Its disk is new or was rolled back, and it waits for the other nodes to refill it. Start the nodes that are down."
+        );
+
         internal override void Write(FrameWriter to) => to.Detail(Detail);
     }
 

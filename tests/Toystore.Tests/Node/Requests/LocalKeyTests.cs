@@ -74,10 +74,9 @@ public sealed class LocalKeyTests
         {
             Key key = "local/{a}";
             Assert.Equal("1", await cluster.CallAsync(0, "incr {a}"));
-            for (var node = 0; node < 3; node++)
+            foreach (var node in cluster.NodesIn("east"))
             {
-                await cluster.StopAsync(node);
-                await cluster.StartAsync(node);
+                cluster.Nodes[node].Engine.Holds.HoldSlots([Slot.Of(key)]);
             }
 
             await cluster.PassAsync(300);

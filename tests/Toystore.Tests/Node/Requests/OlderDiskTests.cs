@@ -1,3 +1,5 @@
+using Toystore.Core;
+using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Requests;
@@ -27,5 +29,21 @@ public sealed class OlderDiskTests
             mustRead = false;
             Assert.Equal("a", await cluster.ReadAsync(0, "key"));
             Assert.Equal("a", await cluster.ReadAsync(1, "key", r: 3));
+        });
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void An_owner_that_waits_for_its_refill_counts_as_down_and_not_as_overloaded(int leader) =>
+        TestCluster.Run(new ClusterShape { Level = ClusterLevel.Newest }, async cluster =>
+        {
+            var key = cluster.KeyWhere(owners => owners[0] == leader);
+            await cluster.AskAsync(2, $"incr {key}");
+            cluster.Crash(1);
+            cluster.Nodes[0].Engine.Introductions.MustRead = static () => true;
+
+            Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(2, $"incr {key}"));
+            Assert.False(Assert.IsType<ReadOutcome.Unavailable>(await cluster[2].GetAsync("other")).IsTransient);
         });
 }

@@ -1,0 +1,73 @@
+using Toystore.Core.Quorum;
+
+namespace Toystore.Node.Requests;
+
+/// <summary>Waits for an <see cref="ExtraOwner"/> if an unverified one is among those that have answered.</summary>
+internal sealed partial class ReadGathering
+{
+    // Guarded by the lock, and constant once the read is decided.
+    private bool _hasUnverified;
+    private bool _isWaitTimed;
+    private bool _hasWaited;
+
+    /// <summary>True if the read promises the last write, and one damaged disk could have kept that from it.</summary>
+    public bool LacksExtraOwner =>
+        _hasUnverified && _fold.Answers - _fold.StandIns <= _needed && _needed >= _cluster.Ring.QuorumsOf(_slot).Covering;
+
+    // The state of the fold, but pending while an extra owner is awaited.
+    private ReadState State()
+    {
+        var state = _fold.State;
+        return _hasUnverified && state is (ReadState.Agreed or ReadState.NeedsRepair) && ExtraOwners().Count > 0
+            ? ReadState.Pending
+            : state;
+    }
+
+    private OwnerSet ExtraOwners()
+    {
+        var isRepeated = _order != ReadOrder.None && (IsHeld || _unsure.Count > 0); // at other owners, or at the leader
+        if (!LacksExtraOwner || _hasWaited || _expired || isRepeated)
+        {
+            return default;
+        }
+
+        var answered = default(OwnerSet);
+        for (var owner = 0; owner < _owners; owner++)
+        {
+            if (!_fold.IsAwaited(owner))
+            {
+                answered.Add(owner);
+            }
+        }
+
+        return ExtraOwner.Candidates(_parts, _cluster.Ring.Owners(_slot), answered);
+    }
+
+    // Most answers come before the hedge and need no timer. After the hedge, this object is not used again.
+    private int NextExtraOwner()
+    {
+        if (_hedged && !_isWaitTimed)
+        {
+            _isWaitTimed = true;
+            _ = ExtraOwner.EndLaterAsync(_parts, _deadline, EndWait);
+        }
+
+        return ExtraOwner.FirstOf(ExtraOwners() - _asked);
+    }
+
+    private void EndWait()
+    {
+        lock (_lock)
+        {
+            if (_decided)
+            {
+                return;
+            }
+
+            ExtraOwner.GiveUp(_parts, _cluster.Ring.Owners(_slot), ExtraOwners());
+            _hasWaited = true;
+        }
+
+        SignalElsewhere();
+    }
+}

@@ -1,0 +1,95 @@
+using System.Runtime.InteropServices;
+using Toystore.Core;
+using Toystore.Core.Voting;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
+
+namespace Toystore.Node.Voting;
+
+/// <content>
+/// Withholds the promises and votes of an unverified owner until the other reachable owners have answered, since they may remember a
+/// ballot or a vote that it has lost (docs/protocols/restarts.md, rule 3). A quorum without that owner waits for nothing.
+/// </content>
+internal sealed partial class SlotCalls
+{
+    private TaskCompletionSource? _nextAnswer; // null unless answers are withheld
+
+    private async Task CountWithOthersAsync(List<int> numbers, Deadline deadline)
+    {
+        Interlocked.Exchange(ref _nextAnswer, null)?.TrySetResult(); // other unverified owners may be waiting for this one
+        await AwaitOthersAsync(ExtraOwner.Due(parts.Coordination, deadline.Remaining(parts.Time) / 2));
+        foreach (var number in numbers)
+        {
+            if (_calls[number].Withheld is { } agreement)
+            {
+                Volatile.Write(ref CollectionsMarshal.AsSpan(_calls)[number].Answer, Corrected(number, agreement));
+            }
+        }
+    }
+
+    private void WakeWithheld()
+    {
+        if (Volatile.Read(ref _nextAnswer) is not null)
+        {
+            Interlocked.Exchange(ref _nextAnswer, null)?.TrySetResult();
+        }
+    }
+
+    private async Task AwaitOthersAsync(Deadline due)
+    {
+        while (true)
+        {
+            var mine = new TaskCompletionSource();
+            var next = Interlocked.CompareExchange(ref _nextAnswer, mine, null) ?? mine;
+            if (AwaitedOwners().Count == 0)
+            {
+                return;
+            }
+
+            if (!await Alarm.EndsBeforeAsync(next.Task, due, parts.Coordination.Wheel))
+            {
+                AwaitedOwners().ForEach(owner => ExtraOwner.GiveUp(parts.Coordination, owner));
+                return;
+            }
+        }
+    }
+
+    private List<NodeId> AwaitedOwners() =>
+        [
+            .. Enumerable
+                .Range(0, _calls.Count)
+                .Where(number => !_calls[number].IsHeld && Received(number) is null)
+                .Select(number => _calls[number].To)
+                .Distinct()
+                .Where(parts.Coordination.Leaders.CanReach),
+        ];
+
+    private SlotAnswer? Received(int number) => this[number] ?? Volatile.Read(ref CollectionsMarshal.AsSpan(_calls)[number].Withheld);
+
+    // Returns the answer that the owner would have given if it knew what the slot's other owners know. Their questions are beside its own.
+    private SlotAnswer Corrected(int number, SlotAnswer agreement)
+    {
+        var (slot, first, latest) = (_calls[number].Question.Slot, number, agreement.Vote);
+        while (first > 0 && _calls[first - 1].Question.Slot == slot)
+        {
+            first--;
+        }
+
+        for (var other = first; other < _calls.Count && _calls[other].Question.Slot == slot; other++)
+        {
+            switch (Received(other))
+            {
+                case { Verdict: VoteVerdict.Outvoted or VoteVerdict.Led }:
+                    return SlotAnswer.Of(VoteVerdict.Unsure); // not a refusal, since a vote was cast
+                case { Verdict: VoteVerdict.Yes } answer:
+                    latest = SlotVote.Later(latest, answer.Vote);
+                    break;
+                default:
+                    break;
+            }
+        }
+
+        return latest == agreement.Vote ? agreement : new SlotAnswer(VoteVerdict.Yes) { Vote = latest };
+    }
+}
