@@ -91,6 +91,22 @@ internal sealed class SimulatedDisk
     /// <summary>A backup of all that is visible.</summary>
     public DiskSnapshot Snapshot() => new(_visible.TakeView(), Level);
 
+    /// <summary>A backup of all that is visible, in which the shards of a mask are as they were in an earlier backup.</summary>
+    public DiskSnapshot SnapshotWith(DiskSnapshot earlier, int shards)
+    {
+        var (first, last) = (MemoryRecord.Before(default), MemoryRecord.After((StoreArea)byte.MaxValue));
+        var kept = _visible.Range(first, last).Where(record => !IsEarlier(record));
+        var records = new SortedRecords();
+        foreach (var record in kept.Concat(earlier.Copy().Range(first, last).Where(IsEarlier)))
+        {
+            records.Put(record);
+        }
+
+        return new DiskSnapshot(records, Level);
+
+        bool IsEarlier(MemoryRecord record) => ((shards >> (record.StoreKey.Slot.Index % Shards)) & 1) != 0;
+    }
+
     /// <summary>The backup that <see cref="IStore.CheckpointAsync"/> made under a name, or null.</summary>
     public DiskSnapshot? Checkpoint(string directory) => _checkpoints.GetValueOrDefault(directory);
 

@@ -123,6 +123,12 @@ internal enum FaultKind
 
     /// <summary>All nodes of a region are killed, and come back with empty disks.</summary>
     WipeRegion,
+
+    /// <summary>
+    /// The node is killed, and the logs of some of its shards lose what was written since the fault began. Another node may have been down
+    /// for that time, and comes back with it.
+    /// </summary>
+    CutLogs,
 }
 
 /// <summary>One thing that goes wrong, and for how long. Each stands for itself, so that a schedule may leave any of them out.</summary>

@@ -1,4 +1,7 @@
 using System.Globalization;
+using Toystore.Core;
+using Toystore.Core.Healing;
+using Toystore.Core.Versions;
 using Toystore.Node.Changes;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Disks;
@@ -180,6 +183,9 @@ internal sealed class FaultDriver
             case FaultKind.RollBack:
                 await RollBackLaterAsync(node, fault, node.Disk.Snapshot(), node.Tide);
                 break;
+            case FaultKind.CutLogs:
+                await (_world.Shape.CutsLogsBelowFloors ? CutLogsBelowFloorsAsync(node) : CutLogsAsync(node, fault));
+                break;
             case FaultKind.RollBackToCleanStop:
                 node.Hold();
                 await node.StopAsync();
@@ -244,6 +250,31 @@ internal sealed class FaultDriver
 
         node.Kill(powerLoss: false);
         node.RollBack(copy);
+        await node.StartAsync();
+    }
+
+    // The two nodes that come back lack the same writes, and may be a quorum. All others stay up, so no write may be lost.
+    private async Task CutLogsAsync(SimulatedNode node, Fault fault)
+    {
+        var behind = _world.Nodes[fault.Other];
+        behind.Kill(powerLoss: false);
+        var copy = node.Disk.Snapshot();
+        await LastAsync(fault);
+        node.Kill(powerLoss: false);
+        var shards = _chance.Hits(0.3) ? -1 : _chance.Next(1, 1 << node.Disk.Shards);
+        node.RollBack(node.Disk.SnapshotWith(copy, shards));
+        await Task.WhenAll(node.StartAsync(), behind.StartAsync());
+    }
+
+    // The first shard keeps the floors, under which the writes that the others have lost would look deleted.
+    private async Task CutLogsBelowFloorsAsync(SimulatedNode node)
+    {
+        var copy = node.Disk.Snapshot();
+        await _world.Loop.PassAsync(TimeSpan.FromMilliseconds(500));
+        var (written, slots) = (node.Engine!.Clock.GetUtcNow(), SlotSet.OwnedBy(_world.Ring, node.Id));
+        await UntilAsync(() => node.Engine!.Floors.All.LowestOf(slots) > HybridTime.At(UnixTime.From(written)));
+        node.Kill(powerLoss: false);
+        node.RollBack(node.Disk.SnapshotWith(copy, shards: ~1));
         await node.StartAsync();
     }
 

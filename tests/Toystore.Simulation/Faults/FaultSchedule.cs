@@ -33,7 +33,8 @@ internal static class FaultSchedule
         for (var at = chance.Exponential(shape.FaultPause); at < shape.Duration; at += chance.Exponential(shape.FaultPause))
         {
             var kind = chance.Pick(shape.FaultKinds);
-            var isLoss = kind is FaultKind.Wipe or FaultKind.WipeRegion or FaultKind.RollBack or FaultKind.RollBackToCleanStop;
+            var isLoss =
+                kind is FaultKind.Wipe or FaultKind.WipeRegion or FaultKind.RollBack or FaultKind.RollBackToCleanStop or FaultKind.CutLogs;
             if (isLoss && (hasLostDisk || at < shape.LossFrom))
             {
                 continue;

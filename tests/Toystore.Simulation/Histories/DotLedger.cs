@@ -15,9 +15,10 @@ namespace Toystore.Simulation.Histories;
 /// read must show the write only if R still overlaps with the rest. There are two exceptions. First, a power cut does not excuse losing a
 /// write that had to be synced. Second, an owner that was wiped, lost unsynced writes or has a corrupt record does not count for reads
 /// until it is refilled. One such loss therefore excuses nothing if W owners held the write when the client was answered; a loss before
-/// that moment can be refilled without the write (docs/decisions/0007). A rollback is not always detected, nor at once
-/// (docs/protocols/floors.md, rule 20). A record that was written over an unreadable one is flagged as incomplete, and is treated as
-/// corrupt. With regions, only losses in the group of the holders count, and those of one region are as one loss while a holder is left.
+/// that moment can be refilled without the write (docs/decisions/0007). A rollback is such a loss too where the other holders stay
+/// reachable (docs/protocols/restarts.md); elsewhere it is not always detected. A record that was written over an unreadable one is flagged
+/// as incomplete, and is treated as corrupt. With regions, only losses in the group of the holders count, and those of one region are as
+/// one loss while a holder is left.
 /// </remarks>
 internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> tick)
 {
@@ -285,7 +286,9 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
             NoteFloors(node, FloorRecords.PlaceOf(Slot.Of(key).Index / FloorRecords.SlotsOfARow));
             var before = befores[key];
             var held = HeldRecord.Of(key, cluster.OnDisk(node, StoreKey.Data(key), synced: false));
-            var after = held.Under(FloorOf(node, Slot.Of(key)));
+
+            // The floors may have outlived the records of another shard, whose loss they would hide.
+            var after = how == DiskLoss.RolledBack && cluster.KeepsOtherOwnerUp ? held : held.Under(FloorOf(node, Slot.Of(key)));
 
             // A version that hid a damaged one went with the power.
             var cause = how == DiskLoss.PowerCut && _damagedPlatters.Contains((node, key)) ? DiskLoss.Garbled : how;
@@ -334,7 +337,7 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
                 )
                 {
                     nodes |= 1u << loss.Node;
-                    saysSoOfAll &= loss.How != DiskLoss.RolledBack && loss.Moment > fact.Known;
+                    saysSoOfAll &= (loss.How != DiskLoss.RolledBack || cluster.KeepsOtherOwnerUp) && loss.Moment > fact.Known;
                 }
             }
         }

@@ -127,8 +127,14 @@ internal interface IClusterUnderTest
     /// <summary>True if a node's disk was rolled back, others remember more of it, and the node has not found out.</summary>
     bool HasMissedRollBack(int node) => false;
 
-    /// <summary>True if a disk was rolled back by so little that some member could not tell. The guarantees do not cover that.</summary>
+    /// <summary>
+    /// True if a disk was rolled back by so little that some member could not tell, while the other owners of its writes may be out of
+    /// reach. The guarantees do not cover that.
+    /// </summary>
     bool HadUndetectableRollBack => false;
+
+    /// <summary>True if each write that a rollback loses has an owner that stays reachable, so that the rollback excuses nothing.</summary>
+    bool KeepsOtherOwnerUp => false;
 
     /// <summary>How long the queues and tables of a node are; none if it is down.</summary>
     IEnumerable<QueueReading> Queues(int node);

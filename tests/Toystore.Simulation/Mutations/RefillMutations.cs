@@ -1,3 +1,5 @@
+using Toystore.Simulation.Worlds;
+
 namespace Toystore.Simulation.Mutations;
 
 /// <summary>Mistakes about what a node has lost.</summary>
@@ -29,6 +31,26 @@ internal static class RefillMutations
                 "if (!isEmptied && (IsPlanted || remembered <= life.TideAtStart))"
             )
         ),
+        new(
+            "restarted-disk-is-trusted",
+            "A restarted owner counts like any other before it has compared its disk with the other owners.",
+            new Edit("src/Toystore.Node/Copies/DiskCheck.cs", "if (!IsDown(member))", "if (!IsPlanted && !IsDown(member))")
+        )
+        {
+            From = (int)Shape.FirstCuttingLogs + 500_000,
+        },
+        new(
+            "older-shard-not-noticed",
+            "A node keeps its floors although a shard has lost writes below them.",
+            new Edit(
+                "src/Toystore.Node/Copies/ShardCounters.cs",
+                "return counters.Min() < counters[0];",
+                "return !IsPlanted && counters.Min() < counters[0];"
+            )
+        )
+        {
+            From = (int)Shape.FirstCuttingLogs + 500_009,
+        },
         new(
             "power-cut-not-noticed",
             "A node that acknowledged what was not synced believes its disk after a power cut.",

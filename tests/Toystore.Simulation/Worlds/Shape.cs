@@ -124,6 +124,9 @@ internal sealed record Shape
     /// <summary>From this seed on regions, voters and local prefixes change, and regions are lost.</summary>
     public const ulong FirstChangingRegions = 37_000_000;
 
+    /// <summary>From this seed on the logs of one disk lose their ends, while another owner of each write stays up.</summary>
+    public const ulong FirstCuttingLogs = 39_000_000;
+
     /// <summary>The first seed of each million in which single writes try a batch; below it they all take the fallback.</summary>
     public const ulong FirstBatched = 500_000;
 
@@ -238,7 +241,10 @@ internal sealed record Shape
     /// </summary>
     public int Victim { get; init; }
 
-    /// <summary>When that may happen at the earliest.</summary>
+    /// <summary>True if <see cref="FaultKind.CutLogs"/> waits until floors have passed the writes that are going to be lost.</summary>
+    public bool CutsLogsBelowFloors { get; init; }
+
+    /// <summary>When a disk may be lost at the earliest.</summary>
     public TimeSpan LossFrom { get; init; }
 
     /// <summary>Kinds of faults of this run.</summary>
@@ -359,6 +365,11 @@ internal sealed record Shape
         if (shape.BatchesSingleWrites)
         {
             shape = shape with { Work = shape.Work.MostlyBatched() with { DeletesUnnamed = seed % 1_000_000 >= FirstWaiting } };
+        }
+
+        if (seed >= FirstCuttingLogs)
+        {
+            return Themes.CutLogs(shape, Chance.For(seed, "cut logs"), seed);
         }
 
         if (seed >= FirstInRegions)

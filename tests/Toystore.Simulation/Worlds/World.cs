@@ -12,6 +12,7 @@ using Toystore.Node.Peers;
 using Toystore.Node.Runtime;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Disks;
+using Toystore.Simulation.Faults;
 using Toystore.Simulation.Histories;
 using Toystore.Simulation.Network;
 using Toystore.Simulation.Oracles;
@@ -209,7 +210,9 @@ internal sealed class World : IClusterUnderTest
 
     public bool HasMissedRollBack(int node) => Nodes[node].HasMissedRollBack;
 
-    public bool HadUndetectableRollBack => Nodes.Exists(static node => node.HadUndetectableRollBack);
+    public bool HadUndetectableRollBack => !KeepsOtherOwnerUp && Nodes.Exists(static node => node.HadUndetectableRollBack);
+
+    public bool KeepsOtherOwnerUp => Shape.FaultKinds is [FaultKind.CutLogs];
 
     public DateTimeOffset WallClock(int node) =>
         Nodes[node].Engine?.Clock is { } own && (Shape.HasWrongClock || own.State != ClockState.Trusted)
