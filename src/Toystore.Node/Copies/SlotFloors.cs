@@ -185,7 +185,12 @@ internal sealed class SlotFloors(IStore store, DotMint mint, TimeProvider time, 
 
         // The clock comes first, so that a writer who has read under a new floor mints above it.
         mint.Raise(floors.Within(risen).Highest);
-        if (!await RaiseCountersAsync() || !await WriteAsync(risen, next))
+        if (!await RaiseCountersAsync())
+        {
+            return false;
+        }
+
+        if (!await WriteAsync(risen, next))
         {
             return false;
         }

@@ -87,12 +87,7 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : IBackg
             }
         }
 
-        // The round of an open vote may hold keys that this node has forgotten (holds.md, rule 6).
-        if (cluster.HasOneOrder)
-        {
-            parts.Holds.HoldSlots(later.Where(static each => each.Vote.Open is not null).Select(static each => each.Slot));
-        }
-
+        HoldSlots(cluster, later.Where(static each => each.Vote.Open is not null));
         return (later.Count == 0 || await parts.Log.AdoptAsync(later)) && areAll;
     }
 
@@ -161,16 +156,21 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : IBackg
             parts.Events.NoteFence(fence);
         }
 
-        // Rounds may hold keys at a quorum that had another node or disk in this one's place (holds.md, rule 6).
-        if (cluster.HasOneOrder)
-        {
-            parts.Holds.HoldSlots(votes.Select(static each => each.Slot));
-        }
+        HoldSlots(cluster, votes);
 
         // A leader may have counted the lost disk for records that reach the other owners only now.
         var again = fence > 0 ? lost : new SlotSet();
         again.IntersectWith(copied);
         await parts.Known.KnowVotesAsync(copied, missing, cluster.Epoch.Number, again);
+    }
+
+    // Rounds may hold keys at a quorum that had another node or disk in this one's place (holds.md, rule 6).
+    private void HoldSlots(ClusterSnapshot cluster, IEnumerable<(Slot Slot, SlotVote Vote)> votes)
+    {
+        if (cluster.HasOneOrder)
+        {
+            parts.Holds.HoldSlots(votes.Select(static each => each.Slot));
+        }
     }
 
     // Lets refilled slots answer reads without a fence. A slot that has ever had a vote is refilled once more first.
