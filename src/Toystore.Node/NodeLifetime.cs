@@ -83,7 +83,8 @@ internal sealed class NodeLifetime : IAsyncDisposable
     public NodeEngine? Engine => _engine;
 
     /// <summary>
-    /// The reason why the node no longer serves requests: it was removed, or has left. Null if it is a member, or may become one.
+    /// The reason why the node no longer serves requests: it was removed, has left, or another process is the member with its id. Null if
+    /// it is a member, or may become one.
     /// </summary>
     public string? Departure => _departure ?? (_engine is null ? Agreement.Departure : null);
 
@@ -182,6 +183,7 @@ internal sealed class NodeLifetime : IAsyncDisposable
         var engine = _engine = new NodeEngine(setup, _options, _seams with { Network = _gate, Disk = Agreement.Acceptor.Name.Disk });
         (engine.Introductions.FoundOlder, engine.Introductions.MustRead) = (Agreement.DoubtAsync, () => Agreement.Acceptor.MustRead);
         Agreement.Changed += Follow;
+        Agreement.Displaced += () => Follow(Agreement.Edition!.Topology);
         Follow(Agreement.Edition!.Topology);
         engine.HeardOf = Agreement.HeardOf;
         engine.Drive(Agreement.ChangeAsync, _options.RemoveAfter);

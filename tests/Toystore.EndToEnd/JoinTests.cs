@@ -32,6 +32,62 @@ public sealed class JoinTests : RealProcessTests
     }
 
     [Fact]
+    public async Task Nodes_that_join_at_the_same_time_each_get_an_id_of_their_own()
+    {
+        var cluster = await StartClusterAsync(new ClusterShape(2) { Durability = "os" });
+        RealNode[] newcomers = [cluster.NewNode(by: cluster[1]), cluster.NewNode(by: cluster[2]), cluster.NewNode(by: cluster[1])];
+        foreach (var newcomer in newcomers)
+        {
+            // As if each had asked for the free id before any of them joined, which a slow start would not guarantee.
+            Directory.CreateDirectory(newcomer.DataDirectory);
+            await File.WriteAllTextAsync(IdFileOf(newcomer), "n3\n", Cancel);
+            newcomer.Start();
+        }
+
+        await Task.WhenAll(newcomers.Select(newcomer => newcomer.ReadyAsync(Cancel)));
+
+        Assert.Equal(["n3", "n4", "n5"], newcomers.Select(newcomer => File.ReadAllText(IdFileOf(newcomer)).Trim()).Order());
+        await RealCluster.UntilStatusAsync(
+            cluster[1],
+            "five members are well",
+            status => status is { Healthy: true, Members.Count: 5 },
+            Cancel
+        );
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_second_process_with_the_id_of_a_member_serves_nothing_until_the_member_moves_there(bool hasCopy)
+    {
+        var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os" });
+        (await cluster[1].RunAsync("put", "key", "value")).Expect(0);
+        var (member, second) = (cluster[3], cluster.NewNode(by: cluster[1]));
+        second.Flags = ["--id", member.Id];
+        if (hasCopy)
+        {
+            await member.StopAsync(Cancel);
+            (await Keep(RunningProcess.Start("cp", ["-R", member.DataDirectory, second.DataDirectory])).EndAsync(Cancel)).Expect(0);
+            await member.StartAsync(Cancel);
+        }
+
+        second.Start();
+        var refusal = $"Another process runs as n3, at {member.PeerAddress}";
+        await Patience.UntilAsync("the second n3 is refused", () => second.Text.Contains(refusal, StringComparison.Ordinal), Cancel);
+        (await second.RunAsync("get", "key")).Expect(4);
+        Assert.Equal("value", (await member.RunAsync("get", "key")).Expect(0).Output);
+
+        (await cluster[1].RunAsync("cluster", "address", "n3", second.PeerAddress)).Expect(0);
+        await Patience.UntilAsync(
+            "the first n3 stands down",
+            () => member.Text.Contains("no longer serves requests", StringComparison.Ordinal),
+            Cancel
+        );
+        await second.ReadyAsync(Cancel);
+        Assert.Equal("value", (await second.RunAsync("get", "key")).Expect(0).Output);
+    }
+
+    [Fact]
     public async Task A_removed_member_rejoins_under_a_new_id_and_revives_no_deleted_key()
     {
         var cluster = await StartClusterAsync(new ClusterShape(4));
@@ -55,7 +111,7 @@ public sealed class JoinTests : RealProcessTests
         await newcomer.StopAsync(Cancel);
         await newcomer.StartAsync(Cancel);
         Assert.Single(Directory.GetDirectories(newcomer.DataDirectory, "was-*"));
-        Assert.Equal("n5", (await File.ReadAllTextAsync(Path.Combine(newcomer.DataDirectory, "node-id"), Cancel)).Trim());
+        Assert.Equal("n5", (await File.ReadAllTextAsync(IdFileOf(newcomer), Cancel)).Trim());
     }
 
     [Fact]
@@ -72,4 +128,6 @@ public sealed class JoinTests : RealProcessTests
         ).Expect(2);
         Assert.Contains("an address of this machine that the other nodes can reach", result.Error, StringComparison.Ordinal);
     }
+
+    private static string IdFileOf(RealNode node) => Path.Combine(node.DataDirectory, "node-id");
 }

@@ -57,6 +57,7 @@ internal static class ServeCommand
                 sources.Add(ClusterFile.Parse(TextFile.Read(file), Path.GetFileName(file)));
             }
 
+            Setting[] givenIds = [.. sources.SelectMany(static source => source.Find(SettingNames.Id))];
             if (await ClusterToJoin.FindAsync(sources, nodes => shared.ClientOptions(parsed, nodes), cancellationToken) is { } joined)
             {
                 sources.Insert(0, joined);
@@ -81,6 +82,8 @@ internal static class ServeCommand
                 return ExitCode.Usage;
             }
 
+            var isIdGiven = givenIds.Any(given => NodeId.TryParse(given.Text, out var id) && id == settings.Id);
+            settings = settings with { ChoosesId = settings.Joins && !isIdGiven };
             if (parsed.GetValue(dev) is { } folder)
             {
                 settings = settings.Members.All(static member => member.Peer.Host == "127.0.0.1")

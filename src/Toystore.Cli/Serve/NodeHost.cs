@@ -1,7 +1,9 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
 using Microsoft.Extensions.Options;
 using Toystore.Cli.Dev;
+using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node;
 using Toystore.Node.Sockets;
@@ -28,45 +30,19 @@ internal static class NodeHost
         }
 
         new OwnId(settings.DataDirectory).RequireOwn(settings.Id);
-        var redis = (settings.ListenRedis ?? settings.Self.Redis) is { } door ? new Endpoint(door.Host, door.Port) : default(Endpoint?);
         try
         {
-            using var loops = Platform.UsesLinux
-                ? new SocketLoops(ProcessorsOf(settings), TimeProvider.System) { GatheringPort = redis?.Port }
-                : null;
-            using var page = new MetricsPage(settings);
-            using var export = OtlpExport.Begin(settings);
-            await using var app = ToystoreServer.Build(
-                options =>
-                {
-                    Fill(options, settings);
-                    options.Loops = loops;
-                },
-                new ToystoreServerOptions
-                {
-                    Http = new Endpoint(http.Host, http.Port),
-                    Redis = redis,
-                    Metrics = page.AnswerAsync,
-                    Tokens = settings.Tokens,
-                    Certificate = settings.Certificate,
-                    CertificateKey = settings.CertificateKey,
-                    ClientAuthority = settings.ClientAuthority,
-                    Local = settings.Dev is { } dev ? new PlayedCluster(dev, settings.Id.ToString(), settings.Tokens) : null,
-                },
-                logging =>
-                    logging
-                        .SetMinimumLevel(Enum.Parse<LogLevel>(settings.LogLevel))
-                        .AddSimpleConsole(static console => console.ColorBehavior = LoggerColorBehavior.Disabled) // SafeText would escape colours
-            );
-            await app.StartAsync(cancellationToken);
-            new OwnId(settings.DataDirectory).Note(settings.Id);
-            var stopped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            await using (cancellationToken.Register(() => stopped.TrySetResult()))
+            while (await ServeAsync(settings, http, cancellationToken) is { } free)
             {
-                await stopped.Task;
+                await error.WriteLineAsync($"Another node has joined as {settings.Id}, so this one joins as {free}.");
+                new OwnId(settings.DataDirectory).Write(free);
+                settings = settings with
+                {
+                    Id = free,
+                    Members = [.. settings.Members.Except([settings.Self]), settings.Self with { Id = free }],
+                };
             }
 
-            await app.StopAsync(CancellationToken.None);
             return ExitCode.Done;
         }
         catch (OptionsValidationException problems)
@@ -134,6 +110,50 @@ internal static class NodeHost
         {
             options.Policies.Add(new PolicyOptions { Prefix = policy.Prefix, Policy = ConflictPolicies.NameOf(policy.Policy) });
         }
+    }
+
+    // Returns a free id if the node has stopped because another one took the id that it had chosen; null if it was told to stop.
+    private static async Task<NodeId?> ServeAsync(ServeSettings settings, NodeAddress http, CancellationToken cancellationToken)
+    {
+        var redis = (settings.ListenRedis ?? settings.Self.Redis) is { } door ? new Endpoint(door.Host, door.Port) : default(Endpoint?);
+        using var loops = Platform.UsesLinux
+            ? new SocketLoops(ProcessorsOf(settings), TimeProvider.System) { GatheringPort = redis?.Port }
+            : null;
+        using var page = new MetricsPage(settings);
+        using var export = OtlpExport.Begin(settings);
+        await using var app = ToystoreServer.Build(
+            options =>
+            {
+                Fill(options, settings);
+                options.Loops = loops;
+            },
+            new ToystoreServerOptions
+            {
+                Http = new Endpoint(http.Host, http.Port),
+                Redis = redis,
+                Metrics = page.AnswerAsync,
+                Tokens = settings.Tokens,
+                Certificate = settings.Certificate,
+                CertificateKey = settings.CertificateKey,
+                ClientAuthority = settings.ClientAuthority,
+                Local = settings.Dev is { } dev ? new PlayedCluster(dev, settings.Id.ToString(), settings.Tokens) : null,
+            },
+            logging =>
+                logging
+                    .SetMinimumLevel(Enum.Parse<LogLevel>(settings.LogLevel))
+                    .AddSimpleConsole(static console => console.ColorBehavior = LoggerColorBehavior.Disabled) // SafeText would escape colours
+        );
+        await app.StartAsync(cancellationToken);
+        new OwnId(settings.DataDirectory).Note(settings.Id);
+        var idTaken = app.Services.GetRequiredService<ToystoreNode>().IdTaken;
+        var stopped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using (cancellationToken.Register(() => stopped.TrySetResult()))
+        {
+            await (settings.ChoosesId ? Task.WhenAny(stopped.Task, idTaken) : stopped.Task);
+        }
+
+        await app.StopAsync(CancellationToken.None);
+        return cancellationToken.IsCancellationRequested ? null : await idTaken;
     }
 
     // Members on one machine share its processors.

@@ -58,7 +58,7 @@ internal sealed class OwnId(string directory)
             );
         if (self != kept)
         {
-            DurableFile.Write(Path, self + "\n");
+            Write(self);
         }
 
         return self;
@@ -83,9 +83,12 @@ internal sealed class OwnId(string directory)
     {
         if (!File.Exists(Path))
         {
-            DurableFile.Write(Path, self + "\n");
+            Write(self);
         }
     }
+
+    /// <summary>Writes an id in the place of any other. A store in the directory must never have served under that other id.</summary>
+    public void Write(NodeId self) => DurableFile.Write(Path, self + "\n");
 
     private NodeId? Read() =>
         !File.Exists(Path) ? null

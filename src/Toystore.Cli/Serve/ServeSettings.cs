@@ -53,6 +53,9 @@ internal sealed record ServeSettings
     /// <summary>True if the node asks the members of an existing cluster to let it join.</summary>
     public bool Joins { get; init; }
 
+    /// <summary>True if the node joins under an id that nobody gave it, and so may take another if a second node is faster.</summary>
+    public bool ChoosesId { get; init; }
+
     /// <summary>The secret keys of the cluster as written, the one in use first. The node checks them.</summary>
     public IReadOnlyList<string> ClusterKeys { get; init; } = [];
 

@@ -95,8 +95,10 @@ internal sealed class ClusterTopology(TopologyAgreement agreement, NodeSetup set
         return new ForceReport(silent.Length == 0, summary, outcome.Epoch.ToString(), Texts(outcome.Told), Texts(outcome.NotTold));
     }
 
-    // An id above all that the topology remembers. Members forgotten long ago are below it, too, unless an operator chose the ids.
-    private static NodeId FreeId(Topology topology) =>
+    /// <summary>
+    /// Returns an id above all that a topology remembers. Members forgotten long ago are below it, too, unless an operator chose the ids.
+    /// </summary>
+    public static NodeId FreeId(Topology topology) =>
         new(
             topology
                 .Members.ToArray()

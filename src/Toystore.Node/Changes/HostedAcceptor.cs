@@ -49,6 +49,9 @@ internal sealed class HostedAcceptor(NodeId self, SeedList? seeds, IStore store,
     /// </summary>
     public bool MustRead => _record is not { Flags: var flags } || flags.HasFlag(Flags.MustRead);
 
+    /// <summary>True if the disk is new, and no process has served from it yet.</summary>
+    public bool IsUnused => _record is { Flags: Flags.MustRead };
+
     /// <summary>
     /// True if this node may found a cluster: it is one of the seeds, and nothing suggests that it had another disk before.
     /// </summary>

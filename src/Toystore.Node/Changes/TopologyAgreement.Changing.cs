@@ -18,7 +18,7 @@ internal sealed partial class TopologyAgreement
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     public async Task<TopologyOutcome> ChangeAsync(string what, Func<Edition, TopologyVerdict> change, CancellationToken cancellationToken)
     {
-        if (_current is null || Acceptor.MustRead)
+        if (_current is null || Acceptor.MustRead || _idConflict is not null)
         {
             return new TopologyOutcome(_current?.Edition, _problem ?? "The node is reading the topology.");
         }

@@ -26,6 +26,11 @@ internal sealed partial class TopologyAgreement
             await FetchAsync(ahead);
         }
 
+        if (_current is null && _seeds is not null && !await HoldsIdAsync())
+        {
+            return _timing.BetweenTries * 5;
+        }
+
         if (_current is null)
         {
             return _seeds is { } seeds ? Found(seeds, words) : AwaitCluster(words);
@@ -34,6 +39,11 @@ internal sealed partial class TopologyAgreement
         if (!IsIn(_current.Edition.Topology))
         {
             return await EnterAsync(words);
+        }
+
+        if (!await HoldsIdAsync())
+        {
+            return _timing.BetweenTries * 5;
         }
 
         if (!Acceptor.MustRead)

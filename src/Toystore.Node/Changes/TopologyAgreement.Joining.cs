@@ -17,7 +17,7 @@ internal sealed partial class TopologyAgreement
     /// <summary>
     /// The reason why this node is no longer a member, and what can be done, in sentences; null if it is a member, or never was one.
     /// </summary>
-    public string? Departure => _current is { Edition: var edition } ? DepartureOf(edition) : null;
+    public string? Departure => _displacement ?? (_current is { Edition: var edition } ? DepartureOf(edition) : null);
 
     private bool IsIn(Topology topology) => topology.Member(_setup.Self) is not null;
 
@@ -84,6 +84,7 @@ internal sealed partial class TopologyAgreement
                 return _timing.BetweenTries / 4;
             case PeerReply.Entered(var problem, var isRefused):
                 Say($"{asked} refused to let {_setup.Self} join the cluster: {problem}");
+                await FetchAsync(asked); // if another node has just taken this id, the newer topology shows it, and ends the pause
                 return isRefused ? _timing.BetweenEntries : _timing.BetweenTries * 5;
             default:
                 Say($"{asked} has not answered the request of {_setup.Self} to join the cluster.");

@@ -154,6 +154,7 @@ internal sealed partial class TopologyAgreement : IAsyncDisposable
                 reply = AnswerAsync(message);
                 return true;
             case PeerRequest.AskTopology(var mine):
+                _wasCalled = true;
                 HeardOf(call.From, mine);
                 reply = new(new PeerReply.Topology(Epoch, Acceptor.Name.Disk, Options));
                 return true;
@@ -211,7 +212,7 @@ internal sealed partial class TopologyAgreement : IAsyncDisposable
 
             while (true)
             {
-                var isReady = _current is not null && !Acceptor.MustRead;
+                var isReady = _current is not null && !Acceptor.MustRead && await HoldsIdAsync();
                 if (isReady && !_first.Task.IsCompleted)
                 {
                     Begin(isFirstStart);

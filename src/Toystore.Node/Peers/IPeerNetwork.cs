@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace Toystore.Node.Peers;
 
 /// <summary>Connects a node with its peers, in both directions.</summary>
@@ -16,4 +18,23 @@ internal interface IPeerNetwork : IAsyncDisposable
     /// Starts to take requests of other nodes. Throws if the address cannot be bound; the message names the address and the reason.
     /// </summary>
     ValueTask StartAsync(IPeerHandler handler, CancellationToken cancellationToken);
+
+    /// <summary>Finds out which process answers under this node's id at an address. This node must listen already.</summary>
+    ValueTask<IdHolder> FindHolderAsync(EndPoint address, CancellationToken cancellationToken) => new(IdHolder.ThisProcess);
+}
+
+/// <summary>The process that answers under a node's own id at an address.</summary>
+internal enum IdHolder
+{
+    /// <summary>The address cannot be reached, or belongs to a node with another id or of another cluster.</summary>
+    Nobody,
+
+    /// <summary>The address leads to the process that asks.</summary>
+    ThisProcess,
+
+    /// <summary>A second process has the same id.</summary>
+    AnotherProcess,
+
+    /// <summary>A process accepts the connection but does not complete the handshake, as one that hangs.</summary>
+    Unidentified,
 }

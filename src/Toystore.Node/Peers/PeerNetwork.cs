@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
 using Toystore.Core.Placement;
+using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Peers;
 
@@ -57,6 +58,35 @@ internal sealed class PeerNetwork : IPeerNetwork
     {
         _server = new PeerServer(_options, () => _directory, handler, _time, _loggers.CreateLogger<PeerServer>());
         _listener = await _transport.ListenAsync(_server, _here, cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    /// <remarks>Every node refuses a hello with its own id. The session number tells this process whether the hello was its own.</remarks>
+    public async ValueTask<IdHolder> FindHolderAsync(EndPoint address, CancellationToken cancellationToken)
+    {
+        if (address is IPEndPoint && address.Equals(_here))
+        {
+            return IdHolder.ThisProcess;
+        }
+
+        var (self, session) = (_options.Self, (ulong)_time.GetTimestamp());
+        var hello = new Hello(_options.VersionMin, _options.VersionMax, _options.Cluster, self, self, default, 0, PeerLane.Data, session);
+        var arrived = _server!.ExpectOwnHello(session);
+        PeerFailure? failure;
+        try
+        {
+            (var connection, failure) = await PeerConnection.OpenAsync(_transport, address, hello, _options, _time, cancellationToken);
+            connection?.Dispose();
+        }
+        catch (Exception) when (!cancellationToken.IsCancellationRequested)
+        {
+            return IdHolder.Nobody; // the process may be out of sockets, for example
+        }
+
+        return arrived.IsCompleted ? IdHolder.ThisProcess
+            : failure?.Problem.Contains(Hello.SameId(self), StringComparison.Ordinal) == true ? IdHolder.AnotherProcess
+            : failure is { State: PeerState.Suspect, HadConnected: true } ? IdHolder.Unidentified
+            : IdHolder.Nobody;
     }
 
     /// <inheritdoc/>

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Toystore.Core;
+using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Peers;
 
@@ -25,6 +26,7 @@ internal sealed class PeerServer(
     private readonly CancellationTokenSource _stopping = new();
     private readonly Lock _gate = new(); // guards the sessions
     private readonly List<PeerSession> _sessions = [];
+    private volatile OwnHello? _ownHello;
 
     public PeerOptions Options => options;
 
@@ -75,6 +77,26 @@ internal sealed class PeerServer(
         }
     }
 
+    /// <summary>Returns a task that completes if a hello with this node's own id and this session number arrives here.</summary>
+    public Task ExpectOwnHello(ulong session)
+    {
+        var expected = new OwnHello(session, new TaskCompletionSource());
+        _ownHello = expected;
+        return expected.Arrived.Task;
+    }
+
+    /// <summary>Notes the arrival of the hello that this process has sent to itself; false for any other hello.</summary>
+    public bool TryTakeOwnHello(in Hello hello)
+    {
+        if (hello.Node != options.Self || _ownHello is not { } expected || hello.Session != expected.Session)
+        {
+            return false;
+        }
+
+        expected.Arrived.TrySetResult();
+        return true;
+    }
+
     /// <summary>Ends all connections.</summary>
     public void Stop() => _stopping.Cancel();
 
@@ -107,4 +129,6 @@ internal sealed class PeerServer(
             logger.RefusedAgain(remote, problem);
         }
     }
+
+    private sealed record OwnHello(ulong Session, TaskCompletionSource Arrived);
 }

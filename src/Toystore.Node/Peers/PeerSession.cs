@@ -205,7 +205,11 @@ internal sealed class PeerSession
         }
         else
         {
-            _server.Refused(_peer.Node, _remote, problem);
+            if (!_server.TryTakeOwnHello(_peer))
+            {
+                _server.Refused(_peer.Node, _remote, problem);
+            }
+
             writer.Farewell(problem);
         }
 

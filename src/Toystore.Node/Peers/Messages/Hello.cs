@@ -46,6 +46,9 @@ internal readonly record struct Hello(
     /// <summary>Returns the version that two sides use. Check <see cref="Problem"/> first.</summary>
     public static ushort CommonVersion(in Hello one, in Hello other) => Math.Min(one.VersionMax, other.VersionMax);
 
+    /// <summary>Returns the refusal of a hello with the receiver's own id. Nodes look for this text, so it must not change.</summary>
+    public static string SameId(NodeId node) => $"Two nodes call themselves {node}: give each its own id.";
+
     /// <summary>
     /// Returns the reason why two nodes cannot talk, as the sender of <paramref name="mine"/> sees it; null if they can. The reason says
     /// what is wrong and what would be right. A node that is no member may greet, and is a guest (<see cref="Guests"/>).
@@ -79,7 +82,7 @@ internal readonly record struct Hello(
 
         if (theirs.Node == mine.Node)
         {
-            return $"Two nodes call themselves {mine.Node}: give each its own id.";
+            return SameId(mine.Node);
         }
 
         if (theirs.Epoch == mine.Epoch && theirs.Fingerprint != mine.Fingerprint)

@@ -8,6 +8,7 @@ using Toystore.Node.Access;
 using Toystore.Node.Changes;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
+using Toystore.Node.Peers;
 using Toystore.Simulation.Scheduling;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
@@ -146,12 +147,21 @@ internal sealed class AgreementWorld
         await BootAsync(it, Setup);
     }
 
-    /// <summary>A node beyond the founders, on an empty disk. It was told of one member, wants to join, and has this address.</summary>
-    public async Task<AgreementNode> StartNewcomerAsync(ulong id, int port, int told = 0)
+    /// <summary>
+    /// A node beyond the founders, on an empty disk unless it is given one. It was told of one member, wants to join, and has this address.
+    /// <paramref name="around"/> wraps its network.
+    /// </summary>
+    public async Task<AgreementNode> StartNewcomerAsync(
+        ulong id,
+        int port,
+        int told = 0,
+        MemoryStore? disk = null,
+        Func<IPeerNetwork, IPeerNetwork>? around = null
+    )
     {
-        var node = new AgreementNode(new NodeId(id), new MemoryStore());
+        var node = new AgreementNode(new NodeId(id), disk ?? new MemoryStore());
         Nodes.Add(node);
-        await BootAsync(node, NewcomerSetup(id, port, told));
+        await BootAsync(node, NewcomerSetup(id, port, told), around);
         return node;
     }
 
@@ -224,16 +234,17 @@ internal sealed class AgreementWorld
         return acceptor.State!;
     }
 
-    private async Task BootAsync(AgreementNode it, NodeSetup setup)
+    private async Task BootAsync(AgreementNode it, NodeSetup setup, Func<IPeerNetwork, IPeerNetwork>? around = null)
     {
         it.Network = new LoopNetwork(Fabric, it.Id);
+        var network = around?.Invoke(it.Network) ?? it.Network;
         var agreement = it.Agreement = new TopologyAgreement(
             setup with
             {
                 Self = it.Id,
             },
             it.Store,
-            it.Network,
+            network,
             new TopologyTiming(),
             it.Loss,
             new NodeRandom(new Random(++_lives)),
@@ -245,7 +256,7 @@ internal sealed class AgreementWorld
         var seams = new NodeSeams(it.Store, it.Network, Time, new Random(0), it.Log);
         var options = new ToystoreOptions { AccessAge = AccessAge, PeerCertificate = RequiresTls ? "node.pem" : null };
         it.Parts = new AccessParts(agreement, it.Access, options, seams);
-        var gate = new NodeGate(it.Network, agreement, () => throw new InvalidOperationException()) { Access = it.Parts.Calls };
+        var gate = new NodeGate(network, agreement, () => throw new InvalidOperationException()) { Access = it.Parts.Calls };
         await gate.OpenAsync(CancellationToken.None);
         it.Parts.Watch.Start();
         agreement.Start();
