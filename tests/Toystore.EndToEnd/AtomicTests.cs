@@ -3,6 +3,7 @@ using Toystore.EndToEnd.Processes;
 namespace Toystore.EndToEnd;
 
 /// <summary>Atomic operations in and across slots, while real nodes fail. The hub, n1, fails most.</summary>
+[ManyProcessors]
 public sealed class AtomicTests : LocalClusterTests
 {
     [Fact]

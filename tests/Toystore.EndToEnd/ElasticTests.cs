@@ -6,6 +6,7 @@ namespace Toystore.EndToEnd;
 /// A cluster changes its members while it is used: three become six, then four; one is lost with its disk and replaced, one is removed and
 /// comes back with what it had.
 /// </summary>
+[ManyProcessors]
 public sealed class ElasticTests : RealProcessTests
 {
     private const int KeysBefore = 3000;

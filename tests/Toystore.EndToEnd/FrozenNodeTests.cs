@@ -8,6 +8,7 @@ namespace Toystore.EndToEnd;
 /// A process that stood still finds in its sockets what others have asked meanwhile. Nobody waits for that any more, and what has been
 /// written since stays.
 /// </summary>
+[ManyProcessors]
 public sealed class FrozenNodeTests : RealProcessTests
 {
     private const int Keys = 60;

@@ -6,6 +6,7 @@ namespace Toystore.EndToEnd;
 /// A cluster that was hurt repairs itself, with nobody asking: a node killed, a disk wiped, a node cut off for a minute, one after the
 /// other under load.
 /// </summary>
+[ManyProcessors]
 public sealed class HealingTests : RealProcessTests
 {
     private const int ClientsPerNode = 2;

@@ -7,6 +7,7 @@ namespace Toystore.EndToEnd;
 
 /// <summary>One node less is nothing to those who use the others.</summary>
 [Smoke]
+[ManyProcessors]
 public sealed class KilledNodeTests : RealProcessTests
 {
     private const int WorkersPerNode = 3;

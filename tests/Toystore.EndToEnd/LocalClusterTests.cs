@@ -28,7 +28,7 @@ public abstract class LocalClusterTests : RealProcessTests
             RunningProcess.Start(
                 Dotnet.Host,
                 [Dotnet.ToystoreDll, "dev", "--data", Data, "--port-offset", $"{Offset}", .. options],
-                environment: environment
+                environment: HasManyProcessors ? [RealNode.ManyProcessors, .. environment] : environment
             )
         );
         await Patience.UntilAsync(

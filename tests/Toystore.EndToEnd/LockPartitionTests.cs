@@ -5,6 +5,7 @@ using Toystore.Locks;
 namespace Toystore.EndToEnd;
 
 /// <summary>Toystore.Locks on five nodes that are cut apart.</summary>
+[ManyProcessors]
 public sealed class LockPartitionTests : LocalClusterTests
 {
     [Fact]

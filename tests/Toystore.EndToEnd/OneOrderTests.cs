@@ -5,6 +5,7 @@ using Toystore.Simulation.Linearizability;
 namespace Toystore.EndToEnd;
 
 /// <summary>Histories of all kinds of command on the same keys, while real nodes fail one at a time. The hub, n1, fails most.</summary>
+[ManyProcessors]
 public sealed class OneOrderTests : RealProcessTests
 {
     private static readonly RequestMix Mix = new()

@@ -6,6 +6,7 @@ using Toystore.EndToEnd.Redis;
 namespace Toystore.EndToEnd;
 
 /// <summary>The README's promise, with the five nodes of <c>toystore dev</c> and <c>dev cut n1,n2</c>: both sides go on.</summary>
+[ManyProcessors]
 public sealed class PartitionTests : LocalClusterTests
 {
     private static readonly int[] Numbers = [.. Enumerable.Range(0, 30)];

@@ -4,6 +4,7 @@ using Toystore.EndToEnd.Processes;
 namespace Toystore.EndToEnd;
 
 /// <summary>Promise 1: an acknowledged write is never lost, here while all nodes are killed at once, again and again, under load.</summary>
+[ManyProcessors]
 public sealed class PowerCutTests : RealProcessTests
 {
     private const int Rounds = 5;
@@ -16,6 +17,7 @@ public sealed class PowerCutTests : RealProcessTests
     {
         var random = new Random(seed);
         var cluster = await StartClusterAsync(new ClusterShape(5));
+        Assert.Equal(4, Directory.GetDirectories(cluster[1].DataDirectory, "shard-*").Length);
         var history = new WriteHistory();
         for (var round = 1; round <= Rounds; round++)
         {

@@ -4,6 +4,7 @@ using Toystore.EndToEnd.Processes;
 namespace Toystore.EndToEnd;
 
 /// <summary>Workers of typed queues, connected through the client.</summary>
+[ManyProcessors]
 public sealed class QueueFailoverTests : RealProcessTests
 {
     [Fact]

@@ -22,6 +22,9 @@ public abstract class RealProcessTests : IAsyncDisposable
     /// <summary>Cancelled when the run is.</summary>
     protected static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
+    /// <summary>True if the class has the <see cref="ManyProcessorsAttribute"/>.</summary>
+    protected bool HasManyProcessors => GetType().IsDefined(typeof(ManyProcessorsAttribute), inherit: true);
+
     /// <summary>Further logs to show if the test fails.</summary>
     protected virtual IEnumerable<string> LogFiles => [];
 
@@ -69,6 +72,7 @@ public abstract class RealProcessTests : IAsyncDisposable
     /// <summary>A cluster that is not started yet.</summary>
     internal RealCluster NewCluster(ClusterShape shape)
     {
+        shape = HasManyProcessors ? shape with { HasManyProcessors = true } : shape;
         var cluster = RealCluster.New(Path.Combine(Root, $"cluster{_clusters.Count + 1}"), shape);
         _clusters.Add(cluster);
         return cluster;

@@ -7,6 +7,7 @@ using Toystore.EndToEnd.Processes;
 namespace Toystore.EndToEnd;
 
 /// <summary>Writing twice simply works, and both sides of a broken network keep what they wrote.</summary>
+[ManyProcessors]
 public sealed class ReplacingTests : RealProcessTests
 {
     private const int KillEvery = 60;

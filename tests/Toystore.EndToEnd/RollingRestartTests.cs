@@ -4,6 +4,7 @@ using Toystore.EndToEnd.Processes;
 namespace Toystore.EndToEnd;
 
 /// <summary>Nodes that are restarted under load, gently one by one or roughly one after the other, cost nobody anything.</summary>
+[ManyProcessors]
 public sealed class RollingRestartTests : RealProcessTests
 {
     private const int Rounds = 10;

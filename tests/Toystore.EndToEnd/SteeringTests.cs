@@ -7,6 +7,7 @@ namespace Toystore.EndToEnd;
 /// What those who are left pay for a node that is gone, and what becomes of one that only stood still. Everything is waited for by what the
 /// nodes say.
 /// </summary>
+[ManyProcessors]
 public sealed class SteeringTests : RealProcessTests
 {
     private const int ClientsPerNode = 2;

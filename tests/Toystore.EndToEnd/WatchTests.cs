@@ -6,6 +6,7 @@ using Toystore.EndToEnd.Redis;
 namespace Toystore.EndToEnd;
 
 /// <summary>Watches, keyspace notifications and client-side caching on real nodes.</summary>
+[ManyProcessors]
 public sealed class WatchTests : RealProcessTests
 {
     // The commands of a line follow each other, and a key is in one line only.

@@ -6,6 +6,7 @@ using Toystore.Queues;
 namespace Toystore.EndToEnd;
 
 /// <summary>A work queue on three nodes with three worker processes (<c>tests/QueueHost</c>), while both are killed.</summary>
+[ManyProcessors]
 public sealed class WorkQueueCrashTests : RealProcessTests
 {
     private const int Jobs = 10_000;

@@ -21,6 +21,7 @@ internal sealed class RealCluster : IAsyncDisposable
                 {
                     Token = shape.Token,
                     IsStandalone = shape.IsStandalone,
+                    HasManyProcessors = shape.HasManyProcessors,
                 }),
         ];
         Id = Guid.NewGuid();
@@ -69,6 +70,7 @@ internal sealed class RealCluster : IAsyncDisposable
             IsNamed = isNamed,
             Token = by.Token,
             IsStandalone = by.IsStandalone,
+            HasManyProcessors = by.HasManyProcessors,
         };
         _nodes.Add(node);
         return node;

@@ -8,6 +8,9 @@ internal sealed class RealNode(string id, NodePlace place, IReadOnlyList<int> po
     /// <summary>How many ports one takes.</summary>
     public const int Ports = 4;
 
+    /// <summary>The variable that makes a node see the processors of a large server.</summary>
+    public static readonly KeyValuePair<string, string> ManyProcessors = new("DOTNET_PROCESSOR_COUNT", "24");
+
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly List<RunningProcess> _runs = [];
 
@@ -29,6 +32,9 @@ internal sealed class RealNode(string id, NodePlace place, IReadOnlyList<int> po
 
     /// <inheritdoc cref="ClusterShape.IsStandalone"/>
     public bool IsStandalone { get; init; }
+
+    /// <inheritdoc cref="ClusterShape.HasManyProcessors"/>
+    public bool HasManyProcessors { get; init; }
 
     public Uri Http => new("http://" + HttpAddress);
 
@@ -62,15 +68,18 @@ internal sealed class RealNode(string id, NodePlace place, IReadOnlyList<int> po
     public string Text => string.Join($"\n--- {id} is started again ---\n", _runs.Select(run => run.Text));
 
     /// <summary>Starts it; ready some time later.</summary>
-    public void Start() =>
+    public void Start()
+    {
+        string[] variables = HasManyProcessors ? [$"{ManyProcessors.Key}={ManyProcessors.Value}", .. Variables] : Variables;
         _runs.Add(
             RunningProcess.Toystore(
-                Variables is [] ? place.Before : [.. place.Before, "env", .. Variables],
+                variables is [] ? place.Before : [.. place.Before, "env", .. variables],
                 ServeWords(["--data", DataDirectory, .. Flags]),
                 Token,
                 Program
             )
         );
+    }
 
     /// <summary>What starts this node, with these words behind.</summary>
     public string[] ServeWords(params string[] more) =>

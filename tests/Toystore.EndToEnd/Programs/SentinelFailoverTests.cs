@@ -8,6 +8,7 @@ namespace Toystore.EndToEnd.Programs;
 
 /// <summary>Redis clients with their default settings, on the five nodes of <c>toystore dev</c>.</summary>
 [Collection(nameof(TimedTests))]
+[ManyProcessors]
 public sealed class SentinelFailoverTests : LocalClusterTests
 {
     private static readonly TimeSpan OutageMax = TimeSpan.FromSeconds(10);

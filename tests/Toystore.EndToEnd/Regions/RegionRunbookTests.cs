@@ -3,6 +3,7 @@ using Toystore.EndToEnd.Processes;
 namespace Toystore.EndToEnd.Regions;
 
 /// <summary>An operator follows docs/operations/regions.md. The commands are read from that page.</summary>
+[ManyProcessors]
 public sealed class RegionRunbookTests : RealProcessTests
 {
     private static readonly string[] OnABusyMachine = ["--request-timeout", "10s"];

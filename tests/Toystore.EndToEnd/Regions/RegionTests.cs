@@ -5,6 +5,7 @@ using Toystore.EndToEnd.Redis;
 namespace Toystore.EndToEnd.Regions;
 
 /// <summary>The promises of regions, on the clusters of <c>toystore dev --regions</c>: n1 to n3 are east, and n4 to n6 west.</summary>
+[ManyProcessors]
 public sealed class RegionTests : LocalClusterTests
 {
     private static readonly string[] TwoRegions = ["--regions", "2", "--delay", "80ms", "--durability", "os"];
