@@ -25,13 +25,14 @@ public sealed class UpgradeTests : RealProcessTests
 
     // Each commit is a release, with the newest cluster level that it knows.
     [Theory]
+    [InlineData("cecd115", 7)]
     [InlineData("f0b1760", 6)]
     [InlineData("056d2e3", 5)]
     [InlineData("5999143", 1)]
     public async Task Nodes_are_replaced_by_the_present_release_and_back_and_again_and_nothing_is_lost(string commit, int level)
     {
         var earlier = await EarlierBuild.ToystoreDllAsync(commit, Cancel);
-        var cluster = NewCluster(new ClusterShape(4));
+        var cluster = NewCluster(new ClusterShape(4) { HasManyProcessors = level == ClusterLevel.Newest });
         foreach (var node in cluster.Nodes)
         {
             node.Program = earlier;

@@ -18,6 +18,7 @@ public sealed class ReleasedValuesTests
     [Theory]
     [InlineData("056d2e3", true)]
     [InlineData("f0b1760", false)]
+    [InlineData("cecd115", false)]
     public async Task Values_are_stored_as_a_release_stores_them_and_both_read_them(string release, bool stringsAsJson)
     {
         var old = new ReleasedLibraries(release);
@@ -50,13 +51,14 @@ public sealed class ReleasedValuesTests
     [Theory]
     [InlineData("056d2e3")]
     [InlineData("f0b1760")]
+    [InlineData("cecd115")]
     public async Task Strings_with_a_converter_are_read_in_both_directions(string release)
     {
         var old = new ReleasedLibraries(release);
         var type = TypeOf<string>(Hiding);
         var ours = await Calls.SetAsync("4111", type);
         var theirs = await old.Bind(Calls.SetAsync<string>)("4111", type);
-        Assert.Equal(release == "056d2e3", ours == theirs); // f0b1760 skips the converter when it writes
+        Assert.Equal(release != "f0b1760", ours == theirs); // f0b1760 skips the converter when it writes
         Assert.Equal("4111", await old.Bind(Calls.GetAsync<string>)(ours, type));
         Assert.Equal("4111", await Calls.GetAsync(theirs, type));
     }
@@ -78,6 +80,7 @@ public sealed class ReleasedValuesTests
     [InlineData("5999143")]
     [InlineData("056d2e3")]
     [InlineData("f0b1760")]
+    [InlineData("cecd115")]
     public void Cache_entries_are_read_in_both_directions(string release)
     {
         var old = new ReleasedLibraries(release);
