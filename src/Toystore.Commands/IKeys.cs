@@ -35,7 +35,7 @@ internal interface IKeys
     /// <summary>Runs a request that reads several keys, so that its reply shows them at one moment.</summary>
     ValueTask<Reply> ReadTogetherAsync(Words request, Func<IKeys, Words, ValueTask<Reply>> read) => read(this, request);
 
-    /// <summary>Deletes a key of any type. Returns 1, or 0 if there was none.</summary>
+    /// <summary>Deletes a key of any type. Returns 1 if it was found, and otherwise 0.</summary>
     ValueTask<Reply> DeleteAsync(Key key);
 
     /// <summary>Changes the expiry of a key of any type. Returns 1, or 0 if nothing has changed.</summary>

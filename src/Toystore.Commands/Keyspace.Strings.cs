@@ -63,12 +63,7 @@ internal sealed partial class Keyspace : IKeys
 
     ValueTask<(KeyLook Look, Reply? Problem)> IKeys.LookAsync(Key key) => new((Look(key), null));
 
-    // A fallback that cannot read a key writes a tombstone anyway, and counts it.
-    ValueTask<Reply> IKeys.DeleteAsync(Key key)
-    {
-        var mayExist = Level >= ClusterLevel.OfOneOrder && this[key] is { IsUnread: true, Changes: 0 };
-        return new(Reply.Of(Delete(key) || mayExist));
-    }
+    ValueTask<Reply> IKeys.DeleteAsync(Key key) => new(Reply.Of(Delete(key)));
 
     ValueTask<Reply> IKeys.ExpireAsync(Key key, Update.Expire expire)
     {

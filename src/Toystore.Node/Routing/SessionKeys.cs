@@ -145,7 +145,8 @@ internal sealed partial class SessionKeys(
             (null, null) => await DeleteHiddenAsync(key),
             (_, var problem) when problem == Errors.WrongType && !IsLocal(key) => await RunPartAsync(Words.Of("del", key)),
             (_, var problem) when Errors.IsUnavailable(problem) && !IsLocal(key) => await DeleteUnreadAsync(key),
-            _ => await SetAsync(key, null) ?? Reply.One,
+            (_, var problem) when problem is null || problem == Errors.WrongType => await SetAsync(key, null) ?? Reply.One,
+            _ => await DeleteAnywayAsync(key),
         };
 
     /// <inheritdoc/>
@@ -323,8 +324,20 @@ internal sealed partial class SessionKeys(
     private async ValueTask<Reply> DeleteUnreadAsync(Key key)
     {
         var dropped = await RunPartAsync(Words.Of(NodeCommands.Drop, key));
-        var failure = dropped == Reply.One ? null : await SetAsync(key, null);
-        return failure is not null && Errors.IsUnknown(dropped) ? dropped : failure ?? Reply.One;
+        if (dropped == Reply.One)
+        {
+            return dropped;
+        }
+
+        var deleted = await DeleteAnywayAsync(key);
+        return deleted is Reply.Error && Errors.IsUnknown(dropped) ? dropped : deleted;
+    }
+
+    // Writes the tombstone of a key that no quorum could be read for. The key counts only if the nearest member has it.
+    private async ValueTask<Reply> DeleteAnywayAsync(Key key)
+    {
+        var isFound = Exists(await store.GetAsync(key, Read with { R = 1 }));
+        return await SetAsync(key, null) ?? Reply.Of(isFound);
     }
 
     private async ValueTask<Reply> CopyOrMoveAsync(Key from, Key to, bool replaces, bool moves)

@@ -78,7 +78,7 @@ public sealed class SidesTests
             await cluster.AskAsync(0, "mset {t}deleted v {t}kept v");
             await cluster.PassAsync(10);
             cluster.Part(others);
-            Assert.Equal("1", await cluster.AskAsync(others[0], "del {t}deleted"));
+            Assert.Equal("0", await cluster.AskAsync(others[0], "del {t}deleted"));
             Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(others[0], "expire {t}kept 9000"));
             Assert.Equal("CLUSTERDOWN", await cluster.ExecAsync(others[0], "set {t}new w", "get {t}kept"));
             cluster.Heal();
