@@ -24,7 +24,7 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
     /// <summary>The longest time for which a poll waits, and the time between two reports.</summary>
     public static readonly TimeSpan PollTime = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan SilenceLeast = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _lock = new(); // guards the streams, and what is in them
@@ -63,6 +63,9 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
 
     /// <summary>The reader of this node's copies.</summary>
     public LocalChanges Local { get; } = new(parts, floors);
+
+    // A stream has to outlast a poll that times out, since that poll is repeated.
+    private TimeSpan SilenceMax => TimeSpan.FromTicks(Math.Max(SilenceLeast.Ticks, 2 * (PollTime + parts.Limits.Timeout).Ticks));
 
     private Expiries Expiries => LazyInitializer.EnsureInitialized(ref field, () => new Expiries(parts, Local, this, commands));
 
@@ -178,7 +181,7 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
 
     private async ValueTask<WatchReply> PollAsync(NodeId from, WatchRequest.Poll poll)
     {
-        if (Begin(from, poll) is not var (stream, ready))
+        if (Begin(from, poll) is not var (stream, ready, polls))
         {
             return new WatchReply.Broken();
         }
@@ -192,7 +195,7 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
         List<KeyEvent> events;
         lock (_lock)
         {
-            if (stream.IsBroken)
+            if (stream.IsBroken || stream.Polls != polls)
             {
                 return new WatchReply.Broken();
             }
@@ -216,8 +219,8 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
         return new WatchReply.Polled(notices, events, report);
     }
 
-    // Returns null unless the poll opens a stream, or is the next one of the stream that is open.
-    private (OwnerStream Stream, Task Ready)? Begin(NodeId from, WatchRequest.Poll poll)
+    // Returns null unless the poll opens a stream, or is the next or the last one of the stream that is open.
+    private (OwnerStream Stream, Task Ready, long Polls)? Begin(NodeId from, WatchRequest.Poll poll)
     {
         lock (_lock)
         {
@@ -232,16 +235,15 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
                     _opened.Set();
                 }
 
-                _streams.GetValueOrDefault(from)?.Break();
-                _streams[from] = new OwnerStream(poll.Stream);
+                Open(from, poll);
             }
 
-            if (!_streams.TryGetValue(from, out var stream) || stream.Id != poll.Stream || stream.Number != poll.Number)
+            if (!_streams.TryGetValue(from, out var stream) || stream.Id != poll.Stream || !stream.TryBeginPoll(poll.Number))
             {
                 return null;
             }
 
-            (stream.Number, stream.PolledAt) = (poll.Number + 1, parts.Time.GetTimestamp());
+            stream.PolledAt = parts.Time.GetTimestamp();
             if (poll.Interests is { } interests)
             {
                 stream.Follow(interests);
@@ -250,8 +252,26 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
                 _areEventsWanted = _streams.Values.Any(static each => each.WantsEvents);
             }
 
-            return (stream, stream.WaitAsync());
+            return (stream, stream.WaitAsync(), stream.Polls);
         }
+    }
+
+    // A scan finds the changes in the gap between two streams, but not the events (rule 11). Requires the lock.
+    private void Open(NodeId from, WatchRequest.Poll poll)
+    {
+        var opened = new OwnerStream(poll.Stream);
+        if (_streams.TryGetValue(from, out var replaced))
+        {
+            if (poll.Interests is { WantsEvents: true } interests)
+            {
+                opened.Follow(interests);
+                opened.TakeOver(replaced);
+            }
+
+            replaced.Break();
+        }
+
+        _streams[from] = opened;
     }
 
     private WatchReply.Polled Wake(NodeId from, WatchRequest.Wake wake)

@@ -71,7 +71,7 @@ internal sealed partial class Feed
         {
             for (var number = 0UL; await HasRoomAsync() && BeginPoll(stream, number) is var (poll, version); number++)
             {
-                if (!EndPoll(source, stream, version, await PollAsync(stream, poll) as WatchReply.Polled))
+                if (!EndPoll(source, stream, version, await PollWithoutLossAsync(source, stream, poll) as WatchReply.Polled))
                 {
                     await PauseAsync(ReopenPause);
                     break;
@@ -83,6 +83,32 @@ internal sealed partial class Feed
                 await CallAsync(owner, new WatchRequest.Wake(stream.Id, Closes: true));
             }
         }
+    }
+
+    // The reply to a poll that has failed may have had events. So that poll is repeated before the next stream opens (rule 11).
+    private async ValueTask<WatchReply?> PollWithoutLossAsync(Source source, FeedStream stream, WatchRequest.Poll poll)
+    {
+        if (source.Unanswered is { } unanswered && poll.Interests is { WantsEvents: true } interests)
+        {
+            var repeated = await CallAsync(stream.Owner, unanswered with { Interests = interests });
+            if (repeated is null)
+            {
+                return null;
+            }
+
+            if (repeated is WatchReply.Polled missed)
+            {
+                lock (Lock)
+                {
+                    Keys.Serial++;
+                    TakeChanges(stream, missed, Owners);
+                }
+            }
+        }
+
+        var reply = await PollAsync(stream, poll);
+        source.Unanswered = reply is null ? poll : null;
+        return reply;
     }
 
     private FeedStream? Open(NodeId owner, Source source)
@@ -196,7 +222,20 @@ internal sealed partial class Feed
     private void Take(FeedStream stream, WatchReply.Polled reply)
     {
         var owners = _owners;
+        TakeChanges(stream, reply, owners);
+        if (reply.Report is { Floors: var floors } && stream.Rising is null && floors.Above(stream.Floors).Count > 0)
+        {
+            stream.Rising = (floors, Keys.Serial);
+        }
 
+        if (reply.Report is not null || owners != stream.Owners)
+        {
+            TakeKnown(stream, reply.Report?.Known ?? stream.Known, owners);
+        }
+    }
+
+    private void TakeChanges(FeedStream stream, WatchReply.Polled reply, WatchedOwners owners)
+    {
         // An expiry comes before the event of the write that has replaced the expired copy.
         foreach (var notice in reply.Notices.Where(static notice => notice.Kind == NoticeKind.Expired))
         {
@@ -226,16 +265,6 @@ internal sealed partial class Feed
                     listener.TakeUnconfirmed(notice.Key);
                 }
             }
-        }
-
-        if (reply.Report is { Floors: var floors } && stream.Rising is null && floors.Above(stream.Floors).Count > 0)
-        {
-            stream.Rising = (floors, Keys.Serial);
-        }
-
-        if (reply.Report is not null || owners != stream.Owners)
-        {
-            TakeKnown(stream, reply.Report?.Known ?? stream.Known, owners);
         }
     }
 
@@ -300,6 +329,8 @@ internal sealed partial class Feed
         public FeedStream? Stream { get; set; }
 
         public long Tried { get; set; } // the version of the interests in the last poll that has ended
+
+        public WatchRequest.Poll? Unanswered { get; set; } // the last poll, if it has got no reply
 
         public Task Pulling { get; set; } = Task.CompletedTask;
     }

@@ -21,6 +21,7 @@ internal sealed class OwnerStream(ulong id)
     private readonly Queue<(Key Key, Container? Expired)> _order = []; // a changed key has no container, since the poll reads it
     private readonly TaskCompletionSource<bool> _scansByName = new();
     private List<KeyEvent> _events = [];
+    private (List<(Key Key, Container? Expired)> Keys, List<KeyEvent> Events)? _lastReply; // kept until the next poll, if events are wanted
     private PrefixTable<OwnerStream> _prefixes = new();
     private Signal? _waiting;
     private long _bytes;
@@ -31,7 +32,10 @@ internal sealed class OwnerStream(ulong id)
     public ulong Id => id;
 
     /// <summary>The number that the next poll must have.</summary>
-    public ulong Number { get; set; }
+    public ulong Number { get; private set; }
+
+    /// <summary>The number of polls that have begun, including repeated ones. Only the last may be answered.</summary>
+    public long Polls { get; private set; }
 
     /// <summary>The timestamp of the last poll.</summary>
     public long PolledAt { get; set; }
@@ -75,6 +79,31 @@ internal sealed class OwnerStream(ulong id)
     public static bool MayHaveMore(IReadOnlyList<Notice> notices) =>
         notices.Count >= NoticesMax
         || notices.Sum(static notice => BytesOf(notice.Key, notice.Kind == NoticeKind.Expired ? notice.Container : null)) >= NoticeBytesMax;
+
+    /// <summary>
+    /// Begins the next poll, or the last one again, whose notices and events then wait again. Returns false for any other number.
+    /// </summary>
+    public bool TryBeginPoll(ulong number)
+    {
+        var isRepeated = WantsEvents && number + 1 == Number;
+        if (number != Number && !isRepeated)
+        {
+            return false;
+        }
+
+        if (isRepeated && _lastReply is var (keys, events))
+        {
+            AddEarlier(keys, events);
+        }
+
+        _lastReply = null;
+        Number = number + 1;
+        Polls++;
+        return true;
+    }
+
+    /// <summary>Takes over the notices and events that the stream before this one has never sent.</summary>
+    public void TakeOver(OwnerStream replaced) => AddEarlier(replaced._order, replaced._events);
 
     /// <summary>Replaces the interests.</summary>
     public void Follow(Interests interests)
@@ -144,6 +173,7 @@ internal sealed class OwnerStream(ulong id)
         }
 
         (_events, _eventBytes, _isWoken) = ([], 0, false);
+        _lastReply = WantsEvents ? (keys, events) : null;
         return (keys, events);
     }
 
@@ -173,10 +203,23 @@ internal sealed class OwnerStream(ulong id)
         _changed.Clear();
         _order.Clear();
         _events.Clear();
+        _lastReply = null;
         Release();
     }
 
     private static int BytesOf(Key key, Container? expired) => key.Length + (expired is null ? EntryBytes : ExpiredBytes);
+
+    private void AddEarlier(IEnumerable<(Key Key, Container? Expired)> keys, List<KeyEvent> events)
+    {
+        var later = _events;
+        (_events, _eventBytes) = ([], 0);
+        events.ForEach(Add);
+        later.ForEach(Add);
+        foreach (var (key, expired) in keys)
+        {
+            Add(key, expired);
+        }
+    }
 
     private void Release()
     {

@@ -11,7 +11,7 @@ internal abstract record WatchRequest
 
     /// <summary>Asks for the next notices of a stream, and waits up to a second for some. Number 0 opens the stream.</summary>
     /// <param name="Stream">The random id of the stream.</param>
-    /// <param name="Number">The number of the polls before this one.</param>
+    /// <param name="Number">The number of the polls before this one. A poll that is repeated keeps its number.</param>
     /// <param name="Interests">The new interests, with which the answer comes at once; null if they are as before.</param>
     public sealed record Poll(ulong Stream, ulong Number, Interests? Interests) : WatchRequest;
 

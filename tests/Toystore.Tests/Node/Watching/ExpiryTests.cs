@@ -156,6 +156,51 @@ public sealed class ExpiryTests
             }
         );
 
+    [Theory]
+    [InlineData(Passage.LoseReply, 1)]
+    [InlineData(Passage.LoseReply, 2)]
+    [InlineData(Passage.LoseRequest, 1)]
+    [InlineData(Passage.LoseRequest, 2)]
+    [InlineData(Passage.BreakAfter, 1)]
+    [InlineData(Passage.BreakAfter, 2)]
+    [InlineData(Passage.BreakBefore, 3)]
+    public void A_poll_that_fails_neither_loses_nor_repeats_an_event(Passage failure, int failures) =>
+        Run(
+            async (cluster, key) =>
+            {
+                var subscriber = await Subscriber.StartAsync(cluster);
+                await AskAsync(cluster, key, "hset K a 1 b 2");
+                Assert.Equal("hset", await subscriber.TakeAsync(100));
+
+                // The poll that waits at the leader brings hexpire. The next one would bring hexpired, and fails.
+                var left = failures;
+                cluster.Link(0, 1).Rule = request => request is PeerRequest.Watch && left-- > 0 ? failure : Passage.Deliver;
+                await AskAsync(cluster, key, "hpexpire K 20 fields 1 a");
+                await cluster.PassAsync(200);
+                await AskAsync(cluster, key, "hset K c 3");
+                Assert.Equal("hexpire hexpired hset", await subscriber.TakeAsync(20_000));
+                Assert.True(left < 0);
+            }
+        );
+
+    [Fact]
+    public void A_subscriber_gets_the_events_of_a_plain_write_although_all_polls_time_out_once() =>
+        Run(
+            async (cluster, key) =>
+            {
+                var subscriber = await Subscriber.StartAsync(cluster);
+                var links = Enumerable.Range(1, 4).Select(node => cluster.Link(0, node)).ToList();
+                links.ForEach(static link =>
+                    link.Rule = static request => request is PeerRequest.Watch ? Passage.LoseReply : Passage.Deliver
+                );
+                await cluster.PassAsync(1100);
+                await PutAsync(cluster, key, 100);
+                await cluster.PassAsync(500);
+                cluster.Heal();
+                Assert.Equal(["expire", "expired", "set"], (await subscriber.TakeAsync(20_000)).Split(' ').Order(StringComparer.Ordinal));
+            }
+        );
+
     private static void Run(Func<TestCluster, Key, Task> scenario) =>
         TestCluster.Run(VotingWorld.Five, cluster => scenario(cluster, cluster.KeyOf(1, 2, 3)));
 
