@@ -17,6 +17,9 @@ internal readonly record struct PendingReply(ValueTask<Reply> Reply)
     /// <summary>The request as client-side caches see it; null if it does not matter to any.</summary>
     public TrackedRequest? Tracked { get; init; }
 
+    /// <summary>The place of the request among those of its connection.</summary>
+    public PipelinePlace Place { get; init; }
+
     /// <summary>The timestamp at which the request began.</summary>
     public long Began { get; init; }
 

@@ -53,7 +53,7 @@ internal sealed partial class PlainRequests
             }
             else if (reply is not Reply.Later)
             {
-                ReplyWriter.Write(_replies, reply, session.Version);
+                ReplyWriter.Write(_replies, entry.Request.Place.FormOf(reply, session), session.Version);
             }
             else
             {

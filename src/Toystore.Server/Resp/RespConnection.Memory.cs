@@ -30,6 +30,7 @@ internal sealed partial class RespConnection
             while (!earlier.IsCompleted && ((hasWaited && _isSending) || session.Blocked is not null) && MayReadAhead())
             {
                 await Task.WhenAny(earlier, _input.ReadAhead());
+                _arrivals.NoteMore(HasMoreInput);
                 CountUnfinished();
             }
 

@@ -133,7 +133,7 @@ internal sealed partial class RespConnection
 
         if (isOpen)
         {
-            isOpen = await WriteAsync(reply, pending.IsSilent);
+            isOpen = await WriteAsync(pending.Place.FormOf(reply, session), pending.IsSilent);
         }
         else if (reply is Reply.Long many)
         {
@@ -193,7 +193,7 @@ internal sealed partial class RespConnection
     {
         var (reply, place) = await TakeRoomAsync(command, request, await ReplyOfAsync(RunLate(command, request)));
         using var room = place;
-        return await WriteAsync(reply, isSilent: false) && await FlushAsync();
+        return await WriteAsync(request.Place.FormOf(reply, session), isSilent: false) && await FlushAsync();
     }
 
     private void Answer(PlainRequests plain, ReadOnlySpan<byte> replies, long began)

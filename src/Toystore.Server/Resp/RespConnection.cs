@@ -37,6 +37,7 @@ internal sealed partial class RespConnection(
 
     private readonly RequestInput _input = new(pipe.Input);
     private readonly RespReader _reader = new(bulkBytesMax);
+    private readonly Arrivals _arrivals = new();
     private readonly Channel<PendingReply> _pending = Channel.CreateBounded<PendingReply>(
         new BoundedChannelOptions(UnderwayMax) { SingleReader = true }
     );
@@ -54,6 +55,8 @@ internal sealed partial class RespConnection(
     private volatile bool _isSending; // replies are being sent to the client, which may not be reading
     private TaskCompletionSource<bool>? _resting; // set while the reader of requests waits for those in progress; false if the client may not be reading
     private volatile bool _isCut; // an array broke off: anything written after it would pass for its next item
+
+    private bool HasMoreInput => _reader.HasMore || !_input.Unparsed.IsEmpty || _input.KeptBytes > 0;
 
     /// <summary>Serves the connection until either side closes it.</summary>
     public async Task RunAsync()
@@ -141,6 +144,7 @@ internal sealed partial class RespConnection(
                 _input.Take(await _input.ReadAsync());
             }
 
+            _arrivals.NoteMore(HasMoreInput);
             TakeOutput();
             _hasBlocked = false;
             _runs.OrderOfCluster = batches?.Order ?? _runs.OrderOfCluster;
@@ -154,6 +158,7 @@ internal sealed partial class RespConnection(
 
                 if (_reader.Read(ref _input.Unparsed, isStranger: !session.IsAdmitted) is { } request)
                 {
+                    request.Place = _arrivals.Take(HasMoreInput);
                     if (MustPause(request))
                     {
                         await PauseAsync();
@@ -274,6 +279,7 @@ internal sealed partial class RespConnection(
                     Command = command,
                     Request = request,
                     Tracked = request.Tracked,
+                    Place = request.Place,
                     Began = began,
                     IsSilent = isSilent,
                 }
@@ -307,7 +313,7 @@ internal sealed partial class RespConnection(
         {
             // No reply is queued before this one, so it can be written without another thread. Such replies are sent together.
             Observe(command, request, began, answer);
-            Write(answer, isSilent || _isCut);
+            Write(request.Place.FormOf(answer, session), isSilent || _isCut);
             request.Dispose();
             _hasAnswered = true;
             await (pipe.Output.UnflushedBytes < FlushBytes ? default : SendAsync());
@@ -396,7 +402,7 @@ internal sealed partial class RespConnection(
 
     private ValueTask QueueAsync(Command? command, RespRequest request, long began, bool isSilent, ValueTask<Reply> running)
     {
-        var tracked = request.Tracked; // EndAsync may dispose of the request
+        var (tracked, place) = (request.Tracked, request.Place); // EndAsync may dispose of the request
         var pending =
             request.HasRoom && command is not { Writes: false }
                 ? new PendingReply(EndAsync(command, request, began, CountAsync(command, running)))
@@ -406,7 +412,7 @@ internal sealed partial class RespConnection(
                     Request = request,
                     Began = began,
                 };
-        return QueueAsync(pending with { Tracked = tracked, IsSilent = isSilent, IsCounted = IsJob(command) });
+        return QueueAsync(pending with { Tracked = tracked, Place = place, IsSilent = isSilent, IsCounted = IsJob(command) });
     }
 
     private ValueTask QueueAsync(PendingReply pending)

@@ -37,6 +37,9 @@ internal sealed class RespReader(int bulkBytesMax) : IDisposable
     /// <summary>The request that has begun, with the arguments that are complete.</summary>
     public RespRequest Unfinished => _request;
 
+    /// <summary>True if input has been consumed whose request <see cref="Read"/> has not returned yet.</summary>
+    public bool HasMore => _returned < _ahead.Count || _missing > 0;
+
     /// <summary>The memory of the request that has begun, beyond the room that it holds, in bytes.</summary>
     public int BytesWithoutRoom => _request.BytesWithoutRoom;
 

@@ -47,6 +47,9 @@ internal sealed class RespRequest : Words, IDisposable
     /// <summary>The request as client-side caches see it; null if it does not matter to any.</summary>
     public TrackedRequest? Tracked { get; set; }
 
+    /// <summary>The place of the request among those of its connection.</summary>
+    public PipelinePlace Place { get; set; }
+
     /// <summary>The job that an <c>EXEC</c> has run; null for other requests.</summary>
     public Job? Transaction { get; set; }
 

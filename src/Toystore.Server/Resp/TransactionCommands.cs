@@ -202,7 +202,9 @@ internal static class TransactionCommands
         var limit = new ReplyLimit();
         for (int index = 0, next = 0; index < replies.Length; index++)
         {
-            replies[index] ??= isInJob[index] ? stored[next++] : limit.Count(await RunHereAsync(session, requests[index], limit));
+            var reply = replies[index]
+                ?? (isInJob[index] ? stored[next++] : limit.Count(await RunHereAsync(session, requests[index], limit)));
+            replies[index] = PipelinePlace.WithoutRetry(reply, session);
         }
 
         return new Reply.Array(replies!);
