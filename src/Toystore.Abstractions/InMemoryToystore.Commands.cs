@@ -113,6 +113,9 @@ public sealed partial class InMemoryToystore
         }
     }
 
+    /// <summary>Returns the number of listeners to a channel. Requires the lock.</summary>
+    internal int ListenersOf(string channel) => _listeners.Count(each => each.Channel == channel);
+
     private InMemoryAttempt RunOnce(CommandRequest request, out Task written)
     {
         lock (_lock)

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text;
 using Toystore.Core;
 
 namespace Toystore.Commands;
@@ -88,6 +89,7 @@ internal sealed class InMemoryCommands(InMemoryToystore store) : IInMemoryComman
                     keys.BeginJob(seed);
                     keys.UseResults(results);
                     var reply = run(keys);
+                    keys.RequireReceivers();
                     _stored.Save(keys);
                     return reply;
                 }
@@ -124,6 +126,13 @@ internal sealed class InMemoryCommands(InMemoryToystore store) : IInMemoryComman
                 break;
             case Query.Server asked:
                 results.Add(asked with { Result = NoServer });
+                break;
+            case Query.Receivers(var channels):
+                foreach (var channel in channels)
+                {
+                    results.Add(channel, channel.IsSharded ? 0 : store.ListenersOf(Encoding.UTF8.GetString(channel.Bytes.Span)));
+                }
+
                 break;
             case Query.Audit audit:
                 results.Add(audit);

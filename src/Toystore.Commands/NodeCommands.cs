@@ -203,7 +203,6 @@ internal static class NodeCommands
     private static ValueTask<Reply> ExpireAsync(IKeys keys, Words request) =>
         keys.ExpireAsync(request.Key(1), new Update.Expire(MomentOf(request.Integer(2))) { Rule = (ExpireRule)request.Integer(3) });
 
-    // The message leaves when the script has ended, so its receivers are not known.
     private static Reply Publish(Keyspace keys, Words request, bool isSharded)
     {
         if (request[1].Length > ChannelBytesMax)
@@ -212,7 +211,7 @@ internal static class NodeCommands
         }
 
         keys.Publish(isSharded, request[1], request[2]);
-        return Reply.Zero;
+        return Reply.Of(keys.ReceiversOf(new ChannelName(isSharded, request.Text(1))));
     }
 
     private static long NumberOf(DateTimeOffset? moment) => moment?.ToUnixTimeMilliseconds() ?? -1;

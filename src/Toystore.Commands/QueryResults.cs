@@ -1,3 +1,4 @@
+using System.Text;
 using Toystore.Core;
 
 namespace Toystore.Commands;
@@ -9,16 +10,21 @@ namespace Toystore.Commands;
 /// <param name="bytesMax">The memory for all results together, in bytes.</param>
 internal sealed class QueryResults(long bytesMax)
 {
+    private const int ChannelsOfQueryMax = 1000;
+
     private readonly ReplyLimit _memory = new(bytesMax);
     private readonly List<KeyListing> _listings = [];
     private readonly Dictionary<string, Reply> _replies = []; // by TextOf the request
     private readonly List<Key> _opened = []; // in the present run, which may have created any of them
     private readonly HashSet<string> _audited = [];
+    private readonly Dictionary<ChannelName, long> _receivers = [];
+    private readonly HashSet<ChannelName> _uncounted = []; // in the present run
     private Query.Counts? _counts;
 
     /// <summary>Prepares for a run that begins with these open keys.</summary>
     public void BeginRun(IEnumerable<Key> open)
     {
+        _uncounted.Clear();
         _opened.Clear();
         _opened.AddRange(open);
         _listings.ForEach(static listing => listing.OpenKeysSeen = 0);
@@ -63,6 +69,32 @@ internal sealed class QueryResults(long bytesMax)
         }
     }
 
+    /// <summary>
+    /// Returns the number of clients that get a message to a channel. If that is not known, the run goes on with 0 until
+    /// <see cref="RequireReceivers"/>, so that one query counts for many channels.
+    /// </summary>
+    public long ReceiversOf(ChannelName channel)
+    {
+        if (!_receivers.TryGetValue(channel, out var receivers) && _uncounted.Count < ChannelsOfQueryMax)
+        {
+            _uncounted.Add(channel);
+        }
+
+        return receivers;
+    }
+
+    /// <summary>Ends the run if <see cref="ReceiversOf"/> has guessed.</summary>
+    public void RequireReceivers()
+    {
+        if (_uncounted.Count > 0)
+        {
+            throw Need(new Query.Receivers([.. _uncounted]));
+        }
+    }
+
+    /// <summary>Keeps the number of a channel's receivers.</summary>
+    public void Add(ChannelName channel, long receivers) => _receivers[channel] = receivers;
+
     /// <summary>Keeps a query with its result.</summary>
     public void Add(Query.Counts query) => _counts = query;
 
@@ -85,6 +117,13 @@ internal sealed class QueryResults(long bytesMax)
         $"{request.Database} {string.Join(' ', request.All.Select(static word => Convert.ToBase64String(word.Span)))}";
 }
 
+/// <summary>The name of a channel, as text with a character for each byte.</summary>
+internal readonly record struct ChannelName(bool IsSharded, string Text)
+{
+    /// <summary>The bytes of the name.</summary>
+    public ReadOnlyMemory<byte> Bytes => Encoding.Latin1.GetBytes(Text);
+}
+
 /// <summary>Work outside the keyspace that a job has to wait for.</summary>
 internal abstract record Query
 {
@@ -101,6 +140,9 @@ internal abstract record Query
 
     /// <summary>Runs a command about the server, such as <c>INFO</c>.</summary>
     public sealed record Server(WordList Request, Reply? Result = null) : Query;
+
+    /// <summary>Counts the clients that get a message to each of some channels.</summary>
+    public sealed record Receivers(IReadOnlyList<ChannelName> Channels) : Query;
 
     /// <summary>Writes a command to the audit log.</summary>
     public sealed record Audit(string Command) : Query;

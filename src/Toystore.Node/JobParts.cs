@@ -1,7 +1,6 @@
 using Toystore.Commands;
 using Toystore.Node.Collections;
 using Toystore.Node.Copies;
-using Toystore.Node.Peers.Messages;
 using Toystore.Node.Publishing;
 using Toystore.Node.Requests;
 using Toystore.Node.Rounds;
@@ -58,10 +57,7 @@ internal sealed class JobParts
                 seams.Access?.Audit is not { } log
                 || await log.KeepAsync(new AuditEntry(user ?? "?", "?", "script", command, "ordered"))
                 || !log.IsStrict,
-            Publish = message =>
-                _ = publisher
-                    .PublishAsync(message.IsSharded ? ChannelKind.Shard : ChannelKind.Channel, message.Channel, message.Text)
-                    .AsTask(),
+            Publisher = publisher,
         };
         Voting = new VotingParts(
             parts,

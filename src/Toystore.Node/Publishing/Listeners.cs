@@ -148,26 +148,33 @@ internal sealed class Listeners
         return found;
     }
 
-    /// <summary>Returns the number of listeners of each of these names.</summary>
-    public List<ChannelCount> Count(ChannelKind kind, IReadOnlyList<ReadOnlyMemory<byte>> names)
-    {
-        lock (_gate)
-        {
-            return
-            [
-                .. names.Select(name => new ChannelCount(
-                    name,
-                    _groups[(int)kind].TryGetValue(TextOf(name.Span), out var group) ? group.Listeners.Count : 0
-                )),
-            ];
-        }
-    }
+    /// <summary>
+    /// Returns the number of listeners of each of these names. <paramref name="withPatterns"/>: true to count as
+    /// <see cref="Deliver"/> does.
+    /// </summary>
+    public List<ChannelCount> Count(ChannelKind kind, IReadOnlyList<ReadOnlyMemory<byte>> names, bool withPatterns) =>
+        [.. names.Select(name => new ChannelCount(name, Count(kind, name, withPatterns)))];
 
     /// <summary>Returns a name as text, with a character for each byte.</summary>
     public static string TextOf(ReadOnlySpan<byte> name) => Encoding.Latin1.GetString(name);
 
     private static long StepsOf(ChannelKind kind, ReadOnlyMemory<byte> name) =>
         kind == ChannelKind.Pattern ? StepsOfVisit + GlobPattern.StepsBound(name.Span, NodeCommands.ChannelBytesMax) : 0;
+
+    private int Count(ChannelKind kind, ReadOnlyMemory<byte> name, bool withPatterns)
+    {
+        lock (_gate)
+        {
+            var listeners = _groups[(int)kind].GetValueOrDefault(TextOf(name.Span))?.Listeners.Count ?? 0;
+            if (withPatterns && kind == ChannelKind.Channel)
+            {
+                var matching = _groups[(int)ChannelKind.Pattern].Values.Where(group => GlobPattern.Matches(group.Name.Span, name.Span));
+                listeners += matching.Sum(static group => group.Listeners.Count);
+            }
+
+            return listeners;
+        }
+    }
 
     private void Sum(ChannelKind kind, ReadOnlyMemory<byte> name, int sign)
     {

@@ -12,6 +12,7 @@ namespace Toystore.Node.Publishing;
 internal sealed class Publisher(Listeners here, Func<PeerRequest, MemberReplies> askOthers)
 {
     private static readonly PeerReply.Failed TooSlow = new("the pattern takes too long to match");
+    private static readonly byte[] WithPatterns = [(byte)'*'];
 
     /// <summary>
     /// Publishes a message, in memory that does not change. Returns the number of listeners of all members that have answered in time.
@@ -32,6 +33,44 @@ internal sealed class Publisher(Listeners here, Func<PeerRequest, MemberReplies>
         }
 
         return receivers;
+    }
+
+    /// <summary>Publishes the message of a job, without waiting for any member.</summary>
+    public void Send(Change.Message message) => _ = PublishAsync(KindOf(message.IsSharded), message.Channel, message.Text).AsTask();
+
+    /// <summary>
+    /// Returns what <see cref="PublishAsync"/> would for each of these channels, and sends no message. <paramref name="waitAsync"/> waits
+    /// for the answers of other members, and may give up.
+    /// </summary>
+    public async Task<Dictionary<ChannelName, long>> CountReceiversAsync(IReadOnlyList<ChannelName> channels, Func<Task, Task> waitAsync)
+    {
+        var counts = channels.ToDictionary(static channel => channel, static _ => 0L);
+        foreach (var alike in channels.GroupBy(static channel => channel.IsSharded))
+        {
+            var request = new PeerRequest.AskChannels(KindOf(alike.Key), WithPatterns, [.. alike.Select(static channel => channel.Bytes)]);
+            var asked = askOthers(request);
+            await AddAsync([Task.FromResult(Answer(request)), .. asked.Near], [.. alike]);
+            if (alike.Where(channel => counts[channel] == 0).ToHashSet() is { Count: > 0 } unheard)
+            {
+                await AddAsync(asked.Far, unheard);
+            }
+
+            async Task AddAsync(IReadOnlyList<Task<PeerReply>> answers, HashSet<ChannelName> counted)
+            {
+                await waitAsync(Task.WhenAll(answers));
+                var arrived = await Task.WhenAll(answers.Where(static answer => answer.IsCompleted));
+                foreach (var (name, listeners) in arrived.OfType<PeerReply.Channels>().SelectMany(static answer => answer.Each))
+                {
+                    var channel = new ChannelName(alike.Key, Listeners.TextOf(name.Span));
+                    if (counted.Contains(channel))
+                    {
+                        counts[channel] += listeners;
+                    }
+                }
+            }
+        }
+
+        return counts;
     }
 
     /// <summary>
@@ -66,9 +105,14 @@ internal sealed class Publisher(Listeners here, Func<PeerRequest, MemberReplies>
     /// <summary>Answers another member that asks who listens here.</summary>
     public PeerReply Answer(PeerRequest.AskChannels asked)
     {
-        var found = asked.Names.Count > 0 ? here.Count(asked.Kind, asked.Names) : here.Find(asked.Kind, asked.Pattern);
+        var found =
+            asked.Names.Count > 0
+                ? here.Count(asked.Kind, asked.Names, withPatterns: !asked.Pattern.IsEmpty)
+                : here.Find(asked.Kind, asked.Pattern);
         return found is null ? TooSlow : new PeerReply.Channels(found);
     }
+
+    private static ChannelKind KindOf(bool isSharded) => isSharded ? ChannelKind.Shard : ChannelKind.Channel;
 
     private static long ReceiversOf(PeerReply reply) => reply is PeerReply.Published(var count) ? count : 0;
 }

@@ -39,7 +39,9 @@ internal readonly struct JobExecution(Authority authority, Keyspace keys, JobCha
                 keys.Open(key);
             }
 
-            return HasReserved(job.Keys) ? JobOutcome.Replied(Errors.ReservedKey) : RunCommands(job);
+            var outcome = HasReserved(job.Keys) ? JobOutcome.Replied(Errors.ReservedKey) : RunCommands(job);
+            keys.RequireReceivers();
+            return outcome;
         }
         catch (KeysNeededException needed)
         {

@@ -52,6 +52,9 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until, Que
                 case Query.Server asked:
                     results.Add(asked with { Result = await InTimeAsync(parts.AskServerAsync(job.User, asked.Request).AsTask()) });
                     return null;
+                case Query.Receivers(var channels):
+                    await CountReceiversAsync(channels);
+                    return null;
                 case Query.Audit audit:
                     var isLogged = await InTimeAsync(parts.AuditAsync(job.User, audit.Command).AsTask());
                     results.Add(audit);
@@ -65,6 +68,28 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until, Que
             return problem.Reply;
         }
     }
+
+    // A silent member counts as without listeners, as for any PUBLISH. It must not fail the job, or hold up its slot for long.
+    private async Task CountReceiversAsync(IReadOnlyList<ChannelName> channels)
+    {
+        await Task.Yield(); // a single member answers at once
+        if (until.HasPassed(Time))
+        {
+            throw new CommandException(TooSlow);
+        }
+
+        var giveUpAt = BriefDeadline();
+        foreach (var (channel, receivers) in await parts.Publisher.CountReceiversAsync(channels, WaitAsync))
+        {
+            state.Results.Add(channel, receivers);
+        }
+
+        Task WaitAsync(Task answers) => Alarm.EndsBeforeAsync(answers, giveUpAt, parts.Coordination.Wheel).AsTask();
+    }
+
+    // The end of a query that the job can do without.
+    private Deadline BriefDeadline() =>
+        Deadline.After(TimeSpan.FromTicks(Math.Min(parts.Coordination.Limits.Timeout.Ticks / 4, until.Remaining(Time).Ticks / 2)), Time);
 
     private async Task<ListOutcome.Page> ListAsync(ListOptions options)
     {

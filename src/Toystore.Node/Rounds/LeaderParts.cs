@@ -2,6 +2,7 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Collections;
 using Toystore.Node.Copies;
+using Toystore.Node.Publishing;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
 using Toystore.Node.Voting;
@@ -48,8 +49,8 @@ internal sealed record LeaderParts(
     /// <inheritdoc cref="HoldReleases"/>
     public required HoldReleases Releases { get; init; }
 
-    /// <summary>The action that publishes a message of a script.</summary>
-    public required Action<Change.Message> Publish { get; init; }
+    /// <summary>The publisher of the messages of scripts and transactions.</summary>
+    public required Publisher Publisher { get; init; }
 
     /// <summary>The lister of the cluster's keys, for jobs that call <c>KEYS</c> or <c>SCAN</c>.</summary>
     public KeyLister Lister { get; init; } = null!;

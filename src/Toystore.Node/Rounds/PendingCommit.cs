@@ -106,7 +106,7 @@ internal sealed class PendingCommit(Authority authority, Deadline deadline)
 
     private void Announce()
     {
-        _messages?.ForEach(Parts.Publish);
+        _messages?.ForEach(Parts.Publisher.Send);
         foreach (var (key, name) in CollectionsMarshal.AsSpan(_events))
         {
             Parts.Streams.Announce(key, name);

@@ -64,6 +64,9 @@ internal sealed record Site(string Chunk, int Line)
     /// <summary>The name by which a function is called here; null if it has none.</summary>
     public string? Callee { get; init; }
 
+    /// <summary>True for a call that is a statement, so that its results are dropped. Only the parser sets it.</summary>
+    public bool IsStatement { get; set; }
+
     /// <summary>True for a call with a colon, whose first argument the script has not written.</summary>
     public bool IsMethod { get; init; }
 

@@ -238,6 +238,7 @@ internal sealed partial class Parser
         var first = ParseSuffixed();
         if (first is Expression.Call call)
         {
+            call.Site.IsStatement = true;
             return new Statement.Call(call);
         }
 

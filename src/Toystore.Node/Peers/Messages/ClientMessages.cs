@@ -27,7 +27,8 @@ internal abstract partial record PeerRequest
 
     /// <summary>
     /// Asks how many listen to each of these channels at the receiver; without <paramref name="Names"/>, to each that matches the pattern.
-    /// Answered by <see cref="PeerReply.Channels"/>.
+    /// With names, any pattern asks to count those too who listen by a pattern; 0.7.0 does not. Answered by
+    /// <see cref="PeerReply.Channels"/>.
     /// </summary>
     public sealed record AskChannels(ChannelKind Kind, ReadOnlyMemory<byte> Pattern, IReadOnlyList<ReadOnlyMemory<byte>> Names)
         : PeerRequest

@@ -1,9 +1,11 @@
 using System.Text;
 using Toystore.Commands;
+using Toystore.Core;
 using Toystore.Core.Bytes;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Publishing;
 using Toystore.Simulation.Worlds;
+using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Publishing;
@@ -138,6 +140,71 @@ public sealed class PublisherTests
             Assert.InRange(cluster.Time.GetElapsedTime(began).TotalMilliseconds, 0, 10);
             Assert.Equal(5, cluster.Fabric.Sent.Count(static sent => sent.Request is PeerRequest.Scripts { Action: ScriptAction.Load }));
         });
+
+    [Theory]
+    [InlineData("return redis.call('publish', 'news', 'x')", "3")]
+    [InlineData("return {redis.call('spublish', 'news', 'x'), redis.pcall('publish', 'other', 'x')}", "[1 0]")]
+    [InlineData("local function send() return redis.call('publish', 'news', 'x') end send() return send()", "3")]
+    [InlineData("local n = 0 for i = 1, 2500 do n = n + redis.call('publish', 'n' .. i, 'x') end return n", "2500")]
+    public void PUBLISH_in_a_script_counts_the_listeners_of_all_members(string script, string reply) =>
+        RunWithListeners(async (cluster, _) => Assert.Equal(reply, await EvalAsync(cluster, script)));
+
+    [Fact]
+    public void PUBLISH_in_a_transaction_counts_the_listeners_of_all_members() =>
+        RunWithListeners(async (cluster, _) => Assert.Equal("[1 3]", await cluster.ExecAsync(0, "incr k", "publish news x")));
+
+    [Fact]
+    public void A_script_that_publishes_while_somebody_listens_writes_and_sends_everything_once() =>
+        RunWithListeners(
+            async (cluster, listener) =>
+            {
+                const string Script =
+                    "for i = 1, 50 do if redis.call('publish', 'news', i) == 0 then break end end return redis.call('incr', KEYS[1])";
+                Assert.Equal("1", await EvalAsync(cluster, Script));
+                await cluster.PassAsync(50);
+                Assert.Equal(Enumerable.Range(1, 50).Select(static number => $"news {number}"), listener.Taken);
+            }
+        );
+
+    [Fact]
+    public void A_script_that_ignores_the_count_asks_nobody_for_it() =>
+        RunWithListeners(
+            async (cluster, listener) =>
+            {
+                await EvalAsync(cluster, "local call = redis.call call('publish', 'news', call('incr', KEYS[1]))");
+                await cluster.PassAsync(50);
+                Assert.Equal(["news 1"], listener.Taken);
+                Assert.DoesNotContain(cluster.Fabric.Sent, static sent => sent.Request is PeerRequest.AskChannels);
+            }
+        );
+
+    [Fact]
+    public void A_silent_member_does_not_fail_a_script_that_counts_listeners() =>
+        RunWithListeners(
+            async (cluster, _) =>
+            {
+                var owners = cluster.OwnersOf("k");
+                cluster.Link(owners[0], owners[2]).Rule = static _ => Passage.LoseRequest;
+                var began = cluster.Time.GetTimestamp();
+                Assert.Equal("2", await EvalAsync(cluster, "return redis.call('publish', 'news', 'x')"));
+                Assert.InRange(cluster.Time.GetElapsedTime(began).TotalSeconds, 0, 1);
+            }
+        );
+
+    // Each member has one listener that gets "news". The scenario is given that of the first member.
+    private static void RunWithListeners(Func<TestCluster, Listener, Task> scenario) =>
+        TestCluster.Run(new ClusterShape { Level = ClusterLevel.Newest }, cluster =>
+        {
+            var listener = new Listener();
+            cluster.Nodes[0].Listeners.Add(ChannelKind.Channel, Bytes("news"), listener);
+            cluster.Nodes[1].Listeners.Add(ChannelKind.Channel, Bytes("news"), new Listener());
+            cluster.Nodes[2].Listeners.Add(ChannelKind.Pattern, Bytes("n*"), new Listener());
+            cluster.Nodes[2].Listeners.Add(ChannelKind.Shard, Bytes("news"), new Listener());
+            return scenario(cluster, listener);
+        });
+
+    private static async Task<string> EvalAsync(TestCluster cluster, string script) =>
+        Asking.Text(await cluster.Nodes[cluster.OwnersOf("k")[0]].Engine.Commands.RunAsync(Words.Of("eval", script, 1, "k")));
 
     private static ReadOnlyMemory<byte> Bytes(string text) => Encoding.UTF8.GetBytes(text);
 
