@@ -80,7 +80,7 @@ internal static class BitCommands
         var old = keys.Bytes(request.Key(1)).Span;
         var bytes = Grown(keys, old, offset + 1);
         Write(bytes, offset, request.Word(3)[0] == '1');
-        keys.Rewrite(request.Key(1), bytes);
+        keys.RewriteIfChanged(request.Key(1), bytes);
         return Reply.Of(IsSet(old, offset));
     }
 

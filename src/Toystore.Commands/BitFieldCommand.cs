@@ -68,7 +68,7 @@ internal static class BitFieldCommand
         // The string grows to the last field that is written, even if that write fails.
         var bytes = BitCommands.Grown(keys, old.Span, bits);
         var reply = Reply.Of(operations.Select(each => Apply(each, bytes)));
-        keys.Rewrite(request.Key(1), bytes);
+        keys.RewriteIfChanged(request.Key(1), bytes);
         return reply;
     }
 

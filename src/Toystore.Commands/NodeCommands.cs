@@ -58,7 +58,7 @@ internal static class NodeCommands
             .. (
                 (StoreCommand[])
                     [
-                        Reads(Version, 2, VersionOf) with
+                        Reads(Version, 2, Watch) with
                         {
                             IsAtomic = static _ => true,
                         },
@@ -162,6 +162,12 @@ internal static class NodeCommands
             KeyFirst = 0,
             KeyLast = 0,
         };
+
+    private static Reply Watch(Keyspace keys, Words request)
+    {
+        keys.Watched?.Add(keys[request.Key(1)].Version);
+        return VersionOf(keys, request);
+    }
 
     private static Reply VersionOf(Keyspace keys, Words request) => Reply.Of(keys[request.Key(1)].Version);
 

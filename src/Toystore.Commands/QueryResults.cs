@@ -11,6 +11,8 @@ namespace Toystore.Commands;
 internal sealed class QueryResults(long bytesMax)
 {
     private const int ChannelsOfQueryMax = 1000;
+    private const int ElementsOfQueryMax = 1000;
+    private const int OwnerQueriesMax = 16;
 
     private readonly ReplyLimit _memory = new(bytesMax);
     private readonly List<KeyListing> _listings = [];
@@ -19,6 +21,7 @@ internal sealed class QueryResults(long bytesMax)
     private readonly HashSet<string> _audited = [];
     private readonly Dictionary<ChannelName, long> _receivers = [];
     private readonly HashSet<ChannelName> _uncounted = []; // in the present run
+    private readonly Dictionary<(Key Key, long Version, string Names), bool> _onAllOwners = [];
     private Query.Counts? _counts;
 
     /// <summary>Prepares for a run that begins with these open keys.</summary>
@@ -92,6 +95,25 @@ internal sealed class QueryResults(long bytesMax)
         }
     }
 
+    /// <summary>Returns the result of a query of the owners; false if the job has had too many, or this one is too large.</summary>
+    public bool AreOnAllOwners(Query.Owners query)
+    {
+        if (query.Elements.Count > ElementsOfQueryMax)
+        {
+            return false;
+        }
+
+        if (!_onAllOwners.TryGetValue(NameOf(query), out var areThere) && _onAllOwners.Count < OwnerQueriesMax)
+        {
+            throw Need(query);
+        }
+
+        return areThere;
+    }
+
+    /// <summary>Keeps a query with its result.</summary>
+    public void Add(Query.Owners query, bool areOnAll) => _onAllOwners[NameOf(query)] = areOnAll;
+
     /// <summary>Keeps the number of a channel's receivers.</summary>
     public void Add(ChannelName channel, long receivers) => _receivers[channel] = receivers;
 
@@ -113,8 +135,13 @@ internal sealed class QueryResults(long bytesMax)
     /// <summary>Returns the exception that ends the run until a query has its result.</summary>
     public QueryNeededException Need(Query query) => new(query, this);
 
-    private static string TextOf(WordList request) =>
-        $"{request.Database} {string.Join(' ', request.All.Select(static word => Convert.ToBase64String(word.Span)))}";
+    private static (Key, long, string) NameOf(Query.Owners query) =>
+        (query.Key.Key, query.Key.Version, TextOf(query.Elements.Select(static element => element.Name)));
+
+    private static string TextOf(WordList request) => $"{request.Database} {TextOf(request.All)}";
+
+    private static string TextOf(IEnumerable<ReadOnlyMemory<byte>> words) =>
+        string.Join(' ', words.Select(static word => Convert.ToBase64String(word.Span)));
 }
 
 /// <summary>The name of a channel, as text with a character for each byte.</summary>
@@ -143,6 +170,9 @@ internal abstract record Query
 
     /// <summary>Counts the clients that get a message to each of some channels.</summary>
     public sealed record Receivers(IReadOnlyList<ChannelName> Channels) : Query;
+
+    /// <summary>Finds out whether no owner has a removal of some elements that the leader lacks.</summary>
+    public sealed record Owners(OpenKey Key, IReadOnlyList<Element> Elements) : Query;
 
     /// <summary>Writes a command to the audit log.</summary>
     public sealed record Audit(string Command) : Query;

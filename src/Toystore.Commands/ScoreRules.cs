@@ -49,13 +49,22 @@ internal readonly record struct ScoreRules(
     public Reply Apply(Keyspace keys, Key key, ReadOnlySpan<(ReadOnlyMemory<byte> Name, double Score)> members)
     {
         var set = OnlyUpdates ? keys.Find(key, KeyType.SortedSet) : keys.FindOrCreate(key, KeyType.SortedSet);
+        if (!DependsOnOldScore && keys.IsWatched(set!) && keys.MaySkipWrite(set!, WithSameScores(set!, members)))
+        {
+            return Reply.Zero;
+        }
+
         var (counted, written) = (0, default(double?));
         foreach (var (name, given) in members)
         {
             var old = set?.Find(name.Span)?.Score;
             if (NewScore(old, given) is { } score)
             {
-                Put(set!, name.Span, score);
+                if (score != old || !DependsOnOldScore)
+                {
+                    Put(set!, name.Span, score);
+                }
+
                 counted += old is null || (CountsChanges && old != score) ? 1 : 0;
                 written = score;
             }
@@ -65,6 +74,9 @@ internal readonly record struct ScoreRules(
             : written is { } sum ? new Reply.Double(sum)
             : Reply.Null.Instance;
     }
+
+    private static List<Element?> WithSameScores(Collection set, ReadOnlySpan<(ReadOnlyMemory<byte> Name, double Score)> members) =>
+        [.. members.ToArray().Select(member => set.Find(member.Name.Span) is { } found && found.Score == member.Score ? found : null)];
 
     private ScoreRules? With(Words request, int index) =>
         request.Is(index, "NX"u8) ? this with { OnlyAdds = true }

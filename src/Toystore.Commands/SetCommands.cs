@@ -62,6 +62,11 @@ internal static class SetCommands
     private static Reply Add(Keyspace keys, Words request)
     {
         var (set, added) = (keys.FindOrCreate(request.Key(1), KeyType.Set), 0);
+        if (keys.IsWatched(set) && keys.MaySkipWrite(set, MembersOf(set, request)))
+        {
+            return Reply.Zero;
+        }
+
         for (var index = 2; index < request.Count; index++)
         {
             added += set.Put(request.Word(index)) ? 1 : 0;
@@ -69,6 +74,9 @@ internal static class SetCommands
 
         return Reply.Of(added);
     }
+
+    private static List<Element?> MembersOf(Collection set, Words request) =>
+        [.. Enumerable.Range(2, request.Count - 2).Select(index => set.Find(request.Word(index)))];
 
     private static Reply HasEach(Keyspace keys, Words request)
     {
@@ -109,12 +117,15 @@ internal static class SetCommands
             return Reply.Zero;
         }
 
-        var isSame = keys.Find(request.Key(2), KeyType.Set) == source;
+        var target = keys.Find(request.Key(2), KeyType.Set);
         var isThere = source.Find(request.Word(3)) is not null;
-        if (isThere && !isSame)
+        if (isThere && target != source)
         {
             source.Remove(request.Word(3));
-            keys.FindOrCreate(request.Key(2), KeyType.Set).Put(request.Word(3));
+            if (target?.Find(request.Word(3)) is null)
+            {
+                keys.FindOrCreate(request.Key(2), KeyType.Set).Put(request.Word(3));
+            }
         }
 
         return Reply.Of(isThere);
@@ -166,6 +177,12 @@ internal static class SetCommands
 
     private static Reply Store(Keyspace keys, Words request, List<Element> members)
     {
+        if (members.Count == 0)
+        {
+            keys.Delete(request.Key(1));
+            return Reply.Zero;
+        }
+
         var target = keys.Create(request.Key(1), KeyType.Set);
         members.ForEach(member => target.Put(member.Name.Span));
         return Reply.Of(members.Count);

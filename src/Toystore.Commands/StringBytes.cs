@@ -13,4 +13,13 @@ internal static class StringBytes
     /// <exception cref="CommandException">The key has another type, or the string is too long.</exception>
     public static void Rewrite(this Keyspace keys, Key key, byte[] bytes) =>
         keys.SetString(key, keys.String(key) is { } old ? old with { Bytes = bytes } : new Value(bytes));
+
+    /// <summary>Does the same as <see cref="Rewrite"/>, but writes nothing if the key has these bytes, which must not be empty.</summary>
+    public static void RewriteIfChanged(this Keyspace keys, Key key, byte[] bytes)
+    {
+        if (!keys.Bytes(key).Span.SequenceEqual(bytes))
+        {
+            keys.Rewrite(key, bytes);
+        }
+    }
 }

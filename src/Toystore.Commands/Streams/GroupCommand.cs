@@ -81,10 +81,13 @@ internal static class GroupCommand
             return new Reply.Error(GroupErrors.WrongOptions(request));
         }
 
-        group.MoveTo(
-            request.Is(4, "$"u8) ? group.Stream.LastId : StreamId.ParseBound(request.Word(4)),
-            Math.Min(entriesRead, group.Stream.Added)
-        );
+        var id = request.Is(4, "$"u8) ? group.Stream.LastId : StreamId.ParseBound(request.Word(4));
+        entriesRead = Math.Min(entriesRead, group.Stream.Added);
+        if (id != group.LastDeliveredId || entriesRead != group.EntriesRead || !keys.IsWatched(group.Stream.Elements))
+        {
+            group.MoveTo(id, entriesRead);
+        }
+
         return Reply.Ok;
     }
 

@@ -158,7 +158,12 @@ internal static class StreamCommands
             return new Reply.Error("ERR The entries_added specified in XSETID is smaller than the target stream length");
         }
 
-        stream.SetFigures(id, maxDeleted == StreamId.Min ? stream.MaxDeletedId : maxDeleted, added ?? stream.Added);
+        var figures = (Last: id, MaxDeleted: maxDeleted == StreamId.Min ? stream.MaxDeletedId : maxDeleted, Added: added ?? stream.Added);
+        if (figures != (stream.LastId, stream.MaxDeletedId, stream.Added) || !keys.IsWatched(stream.Elements))
+        {
+            stream.SetFigures(figures.Last, figures.MaxDeleted, figures.Added);
+        }
+
         return Reply.Ok;
     }
 

@@ -34,6 +34,7 @@ internal readonly struct JobExecution(Authority authority, Keyspace keys, JobCha
             keys.UseResults(results);
             keys.SpansSlots = authority.LetsSpanSlots(job);
             keys.Regions = RegionsFor(job);
+            keys.Watched = authority.Parts.Watched;
             foreach (var key in foreign)
             {
                 keys.Open(key);

@@ -1,7 +1,10 @@
 using System.Diagnostics;
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Core.Versions;
 using Toystore.Node.Jobs;
+using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Rounds;
@@ -55,6 +58,9 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until, Que
                 case Query.Receivers(var channels):
                     await CountReceiversAsync(channels);
                     return null;
+                case Query.Owners owners:
+                    results.Add(owners, await AreOnAllOwnersAsync(owners));
+                    return null;
                 case Query.Audit audit:
                     var isLogged = await InTimeAsync(parts.AuditAsync(job.User, audit.Command).AsTask());
                     results.Add(audit);
@@ -85,6 +91,34 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until, Que
         }
 
         Task WaitAsync(Task answers) => Alarm.EndsBeforeAsync(answers, giveUpAt, parts.Coordination.Wheel).AsTask();
+    }
+
+    // False in any doubt. A read sees one group of owners, so it cannot tell with regions or during a move.
+    private async Task<bool> AreOnAllOwnersAsync(Query.Owners query)
+    {
+        var (cluster, slot) = (parts.Coordination.Cluster.Now, Slot.Of(query.Key.Key));
+        var owners = cluster.Ring.AllOwners(slot).ToArray();
+        if (
+            query.Key is not StoredKey { Certainty: Certainty.Strict, IsPartial: false } key
+            || !cluster.Topology.Regions.IsEmpty
+            || cluster.Ring.StageOf(slot) != MoveStage.Settled
+            || !owners.All(owner => parts.Coordination.Reaches(cluster, owner))
+        )
+        {
+            return false;
+        }
+
+        var giveUpAt = BriefDeadline();
+        var records = key.Cached is { } cached
+            ? query.Elements.Select(key.Overlay.RecordOf).OfType<Element>().Select(cached.Records.KeyOf)
+            : [];
+        var merged = await Task.WhenAll(records.Prepend(key.Key).Select(ReadAsync));
+        return merged[0]?.Digest == key.Record.Digest && merged.Skip(1).All(static record => record?.Has(ValueKind.Element) == true);
+
+        async Task<Container?> ReadAsync(Key record) =>
+            (
+                await parts.Coordinator.Reader.ReadAsync(cluster, record, owners.Length, sloppy: false, giveUpAt, CancellationToken.None)
+            ).Container;
     }
 
     // The end of a query that the job can do without.

@@ -34,6 +34,9 @@ internal sealed record LeaderParts(
     /// <summary>The snapshots that backups read.</summary>
     public SlotSnapshots Snapshots { get; } = new(Limits.CollectionBytesMax, Coordination.Random, Coordination.Time);
 
+    /// <inheritdoc cref="WatchedVersions"/>
+    public WatchedVersions Watched { get; } = new();
+
     /// <summary>The memory for the keys that one slot has open in a round, in bytes.</summary>
     public required long OpenBytesMax { get; init; }
 
