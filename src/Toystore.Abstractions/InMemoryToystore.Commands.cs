@@ -17,7 +17,13 @@ internal interface IInMemoryCommands
 /// <param name="Outcome">The outcome.</param>
 /// <param name="Again">For a blocking command that found nothing, the request to run after the next write; null otherwise.</param>
 /// <param name="Wait">The timeout of that command.</param>
-internal sealed record InMemoryAttempt(CommandOutcome Outcome, CommandRequest? Again = null, TimeSpan Wait = default);
+/// <param name="ReadyIn">The time after which that command has a reply without any write; null for never.</param>
+internal sealed record InMemoryAttempt(
+    CommandOutcome Outcome,
+    CommandRequest? Again = null,
+    TimeSpan Wait = default,
+    TimeSpan? ReadyIn = null
+);
 
 /// <content>Commands and channels.</content>
 public sealed partial class InMemoryToystore
@@ -49,7 +55,7 @@ public sealed partial class InMemoryToystore
         for (var began = _time.GetTimestamp(); ; )
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var (outcome, again, wait) = RunOnce(request, out var written);
+            var (outcome, again, wait, readyIn) = RunOnce(request, out var written);
             var left = (wait > KeyCommand.WaitMax ? KeyCommand.WaitMax : wait) - _time.GetElapsedTime(began);
             if (again is null || left <= TimeSpan.Zero)
             {
@@ -57,7 +63,7 @@ public sealed partial class InMemoryToystore
             }
 
             request = again;
-            await Task.WhenAny(written.WaitAsync(left, _time, cancellationToken));
+            await Task.WhenAny(written.WaitAsync(readyIn < left ? readyIn.Value : left, _time, cancellationToken));
         }
     }
 

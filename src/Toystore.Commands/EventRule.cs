@@ -1,3 +1,5 @@
+using Toystore.Commands.Streams;
+
 namespace Toystore.Commands;
 
 /// <summary>The rule by which a command names its changes in keyspace notifications. It is part of the command's row.</summary>
@@ -46,6 +48,14 @@ internal sealed record EventRule(Func<ChangedKey, string?> NameOf)
 
     /// <summary>The events of <c>XADD</c>.</summary>
     public static EventRule AddsEntry { get; } = Named("xadd") with { SecondOf = static key => key.HasLostElements ? "xtrim" : null };
+
+    /// <summary>The events of a command that creates its consumer if that is new.</summary>
+    public static EventRule CreatesConsumer { get; } =
+        new(static key =>
+            key.Changes.Any(static change => change is Change.OfElement { Before: null, After.NameSpan: [StoredBytes.Consumer, ..] })
+                ? "xgroup-createconsumer"
+                : null
+        );
 
     /// <summary>The events of a command that adds to a collection of any type.</summary>
     public static EventRule AddsElements { get; } = ByType("hset", "sadd", "zadd", "rpush", "xadd");

@@ -42,7 +42,7 @@ internal sealed class InMemoryCommands(InMemoryToystore store) : IInMemoryComman
             }
 
             var again = request with { Commands = [new ToystoreCommand(words.Text(0), [.. words.Kept().All.Skip(1)])] };
-            return new InMemoryAttempt(outcome, again, time > TimeSpan.Zero ? time : TimeSpan.MaxValue);
+            return new InMemoryAttempt(outcome, again, time > TimeSpan.Zero ? time : TimeSpan.MaxValue, ReadyIn(words));
         }
         catch (CommandException problem)
         {
@@ -70,6 +70,18 @@ internal sealed class InMemoryCommands(InMemoryToystore store) : IInMemoryComman
                 yield return key;
             }
         }
+    }
+
+    private TimeSpan? ReadyIn(Words request)
+    {
+        if (request.Command!.FindAwaited?.Invoke(request) is not { Group: not null })
+        {
+            return null;
+        }
+
+        var options = Streams.ReadOptions.Of(request);
+        return KeysOf(request)
+            .Min(stream => Streams.ReadCommands.ReadyIn(Run(Streams.ReadCommands.ToAskReadiness(request, options, stream))));
     }
 
     private Reply Run(Words request) => Run([request], keys => keys.Run(request));

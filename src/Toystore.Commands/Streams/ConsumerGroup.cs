@@ -9,6 +9,13 @@ internal sealed class ConsumerGroup
     /// <summary>The value of <see cref="EntriesRead"/> that stands for an unknown number.</summary>
     public const long Unknown = -1;
 
+    /// <summary>The time of activity of a consumer that has never been given an entry.</summary>
+    public const long NeverActive = -1;
+
+    // A consumer that keeps finding nothing is written at most so often. A write would abort the WATCH of its stream.
+    private const long SeenEveryMs = 100;
+    private const long WatchedSeenEveryMs = 3000;
+
     private readonly byte[] _ownName;
     private readonly byte[] _consumerPrefix;
     private readonly byte[] _pendingPrefix;
@@ -75,24 +82,36 @@ internal sealed class ConsumerGroup
     public void MoveTo(StreamId lastDeliveredId, long entriesRead) =>
         Elements.Put(_ownName, [.. lastDeliveredId.Stored, .. StoredBytes.Of(entriesRead)]);
 
-    /// <summary>Reads one of <see cref="Consumers"/>.</summary>
-    public (ReadOnlyMemory<byte> Name, long SeenAtMs) ConsumerOf(Element element) =>
-        (element.Name[_consumerPrefix.Length..], StoredBytes.NumberAt(element.Value.Span, 0));
+    /// <summary>Reads one of <see cref="Consumers"/>. A single time stands for both.</summary>
+    public (ReadOnlyMemory<byte> Name, long SeenAtMs, long ActiveAtMs) ConsumerOf(Element element) =>
+        (
+            element.Name[_consumerPrefix.Length..],
+            StoredBytes.NumberAt(element.Value.Span, 0),
+            StoredBytes.NumberAt(element.Value.Span, element.Value.Length > StoredBytes.NumberBytes ? StoredBytes.NumberBytes : 0)
+        );
 
     /// <summary>True if the group has a consumer of this name.</summary>
     public bool Has(ReadOnlyMemory<byte> consumer) => Elements.Find([.. _consumerPrefix, .. consumer.Span]) is not null;
 
-    /// <summary>Notes when a consumer was seen, and creates it if it is new.</summary>
-    public void See(ReadOnlyMemory<byte> consumer, long nowMs) =>
+    /// <summary>Notes that a consumer is given entries, and creates it if it is new.</summary>
+    public void NoteActive(ReadOnlyMemory<byte> consumer, long nowMs) =>
         Elements.Put([.. _consumerPrefix, .. consumer.Span], StoredBytes.Of(nowMs));
 
-    /// <summary>Creates a consumer if it is new, and writes nothing otherwise.</summary>
-    public void Meet(ReadOnlyMemory<byte> consumer, long nowMs)
+    /// <summary>Notes that a consumer has asked for entries, and creates it if it is new. Writes nothing if it was seen just now.</summary>
+    public void NoteSeen(Keyspace keys, ReadOnlyMemory<byte> consumer)
     {
-        if (!Has(consumer))
+        byte[] name = [.. _consumerPrefix, .. consumer.Span];
+        var (nowMs, activeAtMs) = (keys.Now.ToUnixTimeMilliseconds(), NeverActive);
+        if (Elements.Find(name) is { } known)
         {
-            See(consumer, nowMs);
+            (_, var seenAtMs, activeAtMs) = ConsumerOf(known);
+            if (seenAtMs > nowMs - (keys.IsWatched(Elements) ? WatchedSeenEveryMs : SeenEveryMs))
+            {
+                return;
+            }
         }
+
+        Elements.Put(name, [.. StoredBytes.Of(nowMs), .. StoredBytes.Of(activeAtMs)]);
     }
 
     /// <summary>Removes a consumer with its pending entries, and returns their number.</summary>

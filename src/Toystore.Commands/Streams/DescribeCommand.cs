@@ -75,18 +75,15 @@ internal static class DescribeCommand
             ("name", new Reply.Bulk(group.Name)),
             .. ProgressOf(group, counts),
             .. Listing(group.Pending, namesConsumer: true),
-            (
-                "consumers",
-                Reply.Of(group.Consumers.Walk().Select(group.ConsumerOf).Select(consumer => Of(consumer.Name, consumer.SeenAtMs)))
-            ),
+            ("consumers", Reply.Of(group.Consumers.Walk().Select(group.ConsumerOf).Select(Of))),
         ]);
 
-        Reply Of(ReadOnlyMemory<byte> consumer, long seenAtMs) =>
+        Reply Of((ReadOnlyMemory<byte> Name, long SeenAtMs, long ActiveAtMs) consumer) =>
             MapOf([
-                ("name", new Reply.Bulk(consumer)),
-                ("seen-time", Reply.Of(seenAtMs)),
-                ("active-time", Reply.Of(seenAtMs)),
-                .. Listing(group.PendingOf(consumer), namesConsumer: false),
+                ("name", new Reply.Bulk(consumer.Name)),
+                ("seen-time", Reply.Of(consumer.SeenAtMs)),
+                ("active-time", Reply.Of(consumer.ActiveAtMs)),
+                .. Listing(group.PendingOf(consumer.Name), namesConsumer: false),
             ]);
 
         (string, Reply)[] Listing(ElementRange pending, bool namesConsumer) =>
@@ -131,13 +128,14 @@ internal static class DescribeCommand
         var found = ConsumerGroup.Find(StreamOf(keys, request), request[3]) ?? throw new CommandException(GroupErrors.NoGroup(request));
         return Reply.Of(
             from consumer in found.Consumers.Walk().Select(found.ConsumerOf)
-            let idle = Reply.Of(Math.Max(0, keys.Now.ToUnixTimeMilliseconds() - consumer.SeenAtMs))
             select MapOf(
                 ("name", new Reply.Bulk(consumer.Name)),
                 ("pending", Reply.Of(found.PendingOf(consumer.Name).Count)),
-                ("idle", idle),
-                ("inactive", idle) // a read that finds nothing writes nothing, so the two times are one
+                ("idle", Since(consumer.SeenAtMs)),
+                ("inactive", consumer.ActiveAtMs == ConsumerGroup.NeverActive ? Reply.Of(-1) : Since(consumer.ActiveAtMs))
             )
         );
+
+        Reply Since(long momentMs) => Reply.Of(Math.Max(0, keys.Now.ToUnixTimeMilliseconds() - momentMs));
     }
 }

@@ -106,7 +106,7 @@ internal static class GroupCommand
             return Reply.Zero;
         }
 
-        group.See(request[4], keys.Now.ToUnixTimeMilliseconds());
+        group.NoteSeen(keys, request[4]);
         return Reply.One;
     }
 }

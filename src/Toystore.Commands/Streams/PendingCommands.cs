@@ -13,8 +13,8 @@ internal static class PendingCommands
     public static IEnumerable<StoreCommand> All =>
         [
             Atomic("xack", -4, Acknowledge),
-            Atomic("xclaim", -6, Claim),
-            Atomic("xautoclaim", -6, ClaimIdle),
+            Atomic("xclaim", -6, Claim).Announces(EventRule.CreatesConsumer),
+            Atomic("xautoclaim", -6, ClaimIdle).Announces(EventRule.CreatesConsumer),
             Reads("xpending", -3, static (keys, request) => request.Count == 3 ? Summarize(GroupOf(keys, request)) : List(keys, request))
                 .Costs(static (keys, request) => request.Count == 3 || request.Is(3, "IDLE"u8) ? CommandCosts.WholeKeys(keys, request) : 0),
         ];
@@ -119,7 +119,7 @@ internal static class PendingCommands
             group.MoveTo(lastId, group.EntriesRead);
         }
 
-        group.Meet(request[3], nowMs);
+        group.NoteSeen(keys, request[3]);
         ids.ForEach(id => claims.Try(id, isForced));
         return new Reply.Array(claims.Claimed);
 
@@ -148,7 +148,7 @@ internal static class PendingCommands
 
         var group = GroupOf(keys, request);
         var claims = new Claims(group, request[3], idleMsMin, keys.Now.ToUnixTimeMilliseconds()) { ReturnsIds = returnsIds };
-        group.Meet(request[3], keys.Now.ToUnixTimeMilliseconds());
+        group.NoteSeen(keys, request[3]);
         var next = NextPending(first);
         for (var looks = count * LooksPerClaim; looks > 0 && count > 0 && next is { } id; looks--)
         {
@@ -197,7 +197,7 @@ internal static class PendingCommands
 
             if (Claimed.Count == 0)
             {
-                group.See(consumer, nowMs);
+                group.NoteActive(consumer, nowMs);
             }
 
             var before = pending?.Deliveries ?? 1;

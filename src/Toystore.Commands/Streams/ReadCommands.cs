@@ -1,3 +1,4 @@
+using Toystore.Core;
 using static Toystore.Commands.StoreCommand;
 
 namespace Toystore.Commands.Streams;
@@ -5,8 +6,10 @@ namespace Toystore.Commands.Streams;
 /// <summary>The commands <c>XREAD</c> and <c>XREADGROUP</c>, which read several streams and may wait for entries.</summary>
 internal static class ReadCommands
 {
-    // The command "toy.lastid key [group]" of nodes returns what $ stands for, or the error that reading the key would give.
+    // The command "toy.lastid key [group [min-idle-time]]" of nodes returns what $ stands for, or the error that reading the key would
+    // give. The last argument asks for an array, which also has the time for ReadyIn. A leader of 0.7.0 ignores it.
     private const string LastId = "toy.lastid";
+    private const long ReadyInMsMax = 86_400_000; // within the range of any timer; a reader that wakes early asks again
 
     public static IEnumerable<StoreCommand> All =>
         [
@@ -14,7 +17,7 @@ internal static class ReadCommands
             {
                 BeforeWaitingAsync = WithFixedIdsAsync,
             },
-            OfSeveral(Atomic("xreadgroup", -7, Read)),
+            OfSeveral(Atomic("xreadgroup", -7, Read)).Announces(EventRule.CreatesConsumer),
             Reads(LastId, -2, LastIdOf) with
             {
                 Users = CommandUsers.Nodes,
@@ -59,6 +62,16 @@ internal static class ReadCommands
         return ReplyOf(found);
     }
 
+    /// <summary>Returns the read that tells when a stream of an <c>XREADGROUP</c> gives it a reply without being written.</summary>
+    public static Words ToAskReadiness(Words request, ReadOptions options, Key stream) =>
+        Words.Of(LastId, stream, request[options.Group], options.ClaimsAfterMs ?? -1);
+
+    /// <summary>
+    /// Returns the time after which the stream expires, or a pending entry can be claimed, from the reply to <see cref="ToAskReadiness"/>.
+    /// Null for never, and for an error.
+    /// </summary>
+    public static TimeSpan? ReadyIn(Reply reply) => reply is Reply.Array([_, Reply.Integer(var ms)]) ? TimeSpan.FromMilliseconds(ms) : null;
+
     private static StoreCommand OfSeveral(StoreCommand command) =>
         command with
         {
@@ -77,7 +90,8 @@ internal static class ReadCommands
         {
             var options = ReadOptions.Of(request);
             return options.Group == 0 ? new Awaited(options.Keys)
-                : options.Keys.All(key => options.IdOf(request, key) is null) ? new Awaited(options.Keys, request.Text(options.Group))
+                : options.Keys.All(key => options.IdOf(request, key) is null)
+                    ? new Awaited(options.Keys, request.Text(options.Group), options.ClaimsAfterMs)
                 : new Awaited([]);
         }
         catch (CommandException)
@@ -133,7 +147,6 @@ internal static class ReadCommands
         ConsumerGroup.Find(stream, request[group])
         ?? throw new CommandException($"{GroupErrors.NoKeyOrGroup(request, key, group)} in XREADGROUP with GROUP option");
 
-    // A known consumer writes nothing if nothing is new: a write would wake the other consumers that wait, and theirs this one.
     private static List<Element> Deliver(
         Keyspace keys,
         ConsumerGroup group,
@@ -143,7 +156,6 @@ internal static class ReadCommands
         long nowMs
     )
     {
-        group.Meet(consumer, nowMs);
         var entries = group.Stream.After(
             group.LastDeliveredId,
             options.IsAcknowledged ? count : Math.Min(count, keys.DeliveriesMax(group.Stream.Elements))
@@ -152,11 +164,15 @@ internal static class ReadCommands
         {
             var ids = entries.ConvertAll(StoredStream.IdOf);
             group.MoveTo(ids[^1], new ReadCounts(group.Stream).After(group, ids));
-            group.See(consumer, nowMs);
+            group.NoteActive(consumer, nowMs);
             foreach (var id in options.IsAcknowledged ? [] : ids)
             {
                 group.Put(new PendingEntry(id, consumer, nowMs, Deliveries: 1));
             }
+        }
+        else
+        {
+            group.NoteSeen(keys, consumer);
         }
 
         return entries;
@@ -171,9 +187,8 @@ internal static class ReadCommands
         long nowMs
     )
     {
-        var idle = keys.Spending(group.Pending.Take(), looksEach: 1)
-            .Select(PendingEntry.Of)
-            .Where(pending => pending.IdleMs(nowMs) >= options.ClaimsAfterMs && group.Stream.Between(pending.Id, pending.Id).Count > 0)
+        var idle = PendingOf(keys, group)
+            .Where(pending => pending.IdleMs(nowMs) >= options.ClaimsAfterMs && HasEntry(group, pending))
             .OrderBy(static pending => pending.DeliveredAtMs)
             .Take(int.CreateSaturating(options.Count))
             .ToList();
@@ -191,7 +206,7 @@ internal static class ReadCommands
 
         if (idle.Count > 0)
         {
-            group.See(consumer, nowMs);
+            group.NoteActive(consumer, nowMs);
         }
 
         replies.AddRange(
@@ -203,6 +218,11 @@ internal static class ReadCommands
             Reply.Of([.. ((Reply.Array)group.Stream.ReplyOf(entry)).Items, Reply.Of(idleMs), Reply.Of(deliveries)]);
     }
 
+    private static IEnumerable<PendingEntry> PendingOf(Keyspace keys, ConsumerGroup group) =>
+        keys.Spending(group.Pending.Take(), looksEach: 1).Select(PendingEntry.Of);
+
+    private static bool HasEntry(ConsumerGroup group, PendingEntry pending) => group.Stream.Between(pending.Id, pending.Id).Count > 0;
+
     // Delivers a consumer's pending entries again. One that was deleted is its ID with a null.
     private static Reply.Array Repeat(
         Keyspace keys,
@@ -213,7 +233,7 @@ internal static class ReadCommands
         long nowMs
     )
     {
-        group.See(consumer, nowMs);
+        group.NoteSeen(keys, consumer);
         var replies = new List<Reply>();
         foreach (var pending in group.PendingOf(consumer, after.Next, StreamId.Max).Take(count).Select(PendingEntry.Of))
         {
@@ -234,7 +254,20 @@ internal static class ReadCommands
     private static Reply LastIdOf(Keyspace keys, Words request)
     {
         var stream = StoredStream.Find(keys, request.Key(1));
-        return ((request.Count > 2 ? GroupOf(stream, request, 1, 2).Stream : stream)?.LastId ?? StreamId.Min).ToReply();
+        var group = request.Count > 2 ? GroupOf(stream, request, 1, 2) : null;
+        var lastId = (stream?.LastId ?? StreamId.Min).ToReply();
+        return request.Count > 3 ? Reply.Of([lastId, ReadinessOf(keys, request.Key(1), group!, request.Integer(3))]) : lastId;
+    }
+
+    // Returns the milliseconds for ReadyIn, or a null. `claimsAfterMs` is negative for a read that does not claim.
+    private static Reply ReadinessOf(Keyspace keys, Key key, ConsumerGroup group, long claimsAfterMs)
+    {
+        var nowMs = keys.Now.ToUnixTimeMilliseconds();
+        var waits = (claimsAfterMs < 0 ? [] : PendingOf(keys, group))
+            .Where(pending => HasEntry(group, pending))
+            .Select(pending => (long?)(claimsAfterMs - pending.IdleMs(nowMs)))
+            .Append(keys[key].Content.ExpiresAt?.ToUnixTimeMilliseconds() - nowMs);
+        return waits.Min() is { } ms ? Reply.Of(Math.Clamp(ms, 0, ReadyInMsMax)) : Reply.Null.Instance;
     }
 
     // A request that waits is run again and again, but $ has to stay the ID that was the last when it came.

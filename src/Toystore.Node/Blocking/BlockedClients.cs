@@ -32,13 +32,15 @@ internal sealed class BlockedClients(
     /// <summary>Runs a job until it has a reply that is not a null. Returns a null if its time is up or its client has left.</summary>
     /// <param name="job">The job, of one blocking command.</param>
     /// <param name="run">Runs the job once.</param>
+    /// <param name="probe">The probe that the runs use; null for a command that only reads.</param>
     /// <param name="deadline">The end of the wait; null for none.</param>
     /// <param name="abandoned">Completes if the client has left, or has to be answered now.</param>
-    public async Task<Reply> WaitAsync(Job job, Func<ValueTask<Reply>> run, Deadline? deadline, Task abandoned)
+    public async Task<Reply> WaitAsync(Job job, Func<ValueTask<Reply>> run, ElementProbe? probe, Deadline? deadline, Task abandoned)
     {
-        var (keys, group) = AwaitedBy(job);
+        var (keys, group, claimsAfterMs) = AwaitedBy(job);
         var command = new BlockedCommand(run, () => keys.Exists(HasSilentLeader), abandoned, time);
-        var places = keys.ConvertAll(key => Join(key, new QueueKind(job.IsWrite, group), command));
+        var places = keys.ConvertAll(key => Join(key, new QueueKind(job.IsWrite, group, claimsAfterMs), command));
+        probe?.WillBeReady += (key, delay) => places[keys.IndexOf(key)].Queue.WakeAfter(delay);
         try
         {
             var earlier = abandoned.IsCompleted ? [] : places.ConvertAll(static place => place.Queue.ServeEarlierAsync());
@@ -53,6 +55,7 @@ internal sealed class BlockedClients(
             {
                 var waiting = command.WaitAsync(deadline);
                 places.ForEach(place => BeginToPoll(place.Watched));
+                await (probe?.NoteConsumerAsync() ?? Task.CompletedTask); // only once: the write wakes the other consumers
                 await waiting;
             }
 
@@ -64,8 +67,8 @@ internal sealed class BlockedClients(
         }
     }
 
-    /// <summary>Returns the keys and the consumer group that a job waits for; no keys if it has a reply or an error at once.</summary>
-    public static (List<Key> Keys, string? Group) AwaitedBy(Job job)
+    /// <summary>Returns what a job waits for (see <see cref="Awaited"/>); no keys if it has a reply or an error at once.</summary>
+    public static (List<Key> Keys, string? Group, long? ClaimsAfterMs) AwaitedBy(Job job)
     {
         var (request, command) = (job.Commands[0], Job.CommandOf(job.Commands[0]));
         var awaited = command.FindAwaited?.Invoke(request);
@@ -74,13 +77,13 @@ internal sealed class BlockedClients(
         {
             if (!request.TryKeyInPlace(index, out var key))
             {
-                return ([], null);
+                return ([], null, null);
             }
 
             keys.Add(key);
         }
 
-        return (keys.Count > 1 ? [.. keys.Distinct()] : keys, awaited?.Group);
+        return (keys.Count > 1 ? [.. keys.Distinct()] : keys, awaited?.Group, awaited?.ClaimsAfterMs);
     }
 
     private bool HasSilentLeader(Key key) => hasSilentLeader(Slot.Of(key));
@@ -174,7 +177,7 @@ internal sealed class BlockedClients(
         return null;
     }
 
-    private readonly record struct QueueKind(bool Takes, string? Group);
+    private readonly record struct QueueKind(bool Takes, string? Group, long? ClaimsAfterMs);
 
     private readonly record struct Place(WatchedKey Watched, QueueKind Kind, WaitQueue Queue, LinkedListNode<BlockedCommand> Node);
 

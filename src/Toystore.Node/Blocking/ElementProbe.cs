@@ -3,6 +3,7 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
 using Toystore.Node.Requests;
+using ReadCommands = Toystore.Commands.Streams.ReadCommands;
 using StreamOptions = Toystore.Commands.Streams.ReadOptions;
 
 namespace Toystore.Node.Blocking;
@@ -16,7 +17,10 @@ namespace Toystore.Node.Blocking;
 /// <param name="parts">The parts of the node.</param>
 internal sealed class ElementProbe(Job job, Func<Job, ValueTask<Reply>> run, CoordinationParts parts)
 {
-    private readonly (List<Key> Keys, string? Group) _awaited = BlockedClients.AwaitedBy(job);
+    private readonly (List<Key> Keys, string? Group, long? ClaimsAfterMs) _awaited = BlockedClients.AwaitedBy(job);
+
+    /// <summary>Raised for a stream that has nothing now, with the time after which it gives a reply without being written.</summary>
+    public event Action<Key, TimeSpan>? WillBeReady;
 
     private Words Request => job.Commands[0];
 
@@ -37,8 +41,11 @@ internal sealed class ElementProbe(Job job, Func<Job, ValueTask<Reply>> run, Coo
         return _awaited.Keys.Count > 0 && !(await Task.WhenAll(reads)).Contains(false);
     }
 
-    /// <summary>Creates the consumer of an <c>XREADGROUP</c>, which the command does even if it finds nothing.</summary>
-    public async Task CreateConsumerAsync()
+    /// <summary>
+    /// Notes that the consumer of an <c>XREADGROUP</c> was seen, or creates it, as the command does even if it finds nothing. A claim of
+    /// the ID that no entry has does only that.
+    /// </summary>
+    public async Task NoteConsumerAsync()
     {
         if (_awaited.Group is null)
         {
@@ -48,7 +55,7 @@ internal sealed class ElementProbe(Job job, Func<Job, ValueTask<Reply>> run, Coo
         var options = StreamOptions.Of(Request);
         foreach (var key in options.Keys)
         {
-            await RunAsync(Request.Derive("xgroup", "createconsumer", Request[key], Request[options.Group], Request[options.Group + 1]));
+            await RunAsync(Request.Derive("xclaim", Request[key], Request[options.Group], Request[options.Group + 1], 0, "0-0"));
         }
     }
 
@@ -98,12 +105,31 @@ internal sealed class ElementProbe(Job job, Func<Job, ValueTask<Reply>> run, Coo
         var options = StreamOptions.Of(Request);
         var replies = await Task.WhenAll(
             RunAsync(Words.Of("xinfo", "groups", stream)).AsTask(),
-            RunAsync(Words.Of("toy.lastid", stream)).AsTask()
+            RunAsync(ReadCommands.ToAskReadiness(Request, options, stream)).AsTask()
         );
-        return replies is [Reply.Array(var groups), Reply.Bulk(var lastId)]
-            && groups.OfType<Reply.Map>().FirstOrDefault(each => Is(FieldOf(each, "name"u8), Request.Word(options.Group))) is { } group
-            && Is(FieldOf(group, "last-delivered-id"u8), lastId.Span)
-            && (options.ClaimsAfterMs is null || FieldOf(group, "pending"u8) is Reply.Integer(0));
+        var group = (replies[0] as Reply.Array)
+            ?.Items.OfType<Reply.Map>()
+            .FirstOrDefault(each => Is(FieldOf(each, "name"u8), Request.Word(options.Group)));
+        var readyIn = ReadCommands.ReadyIn(replies[1]);
+        var isDelivered =
+            group is not null
+            && replies[1] switch
+            {
+                Reply.Array([Reply.Bulk(var lastId), _]) => HasReached(group, lastId) && readyIn != TimeSpan.Zero,
+
+                // A leader of 0.7.0 does not say when pending entries can be claimed.
+                Reply.Bulk(var lastId) => HasReached(group, lastId)
+                    && (options.ClaimsAfterMs is null || FieldOf(group, "pending"u8) is Reply.Integer(0)),
+                _ => false,
+            };
+        if (isDelivered && readyIn is { } delay)
+        {
+            WillBeReady?.Invoke(stream, delay);
+        }
+
+        return isDelivered;
+
+        static bool HasReached(Reply.Map group, ReadOnlyMemory<byte> id) => Is(FieldOf(group, "last-delivered-id"u8), id.Span);
     }
 
     private ValueTask<Reply> RunAsync(Words request) => run(new Job([request.Kept()]) { IsStrict = true });

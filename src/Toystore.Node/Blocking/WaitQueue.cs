@@ -27,6 +27,7 @@ internal sealed class WaitQueue(bool takes, Func<bool> hasSilentLeader, TimeProv
     private long _foundNothingAt = time.GetTimestamp();
     private bool _isDue; // the key may have changed since the last group began
     private bool _isServing;
+    private ITimer? _alarm; // null unless time alone will give a command its reply
 
     /// <summary>Adds a command at the end, and returns its place.</summary>
     public LinkedListNode<BlockedCommand> Add(BlockedCommand command)
@@ -43,6 +44,11 @@ internal sealed class WaitQueue(bool takes, Func<bool> hasSilentLeader, TimeProv
         lock (_lock)
         {
             _commands.Remove(place);
+            if (_commands.Count == 0)
+            {
+                _alarm?.Dispose();
+            }
+
             return _commands.Count == 0;
         }
     }
@@ -80,6 +86,17 @@ internal sealed class WaitQueue(bool takes, Func<bool> hasSilentLeader, TimeProv
         if (!wasServing)
         {
             _ = ServeAsync();
+        }
+    }
+
+    /// <summary>Serves the commands after a delay, in the place of an earlier such call.</summary>
+    public void WakeAfter(TimeSpan delay)
+    {
+        lock (_lock)
+        {
+            _alarm?.Dispose();
+            _alarm =
+                _commands.Count == 0 ? null : time.CreateTimer(static it => ((WaitQueue)it!).Wake(), this, delay, Timeout.InfiniteTimeSpan);
         }
     }
 

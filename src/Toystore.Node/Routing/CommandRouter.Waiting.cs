@@ -54,7 +54,7 @@ internal sealed partial class CommandRouter
         footprint?.IsKnown = true; // it may never be sent, and then uses no key
         var endedAt = findClosed is null ? null : TimeOfEndAsync();
         var runs = 0; // only the first is a request of the client
-        return timeout is null ? await RunOnceAsync() : await _blocked.WaitAsync(job, RunOnceAsync, deadline, ended);
+        return timeout is null ? await RunOnceAsync() : await _blocked.WaitAsync(job, RunOnceAsync, probe, deadline, ended);
 
         bool HasLeft() => ended.IsCompleted || findClosed?.Invoke() is not null;
 
@@ -77,7 +77,6 @@ internal sealed partial class CommandRouter
         {
             if (!elements.HasElementsHere && !Leaving.IsClosed && await elements.FindsNothingAsync())
             {
-                await (isFirst ? elements.CreateConsumerAsync() : Task.CompletedTask);
                 return Reply.NullArray.Instance;
             }
 
@@ -134,7 +133,7 @@ internal sealed partial class CommandRouter
             return false;
         }
 
-        await probe.CreateConsumerAsync();
+        await probe.NoteConsumerAsync();
         return true;
     }
 }

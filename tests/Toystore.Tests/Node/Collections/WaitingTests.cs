@@ -363,6 +363,81 @@ public sealed class WaitingTests
             }
         );
 
+    [Theory]
+    [InlineData("xreadgroup group g {0} block 50 streams {t} >")]
+    [InlineData("xreadgroup group g {0} streams {t} >")]
+    [InlineData("xautoclaim {t} g {0} 60000 0")]
+    public void A_consumer_that_finds_nothing_is_not_idle_but_stays_inactive(string read) =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await DeliverOneAsync(cluster);
+                await BlockAsync(cluster, owners[1], "xreadgroup group g first block 0 streams {t} >"); // the others queue behind it
+                await cluster.PassAsync(10_000);
+                await Block(cluster, owners[1], read.Replace("{0}", "c", StringComparison.Ordinal));
+                await Block(cluster, owners[1], read.Replace("{0}", "new", StringComparison.Ordinal));
+
+                var consumers = await cluster.AskAsync(0, "xinfo consumers {t} g");
+                Assert.Matches(@"\[idle=1?\d?\d inactive=10\d{3} name=c ", consumers);
+                Assert.Matches(@"\[idle=\d?\d inactive=-1 name=new ", consumers);
+            }
+        );
+
+    [Fact]
+    public void A_consumer_that_finds_nothing_does_not_abort_a_WATCH() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await DeliverOneAsync(cluster);
+                await cluster.PassAsync(1000);
+                var version = await cluster.AskAsync(0, "toy.version {t}");
+                await Block(cluster, owners[1], "xreadgroup group g c block 50 streams {t} >");
+                await cluster.AskAsync(0, "xreadgroup group g c streams {t} >");
+                Assert.Equal(version, await cluster.AskAsync(0, "toy.version {t}"));
+            }
+        );
+
+    [Fact]
+    public void A_consumer_claims_an_entry_as_soon_as_it_is_idle_for_long_enough() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await DeliverOneAsync(cluster);
+                var others = await BlockAsync(cluster, owners[1], "xreadgroup group g plain block 0 streams {t} >");
+                var leaving = await BlockAsync(cluster, owners[1], "xreadgroup group g d block 500 claim 1500 streams {t} >");
+                var staying = await BlockAsync(cluster, owners[1], "xreadgroup group g e block 0 claim 1500 streams {t} >");
+                await cluster.PassAsync(1100);
+                Assert.False(staying.IsCompleted);
+
+                await cluster.PassAsync(200);
+                Assert.True(staying.IsCompleted);
+                Assert.StartsWith("[[{t} [[1-1 [f v] 15", Asking.Text(await staying), StringComparison.Ordinal);
+                Assert.Equal("nil", Asking.Text(await leaving));
+                Assert.False(others.IsCompleted);
+            }
+        );
+
+    [Fact]
+    public void A_consumer_is_told_as_soon_as_its_stream_expires() =>
+        Run(
+            async (cluster, owners) =>
+            {
+                await DeliverOneAsync(cluster);
+                await cluster.AskAsync(0, "pexpire {t} 1300");
+                var client = await BlockAsync(cluster, owners[1], "xreadgroup group g c block 0 streams {t} >");
+                await cluster.PassAsync(1300);
+                Assert.True(client.IsCompleted);
+                Assert.Equal("NOGROUP", Asking.Text(await client));
+            }
+        );
+
+    private static async Task DeliverOneAsync(TestCluster cluster)
+    {
+        await cluster.AskAsync(0, "xadd {t} 1-1 f v");
+        await cluster.AskAsync(0, "xgroup create {t} g 0");
+        await cluster.AskAsync(0, "xreadgroup group g c streams {t} >");
+    }
+
     private static Task<Reply> Block(TestCluster cluster, int node, string request, Task? left = null) =>
         cluster.Nodes[node].Engine.Commands.WaitAsync(Asking.WordsOf(request), left ?? new TaskCompletionSource().Task).AsTask();
 
