@@ -121,6 +121,12 @@ public sealed class ToystoreOptions
     public RedisMode RedisMode { get; set; }
 
     /// <summary>
+    /// True if Sentinels and <c>CLUSTER</c> name the hub as the master for all Redis clients. Default: the master depends on a client's
+    /// address, which spreads the load, but needs all nodes to see the same address.
+    /// </summary>
+    public bool RedisMasterIsHub { get; set; }
+
+    /// <summary>
     /// The port at which the node answers as a Redis Sentinel, on the host of its address for Redis clients: 1 to 65535. Default: none.
     /// </summary>
     public int? SentinelPort { get; set; }

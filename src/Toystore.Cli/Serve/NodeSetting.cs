@@ -76,6 +76,13 @@ internal sealed record NodeSetting(string Name, string Form, string Description,
             ["cluster", "standalone", "single"],
             (options, choice) => options.RedisMode = (RedisMode)choice
         ),
+        OneOf(
+            "redis-master",
+            "The master that Sentinels and CLUSTER name. spread: one that depends on the client's address. hub: the same for all clients, "
+                + "as is needed behind NAT. [default: spread]",
+            ["spread", "hub"],
+            (options, choice) => options.RedisMasterIsHub = choice == 1
+        ),
         Number(
             "sentinel-port",
             "PORT",

@@ -1,12 +1,10 @@
-using Toystore.Node.Cluster;
-
 namespace Toystore.Server.Resp;
 
 /// <summary>
 /// Moves clients away from a node that cannot write. Most of them look for a master only when they connect, so their connections are
 /// closed, as a Redis Sentinel closes those of a master that it demotes. Clients that have chosen this node stay, and can still read.
 /// </summary>
-internal sealed class ClientFailover(Connections connections, ServerRole role, SentinelClients sentinelClients, TimeProvider time)
+internal sealed class ClientFailover(Connections connections, ServerRole role, TimeProvider time)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan HandshakeTime = TimeSpan.FromSeconds(1); // in which a new connection may ask for the role
@@ -75,7 +73,7 @@ internal sealed class ClientFailover(Connections connections, ServerRole role, S
         {
             ReportedRole.Replica => isMaster,
             ReportedRole.Master when !isMaster => true,
-            _ => isEvicting && time.GetElapsedTime(session.Began) > HandshakeTime && sentinelClients.MasterOf(session.Host) is not null,
+            _ => isEvicting && time.GetElapsedTime(session.Began) > HandshakeTime && role.Nodes.IsReferred(session),
         };
 
     private bool KeepWatching()
@@ -88,7 +86,7 @@ internal sealed class ClientFailover(Connections connections, ServerRole role, S
     }
 }
 
-/// <summary>The role that a client was told this node has.</summary>
+/// <summary>The value that <see cref="ServerRole.IsMaster"/> had when a client asked for this node's role.</summary>
 internal enum ReportedRole
 {
     /// <summary>The client has not asked.</summary>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Toystore.Commands;
 using Toystore.Core.Placement;
+using static System.FormattableString;
 
 namespace Toystore.Server.Resp;
 
@@ -33,7 +34,7 @@ internal sealed class ClusterCommands(IClusterView cluster, string self, ServerR
                     ("INFO", "Return whether the cluster can serve requests."),
                     ("KEYSLOT <key>", "Return the slot of a key."),
                     ("MYID", "Return the id of this node."),
-                    ("NODES", "Return the members as text, each as master of an equal share of the slots."),
+                    ("NODES", "Return the members as text: each as master of an equal share of the slots, or as one shard."),
                     ("SHARDS", "Return the nodes that clients should use, as maps."),
                     ("SLOTS", "Return the nodes that clients should use: one master for all slots, and its replicas."),
                 ],
@@ -55,7 +56,7 @@ internal sealed class ClusterCommands(IClusterView cluster, string self, ServerR
             case "SHARDS" when words == 2:
                 return await ShowAsync(session, nodes => Shards(nodes, session.IsEncrypted));
             case "NODES" when words == 2:
-                return role.IsCluster ? await ShowAsync(session, Nodes) : OnlyInClusterMode; // clients take any answer for a cluster
+                return role.IsCluster ? await ShowAsync(session, nodes => Nodes(nodes, session)) : OnlyInClusterMode; // any answer means a cluster
             case "INFO" when words == 2:
                 return await InfoAsync();
             case "MYID" when words == 2:
@@ -94,7 +95,7 @@ internal sealed class ClusterCommands(IClusterView cluster, string self, ServerR
 
     private async ValueTask<Reply> ShowAsync(RespSession session, Func<IReadOnlyList<RedisNode>, Reply> show)
     {
-        var nodes = RedisNodes.For(session, await cluster.RingAsync());
+        var nodes = await role.Nodes.ForAsync(session);
         if (nodes.Count == 0)
         {
             return gone() ?? Nobody;
@@ -146,20 +147,25 @@ internal sealed class ClusterCommands(IClusterView cluster, string self, ServerR
             ]),
         ]);
 
-    private Reply.Verbatim Nodes(IReadOnlyList<RedisNode> nodes) =>
-        new(
-            string.Concat(
-                nodes
-                    .OrderBy(node => node.Id, StringComparer.Ordinal)
-                    .Select(
-                        (node, index) =>
-                            string.Create(
-                                CultureInfo.InvariantCulture,
-                                $"{RedisNodes.HexOf(node.Id)} {node.Host}:{node.Port}@{node.Port} {(node.Id == self ? "myself," : "")}master - 0 0 1 connected {index * Slot.Count / nodes.Count}-{((index + 1) * Slot.Count / nodes.Count) - 1}\n"
-                            )
-                    )
-            )
-        );
+    // Tools need several masters. Lettuce reads only this command, and would add up the keys of all masters.
+    private Reply.Verbatim Nodes(IReadOnlyList<RedisNode> nodes, RespSession session)
+    {
+        var isOneShard = role.Nodes.MasterIsHub || session.Library.StartsWith("Lettuce", StringComparison.OrdinalIgnoreCase);
+        var lines = isOneShard
+            ? nodes.Skip(1).Select(Replica).Prepend(Master(nodes[0], 0, shares: 1))
+            : nodes.OrderBy(static node => node.Id, StringComparer.Ordinal).Select((node, index) => Master(node, index, nodes.Count));
+        return new(string.Concat(lines));
+
+        string Master(RedisNode node, int share, int shares) =>
+            Line(node, $"master - 0 0 1 connected {share * Slot.Count / shares}-{((share + 1) * Slot.Count / shares) - 1}");
+
+        string Replica(RedisNode node) => Line(node, $"slave {RedisNodes.HexOf(nodes[0].Id)} 0 0 1 connected");
+
+        string Line(RedisNode node, FormattableString rest) =>
+            Invariant(
+                $"{RedisNodes.HexOf(node.Id)} {node.Host}:{node.Port}@{node.Port} {(node.Id == self ? "myself," : "")}{Invariant(rest)}\n"
+            );
+    }
 
     // The state is that of plain commands, which any members can run if enough of them answer.
     private async ValueTask<Reply> InfoAsync()

@@ -171,6 +171,7 @@ internal sealed class ConnectionCommands(Connections connections, DoorAccess acc
             return Unknown;
         }
 
+        var isMaster = await role.ShownToAsync(session) is ShownRole.Master;
         (session.Version, session.Name) = (wanted, name);
         return new Reply.Map([
             Reply.Of("server"),
@@ -183,7 +184,7 @@ internal sealed class ConnectionCommands(Connections connections, DoorAccess acc
             new Reply.Integer(session.Id),
             Reply.Of("mode"),
             Reply.Of(role.Mode),
-            .. role.Mode == "sentinel" ? [] : (Reply[])[Reply.Of("role"), Reply.Of(role.IsMaster ? "master" : "replica")],
+            .. role.Mode == "sentinel" ? [] : (Reply[])[Reply.Of("role"), Reply.Of(isMaster ? "master" : "replica")],
             Reply.Of("modules"),
             Reply.Array.Empty,
         ]);

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Runtime.InteropServices;
@@ -100,6 +101,15 @@ internal sealed class InfoCommand(
         ];
     }
 
+    private static string[] Replication(ShownRole shown) =>
+        shown switch
+        {
+            ShownRole.Master => ["role:master"],
+            ShownRole.Replica(var master) => ["role:slave", $"master_host:{master.Host}", Line("master_port", master.Port), "master_link_status:up"],
+            ShownRole.LostReplica => ["role:slave", "master_link_status:down"],
+            _ => throw new UnreachableException(),
+        };
+
     private static IEnumerable<string> Keyspace(KeyCounts? counts) =>
         from each in counts?.ByDatabase ?? []
         where each.Keys > 0
@@ -122,13 +132,13 @@ internal sealed class InfoCommand(
         var isUsual = isAll || wanted.Count == 0 || wanted.Contains("default");
         var isSentinel = role.Mode == "sentinel";
         var counts = !isSentinel && (isUsual || wanted.Contains("keyspace")) ? await CountKeysAsync(session, wanted) : null;
-        var isMaster = role.IsMaster;
+        var shown = await role.ShownToAsync(session);
         if (wanted.Contains("replication"))
         {
-            session.ReportedRole = isMaster ? ReportedRole.Master : ReportedRole.Replica;
+            session.ReportedRole = shown is ShownRole.LostReplica ? ReportedRole.Replica : ReportedRole.Master;
         }
 
-        var sections = Sections(session, counts, isMaster);
+        var sections = Sections(session, counts, shown);
         if (Sentinel is not null)
         {
             var masters = isUsual || wanted.Contains("sentinel") ? await Sentinel.InfoAsync(session) : [];
@@ -152,17 +162,14 @@ internal sealed class InfoCommand(
     }
 
     // Some Redis Cluster clients refuse a node that says cluster_enabled:0, and clients for a single server go by redis_mode.
-    private (string Name, IEnumerable<string> Lines)[] Sections(RespSession asking, KeyCounts? counts, bool isMaster) =>
+    private (string Name, IEnumerable<string> Lines)[] Sections(RespSession asking, KeyCounts? counts, ShownRole shown) =>
         [
             ("Server", Server(asking)),
             ("Clients", Clients()),
             ("Memory", Memory(asking.Database)),
             ("Persistence", ["loading:0", "aof_enabled:1"]),
             ("Stats", Stats()),
-            (
-                "Replication",
-                isMaster ? ["role:master", "connected_slaves:0"] : ["role:slave", "master_link_status:down", "connected_slaves:0"]
-            ),
+            ("Replication", [.. Replication(shown), "connected_slaves:0"]),
             ("CPU", [Line("used_cpu_sys", Environment.CpuUsage.PrivilegedTime), Line("used_cpu_user", Environment.CpuUsage.UserTime)]),
             (
                 Calls,

@@ -1,23 +1,36 @@
 using System.IO.Hashing;
 using System.Text;
 using Toystore.Core.Placement;
+using Toystore.Node;
 
 namespace Toystore.Server.Resp;
 
 /// <summary>
 /// Chooses the member that a Redis Cluster client or a Sentinel client is sent to as its master. Every node makes the same choice for a
-/// client's address, and clients spread over the members (docs/decisions/0014-one-shard-for-redis-clients.md).
+/// client's address, and clients spread over the members (docs/decisions/0014-one-shard-for-redis-clients.md). If the master is the hub,
+/// all clients count as one.
 /// </summary>
-internal static class RedisNodes
+/// <param name="cluster">The cluster.</param>
+/// <param name="options">The options of the listener.</param>
+/// <param name="node">The node; null if the listener stands in front of another store.</param>
+internal sealed class RedisNodes(IClusterView cluster, RespDoorOptions options, ToystoreNode? node)
 {
+    private const string AllClients = "*";
+
+    /// <inheritdoc cref="RespDoorOptions.MasterIsHub"/>
+    public bool MasterIsHub => options.MasterIsHub;
+
+    /// <summary>Returns the id of a member as clients expect one: forty hexadecimal digits.</summary>
+    public static string HexOf(string id) => Convert.ToHexStringLower(Encoding.UTF8.GetBytes(id)).PadLeft(40, '0');
+
     /// <summary>
     /// Returns the members that take Redis clients and can be reached, the master first. Suspect members come last: a client that asks
     /// again because its master died must not be sent back there. Those that are <paramref name="avoided"/> come just before them.
     /// </summary>
-    public static List<RedisNode> For(RespSession session, RingStatus ring, IReadOnlySet<string>? avoided = null)
+    public async ValueTask<List<RedisNode>> ForAsync(RespSession session, IReadOnlySet<string>? avoided = null)
     {
         var nodes = new List<RedisNode>();
-        foreach (var member in ring.Members)
+        foreach (var member in (await cluster.RingAsync()).Members)
         {
             if (member.Up && Endpoint.TryParse(member.Redis, out var at))
             {
@@ -25,17 +38,37 @@ internal static class RedisNodes
             }
         }
 
+        var hubs = MasterIsHub ? node?.HubOrder : null;
         return
         [
             .. nodes
-                .OrderBy(static node => node.IsSuspect)
-                .ThenBy(node => avoided?.Contains(node.Id) == true)
-                .ThenBy(node => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes($"{session.Host} {node.Id}"))),
+                .OrderBy(static each => each.IsSuspect)
+                .ThenBy(each => avoided?.Contains(each.Id) == true)
+                .ThenBy(each => hubs?.IndexOf(each.Id))
+                .ThenBy(each => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes($"{ClientOf(session)} {each.Id}"))),
         ];
     }
 
-    /// <summary>Returns the id of a member as clients expect one: forty hexadecimal digits.</summary>
-    public static string HexOf(string id) => Convert.ToHexStringLower(Encoding.UTF8.GetBytes(id)).PadLeft(40, '0');
+    /// <summary>Tells a member that a client is about to connect to it, and which master it was given.</summary>
+    public Task ReferAsync(RespSession session, RedisNode member, RedisNode master) =>
+        node?.ReferAsync(ClientOf(session), member.Id, master.Id) ?? Task.CompletedTask;
+
+    /// <summary>True if a Sentinel has sent the client to this node.</summary>
+    public bool IsReferred(RespSession session) => NamedFor(session) is not null;
+
+    /// <summary>
+    /// Returns the client's master if a Sentinel has shown it this node as a replica; otherwise null. Such clients check the role, each
+    /// with another command. StackExchange.Redis is shown no replicas, so it was not meant, and would not write to one.
+    /// </summary>
+    public async ValueTask<RedisNode?> OtherMasterAsync(RespSession session) =>
+        NamedFor(session) is { } named && named != options.Self && !session.Library.Contains("SE.Redis", StringComparison.Ordinal)
+            ? (await ForAsync(session)).Find(each => each.Id == named)
+            : null;
+
+    // Scripts and the console have no address, and come through no Sentinel.
+    private string ClientOf(RespSession session) => MasterIsHub && session.Host.Length > 0 ? AllClients : session.Host;
+
+    private string? NamedFor(RespSession session) => node?.SentinelClients.MasterOf(ClientOf(session));
 }
 
 /// <summary>The address at which a member takes Redis clients.</summary>

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Toystore.Commands;
 using Toystore.Node;
 
@@ -9,10 +10,9 @@ namespace Toystore.Server.Resp;
 /// </summary>
 /// <param name="node">The node; null in front of another store, which has one copy.</param>
 /// <param name="cluster">The cluster.</param>
-/// <param name="self">The id of this node.</param>
 /// <param name="role">The kind of server that this node claims to be.</param>
 /// <param name="time">The clock.</param>
-internal sealed class ReplicationCommands(ToystoreNode? node, IClusterView cluster, string self, ServerRole role, TimeProvider time)
+internal sealed class ReplicationCommands(ToystoreNode? node, IClusterView cluster, ServerRole role, TimeProvider time)
 {
     private static readonly TimeSpan WriteTimeMax = TimeSpan.FromSeconds(61); // by then each copy is stored, or has become a hint
 
@@ -34,19 +34,14 @@ internal sealed class ReplicationCommands(ToystoreNode? node, IClusterView clust
     private static Reply ReplicaOf(string host, int port, string link) =>
         Reply.Of([Reply.Of("slave"), Reply.Of(host), Reply.Of(port), Reply.Of(link), Reply.Zero]);
 
-    // Sentinel clients check that a server has the role that the Sentinel gave it.
-    private async ValueTask<Reply> RoleAsync(RespSession session, RespRequest request)
-    {
-        if (!role.IsMaster)
+    private async ValueTask<Reply> RoleAsync(RespSession session, RespRequest request) =>
+        await role.ShownToAsync(session) switch
         {
-            return ReplicaOf("?", 0, "connect");
-        }
-
-        var named = node?.SentinelClients.MasterOf(session.Host) ?? self;
-        return named != self && RedisNodes.For(session, await cluster.RingAsync()).Find(each => each.Id == named) is { } master
-            ? ReplicaOf(master.Host, master.Port, "connected")
-            : Reply.Of([Reply.Of("master"), Reply.Zero, Reply.Array.Empty]);
-    }
+            ShownRole.Master => Reply.Of([Reply.Of("master"), Reply.Zero, Reply.Array.Empty]),
+            ShownRole.Replica(var master) => ReplicaOf(master.Host, master.Port, "connected"),
+            ShownRole.LostReplica => ReplicaOf("?", 0, "connect"),
+            _ => throw new UnreachableException(),
+        };
 
     private async ValueTask<Reply> WaitAsync(RespSession session, RespRequest request)
     {

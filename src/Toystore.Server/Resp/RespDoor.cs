@@ -71,7 +71,7 @@ internal sealed class RespDoor : ConnectionHandler
         var alone = node is null ? new Publisher(listeners, static _ => new MemberReplies([], [])) : null;
         var notifications = new Notifications(listeners, () => node?.Feed);
         var messages = new MessageCommands(listeners, notifications, () => alone ?? node!.Publisher, gone);
-        var role = new ServerRole(options, node);
+        var role = new ServerRole(options, node, cluster);
         if (options.SentinelName is { } name)
         {
             _sentinel = new SentinelCommands(new SentinelSurvey(cluster, options.Self, role, node, time), options.Self, name, time);
@@ -79,7 +79,7 @@ internal sealed class RespDoor : ConnectionHandler
         else if (node is not null)
         {
             node.RedisServer = AnswerScriptAsync;
-            _failover = new ClientFailover(_connections, role, node.SentinelClients, time);
+            _failover = new ClientFailover(_connections, role, time);
         }
 
         var info = new InfoCommand(() => _commands!, _connections, keyspace, messages, role, node, time, version) { Sentinel = _sentinel };
@@ -98,7 +98,7 @@ internal sealed class RespDoor : ConnectionHandler
                 .. _owners.All,
                 .. new ScriptCommands(_owners, node?.Scripts ?? new ScriptSources(), () => node?.SharedScripts).All,
                 .. keyspace.All,
-                .. new ReplicationCommands(node, cluster, options.Self, role, time).All,
+                .. new ReplicationCommands(node, cluster, role, time).All,
                 _connections.Monitors.CommandFor(listeners),
                 .. new ToyCommands(store, () => _commands!).All,
                 .. new ClusterCommands(cluster, options.Self, role, keyspace, gone).All,

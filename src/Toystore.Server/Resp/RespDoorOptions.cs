@@ -15,6 +15,9 @@ public sealed record RespDoorOptions
     /// <summary>The kind of server that clients see; a node of a Redis Cluster by default.</summary>
     public RedisMode Mode { get; init; }
 
+    /// <inheritdoc cref="ToystoreOptions.RedisMasterIsHub"/>
+    internal bool MasterIsHub { get; init; }
+
     /// <summary>The name of the master if the door is a Sentinel's; null for one that serves keys.</summary>
     internal string? SentinelName { get; init; }
 
@@ -40,5 +43,6 @@ public sealed record RespDoorOptions
             Self = node.NodeId,
             ValueBytesMax = (int)Math.Clamp(node.ValueBytesMax, 1, 1 << 30),
             Mode = node.RedisMode,
+            MasterIsHub = node.RedisMasterIsHub,
         };
 }

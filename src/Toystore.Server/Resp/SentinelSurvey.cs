@@ -35,7 +35,7 @@ internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRo
             return new SentinelView.NoMaster("Too few members answer this node. Ask another Sentinel.");
         }
 
-        var nodes = RedisNodes.For(session, await cluster.RingAsync(), findings.Avoided);
+        var nodes = await role.Nodes.ForAsync(session, findings.Avoided);
         if (nodes.Count == 0)
         {
             return new SentinelView.NoMaster("No member that accepts Redis clients is up.");
@@ -68,9 +68,7 @@ internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRo
 
     /// <summary>Tells members that a client is about to connect to them, and which master it was given.</summary>
     public Task ReferAsync(RespSession session, IEnumerable<RedisNode> members, RedisNode master) =>
-        node is null
-            ? Task.CompletedTask
-            : WaitBrieflyAsync(Task.WhenAll(members.Select(member => node.ReferAsync(session.Host, member.Id, master.Id))));
+        WaitBrieflyAsync(Task.WhenAll(members.Select(member => role.Nodes.ReferAsync(session, member, master))));
 
     private Task WaitBrieflyAsync(Task task) => task.IsCompleted ? task : Task.WhenAny(task, Task.Delay(WaitMax, time));
 
@@ -91,7 +89,7 @@ internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRo
         }
 
         // The silent member may be the master. It knows of its partition before membership does, and may have just sent this client away.
-        if (!survey.IsCompleted && RedisNodes.For(session, await cluster.RingAsync(), last.Avoided) is [var master, ..])
+        if (!survey.IsCompleted && await role.Nodes.ForAsync(session, last.Avoided) is [var master, ..])
         {
             await Task.WhenAny(survey, node?.PingAsync(master.Id) ?? survey);
         }

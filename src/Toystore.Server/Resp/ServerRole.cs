@@ -7,8 +7,12 @@ namespace Toystore.Server.Resp;
 /// <summary>The kind of server that a listener claims to be, by which clients choose how they talk to it.</summary>
 /// <param name="options">The options of the listener.</param>
 /// <param name="node">The node; null if the listener stands in front of another store.</param>
-internal sealed class ServerRole(RespDoorOptions options, ToystoreNode? node)
+/// <param name="cluster">The cluster.</param>
+internal sealed class ServerRole(RespDoorOptions options, ToystoreNode? node, IClusterView cluster)
 {
+    /// <summary>The members, as clients are shown them.</summary>
+    public RedisNodes Nodes { get; } = new(cluster, options, node);
+
     /// <summary>True for a node of a Redis Cluster.</summary>
     public bool IsCluster => options is { SentinelName: null, Mode: RedisMode.Cluster };
 
@@ -39,6 +43,12 @@ internal sealed class ServerRole(RespDoorOptions options, ToystoreNode? node)
     /// <summary>The number of databases that clients may select.</summary>
     public int DatabaseCount => IsCluster ? 1 : Databases.Count;
 
+    /// <summary>Returns the role that <c>ROLE</c>, <c>INFO</c> and <c>HELLO</c> show to a client.</summary>
+    public async ValueTask<ShownRole> ShownToAsync(RespSession session) =>
+        !IsMaster ? new ShownRole.LostReplica()
+        : await Nodes.OtherMasterAsync(session) is { } master ? new ShownRole.Replica(master)
+        : new ShownRole.Master();
+
     /// <inheritdoc cref="ToystoreNode.RegionStatusAsync"/>
     public async ValueTask<ClusterStatus?> RegionStatusAsync() => node is null ? null : await node.RegionStatusAsync();
 
@@ -62,4 +72,19 @@ internal sealed class ServerRole(RespDoorOptions options, ToystoreNode? node)
             return problem.Reply;
         }
     }
+}
+
+/// <summary>The role of this node for one client.</summary>
+internal abstract record ShownRole
+{
+    private ShownRole() { }
+
+    /// <summary>A master.</summary>
+    public sealed record Master : ShownRole;
+
+    /// <summary>A replica of the master that a Sentinel has named. It takes writes all the same.</summary>
+    public sealed record Replica(RedisNode Of) : ShownRole;
+
+    /// <summary>A replica that has lost its master, because the node cannot write.</summary>
+    public sealed record LostReplica : ShownRole;
 }

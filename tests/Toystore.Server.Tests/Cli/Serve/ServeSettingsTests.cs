@@ -27,6 +27,13 @@ public sealed class ServeSettingsTests
     }
 
     [Fact]
+    public void The_master_of_Redis_clients_is_the_hub_only_on_request()
+    {
+        Assert.False(Read(File, [], ("id", "n1"), ("data", "/d")).Options().RedisMasterIsHub);
+        Assert.True(Read(File, [], ("id", "n1"), ("data", "/d"), ("redis-master", "hub")).Options().RedisMasterIsHub);
+    }
+
+    [Fact]
     public void The_request_timeout_is_a_duration() =>
         Assert.Equal(500, Read(File, [], ("id", "n1"), ("data", "/d"), ("request-timeout", "500ms")).Options().Timeout.TotalMilliseconds);
 

@@ -79,6 +79,19 @@ public sealed class ClusterCommandsTests
         Assert.Equal(16384, next);
     }
 
+    [Fact]
+    public async Task Lettuce_is_shown_one_master_among_the_nodes_too()
+    {
+        await using var client = Node("n1", "n1", "n2", "n3").Connect();
+        await client.AskAsync("CLIENT SETINFO lib-name Lettuce(spring-data-redis_v4.0.0)");
+        var lines = (await client.AskAsync("CLUSTER NODES")).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        var master = Ports(await client.AskAsync("CLUSTER SLOTS"))[0];
+
+        Assert.Equal(3, lines.Length);
+        Assert.Matches($"@{master} (myself,)?master - 0 0 1 connected 0-16383$", lines[0]);
+        Assert.All(lines[1..], line => Assert.EndsWith($"slave {lines[0][..40]} 0 0 1 connected", line, StringComparison.Ordinal));
+    }
+
     [Theory]
     [InlineData("ok", "n1", "n2", "n3 is away")]
     [InlineData("fail", "n1", "n2 is away", "n3 is away")]

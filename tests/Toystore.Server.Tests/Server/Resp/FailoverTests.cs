@@ -23,6 +23,7 @@ public sealed class FailoverTests : IAsyncLifetime
 
     private readonly MemoryStore[] _stores = [new(), new(), new()];
     private readonly ToystoreNode[] _nodes = new ToystoreNode[3];
+    private bool _masterIsHub;
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -105,9 +106,46 @@ public sealed class FailoverTests : IAsyncLifetime
         await using var direct = Redis(replica).Connect(OtherHost);
         Assert.Equal($"[slave 127.0.0.1 :{7101 + master} connected :0]", await referred.AskAsync("ROLE"));
         Assert.Equal("[master :0 []]", await direct.AskAsync("ROLE"));
+        Assert.Contains(
+            $"role:slave\r\nmaster_host:127.0.0.1\r\nmaster_port:{7101 + master}\r\nmaster_link_status:up",
+            await referred.AskAsync("INFO replication"),
+            StringComparison.Ordinal
+        );
+        Assert.Contains("role replica", await referred.AskAsync("HELLO"), StringComparison.Ordinal);
+        Assert.Contains("role:master", await direct.AskAsync("INFO"), StringComparison.Ordinal);
+
+        await referred.AskAsync("CLIENT SETINFO LIB-NAME SE.Redis");
+        Assert.Contains("role:master", await referred.AskAsync("INFO replication"), StringComparison.Ordinal);
+        Assert.Equal("[master :0 []]", await referred.AskAsync("ROLE"));
 
         await sentinel.AskAsync("INFO replication"); // as StackExchange.Redis does, which would find each key at every replica
         Assert.Equal("[]", await sentinel.AskAsync("SENTINEL REPLICAS mymaster"));
+    }
+
+    [Fact]
+    public async Task With_the_hub_as_the_master_all_nodes_agree_whatever_address_they_see()
+    {
+        _masterIsHub = true;
+        for (var client = 1; client <= 9; client++)
+        {
+            Assert.Equal(0, await MasterAsync(asked: client % 3, $"127.0.1.{client}"));
+        }
+
+        await using var sentinel = Sentinel(2).Connect("127.0.2.1");
+        await sentinel.AskAsync("SENTINEL REPLICAS mymaster");
+        await using var ofMaster = Redis(0).Connect("127.0.2.2");
+        await using var ofReplica = Redis(1).Connect("127.0.2.3");
+        await RedisServer.UntilAsync("the replica knows its role", async () =>
+            await ofReplica.AskAsync("ROLE") == "[slave 127.0.0.1 :7101 connected :0]"
+        );
+        Assert.Equal("[master :0 []]", await ofMaster.AskAsync("ROLE"));
+        Assert.StartsWith("[[:0 :16383 [127.0.0.1 :7101 ", await ofReplica.AskAsync("CLUSTER SLOTS"), StringComparison.Ordinal);
+
+        await _nodes[0].DisposeAsync();
+        await RedisServer.UntilAsync("the next member is the master", async () =>
+            await sentinel.AskAsync("SENTINEL GET-MASTER-ADDR-BY-NAME mymaster") == "[127.0.0.1 7102]"
+            && await ofReplica.AskAsync("ROLE") == "[master :0 []]"
+        );
     }
 
     [Fact]
@@ -207,6 +245,7 @@ public sealed class FailoverTests : IAsyncLifetime
             time: TimeProvider.System,
             mode: RedisMode.Standalone,
             sentinelName: sentinelName,
-            cluster: _nodes[node]
+            cluster: _nodes[node],
+            masterIsHub: _masterIsHub
         );
 }

@@ -30,7 +30,8 @@ internal sealed class RespServer
         ValueRoom? jobs = null,
         RedisMode mode = RedisMode.Cluster,
         string? sentinelName = null,
-        IClusterView? cluster = null
+        IClusterView? cluster = null,
+        bool masterIsHub = false
     )
     {
         Store = new RecordingToystore(time ?? Time);
@@ -42,6 +43,7 @@ internal sealed class RespServer
             {
                 Self = self,
                 Mode = mode,
+                MasterIsHub = masterIsHub,
                 SentinelName = sentinelName,
                 ValueBytesMax = valueBytesMax,
                 Rooms = rooms with { Jobs = jobs ?? rooms.Jobs },
