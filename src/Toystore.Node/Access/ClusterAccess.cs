@@ -113,6 +113,8 @@ internal sealed class ClusterAccess(
         var spreading = SpreadAsync(epoch);
         List<string> behind = waits ? await spreading : [];
         var done = Described(order, topology.Access, planned) + (addsCertificate ? CertificateIsAdded : "");
+        var locksOut = !topology.Access.IsEnforced && planned.IsEnforced && planned.Find(User.Default) is null;
+        done += locksOut && !ready.HasToken && !ready.HasAuthority ? $" All clients have to log in now. {UserChanges.WayBack}" : "";
         return new UserChangeReport(true, Summary(done, behind, areKept), behind);
     }
 

@@ -12,6 +12,10 @@ namespace Toystore.Node.Access;
 /// </summary>
 internal sealed class UserChanges(TopologyAgreement agreement, TimeProvider time)
 {
+    /// <summary>The advice on how a cluster with users is opened to clients that do not log in.</summary>
+    public const string WayBack =
+        "To let everybody in without a login, run `ACL SETUSER default on nopass +%admin`, or `toystore user set default on nopass +%admin`.";
+
     private const int WaitingMax = 1024;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
     private static readonly Right SetUser = Rights.Of("acl|setuser");
@@ -53,7 +57,12 @@ internal sealed class UserChanges(TopologyAgreement agreement, TimeProvider time
         return order.Changes.Count == 0 || order.Force || order.HasToken || !next.IsEnforced || HasAdmin(next, order.HasAuthority)
             ? next
             : throw new RuleException(
-                "Nobody could change users afterwards: no user who can log in would have the right acl|setuser, and no member that answers has a token. Add an admin first (`toystore user add NAME --role admin`), or use --force."
+                "Nobody could change users afterwards: no user who can log in would have the right acl|setuser, and no member that answers has a token. Add an admin first (`toystore user add NAME --role admin`), or use --force. "
+                    + (
+                        access.IsEnforced
+                            ? $"Removing users does not reopen a cluster. {WayBack}"
+                            : $"The first user makes all clients log in. {WayBack}"
+                    )
             );
     }
 

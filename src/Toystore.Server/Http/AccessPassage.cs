@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
+using Toystore.Node.Access;
 using Toystore.Server.Access;
 
 namespace Toystore.Server.Http;
@@ -21,6 +22,11 @@ internal sealed class AccessPassage(DoorAccess access, string door)
     ];
 
     private string? _host; // the last host that was accepted
+
+    // For a node that admitted everybody until the cluster got its first user.
+    private static readonly Problem LockedOut = Problem.Stranger.And(
+        $"The cluster has asked for a login since its first user was added. {UserChanges.WayBack}"
+    );
 
     /// <summary>The access control.</summary>
     public DoorAccess Access => access;
@@ -46,7 +52,7 @@ internal sealed class AccessPassage(DoorAccess access, string door)
         // An open node ignores the header, and so does an application that asks for itself: it may be meant for a proxy, or for that.
         var (origin, header) = (OriginOf(context), context.Request.Headers.Authorization);
         return header.Count == 0 || access.TrustsAll || (access.IsOpen && !access.Now.Section.IsEnforced)
-            ? new(WithoutSecret(context, origin, Problem.Stranger))
+            ? new(WithoutSecret(context, origin, access.IsOpen ? LockedOut : Problem.Stranger))
             : LogInAsync(context, origin, header.ToString());
     }
 

@@ -126,6 +126,9 @@ internal sealed class Problem(string name, int status, string title, string deta
 
     public static Problem RefusedCertificate(string detail) => new("unauthorized", 401, "The certificate is refused", detail);
 
+    /// <summary>Returns a problem of the same type, with more advice in its detail.</summary>
+    public Problem And(string advice) => new(Name, Status, Title, $"{Detail} {advice}");
+
     public static Problem NotAllowed(string detail) => new("not-allowed", 403, "The user lacks a right", detail);
 
     public static Problem UsersUnchanged(string detail) => new("users-unchanged", 409, "The change of users is refused", detail);

@@ -261,6 +261,29 @@ public sealed class RedisRightsTests
     }
 
     [Fact]
+    public async Task The_errors_name_the_way_back_to_an_open_cluster()
+    {
+        const string WayBack = "ACL SETUSER default on nopass +%admin";
+        await using var server = await GuardedServer.StartAsync(hasToken: false);
+        await using var admin = server.Resp.Connect();
+        await using var other = server.Resp.Connect();
+        using var http = new HttpClient { BaseAddress = server.Address };
+        var status = new Uri("/v1/cluster/status", UriKind.Relative);
+        var cancel = TestContext.Current.CancellationToken;
+        Assert.Contains($"`{WayBack}`", await admin.AskAsync("ACL SETUSER u on"), StringComparison.Ordinal);
+        await AskAsync(admin, $"ACL SETUSER u on >{GuardedServer.Secret} +%admin; AUTH u {GuardedServer.Secret}");
+
+        using var refused = await http.GetAsync(status, cancel);
+        Assert.Contains("SETUSER default on nopass", await refused.Content.ReadAsStringAsync(cancel), StringComparison.Ordinal);
+        Assert.Contains($"`{WayBack}`", await admin.AskAsync("ACL DELUSER u"), StringComparison.Ordinal);
+
+        Assert.Equal("+OK", await admin.AskAsync(WayBack));
+        Assert.Equal(":1; +OK", await AskAsync(other, "ACL DELUSER u; SET a 1"));
+        using var admitted = await http.GetAsync(status, cancel);
+        Assert.NotEqual(refused.StatusCode, admitted.StatusCode);
+    }
+
+    [Fact]
     public async Task The_token_keeps_all_rights_when_the_default_user_is_disabled()
     {
         await using var server = await GuardedServer.StartAsync();
