@@ -88,11 +88,15 @@ internal sealed class InfoCommand(
     private string[] Memory(int database)
     {
         var (bytesMax, policy) = MaxMemoryOf(database);
-        var memory = GC.GetTotalMemory(forceFullCollection: false);
+        var heap = GC.GetTotalMemory(forceFullCollection: false);
+
+        // Programs divide it by maxmemory, so both are of the same thing.
+        var memory = bytesMax > 0 ? Caches.Where(cache => cache.Database == database).Sum(static cache => cache.Bytes) : heap;
         return
         [
             Line("used_memory", memory),
             string.Create(CultureInfo.InvariantCulture, $"used_memory_human:{memory / 1048576.0:0.00}M"),
+            Line("used_memory_heap", heap),
             Line("used_memory_rss", Environment.WorkingSet),
             Line("total_system_memory", MemoryShares.OfProcess.Available),
             Line("maxmemory", bytesMax),
@@ -105,7 +109,13 @@ internal sealed class InfoCommand(
         shown switch
         {
             ShownRole.Master => ["role:master"],
-            ShownRole.Replica(var master) => ["role:slave", $"master_host:{master.Host}", Line("master_port", master.Port), "master_link_status:up"],
+            ShownRole.Replica(var master) =>
+            [
+                "role:slave",
+                $"master_host:{master.Host}",
+                Line("master_port", master.Port),
+                "master_link_status:up",
+            ],
             ShownRole.LostReplica => ["role:slave", "master_link_status:down"],
             _ => throw new UnreachableException(),
         };

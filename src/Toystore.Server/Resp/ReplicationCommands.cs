@@ -63,9 +63,9 @@ internal sealed class ReplicationCommands(ToystoreNode? node, IClusterView clust
         }
 
         CheckTimeout(request);
-        return node?.Durability == WriteDurability.Fsync ? Reply.Of([Reply.One, await ReplicasAsync(session)])
-            : request.Integer(1) == 0 ? Reply.Of([Reply.Zero, Reply.Zero])
-            : new Reply.Error("ERR WAITAOF cannot be used when numlocal is set but the node's durability is not fsync.");
+
+        // With the durability os there is a log, but nothing is known to be synced, as in Redis with "appendfsync no".
+        return Reply.Of(node?.Durability == WriteDurability.Fsync ? [Reply.One, await ReplicasAsync(session)] : [Reply.Zero, Reply.Zero]);
     }
 
     // Jobs have the cluster's W, even if the connection has asked for more. As in Redis, a replica that is away does not count.
