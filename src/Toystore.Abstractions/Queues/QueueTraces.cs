@@ -21,6 +21,10 @@ internal static class QueueTraces
         return Start("process", ActivityKind.Consumer, parent, queue, job.Id)?.SetTag("toystore.queue.attempt", job.Attempt);
     }
 
+    /// <summary>Marks a span as failed, and returns it.</summary>
+    public static Activity Fail(this Activity span, Exception problem) =>
+        span.SetStatus(ActivityStatusCode.Error, problem.Message).SetTag("error.type", problem.GetType().FullName);
+
     private static Activity? Start(string operation, ActivityKind kind, ActivityContext parent, string queue, string id) =>
         Source
             .StartActivity($"{operation} {queue}", kind, parent)

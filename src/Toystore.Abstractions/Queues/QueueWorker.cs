@@ -146,7 +146,7 @@ internal sealed class QueueWorker<T, THandler>(WorkQueue<T> queue, WorkerOptions
         catch (Exception problem)
         {
             _metrics?.Handled(queue.Time.GetElapsedTime(began), problem);
-            span?.SetStatus(ActivityStatusCode.Error, problem.Message).AddException(problem);
+            span?.Fail(problem).AddException(problem);
             if (_aborting.IsCancellationRequested && problem is not DeadLetterException)
             {
                 return (SettleAction.Release, "");

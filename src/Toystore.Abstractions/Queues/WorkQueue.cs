@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 
 namespace Toystore.Queues;
@@ -42,7 +41,7 @@ public sealed class WorkQueue<T>
         }
         catch (ToystoreException failure)
         {
-            span?.SetStatus(ActivityStatusCode.Error, failure.Message);
+            span?.Fail(failure);
             throw;
         }
     }

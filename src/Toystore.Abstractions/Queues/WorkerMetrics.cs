@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Diagnostics.Metrics;
 
 namespace Toystore.Queues;
@@ -31,14 +32,13 @@ internal sealed class WorkerMetrics(Meter meter, string queue)
     /// <summary>Records an attempt. <paramref name="problem"/> is null if it succeeded.</summary>
     public void Handled(TimeSpan duration, Exception? problem)
     {
-        if (problem is null)
+        var tags = new TagList(_queue, new("messaging.system", "toystore"), new("messaging.operation.name", "process"));
+        if (problem is not null)
         {
-            _duration.Record(duration.TotalSeconds, _queue);
+            tags.Add("error.type", problem.GetType().FullName);
         }
-        else
-        {
-            _duration.Record(duration.TotalSeconds, _queue, new("error.type", problem.GetType().FullName));
-        }
+
+        _duration.Record(duration.TotalSeconds, tags);
     }
 
     /// <summary>Records the state of the queue from a reply.</summary>

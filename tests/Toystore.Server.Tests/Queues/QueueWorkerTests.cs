@@ -121,6 +121,9 @@ public sealed class QueueWorkerTests
         Assert.Equal(("process q", request.TraceId, ActivityStatusCode.Error), (span.DisplayName, span.TraceId, span.Status));
         var duration = Assert.Single(durations.GetMeasurementSnapshot());
         Assert.Equal((2, typeof(DeadLetterException).FullName), (duration.Value, duration.Tags["error.type"] as string));
+        Assert.Equal("toystore", duration.Tags["messaging.system"]);
+        Assert.Equal("process", duration.Tags["messaging.operation.name"]);
+        Assert.Equal(typeof(DeadLetterException).FullName, span.GetTagItem("error.type"));
         Assert.Equal(1, jobs.GetMeasurementSnapshot().Last(static count => count.Tags["state"] is "dead").Value);
     }
 
