@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.RateLimiting;
@@ -33,29 +32,11 @@ internal sealed class MiddlewareSetup(IToystore store, IEnumerable<RequestLimit>
         }
 
         var onRejected = options.OnRejected;
-        options.OnRejected = (context, cancellationToken) =>
+        options.OnRejected = async (context, cancellationToken) =>
         {
-            DescribeRefusal(context.Lease, context.HttpContext.Response);
-            return onRejected?.Invoke(context, cancellationToken) ?? default;
+            await ToystoreRateLimiter.OnRejected(context, cancellationToken);
+            await (onRejected?.Invoke(context, cancellationToken) ?? default);
         };
-    }
-
-    private static void DescribeRefusal(RateLimitLease lease, HttpResponse response)
-    {
-        if (lease is not ClusterLease { RetryAfter: { } retryAfter } refusal)
-        {
-            return;
-        }
-
-        response.Headers.RetryAfter = Math.Ceiling(retryAfter.TotalSeconds).ToString(CultureInfo.InvariantCulture);
-        if (refusal.Reason is not null)
-        {
-            response.StatusCode = StatusCodes.Status503ServiceUnavailable;
-        }
-        else if (response.StatusCode == StatusCodes.Status503ServiceUnavailable) // the middleware's default
-        {
-            response.StatusCode = StatusCodes.Status429TooManyRequests;
-        }
     }
 
     // The middleware tries the global and the endpoint's limiter synchronously, and asks both again if either fails. A cluster limiter

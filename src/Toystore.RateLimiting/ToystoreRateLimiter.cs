@@ -1,4 +1,7 @@
+using System.Globalization;
 using System.Threading.RateLimiting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.RateLimiting;
 using Toystore.Core;
 
 namespace Toystore.RateLimiting;
@@ -39,6 +42,17 @@ public sealed class ToystoreRateLimiter : RateLimiter
         _available = limit.PermitLimit;
     }
 
+    /// <summary>
+    /// The handler that gives a request which this kind of limiter has refused its status and <c>Retry-After</c>. Return it from the
+    /// <c>OnRejected</c> of a policy class: the middleware calls no other handler for a policy that is passed as an object.
+    /// </summary>
+    public static Func<OnRejectedContext, CancellationToken, ValueTask> OnRejected { get; } =
+        static (context, _) =>
+        {
+            DescribeRefusal(context.Lease, context.HttpContext.Response);
+            return default;
+        };
+
     /// <summary>The time since the last request. A partitioned limiter may drop this one at any time without resetting the limit.</summary>
     public override TimeSpan? IdleDuration => _time.GetElapsedTime(Volatile.Read(ref _lastUsed));
 
@@ -66,6 +80,24 @@ public sealed class ToystoreRateLimiter : RateLimiter
         var lease = RepeatRefusal(permitCount) ?? await AskClusterAsync(permitCount, cancellationToken);
         Interlocked.Increment(ref lease.IsAcquired ? ref _acquired : ref _refused);
         return lease;
+    }
+
+    private static void DescribeRefusal(RateLimitLease lease, HttpResponse response)
+    {
+        if (lease is not ClusterLease { RetryAfter: { } retryAfter } refusal)
+        {
+            return;
+        }
+
+        response.Headers.RetryAfter = Math.Ceiling(retryAfter.TotalSeconds).ToString(CultureInfo.InvariantCulture);
+        if (refusal.Reason is not null)
+        {
+            response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+        }
+        else if (response.StatusCode == StatusCodes.Status503ServiceUnavailable) // the middleware's default
+        {
+            response.StatusCode = StatusCodes.Status429TooManyRequests;
+        }
     }
 
     private ClusterLease? RepeatRefusal(int permits)

@@ -1,6 +1,7 @@
 using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.RateLimiting;
 using Microsoft.Extensions.DependencyInjection;
 using Toystore.Node;
 using Toystore.RateLimiting;
@@ -129,6 +130,22 @@ public sealed class RateLimitMiddlewareTests
         Assert.Equal(1, rejections);
     }
 
+    [Fact]
+    public async Task A_policy_object_gets_429_and_Retry_After_from_the_limiters_handler()
+    {
+        await using var site = await TestSite.StartAsync(
+            _store,
+            static services => services.AddToystoreRateLimiter(static _ => { }),
+            app =>
+            {
+                app.UseRateLimiter();
+                app.MapGet("/api", static _ => Task.CompletedTask).RequireRateLimiting(new Policy(_store));
+            }
+        );
+        Assert.Equal("200 200", await site.StatusesAsync("/api", "/api"));
+        Assert.Equal((429, 3600), await site.GetAsync("/api"));
+    }
+
     [Theory]
     [InlineData(false, 503, 1.0)]
     [InlineData(true, 200, null)]
@@ -164,4 +181,12 @@ public sealed class RateLimitMiddlewareTests
             app.MapGet("/api", static _ => Task.CompletedTask).RequireRateLimiting("api");
             app.MapGet("/free", static _ => Task.CompletedTask);
         });
+
+    private sealed class Policy(IToystore store) : IRateLimiterPolicy<string>
+    {
+        public Func<OnRejectedContext, CancellationToken, ValueTask> OnRejected => ToystoreRateLimiter.OnRejected;
+
+        public RateLimitPartition<string> GetPartition(HttpContext httpContext) =>
+            RateLimitPartition.Get("plan", key => new ToystoreRateLimiter(store, key, Twice));
+    }
 }
