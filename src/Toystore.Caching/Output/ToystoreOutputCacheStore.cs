@@ -26,6 +26,7 @@ internal sealed class ToystoreOutputCacheStore(IToystore store, ToystoreCacheOpt
     private static readonly TimeSpan LifetimeMax = TimeSpan.FromDays(36_500);
 
     private readonly TagVersions _tags = new(store, options);
+    private readonly RunningRenders _renders = new();
     private readonly ReadOptions _read = new() { Policy = ConflictPolicy.LastWriteWins, Timeout = options.Timeout };
     private readonly WriteOptions _write = new()
     {
@@ -58,6 +59,7 @@ internal sealed class ToystoreOutputCacheStore(IToystore store, ToystoreCacheOpt
         {
             var versions = await _tags.KeepAsync([AnyTag, .. request.Tags.Select(IdOf)], RenderTimeMax, cancellationToken);
             request.HttpContext.Items.TryAdd(this, versions);
+            _renders.Add(request, key, versions.Where(static each => each.Tag != AnyTag));
         }
 
         return null;

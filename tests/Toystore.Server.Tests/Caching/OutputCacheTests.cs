@@ -49,6 +49,36 @@ public sealed class OutputCacheTests
     }
 
     [Fact]
+    public async Task A_request_after_an_eviction_does_not_share_a_render_from_before_it()
+    {
+        var (begun, mayEnd, renders) = (
+            new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously),
+            new TaskCompletionSource(),
+            0
+        );
+        await using var site = await StartSiteAsync(_store, async () =>
+        {
+            var number = Interlocked.Increment(ref renders);
+            await (begun.TrySetResult() ? mayEnd.Task : Task.CompletedTask);
+            return $"{number}";
+        });
+        var early = site.TextAsync("/tagged");
+        await begun.Task;
+        await _cache.EvictByTagAsync("prices", Cancel);
+        try
+        {
+            Assert.Equal("2", await site.TextAsync("/tagged").WaitAsync(TimeSpan.FromMinutes(1), TimeProvider.System, Cancel));
+        }
+        finally
+        {
+            mayEnd.SetResult();
+        }
+
+        Assert.Equal("1", await early);
+        Assert.Equal("2", await site.TextAsync("/tagged"));
+    }
+
+    [Fact]
     public async Task A_tagged_response_is_not_stored_without_a_lookup_of_its_own()
     {
         await using var site = await StartSiteAsync(_store, () =>
