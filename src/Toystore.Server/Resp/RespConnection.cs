@@ -166,7 +166,7 @@ internal sealed partial class RespConnection(
 
                     _depth++;
                     request.Database = session.Transaction?.Database ?? session.Database;
-                    if (batches?.Caches is { Now: not null } caches && !await PassCachesAsync(caches, request))
+                    if (batches?.Caches is { WantsRequests: true } caches && !await PassCachesAsync(caches, request))
                     {
                         session.IsEnding = true;
                         request.Dispose();
