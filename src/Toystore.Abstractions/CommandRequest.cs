@@ -19,6 +19,9 @@ public sealed record CommandRequest(IReadOnlyList<ToystoreCommand> Commands)
     /// <summary>True for a <see cref="KeyCommand"/>, which may use no other key than its first argument.</summary>
     internal bool IsOnOneKey { get; init; }
 
+    /// <inheritdoc cref="ReadOptions.IsNoTouch"/>
+    internal bool IsNoTouch { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() => string.Join("; ", Commands);
 }

@@ -25,6 +25,9 @@ public sealed record ElementReadOptions
     /// making a copy (<see cref="ElementWriteOptions.IsRaw"/>). Other types are the same either way.
     /// </summary>
     public bool IsRaw { get; init; }
+
+    /// <inheritdoc cref="ReadOptions.IsNoTouch"/>
+    internal bool IsNoTouch { get; init; }
 }
 
 /// <summary>Options of one write of elements to a collection.</summary>

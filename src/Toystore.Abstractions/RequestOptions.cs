@@ -31,6 +31,9 @@ public sealed record ReadOptions
     /// </summary>
     internal bool OmitsContext { get; init; }
 
+    /// <summary>True if the read does not count as a use of its key in a cache that evicts, as that of an operator's tool.</summary>
+    internal bool IsNoTouch { get; init; }
+
     /// <summary>
     /// True if the caller has already waited for memory for the value. The read then does not queue again with the reads of large values.
     /// </summary>

@@ -19,7 +19,7 @@ internal static class ElementCalls
         target += options.After is { } after ? "&after=" + Uri.EscapeDataString(after) : "";
         target += options.Name is { } name ? "&name=" + KeyPath.Encode(name.Span) : "";
         target += options.IsRaw ? "&raw=true" : "";
-        return Requests.To(node, HttpMethod.Get, target);
+        return Requests.WithTouch(Requests.To(node, HttpMethod.Get, target), options.IsNoTouch);
     }
 
     /// <summary>Creates a write with a body of <see cref="ElementJson"/>.</summary>

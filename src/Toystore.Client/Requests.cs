@@ -48,7 +48,14 @@ internal static class Requests
         Add(request, options.Policy);
         Add(request, options.Timeout);
         Add(request, options.Sloppy);
-        return request;
+        return WithTouch(request, options.IsNoTouch);
+    }
+
+    /// <summary>Returns a read, with the header that keeps it from counting as a use if that is wanted.</summary>
+    public static HttpRequestMessage WithTouch(HttpRequestMessage read, bool isNoTouch)
+    {
+        Add(read, "Toystore-Touch", isNoTouch ? "false" : null);
+        return read;
     }
 
     /// <summary>

@@ -33,8 +33,12 @@ public sealed partial class ToystoreNode
         {
             var parsed = ParsedRequest.Of(request);
             var reply = parsed.Transaction is { } transaction
-                ? await RunTransactionAsync(new Job(transaction) { IsTransaction = true, User = request.User }, parsed.Name)
-                : await RunAloneAsync(parsed.Commands[0], request.IsOnOneKey, cancellationToken);
+                ? await RunTransactionAsync(
+                    new Job(transaction) { IsTransaction = true, User = request.User },
+                    parsed.Name,
+                    request.IsNoTouch
+                )
+                : await RunAloneAsync(parsed.Commands[0], request, cancellationToken);
             return parsed.OutcomeOf(reply);
         }
         catch (CommandException problem)
@@ -76,25 +80,27 @@ public sealed partial class ToystoreNode
         }
     }
 
-    private async ValueTask<Reply> RunAloneAsync(WordList request, bool isOnOneKey, CancellationToken cancellationToken)
+    private async ValueTask<Reply> RunAloneAsync(WordList request, CommandRequest whole, CancellationToken cancellationToken)
     {
         var command = Job.CommandOf(request);
-        using var ticket = Caches?.Begin(command, request);
+        using var ticket = Caches?.Begin(command, request, whole.IsNoTouch);
         await (ticket?.WaitAsync() ?? Task.CompletedTask);
         var keys = new SessionKeys(new ClientState(), this, FindCommands, (int)_options.ValueBytesMax, _time);
         var readsAtLeader = !command.IsWrite && keys.PathOf(command, request) == CommandPath.Leader;
         return readsAtLeader && CommandsFor(writes: false, out _) is { } commands
-            ? await commands.RunAsync(new Job([request]), isSingle: isOnOneKey)
+            ? await commands.RunAsync(new Job([request]), isSingle: whole.IsOnOneKey)
             : await keys.DispatchAsync(request, waitAsync: waiting => WaitAsync(waiting, cancellationToken));
     }
 
-    private async ValueTask<Reply> RunTransactionAsync(Job job, string name)
+    private async ValueTask<Reply> RunTransactionAsync(Job job, string name, bool isNoTouch)
     {
         var tickets = new List<WriteGate.Ticket>();
         try
         {
             foreach (
-                var ticket in job.Commands.Select(request => Caches?.Begin(Job.CommandOf(request), request)).OfType<WriteGate.Ticket>()
+                var ticket in job
+                    .Commands.Select(request => Caches?.Begin(Job.CommandOf(request), request, isNoTouch))
+                    .OfType<WriteGate.Ticket>()
             )
             {
                 if (ticket.MustWait)

@@ -48,6 +48,7 @@ internal static class GetCommand
                 Sloppy = parsed.GetValue(sloppy),
                 Policy = RequestChoices.ReadPolicy(parsed.GetValue(policy)),
                 Timeout = parsed.GetValue(shared.Timeout),
+                IsNoTouch = true,
             };
             var outcome = await client.GetAsync(name, options, cancellationToken);
             if (outcome is not ReadOutcome.Found found)
@@ -94,7 +95,7 @@ internal static class GetCommand
         CancellationToken cancellationToken
     )
     {
-        var outcome = await client.GetElementsAsync(key, null, cancellationToken);
+        var outcome = await client.GetElementsAsync(key, new ElementReadOptions { IsNoTouch = true }, cancellationToken);
         if (outcome is ElementReadOutcome.Page)
         {
             await using var stream = new BufferedStream(file is null ? terminal.OpenOutput() : file.Create());
@@ -118,7 +119,11 @@ internal static class GetCommand
                     return ExitCode.Done;
                 }
 
-                outcome = await client.GetElementsAsync(key, new ElementReadOptions { After = page.Next }, cancellationToken);
+                outcome = await client.GetElementsAsync(
+                    key,
+                    new ElementReadOptions { After = page.Next, IsNoTouch = true },
+                    cancellationToken
+                );
             }
         }
 

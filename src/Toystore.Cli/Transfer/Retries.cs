@@ -58,7 +58,7 @@ internal sealed class Retries(Backoff backoff, TimeProvider time, Tally tally)
     public Task<ReadOutcome> GetAsync(IToystore store, Key key, ReadOptions options, CancellationToken cancellationToken) =>
         RunAsync(
             async () =>
-                await store.GetAsync(key, options, cancellationToken) is { MayBeStale: false } outcome
+                await store.GetAsync(key, options with { IsNoTouch = true }, cancellationToken) is { MayBeStale: false } outcome
                     ? outcome
                     : new ReadOutcome.Unavailable(0, 0, NoQuorum),
             static outcome => outcome is ReadOutcome.Unavailable or ReadOutcome.Overloaded,
@@ -69,7 +69,16 @@ internal sealed class Retries(Backoff backoff, TimeProvider time, Tally tally)
     public Task<ElementReadOutcome> GetRawPageAsync(IToystore store, Key key, string? after, CancellationToken cancellationToken) =>
         RunAsync(
             async () =>
-                await store.GetElementsAsync(key, new ElementReadOptions { After = after, IsRaw = true }, cancellationToken)
+                await store.GetElementsAsync(
+                    key,
+                    new ElementReadOptions
+                    {
+                        After = after,
+                        IsRaw = true,
+                        IsNoTouch = true,
+                    },
+                    cancellationToken
+                )
                     is { MayBeStale: false } outcome
                     ? outcome
                     : new ElementReadOutcome.Unavailable(NoQuorum),

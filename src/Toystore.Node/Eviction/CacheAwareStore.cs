@@ -3,15 +3,15 @@ using Toystore.Core;
 namespace Toystore.Node.Eviction;
 
 /// <summary>
-/// Reports the calls of HTTP and .NET clients to the caches. Calls that omit the context come from the console, or are steps of a Redis
-/// command, which has been reported as a whole.
+/// Reports the calls of HTTP and .NET clients to the caches. Calls that omit the context are steps of a Redis command, which
+/// has been reported as a whole.
 /// </summary>
 internal sealed class CacheAwareStore(IToystore inner, MarkedCaches caches) : DelegatingToystore(inner)
 {
     /// <inheritdoc/>
     public override ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default)
     {
-        if (options is not { OmitsContext: true })
+        if (options is not ({ OmitsContext: true } or { IsNoTouch: true }))
         {
             caches.NoteUse(key);
         }
@@ -26,7 +26,11 @@ internal sealed class CacheAwareStore(IToystore inner, MarkedCaches caches) : De
         CancellationToken cancellationToken = default
     )
     {
-        caches.NoteUse(key);
+        if (options is not { IsNoTouch: true })
+        {
+            caches.NoteUse(key);
+        }
+
         return base.GetElementsAsync(key, options, cancellationToken);
     }
 
@@ -42,7 +46,11 @@ internal sealed class CacheAwareStore(IToystore inner, MarkedCaches caches) : De
             : base.PutAsync(key, value, options, cancellationToken);
 
     /// <inheritdoc/>
-    public override ValueTask<WriteOutcome> DeleteAsync(Key key, WriteOptions? options = null, CancellationToken cancellationToken = default) =>
+    public override ValueTask<WriteOutcome> DeleteAsync(
+        Key key,
+        WriteOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) =>
         options is not { OmitsContext: true } && caches.Purges.Enter(records: 1) is { } ticket
             ? InTurnAsync(ticket, key, value: null, options, cancellationToken)
             : base.DeleteAsync(key, options, cancellationToken);

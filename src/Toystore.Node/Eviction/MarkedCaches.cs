@@ -80,7 +80,10 @@ internal sealed class MarkedCaches(CoordinationParts parts, CacheMemory memory, 
         Purges.Enter(records, _now?.CacheOf(key)?.Gate.Enter(bytes + ((long)records * (RecordBytes + key.Length))));
 
     /// <summary>Notes the keys that a client's request uses, and lines it up if it is a write that has to pass a gate.</summary>
-    public WriteGate.Ticket? Begin(StoreCommand command, Words request)
+    /// <param name="command">The command.</param>
+    /// <param name="request">Its words.</param>
+    /// <param name="isNoTouch">True if only <c>TOUCH</c> counts as a use, as after <c>CLIENT NO-TOUCH ON</c>.</param>
+    public WriteGate.Ticket? Begin(StoreCommand command, Words request, bool isNoTouch = false)
     {
         if (!WantsRequests || !command.Takes(request.Count) || OnlyLooks(command))
         {
@@ -88,7 +91,7 @@ internal sealed class MarkedCaches(CoordinationParts parts, CacheMemory memory, 
         }
 
         // A blocking pop would keep its ticket while it waits, and can take only what others have pushed.
-        var ticket = _now is { } set ? BeginInCaches(set, command, request) : null;
+        var ticket = _now is { } set ? BeginInCaches(set, command, request, isNoTouch) : null;
         return Purges.IsEngaged && command.WaitsFor is null && command.Writes(request)
             ? Purges.Enter(Math.Max(1, (request.Count - 1) / 2), ticket)
             : ticket;
@@ -113,18 +116,18 @@ internal sealed class MarkedCaches(CoordinationParts parts, CacheMemory memory, 
     }
 
     // Notes the keys that a request uses, and lines it up if it may add to a cache. Otherwise returns null.
-    private WriteGate.Ticket? BeginInCaches(CacheSet set, StoreCommand command, Words request)
+    private WriteGate.Ticket? BeginInCaches(CacheSet set, StoreCommand command, Words request, bool isNoTouch)
     {
         var used = 0UL; // a bit for each cache
         var keyBytes = 0;
-        var isPlainWrite = command.IsPlain(request); // it leaves its time in the record
+        var isUse = isNoTouch ? command.Name == "touch" : !command.IsPlain(request); // a plain write leaves its time in the record
         foreach (var word in command.KeysOf(request))
         {
             var name = request.Word(word);
             var index = set.Marks.IndexOf(request.Database, name);
             keyBytes = Math.Max(keyBytes, name.Length);
             used |= index < 0 ? 0 : 1UL << index;
-            if (index >= 0 && !isPlainWrite)
+            if (index >= 0 && isUse)
             {
                 set.Reads.NoteOwn(KeyId.Of(request.Database, name), Time);
             }

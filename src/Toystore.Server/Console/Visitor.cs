@@ -29,7 +29,7 @@ internal sealed class Visitor(IServiceProvider services)
                 .Of(new Origin("console", null, 0, IsPrivate: false), null);
 
     /// <summary>The store. A call that is not allowed has an invalid outcome, which says why.</summary>
-    public IToystore Store => new GuardedStore(services.GetRequiredService<IToystore>(), Caller, throws: false);
+    public IToystore Store => new GuardedStore(new NoTouchStore(services.GetRequiredService<IToystore>()), Caller, throws: false);
 
     /// <summary>The time by which the store judges expiry. It differs from the system's if the node corrects a wrong clock.</summary>
     public DateTimeOffset Now => IHasClock.Of(Store).GetUtcNow();

@@ -39,8 +39,10 @@ internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options,
 
         if (HttpMethods.IsGet(method) || HttpMethods.IsHead(method))
         {
-            return TryReadOptions(query, out var read, out problem)
-                ? ReadAsync(context, key, read)
+            return
+                TryReadOptions(query, out var read, out problem)
+                && ParameterText.TryBoolean("Toystore-Touch", context.Request.Headers["Toystore-Touch"], out var touches, out problem)
+                ? ReadAsync(context, key, read with { IsNoTouch = touches == false })
                 : Answer.Problem(context, Problem.Invalid(problem));
         }
 

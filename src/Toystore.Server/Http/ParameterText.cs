@@ -65,14 +65,14 @@ internal static class ParameterText
         return problem is null;
     }
 
-    public static bool TrySloppy(string? text, out bool? sloppy, [NotNullWhen(false)] out string? problem)
+    public static bool TryBoolean(string header, string? text, out bool? value, [NotNullWhen(false)] out string? problem)
     {
-        (sloppy, problem) = text switch
+        (value, problem) = text switch
         {
             null => ((bool?)null, (string?)null),
             "true" => (true, null),
             "false" => (false, null),
-            _ => (null, $"Toystore-Sloppy is '{text}'; it must be 'true' or 'false'."),
+            _ => (null, $"{header} is '{text}'; it must be 'true' or 'false'."),
         };
         return problem is null;
     }

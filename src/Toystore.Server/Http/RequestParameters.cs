@@ -21,7 +21,8 @@ internal enum Parameters
     RequestId = 256,
     Timeout = 512,
     Sloppy = 1024,
-    Read = Key | R | Policy | Timeout | Sloppy,
+    Touch = 2048,
+    Read = Key | R | Policy | Timeout | Sloppy | Touch,
     Delete = Key | Context | W | Policy | Durability | RequestId | Timeout | Sloppy,
     Put = Delete | ExpiresAt | Ttl,
 }
@@ -58,6 +59,8 @@ internal struct RequestParameters
     public string? Timeout { get; private set; }
 
     public string? Sloppy { get; private set; }
+
+    public string? Touch { get; private set; }
 
     public static bool TryRead(
         IHeaderDictionary headers,
@@ -149,7 +152,8 @@ internal struct RequestParameters
             ParameterText.TryCount("Toystore-R", R, int.MaxValue, out var r, out problem)
             && ParameterText.TryPolicy(Policy, out var policy, out problem)
             && ParameterText.TryTimeout(Timeout, out var timeout, out problem)
-            && ParameterText.TrySloppy(Sloppy, out var sloppy, out problem)
+            && ParameterText.TryBoolean("Toystore-Sloppy", Sloppy, out var sloppy, out problem)
+            && ParameterText.TryBoolean("Toystore-Touch", Touch, out var touches, out problem)
         )
         {
             options = new ReadOptions
@@ -158,6 +162,7 @@ internal struct RequestParameters
                 Policy = policy,
                 Timeout = timeout,
                 Sloppy = sloppy,
+                IsNoTouch = touches == false,
             };
         }
 
@@ -194,7 +199,7 @@ internal struct RequestParameters
             && ParameterText.TryDurability(Durability, out var durability, out problem)
             && ParameterText.TryRequestId(RequestId, out var requestId, out problem)
             && ParameterText.TryTimeout(Timeout, out var timeout, out problem)
-            && ParameterText.TrySloppy(Sloppy, out var sloppy, out problem)
+            && ParameterText.TryBoolean("Toystore-Sloppy", Sloppy, out var sloppy, out problem)
         )
         {
             condition = asked is { Precondition: null } ? asked : null;
@@ -247,6 +252,7 @@ internal struct RequestParameters
             "request-id" => Parameters.RequestId,
             "timeout" => Parameters.Timeout,
             "sloppy" => Parameters.Sloppy,
+            "touch" => Parameters.Touch,
             _ => Parameters.None,
         };
 
@@ -293,6 +299,9 @@ internal struct RequestParameters
                 break;
             case Parameters.Sloppy:
                 Sloppy = value;
+                break;
+            case Parameters.Touch:
+                Touch = value;
                 break;
             default:
                 throw new InvariantException($"no parameter {parameter}");

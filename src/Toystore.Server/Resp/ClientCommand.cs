@@ -45,8 +45,13 @@ internal sealed class ClientCommand(Connections connections)
             case "UNPAUSE" when words == 2:
                 connections.Resume();
                 return Reply.Ok;
-            case "NO-EVICT" or "NO-TOUCH" when words == 3:
-                return request.Is(2, "ON"u8) || request.Is(2, "OFF"u8) ? Reply.Ok : Errors.Syntax;
+            case "NO-EVICT" or "NO-TOUCH" when words == 3 && !request.Is(2, "ON"u8) && !request.Is(2, "OFF"u8):
+                return Errors.Syntax;
+            case "NO-EVICT" when words == 3:
+                return Reply.Ok;
+            case "NO-TOUCH" when words == 3:
+                session.IsNoTouch = request.Is(2, "ON"u8);
+                return Reply.Ok;
             case "ID"
             or "GETNAME"
             or "SETNAME"
@@ -68,16 +73,19 @@ internal sealed class ClientCommand(Connections connections)
     private string Line(RespSession session) =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"id={session.Id} addr={session.Address} laddr={session.LocalAddress} name={session.Name} age={connections.SecondsSince(session.Began)} idle={connections.SecondsSince(session.LastRequest)} flags={FlagOf(session)} db={session.Database} sub={Count(session, ChannelKind.Channel)} psub={Count(session, ChannelKind.Pattern)} ssub={Count(session, ChannelKind.Shard)} multi={(session.Transaction?.Requests.Count ?? -1)} watch={(session.IsWatching ? session.Watched.Count : 0)} cmd={session.LastCommand} user={session.Caller.Name} redir={session.Tracking?.Options.Redirect ?? -1} resp={session.Version} lib-name={session.Library} lib-ver={session.LibraryVersion}"
+            $"id={session.Id} addr={session.Address} laddr={session.LocalAddress} name={session.Name} age={connections.SecondsSince(session.Began)} idle={connections.SecondsSince(session.LastRequest)} flags={FlagsOf(session)} db={session.Database} sub={Count(session, ChannelKind.Channel)} psub={Count(session, ChannelKind.Pattern)} ssub={Count(session, ChannelKind.Shard)} multi={(session.Transaction?.Requests.Count ?? -1)} watch={(session.IsWatching ? session.Watched.Count : 0)} cmd={session.LastCommand} user={session.Caller.Name} redir={session.Tracking?.Options.Redirect ?? -1} resp={session.Version} lib-name={session.Library} lib-ver={session.LibraryVersion}"
         );
 
-    private static string FlagOf(RespSession session) =>
+    private static string FlagsOf(RespSession session) =>
+        (StateOf(session) + (session.IsNoTouch ? "T" : "")) is { Length: > 0 } flags ? flags : "N";
+
+    private static string StateOf(RespSession session) =>
         session.IsMonitor ? "O"
         : session.Transaction is not null ? "x"
         : session.Blocked is not null ? "b"
         : Listens(session) ? "P"
         : session.Tracking is not null ? "t"
-        : "N";
+        : "";
 
     private static int Count(RespSession session, ChannelKind kind) => session.Subscriptions?.CountOf(kind) ?? 0;
 

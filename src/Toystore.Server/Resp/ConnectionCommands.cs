@@ -51,7 +51,7 @@ internal sealed class ConnectionCommands(Connections connections, DoorAccess acc
                     ),
                     ("LIST [TYPE <type> | ID <id> [...]]", "Return information about this node's connections."),
                     ("NO-EVICT (ON|OFF)", "Return OK: no connection is closed to save memory."),
-                    ("NO-TOUCH (ON|OFF)", "Return OK: reads do not change a key's statistics."),
+                    ("NO-TOUCH (ON|OFF)", "With ON, reads do not keep a cache's keys from being evicted."),
                     ("PAUSE <milliseconds> [WRITE|ALL]", "Suspend all requests at this node, or only writes."),
                     ("REPLY (ON|OFF|SKIP)", "Turn replies on or off, or skip the next one."),
                     ("SETINFO (LIB-NAME|LIB-VER) <text>", "Set the library name or version of this connection."),

@@ -20,7 +20,7 @@ internal sealed partial class RespConnection
             return true;
         }
 
-        var ticket = caches.Begin(store, request);
+        var ticket = caches.Begin(store, request, session.IsNoTouch);
         var waits = ticket is { MustWait: true };
         if (waits || store.WaitsFor is not null) // earlier writes must not keep their tickets through a wait
         {

@@ -139,6 +139,7 @@ internal sealed class RespDoor : ConnectionHandler
         );
         session.Keys = new SessionKeys(session, _store, _owners.Find, _valueBytesMax, _time);
         session.IsEncrypted = tls is not null;
+        session.IsNoTouch = connection is LocalConnection; // the console's command line
         _failover?.Watch();
         var left = new TaskCompletionSource();
         try

@@ -246,6 +246,9 @@ internal sealed class RespSession(long id, Caller first) : ClientState
     /// <summary>Undoes any <c>AUTH</c>. To be called when the connection has ended.</summary>
     public void LogOut() => Caller = FirstCaller;
 
+    /// <summary>True if its reads do not count as uses of a cache's keys (<c>CLIENT NO-TOUCH</c>).</summary>
+    public bool IsNoTouch { get; set; }
+
     /// <summary>Resets the session to the state in which it began.</summary>
     public void Reset()
     {
@@ -253,6 +256,7 @@ internal sealed class RespSession(long id, Caller first) : ClientState
         NoteCopies(W);
         (Version, Name, R, W, Silence, Transaction, Caller) = (2, "", null, null, Silence.None, null, FirstCaller);
         (Database, IsMonitor) = (0, false);
+        IsNoTouch = false;
         Watched.Clear();
     }
 }

@@ -38,7 +38,7 @@ internal sealed class ToyCommands(IToystore store, Func<CommandTable> commands)
             return Errors.BadKey;
         }
 
-        return await store.GetAsync(key, AllValues with { R = session.R }) switch
+        return await store.GetAsync(key, AllValues with { R = session.R, IsNoTouch = session.IsNoTouch }) switch
         {
             ReadOutcome.Found found => new Reply.Array([
                 Reply.Of(found.Context.Text),

@@ -64,6 +64,7 @@ internal sealed class RedisConnection : IAsyncDisposable
             var named = connection._connection.GetServer(address.Host, address.Port);
             await connection.CheckLoginAsync(named);
             connection.Servers = await connection.FindServersAsync(named, cluster, cancellationToken);
+            await Task.WhenAll(connection.Servers.Select(TryNoTouchAsync));
             return connection;
         }
         catch
@@ -188,6 +189,19 @@ internal sealed class RedisConnection : IAsyncDisposable
         if (!await CanSelectAsync(named))
         {
             throw new UsageException($"Redis at {_address} has no database {Database}, or does not let this user SELECT it.");
+        }
+    }
+
+    // Reading every key must not change which ones the server evicts.
+    private static async Task TryNoTouchAsync(IServer server)
+    {
+        try
+        {
+            await server.ExecuteAsync("CLIENT", "NO-TOUCH", "ON");
+        }
+        catch (Exception e) when (e is RedisException or RedisCommandException or RedisTimeoutException)
+        {
+            // It needs Redis 7.2, and the right to it.
         }
     }
 

@@ -1,0 +1,22 @@
+using Toystore.Core;
+
+namespace Toystore.Server.Console;
+
+/// <summary>A store whose reads do not count as uses, so that looking at a cache does not change which keys it evicts.</summary>
+internal sealed class NoTouchStore(IToystore inner) : DelegatingToystore(inner)
+{
+    /// <inheritdoc/>
+    public override ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default) =>
+        base.GetAsync(key, (options ?? new ReadOptions()) with { IsNoTouch = true }, cancellationToken);
+
+    /// <inheritdoc/>
+    public override ValueTask<ElementReadOutcome> GetElementsAsync(
+        Key key,
+        ElementReadOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => base.GetElementsAsync(key, (options ?? new ElementReadOptions()) with { IsNoTouch = true }, cancellationToken);
+
+    /// <inheritdoc/>
+    public override ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default) =>
+        base.RunAsync(request with { IsNoTouch = true }, cancellationToken);
+}
