@@ -19,7 +19,9 @@ internal sealed partial class NativeHeap : IDisposable
     private const int MmapThreshold = -3;
 
     private const int GivenBackBytesMin = 4 << 20;
-    private const int KeptBytesMax = 16 << 20;
+
+    // A trim does not return the free end of a thread's arena. In time each arena keeps up to this much there.
+    private const int KeptBytesMax = 2 << 20;
 
     // A trim locks one arena after another, for longer the more gaps it has. Slow trims are therefore done less often.
     private const int PausesPerTrim = 1000;

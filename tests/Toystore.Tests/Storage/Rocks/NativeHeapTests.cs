@@ -32,6 +32,33 @@ public sealed partial class NativeHeapTests
         }
     }
 
+    [Fact]
+    public async Task The_arenas_of_threads_keep_little_of_what_these_have_freed()
+    {
+        Machine.Require(NativeHeap.IsGlibc, "This test needs glibc.");
+        using var temporary = new TemporaryDirectory();
+        var time = new FakeTimeProvider();
+        await using var store = RocksDbStore.Open(new RocksDbStoreOptions { Directory = temporary["store"] }, time);
+
+        // Each thread takes 12 MiB, which ends up at the free end of its arena.
+        var blocks = new nint[8][];
+        using var allocated = new Barrier(blocks.Length);
+        var threads = Enumerable.Range(0, blocks.Length).Select(index => new Thread(() => UseAndFree(index))).ToList();
+        threads.ForEach(static thread => thread.Start());
+        threads.ForEach(static thread => thread.Join());
+        time.Advance(NativeHeap.PauseLeast);
+
+        var freed = blocks.SelectMany(static each => each).ToList();
+        Assert.InRange(freed.Count(static block => IsResident(block + (BlockBytes / 2))), 0, freed.Count / 4);
+
+        void UseAndFree(int index)
+        {
+            blocks[index] = [.. Enumerable.Range(0, 48).Select(static _ => Allocate())];
+            allocated.SignalAndWait();
+            Array.ForEach(blocks[index], Marshal.FreeHGlobal);
+        }
+    }
+
     private static nint Allocate()
     {
         var block = Marshal.AllocHGlobal(BlockBytes);
