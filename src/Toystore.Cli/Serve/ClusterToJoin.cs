@@ -85,7 +85,11 @@ internal sealed class ClusterToJoin : ISettingSource
             TimeProvider.System.GetUtcNow()
         );
         var isNew = !RetiredStore.IsStore(directory);
-        var entry = report?.Members.FirstOrDefault(member => member.Id == id.ToString());
+
+        // An id that this node chose at an earlier start may have gone to another node since.
+        var entry = report?.Members.FirstOrDefault(member =>
+            member.Id == id.ToString() && (Said(SettingNames.Id) is not null || member.Peer == peer.ToString())
+        );
         if (entry is not null && Said(SettingNames.Region) is { } region && region.Text != entry.Region)
         {
             throw new UsageException(
