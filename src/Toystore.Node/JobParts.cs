@@ -14,6 +14,8 @@ namespace Toystore.Node;
 /// <summary>The parts that run jobs and store collections, wired together.</summary>
 internal sealed class JobParts
 {
+    private readonly ReplacedElements _replaced;
+
     public JobParts(
         NodeBasis basis,
         CopyParts copies,
@@ -28,7 +30,10 @@ internal sealed class JobParts
         Reloads = new CollectionReloads(seams.Log, seams.Time);
         Cache = new CollectionCache(seams.CollectionCacheBytes, seams.Heap, Reloads, seams.Time);
         Local = new LocalElements(seams.Store, copies.Replica, copies.Floors);
-        Tidier = new CollectionTidier(parts, Local, Cache, copies.Floors, copies.Untidy, basis.Options.ScrubPause, () => Commands!);
+        _replaced = new ReplacedElements(parts, coordinator, Local, copies.Floors);
+        Tidier = new CollectionTidier(parts, Local, Cache, _replaced, copies.Floors, copies.Untidy, basis.Options.ScrubPause, () =>
+            Commands!
+        );
         var leader = new LeaderParts(
             parts,
             coordinator,
@@ -118,6 +123,11 @@ internal sealed class JobParts
             if (change.HasSiblings || !(change.HasHead || change.WasWhollyPacked))
             {
                 Tidier.Note(change.Key);
+            }
+
+            if (change is { ReplacedHeads: { } heads, IsOfSet: false, WasWhollyPacked: false, HasFailed: false })
+            {
+                _replaced.Note(change.Key, heads, change.Dot);
             }
         }
         else if (change.Origin is not (ChangeOrigin.Round or ChangeOrigin.Swept))

@@ -64,6 +64,9 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     /// </summary>
     public HybridTime AwaitsUntil { get; set; }
 
+    /// <summary>The records that the present load has taken although disks have refused their write-back; null if there are none.</summary>
+    public HashSet<Key>? Refused { get; set; }
+
     /// <summary>True once this node's records have been read.</summary>
     public bool IsLoaded { get; set; }
 

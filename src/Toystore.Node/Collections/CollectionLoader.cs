@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Core.Quorum;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
@@ -17,6 +18,7 @@ namespace Toystore.Node.Collections;
 internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coordinator, LocalElements local, CollectionCache cache)
 {
     private const int ReadsAtOnce = 128;
+    private const int WithheldMax = 1000; // each costs every round of its collection a few reads
     private const int TimeoutsForPage = 10;
     private static readonly TimeSpan UntilUsed = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan OverloadPause = TimeSpan.FromMilliseconds(10);
@@ -60,6 +62,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
 
             if (isWhole || reading.Proves(cached) || (hasQuorum && await CompareAsync(cluster, cached, head, needed)))
             {
+                await WithholdAsync(cluster, cached, head, needed);
                 cached.NoteWhole(reading);
             }
         }
@@ -73,6 +76,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         }
         finally
         {
+            cached.Refused = null;
             if (cache.IsGrowing(cached))
             {
                 _ = AwaitUseAsync(new WeakReference<CachedCollection>(cached));
@@ -142,6 +146,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
                 {
                     // Full disks must not keep the other elements from being popped. A later read may miss this one, so it is awaited.
                     cached.Take(key, refused);
+                    (cached.Refused ??= []).Add(key);
                     cached.AwaitsUntil = ((HybridTime[])[cached.AwaitsUntil, parts.Replica.Clock, ((VersionView)refused).Listed]).Max();
                 }
                 else
@@ -175,6 +180,44 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         }
 
         return left.Count == 0;
+    }
+
+    // Takes back the writes that too few disks have room for, if the other owners are a quorum: the next leader would not show them. They
+    // count as arrivals until they can be written back (collections.md, rule 11).
+    private async Task WithholdAsync(ClusterSnapshot cluster, CachedCollection cached, CollectionHead head, int needed)
+    {
+        if (cached.Refused is not { Count: <= WithheldMax } refused || !cluster.HasOneOrder || head.ConfirmedDigest == cached.Digest)
+        {
+            return;
+        }
+
+        foreach (var some in refused.Chunk(ReadsAtOnce))
+        {
+            var readings = await Task.WhenAll(some.Select(record => ReadSpreadAsync(cluster, record, needed)));
+            foreach (var (record, reading) in some.Zip(readings))
+            {
+                if (reading.Container is { } spread)
+                {
+                    cached.Take(record, spread);
+                    cached.NoteArrival(record);
+                }
+            }
+        }
+    }
+
+    // A quorum read leaves out another owner that alone has a version, but never this node.
+    private async Task<QuorumReading> ReadSpreadAsync(ClusterSnapshot cluster, Key record, int needed)
+    {
+        var reading = await coordinator.Reader.ReadAsync(cluster, record, needed, sloppy: false, Soon, CancellationToken.None);
+        var position = cluster.PositionToRead(Slot.Of(record));
+        if (reading.Refused is null || position < 0)
+        {
+            return reading;
+        }
+
+        var self = default(OwnerSet);
+        self.Add(position);
+        return await coordinator.Reader.ReadAsync(cluster, record, needed, sloppy: false, Soon, CancellationToken.None, without: self);
     }
 
     // A busy queue has far more tombstones than items, so they are listed only if a fallback may have removed something.

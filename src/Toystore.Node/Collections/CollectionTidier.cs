@@ -20,6 +20,7 @@ internal sealed class CollectionTidier(
     CoordinationParts parts,
     LocalElements local,
     CollectionCache cache,
+    ReplacedElements replaced,
     SlotFloors floors,
     UntidySlots untidy,
     TimeSpan betweenWalks,
@@ -80,6 +81,7 @@ internal sealed class CollectionTidier(
                 _pausedAt = parts.Time.GetTimestamp();
                 if (floors.IsLoaded && parts.Cluster.Now.Topology.Level.Number >= ClusterLevel.OfCollections)
                 {
+                    await replaced.RemoveAsync(_stopping.Token);
                     await LookAsync();
                 }
             }

@@ -29,9 +29,9 @@ internal struct Packer
     private int _elementsLeft;
     private int _bytesLeft;
 
-    /// <summary>Begins a write, which drops the packed elements that it changes and those that its head does not show.</summary>
+    /// <summary>Begins a write, which drops the packed elements that it changes.</summary>
     /// <param name="limits">The limits.</param>
-    /// <param name="read">The packed elements that the round has read.</param>
+    /// <param name="read">The packed elements that the write builds on (<see cref="HiddenElements.Prune"/>).</param>
     /// <param name="head">The head before the write.</param>
     /// <param name="collection">The collection after the write.</param>
     /// <param name="changed">The names that the round has changed; null if it has changed none, or has created the collection.</param>
@@ -52,11 +52,11 @@ internal struct Packer
         var index = 0;
         foreach (var element in read)
         {
-            if (!_generations.Contains(element.Generation) || (changed is not null && HasName(changed, element.Name)))
+            if (changed is not null && HasName(changed, element.Name))
             {
                 _drops[index] = true;
             }
-            else
+            else if (_generations.Contains(element.Generation))
             {
                 _elementsLeft--;
                 _bytesLeft -= element.Name.Length + element.Value.Length;

@@ -19,6 +19,9 @@ internal readonly record struct AppliedChange(Key Key, Dot Dot, ValueKind Kind, 
     /// <summary>True if the record had only one version before: the head of a collection without element records.</summary>
     public bool WasWhollyPacked { get; init; }
 
+    /// <summary>The record before the change, if it had heads and a write that got its dot here has replaced all; otherwise null.</summary>
+    public Container? ReplacedHeads { get; init; }
+
     /// <summary>True if the record has the head of a collection now.</summary>
     public bool HasHead { get; init; }
 
@@ -60,6 +63,8 @@ internal readonly record struct AppliedChange(Key Key, Dot Dot, ValueKind Kind, 
         {
             HadHead = before.Has(ValueKind.Collection),
             WasWhollyPacked = before.Siblings is [{ Kind: ValueKind.Collection, ContentType: MediaTypes.OfPackedHead }],
+            ReplacedHeads =
+                origin == ChangeOrigin.Minted && before.Has(ValueKind.Collection) && !after.Has(ValueKind.Collection) ? before : null,
             HasHead = after.Has(ValueKind.Collection),
             FieldExpiresAt = ExpiringFields.ExpiryOf(after) ?? default,
             HasSiblings = after.Siblings.Length > 1,

@@ -26,7 +26,7 @@ internal interface ICopyChange
     /// </summary>
     int? BytesOfOnlyValue { get; }
 
-    /// <summary>True if the change replaces all values of a copy.</summary>
+    /// <summary>True if the change replaces all values of a copy, and does not need their bytes.</summary>
     bool Replaces(Container held);
 
     /// <summary>Applies the change to the content of a copy, or refuses it. Stores nothing.</summary>
@@ -92,7 +92,8 @@ internal readonly record struct ClientWrite(Value? Value, VersionVector Seen, Co
 
     int? ICopyChange.BytesOfOnlyValue => RequestId is null && Covers != Coverage.Seen ? Value?.Bytes.Length ?? 0 : null;
 
-    bool ICopyChange.Replaces(Container held) => true;
+    // The value of a head says which element records a plain write has replaced.
+    bool ICopyChange.Replaces(Container held) => Covers == Coverage.Read || !held.Has(ValueKind.Collection);
 
     LocalWrite ICopyChange.ApplyTo(CopyRules rules, StoreKey place, Container held) => rules.Apply(place, held, this);
 }

@@ -122,7 +122,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
     {
         foreach (ref var planned in CollectionsMarshal.AsSpan(Writes))
         {
-            if (planned.Write.Packed is not { } packed)
+            if (planned.Write.Packed is not { } packed || !packed.Drops.Contains(true))
             {
                 continue;
             }
@@ -229,6 +229,15 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
         return new ClientWrite(value, seen, covers, RequestId: null, Above: default) { Kind = ValueKind.Element };
     }
 
+    private static PackedElements PackedOf(StoredKey key, bool keepsFound) =>
+        HiddenElements.Prune(key.Record, key.Found.Collection is null ? [] : key.Head!.Generations, keepsFound, key.Content.Collection);
+
+    // True if the write ends a collection with records, or follows such a write, and no majority votes on it (collections.md, rule 8).
+    private bool LeavesRemovalsUnconfirmed(StoredKey key) =>
+        !(IsAtomic && key.Certainty == Certainty.Strict)
+        && topology.Level.Number >= ClusterLevel.OfOneOrder
+        && (key.Cached is not null || UnconfirmedDeletes.AreIn(key.Record));
+
     private void Add(StoredKey key)
     {
         var (old, collection) = (key.Cached, key.Content.Collection);
@@ -244,7 +253,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
         }
         else
         {
-            AddKey(key, key.Content.String, ValueKind.Bytes, null);
+            AddWithoutHead(key, key.Content.String);
         }
 
         // An expired collection is left to the purge: the other side of a partition may have given it more time.
@@ -257,7 +266,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
     private void AddChanged(StoredKey key, Collection collection, CollectionHead head)
     {
         var cached = key.Cached;
-        var packer = new Packer(Limits, key.Record.Packed, head, collection, key.Replaced)
+        var packer = new Packer(Limits, PackedOf(key, keepsFound: true), head, collection, key.Replaced)
         {
             Order = head.HasRecords ? key.Overlay.Elements : collection.All,
         };
@@ -279,7 +288,11 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
     private void AddCreated(StoredKey key, Collection collection)
     {
         var head = new CollectionHead(collection.Type, [random.Next()]) { RecordGenerations = [], Parents = [] };
-        var packer = new Packer(Limits, PackedElements.None, head, collection, changed: null) { Order = collection.All };
+
+        // Old records may show again, so the new elements have to overwrite them, and a leader has to compare them (packed.md, rule 6).
+        var followsExpiredRecords = key is { Cached: not null, Found.Collection: null };
+        var limits = followsExpiredRecords || LeavesRemovalsUnconfirmed(key) ? PackingLimits.None : Limits;
+        var packer = new Packer(limits, PackedOf(key, keepsFound: false), head, collection, changed: null) { Order = collection.All };
         var created = default(CachedCollection);
         foreach (var element in collection.All)
         {
@@ -355,7 +368,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
         var awaits = awaitsUntil != default && awaitsUntil > floors[Slot.Of(key.Key)];
         if (collection.Count == 0 && isWhole && !awaits)
         {
-            AddKey(key, null, ValueKind.Bytes, null);
+            AddWithoutHead(key, null);
             return;
         }
 
@@ -382,7 +395,13 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
         AddKey(key, next.ToValue(), ValueKind.Collection, cached, packed);
     }
 
-    private void AddKey(StoredKey key, Value? value, ValueKind kind, CachedCollection? cached, PackedWrite? packed = null)
+    private void AddWithoutHead(StoredKey key, Value? value)
+    {
+        var hidden = PackedOf(key, keepsFound: false);
+        AddKey(key, value, ValueKind.Bytes, null, hidden.IsEmpty ? null : PackedWrite.Keeping(hidden));
+    }
+
+    private void AddKey(StoredKey key, Value? value, ValueKind kind, CachedCollection? cached, PackedWrite? packed)
     {
         Changed.Add((key.Key, cached));
         if (kind == ValueKind.Bytes && MergingCounter.Replacing(key.Record, value, HybridTime.At(now), now) is { } counter)
@@ -392,7 +411,8 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
 
         // A key that the round has both created and removed needs a tombstone too, or WATCH would find its old version.
         var covers = key.Certainty == Certainty.Strict ? Coverage.Read : Coverage.Seen;
-        var write = new ClientWrite(value, key.Record.Context, covers, RequestId: null, Above: default) { Kind = kind, Packed = packed };
+        var id = value is null && LeavesRemovalsUnconfirmed(key) ? UnconfirmedDeletes.IdOf(random.Next()) : default(Guid?);
+        var write = new ClientWrite(value, key.Record.Context, covers, id, Above: default) { Kind = kind, Packed = packed };
         (value is null ? _deletes ??= [] : Writes).Add(new PlannedWrite(key.Key, write));
     }
 }

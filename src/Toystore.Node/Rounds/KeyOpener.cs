@@ -75,6 +75,12 @@ internal sealed class KeyOpener(
 
         if (CollectionHead.Of(record, moment) is not { } head)
         {
+            if (certainty > Certainty.Sloppy && UnconfirmedDeletes.AreIn(record))
+            {
+                var wait = loadWait ?? deadline.Remaining(parts.Time) / 3;
+                return await OpenAfterFallbackAsync(authority, key, new Reading(record, certainty, transient), moment, wait);
+            }
+
             cache.Remove(key);
             return OpenString(key, new Reading(record, certainty, transient), moment);
         }
@@ -220,6 +226,38 @@ internal sealed class KeyOpener(
 
             IsUnsettled = isUnsettled && !hidesString, // a new head would replace the string
         };
+    }
+
+    // Brings the removals of a fallback to a majority, before the key of its collection is shown as absent (collections.md, rule 8).
+    private async ValueTask<StoredKey?> OpenAfterFallbackAsync(
+        Authority authority,
+        Key key,
+        Reading reading,
+        UnixTime moment,
+        TimeSpan wait
+    )
+    {
+        var (cluster, slot, head) = (authority.Cluster, authority.SlotOf(key), UnconfirmedDeletes.Head);
+        var cached = CachedOf(key, head, cluster.Topology.SinceOf(slot), cluster.View)!;
+        if (
+            !await TryLoadAsync(
+                cluster,
+                cached,
+                new HeadReading(head, reading.Record.Digest, HasQuorum: true, authority.LeadOf(slot)),
+                wait
+            )
+        )
+        {
+            return null;
+        }
+
+        if (cached.WholeUnder is not null)
+        {
+            return OpenString(key, reading, moment);
+        }
+
+        cache.Remove(key);
+        return OpenString(key, reading with { Certainty = Certainty.Alone }, moment);
     }
 
     // Reads this node's copy from the disk. Returns null if the disk is slow, or if the digests of the round's read differ.

@@ -61,19 +61,14 @@ internal sealed class NothingLeft(IClusterUnderTest cluster, History history, Co
             return $"a {version.Kind}";
         }
 
-        ulong[] kept = [.. HeadOfOtherType(held)?.Generations ?? [], .. GenerationsHiddenByString(held)];
+        // Hidden elements stay beside a head until the key's next write, also if a string hides that head (packed.md, rules 9 and 10).
+        var head = CollectionHead.Of(held, UnixTime.From(history.Clocks.Latest));
+        var kept = HeadOfOtherType(held)?.Generations ?? [];
         return PackedVersion
             .AllIn(held)
-            .Find(element => !kept.Contains(element.Generation) && !ShowsFieldOf(element.ItemName, last))
+            .Where(element => head is null ? !held.Has(ValueKind.Collection) : head.Generations.Contains(element.Generation))
+            .FirstOrDefault(element => !kept.Contains(element.Generation) && !ShowsFieldOf(element.ItemName, last))
             ?.ToString();
-    }
-
-    // A head stays as the sibling of a later, concurrent string, and keeps its packed elements (packed.md, rule 9).
-    private static IEnumerable<ulong> GenerationsHiddenByString(Container held)
-    {
-        var versions = held.Siblings.ToArray();
-        var lastString = Array.FindLastIndex(versions, static version => version.Kind == ValueKind.Bytes);
-        return versions.Take(lastString + 1).SelectMany(static version => CollectionHead.Read(version)?.Generations ?? []);
     }
 
     private string? RestOfElement(Key record, Container held, Container ofKey, CommandOp last)

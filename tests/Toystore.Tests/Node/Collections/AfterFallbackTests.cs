@@ -138,6 +138,56 @@ public sealed partial class AfterFallbackTests
             Assert.Equal("[a b]", await AskPairAsync(cluster, owners[1], owners[2], "smembers {t}"));
         });
 
+    [Theory]
+    [InlineData("srem {t} a b", "[]", "[c]")]
+    [InlineData("del {t}", "[]", "[c]")]
+    [InlineData("del {t}; del {t}", "[]", "[c]")]
+    [InlineData("del {t}; sadd {t} d", "[d]", "[c d]")]
+    public void Elements_that_a_majority_has_shown_as_deleted_stay_away_when_a_concurrent_write_brings_the_head_back(
+        string writes,
+        string shown,
+        string merged
+    ) => Unpacked.RunAlsoPacked(Five, async cluster =>
+        {
+            var owners = cluster.OwnersOf("{t}");
+            int[] standIns = [.. Enumerable.Range(0, 5).Except(owners)];
+            await cluster.AskAsync(owners[0], "sadd {t} a b");
+            await cluster.PassAsync(3000);
+            foreach (var write in writes.Split("; "))
+            {
+                Assert.Matches("^[0-2]$", await AskPairAsync(cluster, owners[0], standIns[0], write));
+            }
+
+            Assert.Equal("1", await AskPairAsync(cluster, owners[2], standIns[1], "sadd {t} c"));
+            Assert.Equal(shown, await AskPairAsync(cluster, owners[0], owners[1], "smembers {t}"));
+            Assert.Equal(merged, await AskPairAsync(cluster, owners[1], owners[2], "smembers {t}"));
+        });
+
+    [Theory]
+    [InlineData(StoreWrite.Full, 0)]
+    [InlineData(StoreWrite.Full, 1)]
+    [InlineData(StoreWrite.ReadOnly, 0)]
+    public void An_element_that_a_majority_cannot_store_shows_only_once_it_can(StoreWrite refusal, int writer) =>
+        Unpacked.RunAlsoPacked(Five, async cluster =>
+        {
+            var owners = cluster.OwnersOf("{t}");
+            await cluster.AskAsync(owners[0], "sadd {t} a");
+            await cluster.PassAsync(3000);
+            Assert.Equal("1", await AskPairAsync(cluster, owners[writer], StandInOf(owners), "sadd {t} b"));
+            var refusing = owners.Except([owners[writer]]).Select(owner => cluster.Nodes[owner].Store).ToList();
+            refusing.ForEach(store => store.Rule = batch => NeedsRoom(batch) ? refusal : StoreWrite.Done);
+            cluster.Heal();
+            Assert.Equal("[a]", await cluster.AskAsync(owners[0], "smembers {t}"));
+            Assert.Equal("[a]", await cluster.AskAsync(owners[0], "smembers {t}"));
+
+            refusing.ForEach(static store => store.Rule = static _ => StoreWrite.Done);
+            await cluster.PassAsync(20_000);
+            Assert.Equal("[a b]", await cluster.AskAsync(owners[0], "smembers {t}"));
+
+            bool NeedsRoom(StoreBatch batch) =>
+                batch.Changes[0].Key.Area == StoreArea.Data && (refusal == StoreWrite.ReadOnly || !batch.MakesRoom);
+        });
+
     private static int StandInOf(int[] owners) => Enumerable.Range(0, 5).Except(owners).First();
 
     // The set has the member a. The second owner leads, and alone gets the record of b, as if from a hint.

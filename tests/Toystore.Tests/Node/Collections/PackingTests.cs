@@ -225,16 +225,49 @@ public sealed class PackingTests
             Assert.Equal("[b]", await AskAllAsync(cluster, 0, "lpop {t}; expire {t} 100; lrange {t} 0 -1"));
         });
 
-    [Fact]
-    public void Rule_9_a_key_that_is_created_again_after_its_expiry_loses_its_packed_elements() => TestCluster.Run(Five, async cluster =>
+    [Theory]
+    [InlineData(3, 0, 2)]
+    [InlineData(15, 0, 2)]
+    [InlineData(16, 2, 0)]
+    [InlineData(40, 0, 2)]
+    public void Rule_10_a_cart_keeps_its_items_if_one_side_extends_its_expiry_and_the_other_adds_too_late(
+        int items,
+        int extending,
+        int adding
+    ) => TestCluster.Run(Five, async cluster =>
         {
-            await AskAllAsync(cluster, 0, "sadd {t} x; expire {t} 5");
+            await AskAllAsync(cluster, 0, $"sadd {{t}} {Members(items)}; expire {{t}} 5");
             var (owners, _) = Part(cluster);
-            await AskAllAsync(cluster, owners[0], "expire {t} 9000; sadd {t} y");
+            await AskAllAsync(cluster, owners[extending], "expire {t} 9000");
             await cluster.PassAsync(6_000);
-            await AskAllAsync(cluster, owners[2], "sadd {t} z");
+            Assert.Equal("[y z]", await AskAllAsync(cluster, owners[adding], "sadd {t} y; sadd {t} z; smembers {t}"));
+            await cluster.PassAsync(300_000);
+            await AskAllAsync(cluster, owners[adding], "srem {t} y");
             await HealAsync(cluster);
-            Assert.Equal("[y z]", await cluster.AskAsync(0, "smembers {t}"));
+            Assert.Equal($"{items + 1}", await cluster.AskAsync(0, "scard {t}"));
+        });
+
+    [Fact]
+    public void Rule_10_hidden_elements_go_with_the_first_write_after_the_floor_has_passed() => TestCluster.Run(Three, async cluster =>
+        {
+            await AskAllAsync(cluster, 0, "sadd {t} old again; pexpire {t} 100");
+            await cluster.PassAsync(200);
+            await AskAllAsync(cluster, 0, "sadd {t} again");
+            Assert.Equal(2, (await HeadRecordAsync(cluster, 0)).Packed.Count);
+            await cluster.PassAsync(300_000);
+            Assert.Equal("[again new]", await AskAllAsync(cluster, 0, "sadd {t} new; smembers {t}"));
+            Assert.Equal(2, (await HeadRecordAsync(cluster, 0)).Packed.Count);
+        });
+
+    [Fact]
+    public void Rule_10_a_key_that_keeps_expiring_does_not_keep_growing() => TestCluster.Run(Three, async cluster =>
+        {
+            for (var round = 0; round < 50; round++)
+            {
+                await AskAllAsync(cluster, 0, $"sadd {{t}} {round}; pexpire {{t}} 1");
+            }
+
+            Assert.InRange((await HeadRecordAsync(cluster, 0)).Packed.Count, 1, PackingLimits.Default.ElementsMax + 1);
         });
 
     [Theory]

@@ -14,7 +14,7 @@ public sealed class SidesTests
     private static readonly ClusterShape Five = new(Members: 5) { Level = ClusterLevel.Newest };
 
     [Fact]
-    public void A_side_that_missed_a_longer_expiry_removes_nothing() => Unpacked.Run(Five, async cluster =>
+    public void A_side_that_missed_a_longer_expiry_removes_nothing() => Unpacked.RunAlsoPacked(Five, async cluster =>
         {
             var (owners, others) = Roles(cluster);
             await cluster.AskAsync(0, "sadd {t} x");

@@ -25,6 +25,7 @@ internal static class Unpacked
         Run(shape, PackingLimits.Default, scenario);
     }
 
-    private static void Run(ClusterShape shape, PackingLimits limits, Func<TestCluster, Task> scenario) =>
+    /// <summary>Runs a scenario with given limits.</summary>
+    public static void Run(ClusterShape shape, PackingLimits limits, Func<TestCluster, Task> scenario) =>
         TestCluster.Run(shape with { Seams = seams => shape.Seams(seams) with { Packing = limits } }, scenario);
 }
