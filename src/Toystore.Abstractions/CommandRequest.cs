@@ -1,3 +1,5 @@
+using Toystore.Core;
+
 namespace Toystore;
 
 /// <summary>One Redis command or a transaction of several, for <see cref="IToystore.RunAsync"/>.</summary>
@@ -15,6 +17,9 @@ public sealed record CommandRequest(IReadOnlyList<ToystoreCommand> Commands)
 
     /// <summary>The user whose rights apply to the commands that scripts call; null if these may do everything.</summary>
     internal string? User { get; init; }
+
+    /// <summary>The keys that a transaction watches, with their versions. Its outcome is nothing if one has changed.</summary>
+    internal IReadOnlyList<(Key Key, long Version)>? Watched { get; init; }
 
     /// <summary>True for a <see cref="KeyCommand"/>, which may use no other key than its first argument.</summary>
     internal bool IsOnOneKey { get; init; }

@@ -28,6 +28,9 @@ public sealed record ElementReadOptions
 
     /// <inheritdoc cref="ReadOptions.IsNoTouch"/>
     internal bool IsNoTouch { get; init; }
+
+    /// <summary>True if the page is to have its <see cref="ElementReadOutcome.Page.Version"/>. That needs a majority.</summary>
+    internal bool WantsVersion { get; init; }
 }
 
 /// <summary>Options of one write of elements to a collection.</summary>

@@ -23,6 +23,9 @@ public abstract record ElementReadOutcome
 
         /// <summary>True for a stream as it is stored (<see cref="ElementReadOptions.IsRaw"/>).</summary>
         public bool IsRaw { get; init; }
+
+        /// <summary>The key's version just before the read, for <see cref="CommandRequest.Watched"/>; 0 unless it was wanted.</summary>
+        internal long Version { get; init; }
     }
 
     /// <summary>The key holds nothing. A collection is deleted with its last element, unless it is a stream.</summary>

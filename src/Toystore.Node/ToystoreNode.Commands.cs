@@ -34,7 +34,12 @@ public sealed partial class ToystoreNode
             var parsed = ParsedRequest.Of(request);
             var reply = parsed.Transaction is { } transaction
                 ? await RunTransactionAsync(
-                    new Job(transaction) { IsTransaction = true, User = request.User },
+                    new Job(transaction)
+                    {
+                        IsTransaction = true,
+                        User = request.User,
+                        Watched = request.Watched ?? [],
+                    },
                     parsed.Name,
                     request.IsNoTouch
                 )

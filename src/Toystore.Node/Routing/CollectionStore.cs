@@ -37,8 +37,13 @@ internal sealed class CollectionStore(
             return Refuse(Operation.GetElements, key, new ElementReadOutcome.Invalid(problem));
         }
 
-        var reply = await RunAsync(Operation.GetElements, ElementCommands.ToRead(key, options), cancellationToken);
-        return OutcomeOfRead(reply, options.IsRaw);
+        var version = options.WantsVersion
+            ? await commands.RunAsync(new Job([Words.Of(NodeCommands.Version, key).Kept()]), isRequest: false)
+            : null;
+        var reply =
+            version as Reply.Error ?? await RunAsync(Operation.GetElements, ElementCommands.ToRead(key, options), cancellationToken);
+        var outcome = OutcomeOfRead(reply, options.IsRaw);
+        return outcome is ElementReadOutcome.Page page && version is Reply.Integer(var number) ? page with { Version = number } : outcome;
     }
 
     /// <inheritdoc/>

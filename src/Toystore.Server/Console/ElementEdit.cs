@@ -22,7 +22,7 @@ internal static class ElementEdit
             {
                 CollectionType.Hash => May("hget", KeyUse.Read) && May("hsetex", KeyUse.Write),
                 CollectionType.SortedSet => May("zscore", KeyUse.Read) && May("zadd", KeyUse.Write),
-                CollectionType.List => May("lindex", KeyUse.Read) && May("llen", KeyUse.Read) && May("lset", KeyUse.Write),
+                CollectionType.List => May("lset", KeyUse.Write),
                 _ => false,
             };
 
@@ -53,69 +53,70 @@ internal static class ElementEdit
                 Expect(Encoding.ASCII.GetBytes(Doubles.Shortest(shown.Score)), "ZSCORE", name, shown.Name),
                 ToystoreCommand.Of("ZADD", name, edited.Score, shown.Name)
             ),
-            CollectionType.List => await SaveItemAsync(),
+            CollectionType.List => await SaveItemAsync(store, key, shown, edited, cancellationToken),
             _ => throw new InvariantException($"the elements of a {type} cannot be edited"),
         };
-
-        // The item's index changes with every push and pop at the head, so it is looked up by the item's position.
-        async Task<CommandOutcome> SaveItemAsync()
-        {
-            if (await ReadItemAsync() is ElementReadOutcome.Page { Elements: [] })
-            {
-                return new CommandOutcome.ConditionFailed(0);
-            }
-
-            var options = new ElementReadOptions { Limit = ElementReadOptions.LimitMax };
-            var index = 0L;
-            long? length = null;
-            do
-            {
-                var outcome = await store.GetElementsAsync(key, options, cancellationToken);
-                if (outcome is not ElementReadOutcome.Page page)
-                {
-                    return Outcomes.Say(outcome.AsFailure()) is { } problem
-                        ? new CommandOutcome.NotDone(NotDoneReason.Unavailable, problem)
-                        : new CommandOutcome.ConditionFailed(0);
-                }
-
-                length ??= page.Count;
-                var before = page.Elements.TakeWhile(item => !item.Name.Span.SequenceEqual(shown.Name.Span)).Count();
-                index += before;
-                if (before < page.Elements.Count)
-                {
-                    var saved = await CommitAsync(
-                        Expect(shown.Value, "LINDEX", name, index),
-                        ToystoreCommand.Of("LLEN", name) with
-                        {
-                            Expected = new CommandOutcome.Number(length.Value),
-                        },
-                        ToystoreCommand.Of("LSET", name, index, edited.Value)
-                    );
-                    return saved is CommandOutcome.Many && await HasMissedItemAsync()
-                        ? new CommandOutcome.Unknown("The list moved during the save, so an equal item may have been changed instead.")
-                        : saved;
-                }
-
-                options = options with { After = page.Next };
-            } while (options.After is not null && index < ItemIndexMax);
-
-            return options.After is null
-                ? new CommandOutcome.ConditionFailed(0)
-                : new CommandOutcome.Invalid($"Only the first {Figures.Count(ItemIndexMax)} items can be edited here. Use LSET.");
-        }
-
-        // A pop and a push just before the commit pass both conditions if they move an equal item to the index.
-        async Task<bool> HasMissedItemAsync() =>
-            !ElementText.HaveSameContent(shown, edited)
-            && await ReadItemAsync() is ElementReadOutcome.Page page
-            && page.Elements.All(item => ElementText.HaveSameContent(item, shown));
-
-        ValueTask<ElementReadOutcome> ReadItemAsync() =>
-            store.GetElementsAsync(key, new ElementReadOptions { Name = shown.Name }, cancellationToken);
 
         ValueTask<CommandOutcome> CommitAsync(params ToystoreCommand[] commands) =>
             store.RunAsync(new CommandRequest(commands) { IsTransaction = true, Database = Databases.Of(key.Span) }, cancellationToken);
     }
+
+    // An item's index changes with every push and pop at the head. So it is looked up by the item's position, while the list is watched.
+    private static async Task<CommandOutcome> SaveItemAsync(
+        IToystore store,
+        Key key,
+        CollectionElement shown,
+        CollectionElement edited,
+        CancellationToken cancellationToken
+    )
+    {
+        var found = await store.GetElementsAsync(key, new ElementReadOptions { Name = shown.Name, WantsVersion = true }, cancellationToken);
+        if (
+            found is not ElementReadOutcome.Page { Elements: [var item], Version: var version }
+            || !ElementText.HaveSameContent(item, shown)
+        )
+        {
+            return FailureOf(found);
+        }
+
+        var options = new ElementReadOptions { Limit = ElementReadOptions.LimitMax };
+        for (var index = 0L; index < ItemIndexMax; )
+        {
+            var outcome = await store.GetElementsAsync(key, options, cancellationToken);
+            if (outcome is not ElementReadOutcome.Page page)
+            {
+                return FailureOf(outcome);
+            }
+
+            var before = page.Elements.TakeWhile(each => !each.Name.Span.SequenceEqual(shown.Name.Span)).Count();
+            index += before;
+            if (before < page.Elements.Count)
+            {
+                var request = new CommandRequest([ToystoreCommand.Of("LSET", Databases.NameOf(key), index, edited.Value)])
+                {
+                    IsTransaction = true,
+                    Database = Databases.Of(key.Span),
+                    Watched = [(key, version)],
+                };
+                var saved = await store.RunAsync(request, cancellationToken);
+                return saved is CommandOutcome.Nothing ? new CommandOutcome.ConditionFailed(0) : saved;
+            }
+
+            if (page.Next is null)
+            {
+                return new CommandOutcome.ConditionFailed(0);
+            }
+
+            options = options with { After = page.Next };
+        }
+
+        return new CommandOutcome.Invalid($"Only the first {Figures.Count(ItemIndexMax)} items can be edited here. Use LSET.");
+    }
+
+    private static CommandOutcome FailureOf(ElementReadOutcome read) =>
+        read is not ElementReadOutcome.Page && Outcomes.Say(read.AsFailure()) is { } problem
+            ? new CommandOutcome.NotDone(NotDoneReason.Unavailable, problem)
+            : new CommandOutcome.ConditionFailed(0);
 
     private static ToystoreCommand Expect(ReadOnlyMemory<byte> reply, string command, params object[] arguments) =>
         ToystoreCommand.Of(command, arguments) with

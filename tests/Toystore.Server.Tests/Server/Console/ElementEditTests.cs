@@ -47,13 +47,17 @@ public sealed class ElementEditTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_edit_that_hits_an_equal_item_of_a_moving_list_is_not_reported_as_saved()
+    public async Task An_edit_never_changes_an_equal_item_that_has_moved_to_its_index()
     {
         await RunAsync("RPUSH x x x");
         var shown = Assert.IsType<ElementReadOutcome.Page>(await _node.Store.GetElementsAsync(_key, null, Cancel));
         var store = new InterruptedStore(_node.Store, () => RunAsync("LMOVE k LEFT RIGHT"));
         var outcome = await ElementEdit.SaveAsync(store, _key, shown.Type, shown.Elements[1], CollectionElement.Item("9"), Cancel);
-        Assert.IsType<CommandOutcome.Unknown>(outcome);
+        Assert.IsType<CommandOutcome.ConditionFailed>(outcome);
+        Assert.Equal("[x, x, x]", await RunAsync("LRANGE 0 -1"));
+
+        await ElementEdit.SaveAsync(_node.Store, _key, shown.Type, shown.Elements[1], CollectionElement.Item("9"), Cancel);
+        Assert.Equal("[9, x, x]", await RunAsync("LRANGE 0 -1"));
     }
 
     [Fact]
