@@ -129,6 +129,9 @@ internal enum FaultKind
     /// for that time, and comes back with it.
     /// </summary>
     CutLogs,
+
+    /// <summary>The process is paused again and again, for about two seconds at most, and runs briefly in between.</summary>
+    Stall,
 }
 
 /// <summary>One thing that goes wrong, and for how long. Each stands for itself, so that a schedule may leave any of them out.</summary>

@@ -17,11 +17,13 @@ namespace Toystore.Simulation.Faults;
 internal sealed class FaultDriver
 {
     private static readonly TimeSpan Refusing = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan StallMax = TimeSpan.FromSeconds(2.1);
 
     private readonly World _world;
     private readonly Chance _chance;
     private readonly List<Fault> _active = [];
     private readonly List<Task> _underway = [];
+    private readonly HashSet<SimulatedNode> _stalling = [];
     private Fault? _partition;
     private bool _isOver;
 
@@ -98,7 +100,8 @@ internal sealed class FaultDriver
                     or FaultKind.Isolate
                     or FaultKind.Partition
                     or FaultKind.KilledAlone
-                    or FaultKind.Bridge;
+                    or FaultKind.Bridge
+                    or FaultKind.Stall;
         if (parts)
         {
             _world.BeginTrouble();
@@ -163,6 +166,9 @@ internal sealed class FaultDriver
 
                 await LastAsActiveAsync(fault, static () => { });
                 break;
+            case FaultKind.Stall:
+                await StallAsync(node, fault);
+                break;
             case FaultKind.Stop:
                 node.Hold();
                 await node.StopAsync();
@@ -216,6 +222,31 @@ internal sealed class FaultDriver
         {
             node.Kill(powerLoss: false);
             await node.StartAsync();
+        }
+    }
+
+    // A node has one such fault at a time, since two would join their pauses into a longer one.
+    private async Task StallAsync(SimulatedNode node, Fault fault)
+    {
+        if (!_stalling.Add(node))
+        {
+            return;
+        }
+
+        for (var until = _world.Loop.Now + fault.Lasts.Ticks; !_isOver && _world.Loop.Now < until; )
+        {
+            // The requests that arrive during the first pause begin after it, and are under way during the second.
+            var first = StallMax * _chance.NextDouble() / 4;
+            await PauseAsync(first, thenRuns: _world.Shape.WireDelay * _chance.NextDouble());
+            await PauseAsync(StallMax - first, thenRuns: _chance.Between(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(250)));
+        }
+
+        _stalling.Remove(node);
+
+        Task PauseAsync(TimeSpan pause, TimeSpan thenRuns)
+        {
+            node.Life?.PausedUntil = _world.Loop.Now + pause.Ticks;
+            return _world.Loop.PassAsync(pause + thenRuns);
         }
     }
 

@@ -8,7 +8,7 @@ internal enum FaultReach
 {
     Anywhere,
 
-    /// <summary>The <see cref="Shape.Victim"/>, and its link to one other node. A bridge cuts its other links.</summary>
+    /// <summary>The <see cref="Shape.Victim"/>, and its link to one other node. A bridge cuts its other links. Any node may stall.</summary>
     Victim,
 
     /// <summary>The victim, with at most one fault.</summary>
@@ -108,6 +108,7 @@ internal static class FaultSchedule
         {
             (FaultKind.CutOneWay or FaultKind.Refuse, 1) => [there, back],
             (FaultKind.CutOneWay or FaultKind.Refuse, 2) => [back],
+            (FaultKind.Stall, _) => [fault],
             (FaultKind.Bridge, _) => [back with { Other = 1 << victim }],
             _ => [there],
         };

@@ -51,6 +51,9 @@ internal interface IClusterUnderTest
     /// <summary>True if nodes answer sloppy reads without a quorum.</summary>
     bool AllowsStaleReads => false;
 
+    /// <summary>True if processes are paused. Such a run has no fault that costs a key its majority.</summary>
+    bool HasSlowNodes => false;
+
     /// <inheritdoc cref="Shape.ExcusesNoDamage"/>
     bool ExcusesNoDamage => false;
 

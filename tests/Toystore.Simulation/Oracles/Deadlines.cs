@@ -4,7 +4,9 @@ using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Oracles;
 
-/// <summary>Every request ends by its timeout, whatever hangs, even if only as "unknown" or "unavailable".</summary>
+/// <summary>
+/// Every request ends by its timeout, whatever hangs, even if only as "unknown" or "unavailable". A paused process cannot answer at all.
+/// </summary>
 internal sealed class Deadlines(IClusterUnderTest cluster) : IOracle
 {
     // Timers are coarse, the clock that measures may be slow by some hundredths, and the answer has to be handed over.
@@ -27,7 +29,7 @@ internal sealed class Deadlines(IClusterUnderTest cluster) : IOracle
 
     private void Check(Operation operation)
     {
-        if (TimeOf(operation) is not { } time)
+        if (cluster.HasSlowNodes || TimeOf(operation) is not { } time)
         {
             return;
         }

@@ -4,9 +4,9 @@ using Toystore.Simulation.Worlds;
 namespace Toystore.Simulation.Oracles;
 
 /// <summary>
-/// Only a sloppy read without an R of its own is answered without a quorum, only where the setting allows it, and never with "not found".
-/// The other oracles hold an answer that is not marked as stale to all that a quorum promises. A region that answers for the
-/// voters of a global key marks its answer as stale too.
+/// Only a sloppy read without an R of its own is answered without a quorum, only where the setting allows it, only if a majority is out
+/// of reach, and never with "not found". The other oracles hold an answer that is not marked as stale to all that a quorum promises. A
+/// region that answers for the voters of a global key marks its answer as stale too.
 /// </summary>
 internal sealed class StaleReads(IClusterUnderTest cluster) : IOracle
 {
@@ -15,6 +15,7 @@ internal sealed class StaleReads(IClusterUnderTest cluster) : IOracle
         var problem = operation switch
         {
             not (ReadOp { Outcome.MayBeStale: true } or CommandOp { MayBeStale: true }) => null,
+            _ when cluster.HasSlowNodes => "its majority was only slow",
             ReadOp { Options: { Sloppy: not false, R: 1 } } when MayHaveFallenBack(operation) => null,
             _ when !cluster.AllowsStaleReads => "the setting is off",
             ReadOp { Options: { Sloppy: false } or { R: not null } } => "it asked for a quorum",

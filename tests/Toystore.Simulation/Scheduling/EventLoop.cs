@@ -175,7 +175,11 @@ internal sealed class EventLoop
                 _first = 0;
             }
 
-            if (!life.IsOver)
+            if (life.PausedUntil > Now)
+            {
+                Defer(life, run, state);
+            }
+            else if (!life.IsOver)
             {
                 Begin(life);
                 run(state);
@@ -194,7 +198,11 @@ internal sealed class EventLoop
         if (_timed.TryDequeue(out var timed, out var when))
         {
             Now = when.Due;
-            if (!timed.Life.IsOver)
+            if (timed.Life.PausedUntil > Now)
+            {
+                _timed.Enqueue(timed, (timed.Life.PausedUntil, when.Sequence));
+            }
+            else if (!timed.Life.IsOver)
             {
                 Begin(timed.Life);
                 timed.Run();
@@ -205,6 +213,8 @@ internal sealed class EventLoop
 
         return false;
     }
+
+    private void Defer(Life life, SendOrPostCallback run, object? state) => At(life.PausedUntil, life, () => run(state));
 
     private void Begin(Life life)
     {

@@ -21,6 +21,9 @@ internal sealed class Life(EventLoop loop, string name) : SynchronizationContext
     /// <summary>True when nothing of it runs any more.</summary>
     public bool IsOver { get; private set; }
 
+    /// <summary>The moment (<see cref="EventLoop.Now"/>) until which none of its code runs. Its clocks go on.</summary>
+    public long PausedUntil { get; set; }
+
     /// <summary>Called once, at the end, outside of this life: connections break, disks lose power.</summary>
     public event Action? Ended;
 

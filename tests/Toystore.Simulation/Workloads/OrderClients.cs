@@ -246,6 +246,11 @@ internal sealed class OrderClients(World world, OrderPlan plan)
             world.Violations.Add(FailureKind.Availability, nameof(OrderClients), $"A request failed in a healthy cluster: {told}");
         }
 
+        if (plan.WaitMax is { } waitMax && (Now - call.Sent > waitMax || (call.HasFailed && call.Request is not { Writes: true, IsPlain: true })))
+        {
+            world.Violations.Add(FailureKind.Availability, nameof(OrderClients), $"A request has not succeeded within {waitMax}: {told}");
+        }
+
         var isSpared = world.Shape.FaultReach == FaultReach.VictimOnce && node != world.Shape.Victim;
         if (isSpared && call is { Outcome: CallOutcome.Unknown, Request: { Writes: true, IsPlain: false } })
         {

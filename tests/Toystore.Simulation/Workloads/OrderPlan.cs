@@ -34,6 +34,9 @@ internal sealed record OrderPlan(RequestMix Mix, int Clients, TimeSpan Beat)
     /// <summary>The race that takes the place of the random ones; null for none.</summary>
     public StagedRace? Staged { get; init; }
 
+    /// <summary>The time within which every request must succeed, unless it is a plain write; null if requests may fail.</summary>
+    public TimeSpan? WaitMax { get; init; }
+
     /// <summary>The index of a node that races never ask, because it may lack a majority; null for none.</summary>
     public int? Avoided { get; init; }
 

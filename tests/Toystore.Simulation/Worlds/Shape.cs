@@ -124,6 +124,9 @@ internal sealed record Shape
     /// <summary>From this seed on regions, voters and local prefixes change, and regions are lost.</summary>
     public const ulong FirstChangingRegions = 37_000_000;
 
+    /// <summary>From this seed on nodes are slow or one link is cut, and nothing may fall back.</summary>
+    public const ulong FirstStalling = 38_000_000;
+
     /// <summary>From this seed on the logs of one disk lose their ends, while another owner of each write stays up.</summary>
     public const ulong FirstCuttingLogs = 39_000_000;
 
@@ -370,6 +373,11 @@ internal sealed record Shape
         if (seed >= FirstCuttingLogs)
         {
             return Themes.CutLogs(shape, Chance.For(seed, "cut logs"), seed);
+        }
+
+        if (seed >= FirstStalling)
+        {
+            return Themes.Stalls(shape, Chance.For(seed, "stalls"), seed);
         }
 
         if (seed >= FirstInRegions)

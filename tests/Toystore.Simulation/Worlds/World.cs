@@ -162,6 +162,8 @@ internal sealed class World : IClusterUnderTest
 
     public bool AllowsStaleReads => Shape.AllowsStaleReads;
 
+    public bool HasSlowNodes => Shape.FaultKinds.Contains(FaultKind.Stall);
+
     public bool ExcusesNoDamage => Shape.ExcusesNoDamage;
 
     public WriteDurability Durability => Shape.Durability;
