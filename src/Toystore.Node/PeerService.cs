@@ -3,6 +3,7 @@ using Toystore.Core.Clocks;
 using Toystore.Core.Placement;
 using Toystore.Node.Backup;
 using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
 using Toystore.Node.Insight;
 using Toystore.Node.Membership;
 using Toystore.Node.Peers;
@@ -197,7 +198,7 @@ internal sealed partial class PeerService(
             PeerRequest.Watch asked => streams.AnswerAsync(call.From, asked),
             PeerRequest.Caches asked => new ValueTask<PeerReply>(eviction.Survey.Answer(call.From, asked)),
             PeerRequest.Insight asked => insight.AnswerAsync(asked, cancellationToken),
-            PeerRequest.AskRoom ask => new ValueTask<PeerReply>(copies.HintRoom.Ask(ask)),
+            PeerRequest.AskRoom ask => new ValueTask<PeerReply>(GiveRoom(snapshot, call.From, ask)),
             PeerRequest.ScanKeys or PeerRequest.ScanNames => call.Epoch == snapshot.Epoch
                 ? requests.Local.ScanAsync(snapshot, call.Request, call.Deadline, cancellationToken)
                 : new ValueTask<PeerReply>(new PeerReply.StaleEpoch(snapshot.Epoch)),
@@ -250,5 +251,16 @@ internal sealed partial class PeerService(
         var reply = await healing.Rounds.AnswerAsync(snapshot, from, message, cancellationToken);
         await healing.Pace.SpendAsync(message.Length + ((reply as PeerReply.Rounds)?.Message.Length ?? 0), cancellationToken);
         return reply;
+    }
+
+    private PeerReply.Room GiveRoom(ClusterSnapshot snapshot, NodeId sender, PeerRequest.AskRoom ask)
+    {
+        var isBacklog = ask.Hints > HintRoom.SmallPageHints && snapshot.IsNear(sender);
+        if (isBacklog)
+        {
+            requests.Coordination.Fitness.CatchUp.NoteBacklog();
+        }
+
+        return copies.HintRoom.Ask(ask, isBacklog);
     }
 }

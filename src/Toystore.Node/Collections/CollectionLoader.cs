@@ -20,6 +20,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
     private const int ReadsAtOnce = 128;
     private const int WithheldMax = 1000; // each costs every round of its collection a few reads
     private const int TimeoutsForPage = 10;
+    private const int LooksInTimeout = 16;
     private static readonly TimeSpan UntilUsed = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan OverloadPause = TimeSpan.FromMilliseconds(10);
 
@@ -60,7 +61,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
                 return;
             }
 
-            if (isWhole || reading.Proves(cached) || (hasQuorum && await CompareAsync(cluster, cached, head, needed)))
+            if (isWhole || reading.Proves(cached) || (hasQuorum && await RepairAsync(cluster, cached, head, needed)))
             {
                 await WithholdAsync(cluster, cached, head, needed);
                 cached.NoteWhole(reading);
@@ -220,6 +221,15 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         return await coordinator.Reader.ReadAsync(cluster, record, needed, sloppy: false, Soon, CancellationToken.None, without: self);
     }
 
+    // An owner whose elements do not add up to a confirmed head is behind, and another one may be able to lead at once.
+    private Task<bool> RepairAsync(ClusterSnapshot cluster, CachedCollection cached, CollectionHead head, int needed)
+    {
+        var slot = Slot.Of(cached.Key);
+        var isBehind = cluster.Owns(slot) && head.ConfirmedDigest is { } confirmed && confirmed != cached.Digest;
+        var comparing = CompareAsync(cluster, cached, head, needed);
+        return isBehind ? parts.Fitness.CatchUp.TrackAsync(slot, comparing) : comparing;
+    }
+
     // A busy queue has far more tombstones than items, so they are listed only if a fallback may have removed something.
     private async Task<bool> CompareAsync(ClusterSnapshot cluster, CachedCollection cached, CollectionHead head, int needed)
     {
@@ -281,7 +291,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
     }
 
     // Returns the pages of other owners, and removes those from the list that give none. A page may take a cold disk longer than a request
-    // has, so the owners get more time unless enough have answered.
+    // has, so the owners get more time unless enough have answered. Beyond those, an owner is waited for only while it answers pings.
     private async Task<List<PeerReply.Keys>> AskAsync(
         ClusterSnapshot cluster,
         PeerRequest.ScanElements request,
@@ -293,9 +303,16 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         var late = Deadline.After(TimeoutsForPage * parts.Limits.Timeout, parts.Time);
         var calls = owners.ConvertAll(CallAsync);
         var all = Task.WhenAll(calls);
-        if (!await Alarm.EndsBeforeAsync(all, Soon, parts.Wheel) && calls.Count(HasPage) < needed)
+        var soon = Soon;
+        while (!await Alarm.EndsBeforeAsync(all, Deadline.After(parts.Limits.Timeout / LooksInTimeout, parts.Time), parts.Wheel))
         {
-            await all;
+            var awaited = owners.Where((_, index) => !calls[index].IsCompleted).ToList();
+            if (calls.Count(HasPage) >= needed && (soon.HasPassed(parts.Time) || awaited.TrueForAll(parts.Leaders.IsQuiet)))
+            {
+                break;
+            }
+
+            awaited.ForEach(parts.Leaders.Ping);
         }
 
         var pages = new List<PeerReply.Keys>();

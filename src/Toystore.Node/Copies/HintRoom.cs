@@ -7,17 +7,20 @@ namespace Toystore.Node.Copies;
 /// <summary>
 /// Sets the pace at which others deliver the hints that they kept for this node. After this node was away, all senders want to deliver at
 /// once, so the receiver sets one rate for all of them together. Each sender asks for room for one page. Start times are assigned in the
-/// order of the requests, one page after another, as quickly as the rate allows. Near senders have one small page under way, so all get
-/// the same share. Distant ones have many large pages, and get what the small pages leave. The rate drops while clients would notice the
+/// order of the requests, one page after another, as quickly as the rate allows. Near senders have one page under way, and come
+/// first. Distant ones have many large pages, and get what is left. The rate drops while clients would notice the
 /// load, here or at the sender (<see cref="Foreground"/>).
 /// </summary>
 internal sealed class HintRoom(long bytesPerSecond, TimeProvider time, Foreground? foreground = null)
 {
-    /// <summary>The maximum number of hints in a page from a near sender.</summary>
+    /// <summary>The maximum number of hints in a page from a near sender that has no backlog.</summary>
     public const int SmallPageHints = 16;
 
     /// <summary>The cost of merging and writing a hint, as a number of bytes that is added to its size.</summary>
     private const int BytesEach = 1024;
+
+    // A node with a backlog leads nothing and its copies lag, so its return must not take longer than its absence.
+    private const double BacklogShareMin = 0.25;
 
     private static readonly TimeSpan AheadMax = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(10);
@@ -26,7 +29,7 @@ internal sealed class HintRoom(long bytesPerSecond, TimeProvider time, Foregroun
     private readonly Lock _lock = new();
     private long _bytesPerSecond = bytesPerSecond;
     private long _next; // the end of all pages
-    private long _nextSmall; // the end of the small ones
+    private long _nextNear; // the end of those from near senders
 
     /// <summary>The rate, in bytes per second; at least 1.</summary>
     public long BytesPerSecond
@@ -47,16 +50,20 @@ internal sealed class HintRoom(long bytesPerSecond, TimeProvider time, Foregroun
         }
     }
 
-    /// <summary>Assigns a start time to a page of hints; refuses the page if too many are before it.</summary>
-    public PeerReply.Room Ask(PeerRequest.AskRoom ask)
+    /// <summary>
+    /// Assigns a start time to a page of hints; refuses the page if too many are before it. <paramref name="isBacklog"/>: true for a large
+    /// page from a near sender.
+    /// </summary>
+    public PeerReply.Room Ask(PeerRequest.AskRoom ask, bool isBacklog = false)
     {
         var bytes = Math.Max(0, Math.Min(ask.Bytes, long.MaxValue / 4)) + ((long)BytesEach * Math.Max(0, ask.Hints));
         var now = time.GetTimestamp();
         var share = Math.Min(foreground?.Spend(0) ?? 1, Math.Clamp(ask.Share / 64.0, BackgroundShare.Least, 1));
+        share = isBacklog ? Math.Max(share, BacklogShareMin) : share;
         lock (_lock)
         {
-            var isSmall = ask.Hints <= SmallPageHints;
-            var begin = Math.Max(now, isSmall ? _nextSmall : _next);
+            var isNear = isBacklog || ask.Hints <= SmallPageHints;
+            var begin = Math.Max(now, isNear ? _nextNear : _next);
             var wait = time.GetElapsedTime(now, begin);
             if (wait > AheadMax)
             {
@@ -68,7 +75,7 @@ internal sealed class HintRoom(long bytesPerSecond, TimeProvider time, Foregroun
             foreground?.Spend(bytes);
             var ticks = (long)(seconds * time.TimestampFrequency);
             _next = Math.Max(now, _next) + ticks;
-            _nextSmall = isSmall ? begin + ticks : _nextSmall;
+            _nextNear = isNear ? begin + ticks : _nextNear;
             return new PeerReply.Room(Granted: true, wait);
         }
     }

@@ -193,6 +193,7 @@ internal sealed partial class HintDelivery(
                 return;
             }
 
+            course.HasBeenAway |= isAway;
             var mustSweep = UnixTime.From(time.GetUtcNow()) - tally.Oldest > limits.AgeMax && course.SweepFrom.HasPassed(time);
             if (isAway && !mustSweep && hintStore.Doubted(tally.Target).Count == 0)
             {
@@ -286,7 +287,8 @@ internal sealed partial class HintDelivery(
         {
             while (!_stopping.IsCancellationRequested)
             {
-                var page = await hintStore.PageAsync(target, after, course.Window.PageHints, HintWindow.PageBytes, _stopping.Token);
+                var hints = course.Window.PageHints(backlog: course.HasBeenAway ? hintStore.TallyOf(target).Count : 0);
+                var page = await hintStore.PageAsync(target, after, hints, HintWindow.PageBytes, _stopping.Token);
                 course.UnreadableSince = 0;
                 if (page.Records.Count > 0)
                 {
@@ -350,6 +352,7 @@ internal sealed partial class HintDelivery(
         public int Failures;
         public long UnreadableSince;
         public bool WasAway = true;
+        public bool HasBeenAway; // unlike WasAway, only if this node has seen that, and until all hints are delivered
         public bool IsTold;
     }
 }

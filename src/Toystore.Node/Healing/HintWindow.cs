@@ -13,6 +13,7 @@ internal sealed class HintWindow
     public const int PageBytes = 64 << 10;
 
     private const int WidePageHints = 64;
+    private const int BacklogMin = 1024;
     private const int PagesMax = 32; // half of the calls that a link takes
     private const int SamplesMin = 4;
     private static readonly TimeSpan DistantMin = TimeSpan.FromMilliseconds(10);
@@ -27,8 +28,11 @@ internal sealed class HintWindow
     /// <summary>True if the owner has turned out to be distant.</summary>
     public bool IsWide => _pages > 1;
 
-    /// <summary>The maximum number of hints in the next page.</summary>
-    public int PageHints => IsWide ? WidePageHints : HintRoom.SmallPageHints;
+    /// <summary>
+    /// Returns the maximum number of hints in the next page. <paramref name="backlog"/>: the hints that are left for an owner that has been
+    /// away. A large page tells a near owner that it is far behind (<see cref="Requests.CatchUp"/>).
+    /// </summary>
+    public int PageHints(long backlog) => IsWide || backlog >= BacklogMin ? WidePageHints : HintRoom.SmallPageHints;
 
     /// <summary>True if the next page has to wait for one of those in flight.</summary>
     public bool IsFull(int pages, long bytes) => pages >= _pages || bytes >= _pages * PageBytes;

@@ -87,8 +87,14 @@ internal readonly record struct PeerHealth(PeerState State, TimeSpan Latency, in
     /// <summary>True if neither the link nor membership hears from the peer. Such a peer is still asked, but not counted on.</summary>
     public bool IsSilent { get; init; }
 
+    /// <summary>True if the link has pinged the peer for seconds, and nothing has arrived (<see cref="LinkSilence"/>).</summary>
+    public bool IgnoresPings { get; init; }
+
+    /// <summary>True if the peer is not just slow: it refuses connections, was declared dead, has left, or ignores pings.</summary>
+    public bool IsOutOfReach => State == PeerState.Refusing || IgnoresPings;
+
     /// <summary>True if a write may count on the peer.</summary>
-    public bool IsCountedOn => State != PeerState.Refusing && !IsSilent;
+    public bool IsCountedOn => !IsOutOfReach && !IsSilent;
 }
 
 /// <summary>

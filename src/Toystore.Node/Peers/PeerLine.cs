@@ -125,6 +125,7 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
                 if (connection is null)
                 {
                     Fail(failure!);
+                    link.WatchSilence();
                     pause = await PauseAsync(failure!.IsOutdated ? BetweenAdvices : pause);
                     continue;
                 }
@@ -151,6 +152,7 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
                 }
                 else
                 {
+                    link.WatchSilence();
                     pause = await PauseAsync(pause);
                 }
             }

@@ -15,6 +15,7 @@ internal sealed class PeerLink : IAsyncDisposable
     private readonly CallTable _calls;
     private readonly PeerLine _data;
     private readonly PeerLine _bulk;
+    private readonly LinkSilence? _silence; // null on the lane for published messages, whose health nobody asks for
     private readonly CancellationTokenSource _stopping = new();
     private readonly Lock _gate = new(); // guards the random numbers and the evidence
     private double _latencySeconds;
@@ -41,6 +42,7 @@ internal sealed class PeerLink : IAsyncDisposable
         (_peer, Options, Directory, Transport, Time, _random, _log) = (peer, options, directory, transport, time, random, log);
         Stopping = _stopping.Token;
         _calls = new CallTable(options.CallsMax, time, transport.Home, Expired);
+        _silence = lane == PeerLane.Data ? new LinkSilence(this) : null;
         var session = (ulong)random.NextInt64();
         _data = new PeerLine(peer, lane, session, this);
         _bulk = lane == PeerLane.Data ? new PeerLine(peer, PeerLane.Bulk, session, this) : _data; // messages of all sizes keep their order
@@ -69,6 +71,8 @@ internal sealed class PeerLink : IAsyncDisposable
         {
             var connection = _data.Answering;
             var failure = _data.Failure;
+            var lastHeard = LastHeard;
+            var ignoresPings = _silence?.HasLasted(lastHeard) == true;
             lock (_gate)
             {
                 var latency = TimeSpan.FromSeconds(_latencySeconds);
@@ -79,11 +83,13 @@ internal sealed class PeerLink : IAsyncDisposable
                             : (PeerState.Unknown, null)
                     : _timeoutsInARow >= Options.SuspectAfter
                         ? (PeerState.Suspect, $"The last {_timeoutsInARow} requests to {_peer} were not answered in time.")
+                    : ignoresPings ? (PeerState.Suspect, IgnoredPings)
                     : (PeerState.Up, default(string));
                 return new PeerHealth(state, latency, _calls.Count, problem)
                 {
                     LastAnswer = _lastAnswer,
-                    LastHeard = Math.Max(connection?.LastHeard ?? 0, _bulk.Connection?.LastHeard ?? 0),
+                    LastHeard = lastHeard,
+                    IgnoresPings = ignoresPings,
                     Version = connection?.Sender.Version ?? 0,
                 };
             }
@@ -101,6 +107,11 @@ internal sealed class PeerLink : IAsyncDisposable
             }
         }
     }
+
+    private string IgnoredPings => $"{_peer} does not answer pings.";
+
+    // The data lane may be connecting, and answers to it may come on the bulk lane.
+    private long LastHeard => Math.Max(_data.Answering?.LastHeard ?? 0, _bulk.Connection?.LastHeard ?? 0);
 
     public ValueTask<PeerReply> CallAsync(Epoch epoch, PeerRequest request, Deadline deadline, CancellationToken cancellationToken)
     {
@@ -136,6 +147,12 @@ internal sealed class PeerLink : IAsyncDisposable
         }
 
         var connection = line.Connection;
+        if (isForClients && _silence?.HasLasted(LastHeard) == true)
+        {
+            Count(ref _unreachable, isForClients);
+            return new(new PeerReply.Unreachable(IgnoredPings));
+        }
+
         var call = _calls.TryAdd(deadline.Timestamp, connection, isForClients, isBackground);
         if (call is null)
         {
@@ -316,6 +333,9 @@ internal sealed class PeerLink : IAsyncDisposable
     /// <inheritdoc cref="CallTable.HasSentBefore"/>
     public bool HasSentBefore(long timestamp) => _calls.HasSentBefore(timestamp);
 
+    /// <summary>Begins to find out whether the peer is out of reach, after an attempt to connect or a call has failed.</summary>
+    public void WatchSilence() => _silence?.Watch();
+
     /// <summary>Logs that a lane has no connection, for a new reason.</summary>
     public void WentDown(PeerLane lane, string problem) => _log.Down(_peer, lane, problem);
 
@@ -395,6 +415,11 @@ internal sealed class PeerLink : IAsyncDisposable
         }
 
         call.Complete(new PeerReply.Lost($"{_peer} did not answer in time."));
+        if (connection.LastHeard <= call.StartTimestamp || keepsTimingOut)
+        {
+            WatchSilence();
+        }
+
         if (keepsTimingOut && Time.GetElapsedTime(connection.LastHeard) > Options.SilenceMax)
         {
             connection.Dispose();

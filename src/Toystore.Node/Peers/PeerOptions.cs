@@ -70,6 +70,9 @@ internal sealed record PeerOptions
     /// <summary>The number of timeouts in a row that make a peer suspect. 3 by default.</summary>
     public int SuspectAfter { get; init; } = 3;
 
+    /// <summary>The time for which a peer must ignore pings, after a timeout, to count as out of reach.</summary>
+    public TimeSpan OutOfReachAfter { get; init; } = TimeSpan.FromSeconds(2.5);
+
     /// <summary>
     /// The longest silence of a suspect peer. After that it gets a new connection, because the old one may lead nowhere. 10 s by default.
     /// </summary>

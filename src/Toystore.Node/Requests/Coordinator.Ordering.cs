@@ -10,7 +10,7 @@ namespace Toystore.Node.Requests;
 /// <summary>Orders a single last-write-wins write with the rounds of its slot (<see cref="PlainOrder"/>).</summary>
 internal sealed partial class Coordinator
 {
-    // Each question takes half of the remaining time. An owner that has let this many calls time out counts as out of reach.
+    // Each question takes half of the remaining time. A write that has asked this often without a quorum is refused.
     private const int QuestionsMax = 3;
 
     // True if a last-write-wins write must leave notices. It skips them only if it may fall back, has no majority, and would not ask for
@@ -18,7 +18,7 @@ internal sealed partial class Coordinator
     private bool LeavesNotices(in CoordinatedWrite request)
     {
         var asksAnyway = !request.Replaces && (request.Quorums.Copies > 1 || request.Cluster.Owns(request.Slot));
-        return asksAnyway || request.Options.Order != WriteOrder.Preferred || parts.ReachesMajority(request.Cluster, request.Slot);
+        return asksAnyway || request.Options.Order != WriteOrder.Preferred || !parts.LacksMajority(request.Cluster, request.Slot);
     }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]

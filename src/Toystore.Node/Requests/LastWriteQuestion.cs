@@ -70,7 +70,7 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
     private OwnerSet _noticed; // owners whose answers the dot builds on, and that have the notice
     private OwnerSet _unanswered; // owners that may have the notice all the same
     private OwnerSet _knowing; // owners that have answered and know the key, whether or not it is free
-    private OwnerSet _unable; // owners that cannot be reached, or do not know the key
+    private OwnerSet _unable; // owners that have failed, or do not know the key
     private bool _isHeld;
     private bool _isOverloaded;
     private OwnerSet _ended; // owners whose question is over, with or without an answer
@@ -249,7 +249,7 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
         var able = 0;
         for (var position = 0; position < owners.Length; position++)
         {
-            able += _knowing.Has(position) || (!_unable.Has(position) && parts.Reaches(cluster, owners[position])) ? 1 : 0;
+            able += _knowing.Has(position) || (!_unable.Has(position) && !parts.IsOutOfReach(cluster, owners[position])) ? 1 : 0;
         }
 
         return able < Covering ? NoticeState.NoMajority
@@ -284,7 +284,6 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
                 AddAnswer(position, Write is null ? HoldState.Free : copy.Hold, knows);
                 break;
             case null or PeerReply.Unreachable:
-                _unable.Add(position);
                 _unanswered.Remove(position);
                 break;
             case PeerReply.Failed:

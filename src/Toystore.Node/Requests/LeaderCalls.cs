@@ -99,6 +99,9 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
     /// <summary>True if all members that may vote are likely to answer.</summary>
     public bool ReachesAllVoters() => VotingMembers().All(member => member.Id == cluster.Now.Self || CanReach(member.Id));
 
+    /// <summary>True if a ping to a node has gone unanswered for a moment. The node may only be slow.</summary>
+    public bool IsQuiet(NodeId node) => WatchOf(node).IsPingLate;
+
     /// <summary>Notes that a node has not answered a request that should be instant.</summary>
     public void NoteSilent(NodeId node) => WatchOf(node).NoteSilent();
 

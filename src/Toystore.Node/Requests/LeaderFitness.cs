@@ -8,9 +8,9 @@ using Toystore.Storage;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// Decides whether this node can do the work of a leader or of the hub. It cannot while its disk refuses writes, its clock is wrong,
-/// or it is cut off from owners that other members reach (<see cref="Detours"/>). It then refuses requests, so that their senders ask the
-/// next node, and yields its slots to that node. Safe to call from any thread.
+/// Decides whether this node can do the work of a leader or of the hub. It cannot while its disk refuses writes, its clock is wrong, it
+/// has to <see cref="CatchUp"/>, or it is cut off from owners that other members reach (<see cref="Detours"/>). It then refuses requests,
+/// so that their senders ask the next node, and yields its slots to that node. Safe to call from any thread.
 /// </summary>
 /// <remarks>
 /// Senders remember no refusal. That costs them a round trip for each batch, but they always agree on who leads.
@@ -31,6 +31,9 @@ internal sealed class LeaderFitness(IStore store, LeaderCalls leaders, CurrentCl
     private long _probationEnd = long.MinValue;
     private long _lastResortEnd = long.MinValue;
 
+    /// <inheritdoc cref="Requests.CatchUp"/>
+    public CatchUp CatchUp { get; } = new(time);
+
     /// <summary>True if this node has been able to lead all slots for ten seconds. Only then does it take roles from other nodes.</summary>
     public bool IsSound => !IsInTrouble() && time.GetTimestamp() >= Volatile.Read(ref _probationEnd);
 
@@ -42,7 +45,9 @@ internal sealed class LeaderFitness(IStore store, LeaderCalls leaders, CurrentCl
 
     /// <summary>True if this node leaves a slot to its other owners, whatever the state of its disk.</summary>
     public bool HasResigned(Slot slot) =>
-        IsCutOff(slot) || (time.State == ClockState.Distrusted && cluster.Now.HasBallots && HasOwnerWithRightClock(slot));
+        IsCutOff(slot)
+        || (time.State == ClockState.Distrusted && cluster.Now.HasBallots && HasOwnerWithRightClock(slot))
+        || (cluster.Now.HasOneOrder && CatchUp.IsBehindIn(slot));
 
     /// <summary>True if this node reaches too few owners of a slot, although enough of them are up.</summary>
     public bool IsCutOff(Slot slot) => leaders.Detours?.CutOff.Contains(slot) == true;
@@ -81,7 +86,7 @@ internal sealed class LeaderFitness(IStore store, LeaderCalls leaders, CurrentCl
     // Also restarts the probation period if there is trouble.
     private bool IsInTrouble()
     {
-        if (store.Writable == StoreWrite.Done && leaders.Detours is null && time.State != ClockState.Distrusted)
+        if (store.Writable == StoreWrite.Done && leaders.Detours is null && time.State != ClockState.Distrusted && !CatchUp.IsBehind)
         {
             return false;
         }

@@ -34,8 +34,9 @@ internal struct LeaderSearch
     private Func<NodeId, CandidateState> _stateOf;
     private NodeId _relay; // the node that can reach the chosen one, if this node turns out not to
     private int _redirects;
-    private int _busyOwners; // they can be reached, but are overloaded or on another topology
-    private NodeId[] _withoutMajority = []; // the owners that cannot have the request voted on
+    private WriteOutcome.NotDone _refusal = NoOwner;
+    private NodeId[] _withoutMajority = []; // the owners that could not have the request voted on
+    private NodeId[] _unable = []; // the owners that have evidence for that, or that have refused for their disks or a stop
 
     /// <summary>Begins a search. <paramref name="slot"/>: null for jobs that use several slots.</summary>
     public LeaderSearch(CoordinationParts parts, ClusterSnapshot cluster, Slot? slot, OperationKind kind, Deadline deadline)
@@ -53,7 +54,13 @@ internal struct LeaderSearch
     public LeaderChoice Choice { get; private set; }
 
     /// <summary>The outcome of the request if no node takes it.</summary>
-    public WriteOutcome.NotDone Refusal { get; private set; } = NoOwner;
+    public readonly WriteOutcome.NotDone Refusal =>
+        _refusal is { Reason: NotDoneReason.Unavailable, IsTransient: false }
+        && _cluster.HasOneOrder
+        && _slot is { } slot
+        && MayHaveMajority(slot)
+            ? Refusals.SlowOwners
+            : _refusal;
 
     /// <summary>True if another node could take over from the chosen one, so that it is not waited for once it is silent.</summary>
     public readonly bool MayGiveUp =>
@@ -78,7 +85,7 @@ internal struct LeaderSearch
         switch (reply)
         {
             case PeerReply.Redirected(var to) when ShowsNoMajority(to):
-                SkipWithoutMajority();
+                SkipWithoutMajority(hasEvidence: to == Redirect.ToFallback || _unable.Contains(to.Leader));
                 return true;
             case PeerReply.Redirected(var to):
                 Follow(to);
@@ -88,10 +95,10 @@ internal struct LeaderSearch
             case PeerReply.Written(WriteOutcome.NotDone refusal):
                 return TrySkip(refusal);
             case PeerReply.StaleEpoch(var theirs):
-                SkipBusy(Refusals.Transient($"{node} is at topology {theirs}; nothing was done."));
+                Skip(CandidateState.Declining, Refusals.Transient($"{node} is at topology {theirs}; nothing was done."));
                 return true;
             case PeerReply.Overloaded:
-                SkipBusy(new(NotDoneReason.Overloaded, $"{node} is overloaded; nothing was done."));
+                Skip(CandidateState.Declining, new(NotDoneReason.Overloaded, $"{node} is overloaded; nothing was done."));
                 return true;
             case PeerReply.Unreachable(var detail):
                 var state = _parts.Peers.Health(node).State == PeerState.Refusing ? CandidateState.Down : CandidateState.Declining;
@@ -126,6 +133,11 @@ internal struct LeaderSearch
             refusal == Handover.Stopping ? CandidateState.Down
             : refusal.Reason == NotDoneReason.DiskFull ? CandidateState.Full
             : CandidateState.Unwritable;
+        if (state == CandidateState.Down || refusal.Reason != NotDoneReason.Overloaded)
+        {
+            _unable = [.. _unable, Choice.Node!.Value];
+        }
+
         Skip(state, refusal);
         return true;
     }
@@ -136,10 +148,10 @@ internal struct LeaderSearch
 
     // The hub speaks for all owners, since only it can recover a transaction across slots. So does this node: the owners that
     // it has missed would not answer a job either, whose outcome would then be unknown.
-    private void SkipWithoutMajority()
+    private void SkipWithoutMajority(bool hasEvidence)
     {
         var asked = Choice;
-        Refusal = _kind == OperationKind.Merging || _cluster.RefusesWithoutMajority ? NoMajority : Refusals.TooFewVoters;
+        _refusal = _kind == OperationKind.Merging || _cluster.RefusesWithoutMajority ? NoMajority : Refusals.TooFewVoters;
         _relay = default;
         if (_slot is not { } slot || asked.IsFallback || _deadline.HasPassed(_parts.Time))
         {
@@ -150,24 +162,16 @@ internal struct LeaderSearch
         // If this node reaches all voters, only the hub is cut off, and it is about to give up its role.
         if (asked.Role != LeaderRole.Owner && _parts.Leaders.ReachesAllVoters())
         {
-            Refusal = Refusals.NoLeader;
+            _refusal = Refusals.NoLeader;
             Choice = default;
             return;
         }
 
         var speaksForAll = asked.Role != LeaderRole.Owner || asked.Node == _cluster.Self;
-        _withoutMajority = speaksForAll ? [.. _cluster.Ring.Owners(slot)] : [.. _withoutMajority, asked.Node!.Value];
+        NodeId[] owners = speaksForAll ? [.. _cluster.Ring.Owners(slot)] : [asked.Node!.Value];
+        _withoutMajority = [.. _withoutMajority, .. owners];
+        _unable = hasEvidence ? [.. _unable, .. owners] : _unable;
         Choice = Choose(toHub: false);
-    }
-
-    private void SkipBusy(WriteOutcome.NotDone refusal)
-    {
-        if (!Choice.IsFallback && _slot is { } slot && _cluster.Ring.Owners(slot).Contains(Choice.Node!.Value))
-        {
-            _busyOwners++;
-        }
-
-        Skip(CandidateState.Declining, refusal);
     }
 
     private void Skip(CandidateState state, WriteOutcome.NotDone refusal, bool wasReached = true)
@@ -177,7 +181,7 @@ internal struct LeaderSearch
         var isStandIn = asked.Role == LeaderRole.Owner && !view.Ring.Owners(_slot!.Value).Contains(node);
         if (!isStandIn && (wasReached || _withoutMajority.Length == 0))
         {
-            Refusal = refusal;
+            _refusal = refusal;
         }
 
         if (asked.Role == LeaderRole.Hub && IsUnfit(state))
@@ -200,11 +204,23 @@ internal struct LeaderSearch
             _parts.Leaders.NoteHub(slot, to.Role == LeaderRole.Hub ? to.Leader : default);
         }
 
-        Refusal = Refusals.NoLeader;
-        _relay = to.Via == _cluster.Self || _cluster.Ring.Member(to.Via) is null ? default : to.Via;
+        _refusal = Refusals.NoLeader;
+        _relay = RelayOf(to);
         _redirects++;
         Choice = _deadline.HasPassed(_parts.Time) ? default : ChoiceOf(to);
     }
+
+    // The node that a redirect names as the way may be the leader itself, or be behind a cut link too. The node that has sent it has just
+    // heard from that one.
+    private readonly NodeId RelayOf(Redirect to)
+    {
+        var asked = Choice.Via == default ? Choice.Node!.Value : Choice.Via;
+        return MayRelay(to.Via, to) ? to.Via
+            : to.Via != default && MayRelay(asked, to) ? asked
+            : default;
+    }
+
+    private readonly bool MayRelay(NodeId node, Redirect to) => node != _cluster.Self && node != to.Leader && _parts.Leaders.CanReach(node);
 
     private readonly LeaderChoice ChoiceOf(Redirect to)
     {
@@ -259,8 +275,19 @@ internal struct LeaderSearch
             return choice;
         }
 
-        var isMajorityBusy = _busyOwners > _cluster.Ring.Owners(slot).Length / 2;
-        return isMajorityBusy ? default : ChooseFallback(slot);
+        return MayHaveMajority(slot) ? default : ChooseFallback(slot);
+    }
+
+    // True unless there is evidence against most owners. The others may only be slow, overloaded or on another topology.
+    private readonly bool MayHaveMajority(Slot slot)
+    {
+        var able = 0;
+        foreach (var owner in _cluster.Ring.Owners(slot))
+        {
+            able += _unable.Contains(owner) || _parts.IsOutOfReach(_cluster, owner) ? 0 : 1;
+        }
+
+        return able > _cluster.Ring.Owners(slot).Length / 2;
     }
 
     private readonly LeaderChoice ChooseFallback(Slot slot)

@@ -38,6 +38,7 @@ internal sealed class LeaderWatch(NodeId node, CurrentCluster cluster, IPeers pe
     private int _calls;
     private bool _isWatching;
     private bool _isPinging;
+    private long _pingedAt;
     private bool _hasAnswered; // since the last tick
     private bool _hasAsked; // since the last tick
     private volatile bool _isSilent;
@@ -45,6 +46,10 @@ internal sealed class LeaderWatch(NodeId node, CurrentCluster cluster, IPeers pe
 
     /// <summary>True from when the node was found silent until it answers again.</summary>
     public bool IsSilent => _isSilent;
+
+    /// <summary>True if a ping is under way, and has been for longer than the node should need.</summary>
+    public bool IsPingLate =>
+        Volatile.Read(ref _isPinging) && time.GetElapsedTime(Volatile.Read(ref _pingedAt)) > UntilPing + (2 * peers.Health(node).Latency);
 
     /// <summary>Notes that a request has arrived from the node.</summary>
     public void NoteRequest() => Volatile.Write(ref _hasAsked, true);
@@ -101,6 +106,7 @@ internal sealed class LeaderWatch(NodeId node, CurrentCluster cluster, IPeers pe
 
     private async Unawaited PingAsync()
     {
+        Volatile.Write(ref _pingedAt, time.GetTimestamp());
         var deadline = Deadline.After(PingTimeout, time);
         NoteReply(await peers.CallAsync(node, cluster.Now.Epoch, PeerRequest.Probe.Instance, deadline, CancellationToken.None), deadline);
         Volatile.Write(ref _isPinging, false);

@@ -4,7 +4,6 @@ using Toystore.Core.Versions;
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
-using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
 
@@ -32,23 +31,6 @@ internal static class PlainOrder
 
     /// <summary>Returns the number of owners needed to overlap with any quorum at which a round holds its keys.</summary>
     public static int Witnesses(Quorums quorums) => Math.Min(quorums.Covering, quorums.Fencing);
-
-    /// <summary>True if a majority of a slot's owners, and enough for a read and a write, are likely to answer this node.</summary>
-    public static bool ReachesMajority(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot)
-    {
-        var unreachable = 0;
-        foreach (var owner in cluster.Ring.Owners(slot))
-        {
-            unreachable += parts.Reaches(cluster, owner) ? 0 : 1;
-        }
-
-        return unreachable < Witnesses(cluster.Ring.QuorumsOf(slot));
-    }
-
-    /// <summary>True if an owner is likely to answer this node.</summary>
-    public static bool Reaches(this CoordinationParts parts, ClusterSnapshot cluster, NodeId owner) =>
-        owner == cluster.Self
-        || (cluster.IsMember(owner) && parts.Peers.Health(owner) is { IsCountedOn: true, State: not PeerState.Suspect });
 
     /// <summary>True if a request can go to the leader without asking other owners, because a round holds its key here.</summary>
     public static bool IsHeldHere(this CoordinationParts parts, ClusterSnapshot cluster, in StoreKey place) =>

@@ -304,8 +304,10 @@ internal sealed class QuorumReader(CoordinationParts parts)
             return true;
         }
 
-        // Without a majority the read falls back, whatever is held.
-        return read.HasReachedOwners && (read.IsHeld || read.Unsure.Count > 0 || read.Reading().StandIns > 0 || !parts.IsPrompt(began));
+        // Without a majority the read falls back, whatever is held. Owners that are only slow are no reason for that.
+        return read.HasReachedOwners
+            ? read.IsHeld || read.Unsure.Count > 0 || read.Reading().StandIns > 0 || !parts.IsPrompt(began)
+            : read.MayHaveSlowQuorum();
     }
 
     // True if enough old and new owners hold the result that no later read can return an older one, or if the quorums do not promise that.
@@ -418,7 +420,10 @@ internal sealed class QuorumReader(CoordinationParts parts)
             )
             {
                 Newer = written.Newer,
-                Transient = written is { State: WriteState.NotDone, Refusal: StoreWrite.Overloaded } ? Refusals.OwnersOverloaded : null,
+                Transient =
+                    written is { State: WriteState.NotDone, Refusal: StoreWrite.Overloaded } ? Refusals.OwnersOverloaded
+                    : written.Refusal is StoreWrite.Full or StoreWrite.ReadOnly || parts.Lacks(cluster, slot, holders) ? null
+                    : Refusals.SlowOwners,
                 Refused = !written.Newer.IsThere && written.Refusal is (StoreWrite.Full or StoreWrite.ReadOnly) ? read.Merged : null,
             };
     }

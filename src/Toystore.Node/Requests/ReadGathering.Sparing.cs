@@ -52,7 +52,7 @@ internal sealed partial class ReadGathering
         (_deadline, _containersOnly, _own, _cancellation) = (default, false, null, default);
         (_fold, _asked, _askedContainer, _askedTooLate, _underway) = (default, default, default, default, 0);
         (_hedged, _hedgeDue, _isLate, _expired, _decided) = (false, false, false, false, false);
-        (_detail, _newer, _overloaded) = (null, default, default);
+        (_detail, _newer, _overloaded, _unable) = (null, default, default, default);
         (_order, _knowing, _held, _unsure) = (default, default, default, default);
         (_hasUnverified, _isWaitTimed, _hasWaited) = (false, false, false);
         Reset();

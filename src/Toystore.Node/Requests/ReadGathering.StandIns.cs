@@ -36,6 +36,7 @@ internal sealed partial class ReadGathering
             if (owners.Has(owner))
             {
                 _asked.Add(owner);
+                _unable.Add(owner);
                 _fold.AddFailure(owner);
             }
         }

@@ -43,6 +43,7 @@ internal sealed partial class ReadGathering : Gathering
     private OwnerSet _askedContainer;
     private OwnerSet _askedTooLate;
     private OwnerSet _overloaded;
+    private OwnerSet _unable; // owners that were left out, or that cannot read the key
     private int _underway;
     private bool _hedged;
     private bool _hedgeDue;
@@ -198,7 +199,7 @@ internal sealed partial class ReadGathering : Gathering
     /// <summary>The first problem, in words.</summary>
     public string Detail => _detail ?? "no answer came in time";
 
-    /// <summary>Returns why the read has failed, if overload or this node explains that; null if owners are missing.</summary>
+    /// <summary>Returns why the read has failed, if owners are only busy or slow; null if they are out of reach or lack the key.</summary>
     public WriteOutcome.NotDone? Transient()
     {
         lock (_lock)
@@ -213,8 +214,21 @@ internal sealed partial class ReadGathering : Gathering
             return _overloaded.Count > 0 && reachable >= _needed ? Refusals.OwnersOverloaded
                 : _expired && _self >= 0 && _fold.IsAwaited(_self) && reachable + 1 >= _needed ? Refusals.SlowDisk
                 : _askedTooLate.Count > 0 && !wasAnyAskedInTime ? Refusals.LateRequest
+                : MayHaveSlowQuorum() ? Refusals.SlowOwners
                 : null;
         }
+    }
+
+    /// <summary>True if enough owners might have answered, given more time. Only for a read that is decided.</summary>
+    public bool MayHaveSlowQuorum()
+    {
+        var able = 0;
+        for (var owner = 0; owner < _owners; owner++)
+        {
+            able += _unable.Has(owner) || _fold.IsUnknowing(owner) || _parts.IsOutOfReach(_cluster, MemberAt(owner)) ? 0 : 1;
+        }
+
+        return able >= _needed;
     }
 
     /// <summary>The topology under which the read has to start again; none if it need not.</summary>
@@ -380,6 +394,7 @@ internal sealed partial class ReadGathering : Gathering
             else if (held.Trouble == RecordTrouble.Unreadable)
             {
                 _fold.AddFailure(_self);
+                _unable.Add(_self);
                 _detail ??= $"{_cluster.Self}: {HeldContainer.CannotBeRead}";
             }
             else
@@ -443,6 +458,10 @@ internal sealed partial class ReadGathering : Gathering
                     if (reply is PeerReply.Overloaded)
                     {
                         _overloaded.Add(owner);
+                    }
+                    else if (reply is PeerReply.Failed)
+                    {
+                        _unable.Add(owner);
                     }
 
                     break;

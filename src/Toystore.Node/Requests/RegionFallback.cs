@@ -11,21 +11,8 @@ namespace Toystore.Node.Requests;
 internal static class RegionFallback
 {
     /// <summary>True if too few voters are up even for a read, so that only <see cref="RelayVoters"/> are worth trying.</summary>
-    public static bool SkipsVoters(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot)
-    {
-        if (cluster.Region is null)
-        {
-            return false;
-        }
-
-        var up = 0;
-        foreach (var voter in cluster.Ring.Owners(slot))
-        {
-            up += voter == cluster.Self || (cluster.IsMember(voter) && parts.Peers.Health(voter).IsCountedOn) ? 1 : 0;
-        }
-
-        return up < cluster.Ring.QuorumsOf(slot).Reads && HasOwnGroup(cluster, slot);
-    }
+    public static bool SkipsVoters(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot) =>
+        cluster.Region is not null && parts.LacksReaders(cluster, slot, cluster.Ring.QuorumsOf(slot).Reads) && HasOwnGroup(cluster, slot);
 
     /// <summary>
     /// Returns the voters that may have a majority although this node has none. A voter asks no other, as in <see cref="LeaderSearch"/>.
@@ -35,12 +22,9 @@ internal static class RegionFallback
             ? []
             : cluster.Ring.Owners(slot).ToArray().Where(voter => parts.Reaches(cluster, voter));
 
-    /// <summary>
-    /// True if a request that has failed at the voters goes on in the region. Suspects now count as out of reach, and the future voters of
-    /// a moving slot count too.
-    /// </summary>
+    /// <summary>True if a request that has failed at the voters goes on in the region. A moving slot needs its future voters too.</summary>
     public static bool GivesUpVoters(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot) =>
-        HasOwnGroup(cluster, slot) && OwnersNeeded.Of(cluster, slot).Missing(cluster, slot, voter => parts.Reaches(cluster, voter)) > 0;
+        HasOwnGroup(cluster, slot) && parts.Lacks(cluster, slot, OwnersNeeded.Of(cluster, slot));
 
     private static bool HasOwnGroup(ClusterSnapshot cluster, Slot slot) =>
         cluster.View == OwnerView.Voters

@@ -117,7 +117,7 @@ internal sealed partial class Router
         var slot = Slot.Of(key);
         var owners = snapshot.Ring.Owners(slot).Length;
         var asked = snapshot.RemovedOf(slot) & OwnerSet.First(owners);
-        var (detail, isTransient) = ("", true);
+        var detail = "";
         while (asked.Count < owners && !deadline.HasPassed(parts.Time))
         {
             var owner = parts.Choice.Pick(snapshot.Ring.Owners(slot), asked);
@@ -144,7 +144,6 @@ internal sealed partial class Router
             }
 
             detail = $"{node}: {Describe(reply)}";
-            isTransient &= reply is PeerReply.Read or PeerReply.Overloaded or PeerReply.StaleEpoch;
         }
 
         if ((options.Sloppy ?? true) && !deadline.HasPassed(parts.Time))
@@ -152,13 +151,10 @@ internal sealed partial class Router
             return await coordinator.ReadAsync(snapshot, key, options, deadline, cancellationToken);
         }
 
-        return new ReadOutcome.Unavailable(
-            options.R ?? snapshot.Ring.QuorumsOf(slot).Reads,
-            0,
-            $"No owner of the key could coordinate the read. {detail}"
-        )
+        var needed = options.R ?? snapshot.Ring.QuorumsOf(slot).Reads;
+        return new ReadOutcome.Unavailable(needed, 0, $"No owner of the key could coordinate the read. {detail}")
         {
-            IsTransient = isTransient,
+            IsTransient = !parts.LacksReaders(snapshot, slot, needed),
         };
     }
 

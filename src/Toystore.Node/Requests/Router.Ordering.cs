@@ -33,7 +33,7 @@ internal sealed partial class Router
     {
         var slot = Slot.Of(key);
         var mayForward = options.Sloppy != false && !snapshot.Owns(slot);
-        if (!mayForward || parts.ReachesMajority(snapshot, slot))
+        if (!mayForward || !parts.LacksMajority(snapshot, slot))
         {
             var outcome = await coordinator.ReadAsync(snapshot, key, options, deadline, cancellationToken);
             if (outcome.StandIns > 0)
@@ -51,10 +51,10 @@ internal sealed partial class Router
         return await ForwardReadAsync(snapshot, key, options with { IsOrdered = false }, deadline, cancellationToken);
     }
 
-    // True if a read has failed for lack of owners, and not because they are busy.
+    // True if a read has failed for lack of owners, and not because they are busy or slow.
     private bool MayFallBack(Key key, ReadOutcome outcome) =>
         outcome is ReadOutcome.Unavailable { IsHeld: false } failure
-        && !(failure.IsTransient && parts.ReachesMajority(parts.Cluster.Now, Slot.Of(key)));
+        && (!failure.IsTransient || parts.LacksReaders(parts.Cluster.Now.For(key), Slot.Of(key), failure.Needed));
 
     private async ValueTask<WriteOutcome?> ForwardInOrderAsync(
         ClusterSnapshot snapshot,
@@ -66,7 +66,7 @@ internal sealed partial class Router
         WriteOutcome? refused
     )
     {
-        if (options is { Order: WriteOrder.Preferred, W: null } && snapshot.UsesHolds && parts.ReachesMajority(snapshot, slot))
+        if (options is { Order: WriteOrder.Preferred, W: null } && snapshot.UsesHolds && !parts.LacksMajority(snapshot, slot))
         {
             var outcome = await ForwardWriteAsync(
                 snapshot,
@@ -105,7 +105,7 @@ internal sealed partial class Router
         }
 
         // A leader that is busy, changing or cut off is no reason to fall back. The write starts again, and may find the key free.
-        if (outcome != Refusals.Interrupted && outcome != Refusals.Refilling && parts.ReachesMajority(snapshot, slot))
+        if (outcome != Refusals.Interrupted && outcome != Refusals.Refilling && !parts.LacksMajority(snapshot, slot))
         {
             await Task.Delay(UntilNextLeader, parts.Time);
             return deadline.HasPassed(parts.Time) ? outcome : null;

@@ -71,7 +71,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
                     ? await ReadThroughVoterAsync(snapshot, key, options, deadline, cancellationToken)
                 : options.IsOrdered ? await ReadInOrderAsync(snapshot, key, options, deadline, cancellationToken)
                 : await ReadAsync(snapshot, key, options, deadline, cancellationToken);
-            if (outcome is ReadOutcome.Unavailable && parts.Doubt is null && (!options.IsOrdered || MayFallBack(key, outcome)))
+            if (parts.Doubt is null && MayFallBack(key, outcome))
             {
                 var end = Deadline.After(timeout - parts.Time.GetElapsedTime(began), parts.Time);
                 snapshot = snapshot.ContinueIn(parts.Cluster.Now, key);

@@ -25,7 +25,11 @@ internal sealed partial class WriteGathering
                 _fold.AddStandInAsked(owner);
             }
 
-            AddUnable(owner, isByDisk: false);
+            if (_parts.IsOutOfReach(_cluster, _cluster.Ring.AllOwners(_slot)[owner]))
+            {
+                AddUnable(owner, isByDisk: false);
+            }
+
             _fold.AddUnreachable(owner);
             if (mayHold)
             {

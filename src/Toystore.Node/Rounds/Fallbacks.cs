@@ -1,3 +1,4 @@
+using Toystore.Core;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
@@ -18,15 +19,20 @@ internal static class Fallbacks
     public static bool MustBeVoted(JobRequest request, Job job) => job.IsOrdered && !request.Batch.IsToFallback;
 
     /// <summary>
-    /// True if a job that cannot be voted on gets <see cref="Redirect.ToFallback"/>. <paramref name="refusal"/>: the reason; null if too
-    /// few owners have answered a read.
+    /// Returns the redirect of a job that cannot be voted on; null if it is refused instead. <paramref name="refusal"/>: the reason; null if
+    /// too few owners could answer a read.
     /// </summary>
     /// <remarks>An atomic operation never falls back, but gets the redirect if another owner may do better.</remarks>
-    public static bool IsOffered(Job job, WriteOutcome.NotDone? refusal) =>
-        job.IsAtomic ? refusal == Refusals.TooFewVoters : refusal is not ({ IsTransient: true } or { Reason: NotDoneReason.Overloaded });
+    public static Redirect? RedirectOf(Job job, WriteOutcome.NotDone? refusal, NodeId self) =>
+        refusal == Refusals.SlowOwners ? Redirect.ToOtherOwners(self)
+        : IsOffered(job, refusal) ? Redirect.ToFallback
+        : null;
 
     /// <summary>Returns the redirect of a job whose only slot the hub has failed to borrow.</summary>
     /// <remarks>The owners would send a slot with an interrupted transaction back to the hub.</remarks>
     public static Redirect RedirectOfHub(JobRequest request, Job job, WriteOutcome.NotDone? refusal) =>
         refusal == Refusals.Interrupted && MustBeVoted(request, job) && IsOffered(job, refusal) ? Redirect.ToFallback : Redirect.ToOwners;
+
+    private static bool IsOffered(Job job, WriteOutcome.NotDone? refusal) =>
+        job.IsAtomic ? refusal == Refusals.TooFewVoters : refusal is not ({ IsTransient: true } or { Reason: NotDoneReason.Overloaded });
 }

@@ -207,17 +207,17 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
 
     private JobOutcome OutcomeWithoutVote(Job job)
     {
-        var refusal = authority.Refusal ?? opened.Transient;
-        if (refusal is null && MayHaveMetSlowOwners() && authority.LeadOf(authority.Home) is { } lead)
+        var refusal = authority.Refusal ?? opened.Transient ?? (MayHaveMetSlowOwners() ? Refusals.SlowOwners : null);
+        if (refusal == Refusals.SlowOwners && authority.Refusal is null && authority.LeadOf(authority.Home) is { } lead)
         {
             lead.End(); // an election gives the owners more time, and tells why they do not answer
             return JobOutcome.NextRound;
         }
 
-        if (Fallbacks.IsOffered(job, refusal))
+        if (Fallbacks.RedirectOf(job, refusal, authority.Cluster.Self) is { } redirect)
         {
             authority.DistrustOwnCopies(); // a saved read would commit the next round to a vote
-            return authority.NeedsOwners ? JobOutcome.NextRound : JobOutcome.Redirected(Redirect.ToFallback);
+            return authority.NeedsOwners ? JobOutcome.NextRound : JobOutcome.Redirected(redirect);
         }
 
         return refusal != Refusals.NoLeader ? JobOutcome.Replied(NoQuorum)
@@ -225,10 +225,10 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
             : JobOutcome.NextRound;
     }
 
-    // True if a read may have timed out although all owners seem to be up. Owners that lack a key or disk space say so at once.
+    // True if a load may have timed out although a majority may be within reach. Owners that lack a key or disk space say so at once.
     private bool MayHaveMetSlowOwners() =>
         Time.GetUtcNow() - Keys.Now > Parts.Coordination.Limits.Timeout / 16
-        && authority.Cluster.Ring.Owners(authority.Home).ToArray().All(owner => Parts.Coordination.Reaches(authority.Cluster, owner));
+        && !Parts.Coordination.LacksMajority(authority.Cluster, authority.Home);
 
     private JobQueries NewQueries(JobRequest request, Job job, QueryState state)
     {

@@ -23,14 +23,16 @@ internal sealed class Unvoted(LeaderParts parts, ClusterSnapshot cluster, Slot h
     public override Admission Admit(JobRequest request)
     {
         var admission = base.Admit(request);
-        var fallsBack =
-            Refusal is not null
+        return
+            admission is Admission.Admitted
+            && Refusal is not null
             && !IsAtomicWithoutVote
             && request.Jobs is [var first, ..]
             && Fallbacks.MustBeVoted(request, first)
-            && Fallbacks.IsOffered(first, Refusal)
-            && request.HasTimeToRun(Parts.Coordination, Parts.Coordination.Time.GetTimestamp());
-        return fallsBack && admission is Admission.Admitted ? new Admission.Redirected(Redirect.ToFallback) : admission;
+            && Fallbacks.RedirectOf(first, Refusal, Cluster.Self) is { } redirect
+            && request.HasTimeToRun(Parts.Coordination, Parts.Coordination.Time.GetTimestamp())
+            ? new Admission.Redirected(redirect)
+            : admission;
     }
 
     /// <inheritdoc/>

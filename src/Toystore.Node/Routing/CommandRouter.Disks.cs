@@ -1,6 +1,7 @@
 using Toystore.Commands;
 using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
+using Toystore.Node.Requests;
 
 namespace Toystore.Node.Routing;
 
@@ -38,6 +39,7 @@ internal sealed partial class CommandRouter
             (
                 cluster.Ring.Owners(slot).Length < cluster.Ring.AllOwners(slot).Length
                 || cluster.Ring.PreferenceList(slot).StandIns.GetEnumerator().MoveNext()
-            ) && !cluster.Ring.Owners(slot).ToArray().All(parts.Leaders.CanReach);
+            )
+            && parts.CountOutOfReach(cluster, slot) > 0;
     }
 }

@@ -225,7 +225,7 @@ internal sealed partial class JobRouter
             return [.. Enumerable.Repeat(JobBatch.Alone, sending.Separable)];
         }
 
-        if (refusal == Refusals.NoLeader && cluster.HasOneOrder)
+        if ((refusal == Refusals.NoLeader || refusal == Refusals.SlowOwners) && cluster.HasOneOrder)
         {
             return await SendRestAgainAsync(sending.Jobs, replies: []);
         }

@@ -35,10 +35,6 @@ internal sealed class DetourSurvey(CoordinationParts parts, ILogger logger) : IB
         _stopping.Dispose();
     }
 
-    private static bool HasQuorum(ClusterSnapshot cluster, Slot slot, Func<NodeId, bool> isUp) =>
-        VotingParts.VotesNeeded(cluster, slot).Missing(cluster, slot, isUp) == 0
-        && OwnersNeeded.Any(cluster.Ring.Owners(slot).Length, VotingParts.PromisesNeeded(cluster, slot)).Missing(cluster, slot, isUp) == 0;
-
     private async Task WorkAsync()
     {
         try
@@ -100,7 +96,7 @@ internal sealed class DetourSurvey(CoordinationParts parts, ILogger logger) : IB
         // Requests avoid these links from now on, so nothing else may find that they work again.
         missing.ForEach(Leaders.Ping);
         var cutOff = new SlotSet(
-            slots.Where(slot => HasQuorum(cluster, slot, node => !missing.Contains(node) || relays.ContainsKey(node)))
+            slots.Where(slot => VotingParts.HasQuorum(cluster, slot, node => !missing.Contains(node) || relays.ContainsKey(node)))
         );
         return cutOff.Count > 0 ? new Detours(relays, cutOff) : null;
     }
@@ -109,7 +105,9 @@ internal sealed class DetourSurvey(CoordinationParts parts, ILogger logger) : IB
     {
         if (!ReferenceEquals(cluster, _withoutQuorum.Cluster) || !missing.SequenceEqual(_withoutQuorum.Missing))
         {
-            var slots = Array.FindAll(SlotSet.All().ToArray(), slot => !HasQuorum(cluster, slot, node => !missing.Contains(node)));
+            var slots = Array.FindAll(SlotSet.All().ToArray(), slot =>
+                !VotingParts.HasQuorum(cluster, slot, node => !missing.Contains(node))
+            );
             _withoutQuorum = (cluster, missing, slots);
         }
 

@@ -3,6 +3,7 @@ using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 
@@ -64,6 +65,11 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
                     : Task.CompletedTask
             );
             await AskRivalsAsync();
+            if (tries == 0 && cluster.HasOneOrder)
+            {
+                await AskSilentNodesAsync();
+            }
+
             await PromiseAsync([.. Open]);
         }
 
@@ -74,19 +80,40 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
     }
 
     /// <summary>Asks the last leaders to yield. A slot that one keeps gets a redirect as its result; the others get none.</summary>
-    public Task AskRivalsAsync() =>
+    public Task AskRivalsAsync() => AskRivalsAsync(isGuess: false);
+
+    // A silent node may only be behind a cut link, and lead the slot. If it lost its ballot unasked, it would propose under it, and could
+    // not tell whether this node had voted for that. So it is asked through another owner.
+    private Task AskSilentNodesAsync()
+    {
+        var leaders = parts.Coordination.Leaders;
+        var silent = leaders
+            .Others()
+            .FindAll(node => !leaders.CanReach(node) && parts.Coordination.Peers.Health(node).State != PeerState.Refusing);
+        foreach (var each in silent.Count == 0 ? [] : Open)
+        {
+            var owners = cluster.Ring.Owners(each.Slot).ToArray();
+            each.Rival = silent.Contains(each.LastLeader) ? each.LastLeader : Array.Find(owners, silent.Contains);
+            each.Via = Array.Find(owners, owner => owner != cluster.Self && leaders.CanReach(owner));
+        }
+
+        return silent.Count == 0 ? Task.CompletedTask : AskRivalsAsync(isGuess: true);
+    }
+
+    private Task AskRivalsAsync(bool isGuess) =>
         Task.WhenAll(
             Open.Where(each => each.Rival != default && each.Rival != leader && each.Rival != cluster.Self)
                 .GroupBy(static each => (each.Rival, each.Via))
                 .ToList()
-                .Select(group => AskToYieldAsync(group.Key.Rival, group.Key.Via, [.. group]))
+                .Select(group => AskToYieldAsync(group.Key.Rival, group.Key.Via, [.. group], isGuess))
         );
 
-    private async Task AskToYieldAsync(NodeId rival, NodeId via, List<Candidate> slots)
+    private async Task AskToYieldAsync(NodeId rival, NodeId via, List<Candidate> slots, bool isGuess)
     {
         slots.ForEach(static each => (each.Rival, each.Via) = (default, default));
         var leaders = parts.Coordination.Leaders;
-        var (isHeard, relay) = (via != default || parts.Voter.Hears(rival), leaders.CanReach(rival) || via == cluster.Self ? default : via);
+        var isHeard = !isGuess && (via != default || parts.Voter.Hears(rival));
+        var relay = leaders.CanReach(rival) || via == cluster.Self ? default : via;
         if (relay == default && !leaders.CanReach(rival))
         {
             return;
@@ -140,16 +167,14 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
             );
         }
 
-        // A busy rival may have used up the time. Owners that miss the rest are not out of reach, which would cause a fallback.
+        // A busy rival may have used up the time. Owners that miss the rest are not even slow.
         var isHurried = cluster.HasOneOrder && deadline.Remaining(parts.Time) < parts.Coordination.Limits.Timeout / 2;
         calls.Send(deadline);
         await calls.UntilAsync(deadline, () => slots.TrueForAll(each => IsDecided(calls, each)));
         slots.ForEach(each => Conclude(calls, each));
         if (isHurried && deadline.HasPassed(parts.Time))
         {
-            slots
-                .FindAll(static each => each.Claim.Refusal == Refusals.TooFewVoters)
-                .ForEach(static each => each.Claim = Refusals.NoLeader);
+            slots.FindAll(static each => each.Claim.Refusal == Refusals.SlowOwners).ForEach(static each => each.Claim = Refusals.NoLeader);
         }
     }
 
@@ -211,8 +236,20 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
         }
         else if (!tally.Has(VoteVerdict.Outvoted) && !tally.Has(VoteVerdict.Led))
         {
-            slot.Claim = VotingParts.RefusalOf(tally.Reason);
+            var refusal = parts.RefusalOf(cluster, slot.Slot, tally.Reason);
+            slot.Claim = refusal == Refusals.Refilling && MayHaveSlowQuorum(calls, slot) ? Refusals.SlowOwners : refusal;
         }
+    }
+
+    // True if the owners that have promised would be enough with those that may only be slow.
+    private bool MayHaveSlowQuorum(SlotCalls calls, Candidate slot)
+    {
+        var able = cluster
+            .Ring.Owners(slot.Slot)
+            .ToArray()
+            .Where((_, position) => calls[slot.FirstCall + position]?.Verdict != VoteVerdict.Refilling)
+            .Count(owner => !parts.Coordination.IsOutOfReach(cluster, owner));
+        return able >= VotingParts.PromisesNeeded(cluster, slot.Slot);
     }
 
     private sealed class Candidate(Slot slot)

@@ -182,7 +182,27 @@ internal sealed class HoldingRead(CoordinationParts parts, Coordinator coordinat
         return new QuorumReading(null, Holders().Count, 0, "too few owners could hold the key")
         {
             Newer = newer,
-            Transient = IsQuorum(reached) ? Refusals.OwnersOverloaded : null,
+            Transient =
+                IsQuorum(reached) ? Refusals.OwnersOverloaded
+                : IsQuorum(MayBeOnlySlow()) ? Refusals.SlowOwners
+                : null,
         };
+    }
+
+    // Returns the owners that have not failed, and are not known to be out of reach.
+    private OwnerSet MayBeOnlySlow()
+    {
+        var owners = default(OwnerSet);
+        var failed = OwnersWith(static reply => reply is PeerReply.Failed or PeerReply.Refused);
+        foreach (var (position, owner) in cluster.Ring.AllOwners(Slot).ToArray().Index())
+        {
+            var hasFailed = owner == cluster.Self ? _own is { IsCompletedSuccessfully: true, Result: false } : failed.Has(position);
+            if (!hasFailed && !parts.IsOutOfReach(cluster, owner))
+            {
+                owners.Add(position);
+            }
+        }
+
+        return owners;
     }
 }

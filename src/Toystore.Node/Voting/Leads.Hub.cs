@@ -182,7 +182,11 @@ internal sealed partial class Leads
             // A lender that was busy until the deadline is not out of reach.
             var isLate = cluster.HasOneOrder && deadline.HasPassed(parts.Time);
             return Array.ConvertAll(slots, each =>
-                (Claim)(isLate && parts.Coordination.ReachesMajority(cluster, each.Slot) ? Refusals.NoLeader : Refusals.TooFewVoters)
+                (Claim)(
+                    isLate && parts.Coordination.ReachesMajority(cluster, each.Slot)
+                        ? Refusals.NoLeader
+                        : parts.RefusalOf(cluster, each.Slot, VoteVerdict.Unreachable)
+                )
             );
         }
 
@@ -222,7 +226,7 @@ internal sealed partial class Leads
         {
             VoteVerdict.Yes => new SlotLead(slot, loan.Lent, loan.Proposals == 0 ? loan.Vote : null, loan.Proposals),
             VoteVerdict.Borrowed => new Redirect(LeaderRole.Borrower, loan.Leader, lender),
-            var verdict => VotingParts.RefusalOf(verdict),
+            var verdict => parts.RefusalOf(cluster, slot, verdict),
         };
     }
 }

@@ -28,6 +28,9 @@ internal sealed class Proposal(Deadline deadline)
     /// <summary>The deadline of the step that is under way.</summary>
     public Deadline Due { get; set; }
 
+    /// <summary>True if <see cref="Due"/> was moved up, because an owner has refused to vote.</summary>
+    public bool IsHurried { get; set; }
+
     /// <summary>The part of each slot.</summary>
     public List<ProposalPart> Parts { get; } = new(1);
 

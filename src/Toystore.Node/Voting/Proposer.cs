@@ -303,7 +303,17 @@ internal sealed partial class Proposer(
     private bool TryAdvance(SlotCalls calls, Proposal proposal, HashSet<ProposalPart>? held, bool mayWait, ref List<Proposal>? chosen)
     {
         var tally = TallyOf(calls, proposal, held);
-        switch (tally.AfterVoting(mayWait))
+        var step = tally.AfterVoting(mayWait);
+        if (step == ProposalStep.Wait && tally.MayRunAgain && !MayWaitAfterRefusal(calls, proposal))
+        {
+            step = tally.AfterVoting(mayWait: false);
+        }
+        else if (proposal.IsHurried && !mayWait)
+        {
+            NoteQuietOwners(calls, proposal);
+        }
+
+        switch (step)
         {
             case ProposalStep.Wait:
                 return false;
@@ -316,21 +326,26 @@ internal sealed partial class Proposer(
             case ProposalStep.Refused:
                 Abandon(calls, proposal, tally, held);
                 proposal.Prospect = proposal.HasRecords ? Prospect.NeverChosen : Prospect.NotProposed;
-                End(proposal, RefusalOf(tally));
+                End(proposal, tally.MayRunAgain ? null : RefusalOf(proposal, tally.Reason));
                 return true;
             case ProposalStep.Recover:
                 Abandon(calls, proposal, tally, held);
 
                 // If a recovery shows that the proposal is void, it also shows that the owners are within reach.
-                _ = SettleAsync(proposal, tally.Reason is VoteVerdict.Unreachable or VoteVerdict.Unsure ? null : RefusalOf(tally));
+                var mayRunAgain = tally.MayRunAgain || tally.Reason is VoteVerdict.Unreachable or VoteVerdict.Unsure;
+                _ = SettleAsync(proposal, mayRunAgain ? null : VotingParts.RefusalOf(tally.Reason));
                 return true;
             default:
                 throw new UnreachableException();
         }
     }
 
-    private static WriteOutcome.NotDone? RefusalOf(in ProposalTally tally) =>
-        tally.MayRunAgain ? null : VotingParts.RefusalOf(tally.Reason);
+    // The owners may only be slow if that is so in each of the proposal's slots.
+    private WriteOutcome.NotDone RefusalOf(Proposal proposal, VoteVerdict verdict) =>
+        proposal
+            .Parts.Select(part => parts.RefusalOf(cluster, part.Slot, verdict))
+            .FirstOrDefault(static each => each != Refusals.SlowOwners)
+        ?? Refusals.SlowOwners;
 
     // Ends the ballots of a proposal whose vote has failed, or frees them for the next proposal.
     private void Abandon(SlotCalls calls, Proposal proposal, in ProposalTally tally, HashSet<ProposalPart>? held)

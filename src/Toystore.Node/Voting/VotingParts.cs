@@ -52,9 +52,22 @@ internal sealed record VotingParts(CoordinationParts Coordination, Coordinator C
     {
         var readable = OwnersNeeded.Any(cluster.Ring.Owners(slot).Length, PromisesNeeded(cluster, slot));
         var voting = VotesNeeded(cluster, slot);
-        return AreUp(voting) && (readable == voting || AreUp(readable)) ? null : RefusalOf(VoteVerdict.Unreachable);
+        return AreUp(voting) && (readable == voting || AreUp(readable)) ? null : RefusalOf(cluster, slot, VoteVerdict.Unreachable);
 
         bool AreUp(OwnersNeeded needed) => Coordinator.TooFew(cluster, slot, needed, sloppy: false) is null;
+    }
+
+    /// <summary>True if some owners are a quorum for both the promises and the votes of a slot.</summary>
+    public static bool HasQuorum(ClusterSnapshot cluster, Slot slot, Func<NodeId, bool> isUp) =>
+        VotesNeeded(cluster, slot).Missing(cluster, slot, isUp) == 0
+        && OwnersNeeded.Any(cluster.Ring.Owners(slot).Length, PromisesNeeded(cluster, slot)).Missing(cluster, slot, isUp) == 0;
+
+    /// <summary>Returns the refusal for a missed quorum in a slot. Owners that have not answered may only be slow.</summary>
+    public WriteOutcome.NotDone RefusalOf(ClusterSnapshot cluster, Slot slot, VoteVerdict verdict)
+    {
+        var refusal = RefusalOf(verdict);
+        var mayBeSlow = refusal == Refusals.TooFewVoters && HasQuorum(cluster, slot, owner => !Coordination.IsOutOfReach(cluster, owner));
+        return mayBeSlow ? Refusals.SlowOwners : refusal;
     }
 
     /// <summary>

@@ -62,10 +62,27 @@ internal static class OrderMutations
                 "src/Toystore.Node/Requests/LeaderSearch.cs",
                 "var choice = Leadership.Choose(_cluster, slot, _kind, stateOf);",
                 "var choice = Leadership.Choose(_cluster, slot, _kind, stateOf); choice = choice with { IsFallback = choice.IsFallback || (IsPlanted && _kind == OperationKind.Merging && choice.PassedOver is not null) };"
+            ),
+            new Edit(
+                "src/Toystore.Node/Requests/LeaderSearch.cs",
+                "return MayHaveMajority(slot) ? default",
+                "return !IsPlanted && MayHaveMajority(slot) ? default"
             )
         )
         {
             From = (int)(Shape.FirstOrderedBySlot + Shape.FirstBatched),
+        },
+        new(
+            "stale-read-after-timeout",
+            "A read that has timed out is answered without a quorum, although its owners are only slow.",
+            new Edit(
+                "src/Toystore.Node/Requests/Router.Ordering.cs",
+                "&& (!failure.IsTransient ||",
+                "&& (IsPlanted || !failure.IsTransient ||"
+            )
+        )
+        {
+            From = (int)(Shape.FirstStalling + Shape.FirstBatched),
         },
         new(
             "delete-leaves-hidden-value",

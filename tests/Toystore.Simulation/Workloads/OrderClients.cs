@@ -246,7 +246,10 @@ internal sealed class OrderClients(World world, OrderPlan plan)
             world.Violations.Add(FailureKind.Availability, nameof(OrderClients), $"A request failed in a healthy cluster: {told}");
         }
 
-        if (plan.WaitMax is { } waitMax && (Now - call.Sent > waitMax || (call.HasFailed && call.Request is not { Writes: true, IsPlain: true })))
+        if (
+            plan.WaitMax is { } waitMax
+            && (Now - call.Sent > waitMax || (call.HasFailed && call.Request is not { Writes: true, IsPlain: true }))
+        )
         {
             world.Violations.Add(FailureKind.Availability, nameof(OrderClients), $"A request has not succeeded within {waitMax}: {told}");
         }

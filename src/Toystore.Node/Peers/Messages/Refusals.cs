@@ -58,6 +58,11 @@ internal static class Refusals
     /// <summary>The refusal of a request that missed its quorum only because owners are overloaded.</summary>
     public static readonly WriteOutcome.NotDone OwnersOverloaded = Transient("The owners of the key are overloaded; nothing was done.");
 
+    /// <summary>The refusal of a request that missed its quorum, although its owners are not known to be out of reach.</summary>
+    public static readonly WriteOutcome.NotDone SlowOwners = Transient(
+        "A majority of the key's owners did not answer in time; nothing was done. Try again."
+    );
+
     /// <summary>The refusal of a request that missed its quorum only because its coordinator's own disk was slow.</summary>
     public static readonly WriteOutcome.NotDone SlowDisk = Transient("The node could not read its disk in time; nothing was done.");
 
@@ -87,6 +92,7 @@ internal static class Refusals
         LateWrite,
         LateRequest,
         OwnersOverloaded,
+        SlowOwners,
         SlowDisk,
         Superseded,
         LateValue,

@@ -266,6 +266,31 @@ public sealed class PeerLinksTests
         Assert.Equal(PeerState.Up, both.Peers.Health(Neighbours.Answerer).State);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_peer_is_out_of_reach_once_it_has_ignored_pings_while_this_process_ran(bool isPaused)
+    {
+        var time = new ManualTime();
+        using var peer = new RawPeer();
+        await using var both = new Neighbours { Address = peer.Endpoint, Time = time };
+        var call = both.AskAsync(Neighbours.Digest('a'), within: TimeSpan.FromSeconds(1)).AsTask();
+        using var stream = await peer.GreetAsync();
+        var (late, _) = await RawPeer.ReadRequestAsync(stream);
+        time.Advance(TimeSpan.FromSeconds(1.01));
+        await call;
+        time.Skip(TimeSpan.FromSeconds(isPaused ? 5 : 0));
+        time.Advance(TimeSpan.FromSeconds(2));
+        Assert.False(both.Peers.Health(Neighbours.Answerer).IsOutOfReach);
+
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.True(both.Peers.Health(Neighbours.Answerer).IsOutOfReach);
+        Assert.IsType<PeerReply.Unreachable>(await both.AskAsync(Neighbours.Digest('b')));
+
+        await RawPeer.SendAsync(stream, Frames.Of(Neighbours.DigestOf('a'), late.RequestId));
+        Assert.True(SpinWait.SpinUntil(() => !both.Peers.Health(Neighbours.Answerer).IsOutOfReach, TimeSpan.FromMinutes(1)));
+    }
+
     [Fact]
     public async Task A_suspect_peer_that_stays_silent_gets_a_new_connection()
     {

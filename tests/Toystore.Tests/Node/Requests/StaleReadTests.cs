@@ -120,6 +120,7 @@ public sealed class StaleReadTests
             foreach (var (near, far) in side.SelectMany(near => Enumerable.Range(0, 5).Except(side).Select(far => (near, far))))
             {
                 cluster.Cut(near, far, Passage.LoseRequest);
+                cluster.Link(near, far).IsSilent = true;
             }
 
             foreach (var node in side)

@@ -35,7 +35,18 @@ internal sealed class Link
     private TaskCompletionSource? _gate;
 
     /// <summary>What becomes of each request; delivered by default.</summary>
-    public Func<PeerRequest, Passage> Rule { get; set; } = static _ => Passage.Deliver;
+    public Func<PeerRequest, Passage> Rule
+    {
+        get;
+        set
+        {
+            field = value;
+            HasRefused = false;
+        }
+    } = static _ => Passage.Deliver;
+
+    /// <summary>True if the rule has refused the last request. That is evidence that the other node is out of reach.</summary>
+    public bool HasRefused { get; set; }
 
     /// <summary>The delay between the regions of its ends, for a request and again for its reply. Healing leaves it.</summary>
     public TimeSpan Distance { get; set; }

@@ -85,6 +85,7 @@ internal sealed class LoopNetwork(LoopFabric fabric, NodeId self) : IPeerNetwork
         return new PeerHealth(state, roundTrip, 0, state == PeerState.Refusing ? "Nothing listens there." : null)
         {
             IsSilent = link.IsSilent,
+            IgnoresPings = link.IsSilent || link.HasRefused,
             Version = fabric[self, node].Version,
         };
     }
@@ -105,6 +106,7 @@ internal sealed class LoopNetwork(LoopFabric fabric, NodeId self) : IPeerNetwork
 
         var link = fabric[self, to];
         var passage = link.Rule(request);
+        link.HasRefused = passage == Passage.Refuse;
         if (passage == Passage.Refuse || fabric.Listener(to) is null)
         {
             return new PeerReply.Unreachable("connection refused");

@@ -1,0 +1,65 @@
+using Toystore.Node.Peers.Messages;
+using Toystore.Tests.Node.Collections;
+using Toystore.Tests.Node.Worlds;
+
+namespace Toystore.Tests.Node.Voting;
+
+/// <summary>Three nodes. The link between node 0, which is the hub, and node 2 drops everything. Every node keeps its majority.</summary>
+public sealed class CutLinkTests
+{
+    [Fact]
+    public void A_transaction_reaches_the_hub_through_the_third_node() =>
+        TestCluster.Run(static async cluster =>
+        {
+            var (from, to) = (cluster.KeyOf(0, 1, 2), cluster.KeyWhere(static owners => owners[0] == 0, prefix: "other"));
+            await cluster.AskAsync(2, $"rpush {from} a b");
+            Assert.Equal("a", await cluster.AskAsync(2, $"lmove {from} {to} left right"));
+            cluster.Cut(0, 2, Passage.LoseRequest);
+            Assert.Equal("b", await WithinAsync(cluster, seconds: 2, node: 2, $"lmove {from} {to} left right"));
+        });
+
+    [Fact]
+    public void A_pop_at_an_idle_leader_is_not_unknown_after_the_other_end_of_the_link_has_used_the_slot() =>
+        TestCluster.Run(static async cluster =>
+        {
+            var queue = cluster.KeyWhere(static owners => owners is [0, 2, 1]);
+            await cluster.AskAsync(0, $"rpush {queue} a");
+            await cluster.PassAsync(1000);
+            cluster.Cut(0, 2, Passage.LoseRequest);
+            Assert.Equal("2", await WithinAsync(cluster, seconds: 2, node: 2, $"rpush {queue} b"));
+            await cluster.PassAsync(1000);
+            Assert.Equal("a", await WithinAsync(cluster, seconds: 0.5, node: 0, $"lpop {queue}"));
+        });
+
+    [Fact]
+    public void A_proposal_whose_digest_differs_does_not_wait_for_the_silent_owner() =>
+        TestCluster.Run(static async cluster =>
+        {
+            var key = cluster.KeyOf(0, 1, 2);
+            await cluster.AskAsync(0, $"incr {key}");
+            cluster.Cut(0, 2, Passage.LoseRequest);
+            await cluster[2].PutAsync(key, TestCluster.Value("10"), new WriteOptions { Policy = ConflictPolicy.LastWriteWins });
+            Assert.Equal("11", await WithinAsync(cluster, seconds: 0.5, node: 0, $"incr {key}"));
+        });
+
+    [Fact]
+    public void A_load_does_not_wait_for_the_elements_of_the_silent_owner() =>
+        TestCluster.Run(static async cluster =>
+        {
+            var key = cluster.KeyOf(0, 1, 2);
+            cluster.Crash(0);
+            await cluster.AskAsync(1, $"rpush {key} {string.Join(' ', Enumerable.Range(0, 200))}");
+            cluster.Link(1, 0).Rule = static request => request is PeerRequest.AskRoom ? Passage.Overload : Passage.Deliver;
+            cluster.Cut(0, 2, Passage.LoseRequest);
+            await cluster.StartAsync(0);
+            Assert.Equal("0", await WithinAsync(cluster, seconds: 1.5, node: 0, $"lpop {key}"));
+        });
+
+    private static async Task<string> WithinAsync(TestCluster cluster, double seconds, int node, string request)
+    {
+        var began = cluster.Time.GetTimestamp();
+        var reply = await cluster.AskAsync(node, request);
+        Assert.InRange(cluster.Time.GetElapsedTime(began).TotalSeconds, 0, seconds);
+        return reply;
+    }
+}
