@@ -198,7 +198,7 @@ internal sealed partial class PeerService(
             PeerRequest.Watch asked => streams.AnswerAsync(call.From, asked),
             PeerRequest.Caches asked => new ValueTask<PeerReply>(eviction.Survey.Answer(call.From, asked)),
             PeerRequest.Insight asked => insight.AnswerAsync(asked, cancellationToken),
-            PeerRequest.AskRoom ask => new ValueTask<PeerReply>(GiveRoom(snapshot, call.From, ask)),
+            PeerRequest.AskRoom ask => new ValueTask<PeerReply>(GiveRoom(ask)),
             PeerRequest.ScanKeys or PeerRequest.ScanNames => call.Epoch == snapshot.Epoch
                 ? requests.Local.ScanAsync(snapshot, call.Request, call.Deadline, cancellationToken)
                 : new ValueTask<PeerReply>(new PeerReply.StaleEpoch(snapshot.Epoch)),
@@ -253,14 +253,13 @@ internal sealed partial class PeerService(
         return reply;
     }
 
-    private PeerReply.Room GiveRoom(ClusterSnapshot snapshot, NodeId sender, PeerRequest.AskRoom ask)
+    private PeerReply.Room GiveRoom(PeerRequest.AskRoom ask)
     {
-        var isBacklog = ask.Hints > HintRoom.SmallPageHints && snapshot.IsNear(sender);
-        if (isBacklog)
+        if (HintRoom.IsBacklog(ask))
         {
             requests.Coordination.Fitness.CatchUp.NoteBacklog();
         }
 
-        return copies.HintRoom.Ask(ask, isBacklog);
+        return copies.HintRoom.Ask(ask);
     }
 }

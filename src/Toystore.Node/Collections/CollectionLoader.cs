@@ -303,11 +303,13 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         var late = Deadline.After(TimeoutsForPage * parts.Limits.Timeout, parts.Time);
         var calls = owners.ConvertAll(CallAsync);
         var all = Task.WhenAll(calls);
-        var soon = Soon;
+        var (soon, extraOwnerDue) = (Soon, ExtraOwner.Due(parts, parts.Limits.Timeout));
         while (!await Alarm.EndsBeforeAsync(all, Deadline.After(parts.Limits.Timeout / LooksInTimeout, parts.Time), parts.Wheel))
         {
             var awaited = owners.Where((_, index) => !calls[index].IsCompleted).ToList();
-            if (calls.Count(HasPage) >= needed && (soon.HasPassed(parts.Time) || awaited.TrueForAll(parts.Leaders.IsQuiet)))
+            var mayLackWrites = parts.Check.IsUnverified || calls.Exists(IsUnverified); // restarts.md, rule 2
+            var areQuiet = awaited.TrueForAll(parts.Leaders.IsQuiet) && (!mayLackWrites || extraOwnerDue.HasPassed(parts.Time));
+            if (calls.Count(HasPage) >= needed && (areQuiet || soon.HasPassed(parts.Time)))
             {
                 break;
             }
@@ -343,6 +345,8 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         }
 
         static bool HasPage(Task<PeerReply> call) => call is { IsCompletedSuccessfully: true, Result: PeerReply.Keys };
+
+        static bool IsUnverified(Task<PeerReply> call) => call is { IsCompletedSuccessfully: true, Result.IsUnverified: true };
     }
 
     // Waits before a call that a full link has refused is sent again. Returns false if the time for retries is up.

@@ -16,6 +16,9 @@ internal sealed class HintRoom(long bytesPerSecond, TimeProvider time, Foregroun
     /// <summary>The maximum number of hints in a page from a near sender that has no backlog.</summary>
     public const int SmallPageHints = 16;
 
+    /// <summary>The maximum number of hints in a page from a distant sender.</summary>
+    public const int WidePageHints = 64;
+
     /// <summary>The cost of merging and writing a hint, as a number of bytes that is added to its size.</summary>
     private const int BytesEach = 1024;
 
@@ -50,19 +53,19 @@ internal sealed class HintRoom(long bytesPerSecond, TimeProvider time, Foregroun
         }
     }
 
-    /// <summary>
-    /// Assigns a start time to a page of hints; refuses the page if too many are before it. <paramref name="isBacklog"/>: true for a large
-    /// page from a near sender.
-    /// </summary>
-    public PeerReply.Room Ask(PeerRequest.AskRoom ask, bool isBacklog = false)
+    /// <summary>True if a page is part of the many hints that a near sender has kept while this node was away.</summary>
+    public static bool IsBacklog(PeerRequest.AskRoom ask) => ask.Hints > WidePageHints;
+
+    /// <summary>Assigns a start time to a page of hints; refuses the page if too many are before it.</summary>
+    public PeerReply.Room Ask(PeerRequest.AskRoom ask)
     {
         var bytes = Math.Max(0, Math.Min(ask.Bytes, long.MaxValue / 4)) + ((long)BytesEach * Math.Max(0, ask.Hints));
         var now = time.GetTimestamp();
         var share = Math.Min(foreground?.Spend(0) ?? 1, Math.Clamp(ask.Share / 64.0, BackgroundShare.Least, 1));
-        share = isBacklog ? Math.Max(share, BacklogShareMin) : share;
+        share = IsBacklog(ask) ? Math.Max(share, BacklogShareMin) : share;
         lock (_lock)
         {
-            var isNear = isBacklog || ask.Hints <= SmallPageHints;
+            var isNear = IsBacklog(ask) || ask.Hints <= SmallPageHints;
             var begin = Math.Max(now, isNear ? _nextNear : _next);
             var wait = time.GetElapsedTime(now, begin);
             if (wait > AheadMax)

@@ -12,7 +12,7 @@ internal sealed class HintWindow
     /// <summary>The maximum size of a page that has more than one hint, in bytes.</summary>
     public const int PageBytes = 64 << 10;
 
-    private const int WidePageHints = 64;
+    private const int BacklogPageHints = 2 * HintRoom.WidePageHints;
     private const int BacklogMin = 1024;
     private const int PagesMax = 32; // half of the calls that a link takes
     private const int SamplesMin = 4;
@@ -30,9 +30,12 @@ internal sealed class HintWindow
 
     /// <summary>
     /// Returns the maximum number of hints in the next page. <paramref name="backlog"/>: the hints that are left for an owner that has been
-    /// away. A large page tells a near owner that it is far behind (<see cref="Requests.CatchUp"/>).
+    /// away. The largest page tells the owner that it is far behind (<see cref="Requests.CatchUp"/>).
     /// </summary>
-    public int PageHints(long backlog) => IsWide || backlog >= BacklogMin ? WidePageHints : HintRoom.SmallPageHints;
+    public int PageHints(long backlog) => 
+        IsWide ? HintRoom.WidePageHints
+        : backlog >= BacklogMin ? BacklogPageHints
+        : HintRoom.SmallPageHints;
 
     /// <summary>True if the next page has to wait for one of those in flight.</summary>
     public bool IsFull(int pages, long bytes) => pages >= _pages || bytes >= _pages * PageBytes;

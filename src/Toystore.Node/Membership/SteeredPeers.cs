@@ -58,6 +58,7 @@ internal sealed class SteeredPeers(IPeers links, Func<NodeId, MemberVerdict?> ve
             State = health.State > state ? health.State : state,
             Problem = health.Problem ?? verdict.Problem,
             IsSilent = health.State == PeerState.Suspect,
+            IsBack = health.State == PeerState.Up && health.LastHeard > verdict.Since,
         };
     }
 

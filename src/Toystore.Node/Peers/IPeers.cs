@@ -90,11 +90,17 @@ internal readonly record struct PeerHealth(PeerState State, TimeSpan Latency, in
     /// <summary>True if the link has pinged the peer for seconds, and nothing has arrived (<see cref="LinkSilence"/>).</summary>
     public bool IgnoresPings { get; init; }
 
-    /// <summary>True if the peer is not just slow: it refuses connections, was declared dead, has left, or ignores pings.</summary>
-    public bool IsOutOfReach => State == PeerState.Refusing || IgnoresPings;
+    /// <summary>True if the peer has answered the last request for clients with <see cref="PeerReply.Unreachable.LostDisk"/>.</summary>
+    public bool HasLostDisk { get; init; }
+
+    /// <summary>True if the link has heard from a peer since it was declared dead or has left. Membership is about to learn that.</summary>
+    public bool IsBack { get; init; }
+
+    /// <summary>True if the peer is not just slow: it refuses connections or requests, was declared dead, has left, or ignores pings.</summary>
+    public bool IsOutOfReach => (State == PeerState.Refusing && !IsBack) || IgnoresPings || HasLostDisk;
 
     /// <summary>True if a write may count on the peer.</summary>
-    public bool IsCountedOn => !IsOutOfReach && !IsSilent;
+    public bool IsCountedOn => State != PeerState.Refusing && !IsSilent && !IgnoresPings;
 }
 
 /// <summary>

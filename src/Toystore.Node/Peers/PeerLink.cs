@@ -23,6 +23,7 @@ internal sealed class PeerLink : IAsyncDisposable
     private int _backgroundTimeoutsInARow; // these make no suspect, or a full lane would make requests fall back
     private long _lastAnswer;
     private bool _hasBroken;
+    private bool _hasLostDisk; // by the last answer to a request for clients
     private long _answered;
     private long _timedOut;
     private long _broken;
@@ -90,6 +91,7 @@ internal sealed class PeerLink : IAsyncDisposable
                     LastAnswer = _lastAnswer,
                     LastHeard = lastHeard,
                     IgnoresPings = ignoresPings,
+                    HasLostDisk = _hasLostDisk,
                     Version = connection?.Sender.Version ?? 0,
                 };
             }
@@ -304,6 +306,7 @@ internal sealed class PeerLink : IAsyncDisposable
                 _lastAnswer = Time.GetTimestamp();
             }
 
+            _hasLostDisk = call.IsForClients ? ReferenceEquals(reply, PeerReply.Unreachable.LostDisk) : _hasLostDisk;
             _answered += call.IsForClients ? 1 : 0;
         }
 
@@ -318,6 +321,7 @@ internal sealed class PeerLink : IAsyncDisposable
             _timeoutsInARow = 0;
             _backgroundTimeoutsInARow = 0;
             _hasBroken &= lane == PeerLane.Bulk;
+            _hasLostDisk = false;
         }
 
         _log.Up(_peer, lane);

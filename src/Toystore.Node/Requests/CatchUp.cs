@@ -9,7 +9,7 @@ namespace Toystore.Node.Requests;
 internal sealed class CatchUp(TimeProvider time)
 {
     // A repair that is quicker than this costs less than a change of leader.
-    private static readonly TimeSpan QuickRepair = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan QuickRepair = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan BetweenPagesMax = TimeSpan.FromSeconds(3);
 
     private readonly Lock _lock = new(); // guards changes of the repairs

@@ -38,7 +38,10 @@ internal sealed partial class Router
             var began = parts.Time.GetTimestamp();
             var atomic = await WriteAtLeaderAsync(snapshot, slot, key, value, options, deadline);
             parts.Waits?.NoteLeader(key, began);
-            return atomic is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } && MayCount(snapshot, key, options)
+            var lacksMajority =
+                atomic is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } refused
+                && (!refused.IsTransient || parts.LacksMajority(snapshot, slot));
+            return lacksMajority && MayCount(snapshot, key, options)
                 ? await AddToShareAsync(snapshot, slot, key, options)
                 : atomic;
         }

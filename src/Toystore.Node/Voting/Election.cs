@@ -236,20 +236,8 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
         }
         else if (!tally.Has(VoteVerdict.Outvoted) && !tally.Has(VoteVerdict.Led))
         {
-            var refusal = parts.RefusalOf(cluster, slot.Slot, tally.Reason);
-            slot.Claim = refusal == Refusals.Refilling && MayHaveSlowQuorum(calls, slot) ? Refusals.SlowOwners : refusal;
+            slot.Claim = parts.RefusalOf(cluster, slot.Slot, tally.Reason, position => calls[slot.FirstCall + position]?.Verdict);
         }
-    }
-
-    // True if the owners that have promised would be enough with those that may only be slow.
-    private bool MayHaveSlowQuorum(SlotCalls calls, Candidate slot)
-    {
-        var able = cluster
-            .Ring.Owners(slot.Slot)
-            .ToArray()
-            .Where((_, position) => calls[slot.FirstCall + position]?.Verdict != VoteVerdict.Refilling)
-            .Count(owner => !parts.Coordination.IsOutOfReach(cluster, owner));
-        return able >= VotingParts.PromisesNeeded(cluster, slot.Slot);
     }
 
     private sealed class Candidate(Slot slot)

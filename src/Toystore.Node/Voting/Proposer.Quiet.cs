@@ -1,4 +1,5 @@
 using Toystore.Core;
+using Toystore.Core.Voting;
 
 namespace Toystore.Node.Voting;
 
@@ -10,6 +11,10 @@ internal sealed partial class Proposer
 {
     private const int ShareOfStep = 8;
     private const int RoundTripsMin = 4;
+
+    // After a rival's ballot, only the refusals of all owners can show that records were not chosen (rule 6).
+    private static bool IsQuickerToRetry(Proposal proposal, in ProposalTally tally) =>
+        tally.MayRunAgain && (!proposal.HasRecords || tally.Reason is VoteVerdict.Differs or VoteVerdict.TooLow);
 
     // Returns false once the owners that have not answered are no longer worth waiting for.
     private bool MayWaitAfterRefusal(SlotCalls calls, Proposal proposal)

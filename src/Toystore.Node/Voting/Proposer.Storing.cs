@@ -106,7 +106,7 @@ internal sealed partial class Proposer
         proposal.Parts.ForEach(static part => part.Lead.End());
         if (step == ProposalStep.Refused)
         {
-            End(proposal, RefusalOf(proposal, tally.Reason));
+            End(proposal, RefusalOf(calls, proposal, tally.Reason));
         }
         else
         {

@@ -304,7 +304,7 @@ internal sealed partial class Proposer(
     {
         var tally = TallyOf(calls, proposal, held);
         var step = tally.AfterVoting(mayWait);
-        if (step == ProposalStep.Wait && tally.MayRunAgain && !MayWaitAfterRefusal(calls, proposal))
+        if (step == ProposalStep.Wait && IsQuickerToRetry(proposal, tally) && !MayWaitAfterRefusal(calls, proposal))
         {
             step = tally.AfterVoting(mayWait: false);
         }
@@ -326,14 +326,14 @@ internal sealed partial class Proposer(
             case ProposalStep.Refused:
                 Abandon(calls, proposal, tally, held);
                 proposal.Prospect = proposal.HasRecords ? Prospect.NeverChosen : Prospect.NotProposed;
-                End(proposal, tally.MayRunAgain ? null : RefusalOf(proposal, tally.Reason));
+                End(proposal, tally.MayRunAgain ? null : RefusalOf(calls, proposal, tally.Reason));
                 return true;
             case ProposalStep.Recover:
                 Abandon(calls, proposal, tally, held);
 
                 // If a recovery shows that the proposal is void, it also shows that the owners are within reach.
                 var mayRunAgain = tally.MayRunAgain || tally.Reason is VoteVerdict.Unreachable or VoteVerdict.Unsure;
-                _ = SettleAsync(proposal, mayRunAgain ? null : VotingParts.RefusalOf(tally.Reason));
+                _ = SettleAsync(proposal, mayRunAgain ? null : RefusalOf(calls, proposal, tally.Reason));
                 return true;
             default:
                 throw new UnreachableException();
@@ -341,9 +341,9 @@ internal sealed partial class Proposer(
     }
 
     // The owners may only be slow if that is so in each of the proposal's slots.
-    private WriteOutcome.NotDone RefusalOf(Proposal proposal, VoteVerdict verdict) =>
+    private WriteOutcome.NotDone RefusalOf(SlotCalls calls, Proposal proposal, VoteVerdict verdict) =>
         proposal
-            .Parts.Select(part => parts.RefusalOf(cluster, part.Slot, verdict))
+            .Parts.Select(part => parts.RefusalOf(cluster, part.Slot, verdict, position => calls[part.FirstCall + position]?.Verdict))
             .FirstOrDefault(static each => each != Refusals.SlowOwners)
         ?? Refusals.SlowOwners;
 

@@ -62,12 +62,19 @@ internal sealed record VotingParts(CoordinationParts Coordination, Coordinator C
         VotesNeeded(cluster, slot).Missing(cluster, slot, isUp) == 0
         && OwnersNeeded.Any(cluster.Ring.Owners(slot).Length, PromisesNeeded(cluster, slot)).Missing(cluster, slot, isUp) == 0;
 
-    /// <summary>Returns the refusal for a missed quorum in a slot. Owners that have not answered may only be slow.</summary>
-    public WriteOutcome.NotDone RefusalOf(ClusterSnapshot cluster, Slot slot, VoteVerdict verdict)
+    /// <summary>
+    /// Returns the refusal for a missed quorum in a slot. Owners that have not answered may only be slow. <paramref name="verdictAt"/>: the
+    /// answer of the owner at a position; null if the answers are not known.
+    /// </summary>
+    public WriteOutcome.NotDone RefusalOf(ClusterSnapshot cluster, Slot slot, VoteVerdict verdict, Func<int, VoteVerdict?>? verdictAt = null)
     {
         var refusal = RefusalOf(verdict);
-        var mayBeSlow = refusal == Refusals.TooFewVoters && HasQuorum(cluster, slot, owner => !Coordination.IsOutOfReach(cluster, owner));
-        return mayBeSlow ? Refusals.SlowOwners : refusal;
+        var lacksOwners = refusal == Refusals.TooFewVoters || (refusal == Refusals.Refilling && verdictAt is not null);
+        return lacksOwners && HasQuorum(cluster, slot, MayBeOnlySlow) ? Refusals.SlowOwners : refusal;
+
+        bool MayBeOnlySlow(NodeId owner) =>
+            !Coordination.IsOutOfReach(cluster, owner)
+            && verdictAt?.Invoke(cluster.Ring.AllOwners(slot).IndexOf(owner)) != VoteVerdict.Refilling;
     }
 
     /// <summary>

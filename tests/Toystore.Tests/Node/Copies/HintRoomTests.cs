@@ -6,14 +6,14 @@ namespace Toystore.Tests.Node.Copies;
 public sealed class HintRoomTests
 {
     [Theory]
-    [InlineData(false, 4000)]
-    [InlineData(true, 250)]
-    public void A_backlog_keeps_a_quarter_of_the_rate_however_busy_clients_are(bool isBacklog, double milliseconds)
+    [InlineData(64, 4000)]
+    [InlineData(128, 500)]
+    public void A_backlog_keeps_a_quarter_of_the_rate_however_busy_clients_are(int hints, double milliseconds)
     {
         var room = new HintRoom(1 << 20, new FakeTimeProvider());
-        var page = new PeerRequest.AskRoom(Hints: 64, Bytes: 0, Share: 1);
-        room.Ask(page, isBacklog);
-        Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), room.Ask(page, isBacklog).Wait);
+        var page = new PeerRequest.AskRoom(hints, Bytes: 0, Share: 1);
+        room.Ask(page);
+        Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), room.Ask(page).Wait);
     }
 
     private static readonly PeerRequest.AskRoom Page = new(Hints: 64, Bytes: 448 << 10, Share: 64); // 512 KiB with what each hint costs

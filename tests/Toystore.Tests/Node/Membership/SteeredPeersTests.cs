@@ -60,6 +60,16 @@ public sealed class SteeredPeersTests
         Assert.Equal(0, _links.Calls);
     }
 
+    [Theory]
+    [InlineData(99, true)]
+    [InlineData(101, false)]
+    public void A_member_that_has_left_is_out_of_reach_only_until_its_link_hears_from_it(long lastHeard, bool isOutOfReach)
+    {
+        _links.LastHeard = lastHeard;
+        _verdict = Held(MemberState.Left, since: 100);
+        Assert.Equal((isOutOfReach, false), (Peers.Health(Other).IsOutOfReach, Peers.Health(Other).IsCountedOn));
+    }
+
     [Fact]
     public async Task A_request_to_a_suspect_is_still_sent()
     {
@@ -103,6 +113,8 @@ public sealed class SteeredPeersTests
     {
         public long LastAnswer { get; set; }
 
+        public long LastHeard { get; set; }
+
         public PeerState State { get; set; } = PeerState.Up;
 
         public int Calls { get; private set; }
@@ -120,6 +132,6 @@ public sealed class SteeredPeersTests
         }
 
         public PeerHealth Health(NodeId node) =>
-            new(State, TimeSpan.Zero, 0, State == PeerState.Up ? null : "It does not listen.") { LastAnswer = LastAnswer };
+            new(State, TimeSpan.Zero, 0, State == PeerState.Up ? null : "It does not listen.") { LastAnswer = LastAnswer, LastHeard = LastHeard };
     }
 }

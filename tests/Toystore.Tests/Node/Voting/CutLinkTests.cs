@@ -1,3 +1,4 @@
+using Toystore.Core.Placement;
 using Toystore.Node.Peers.Messages;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;

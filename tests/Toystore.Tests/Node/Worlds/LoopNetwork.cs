@@ -168,6 +168,7 @@ internal sealed class LoopNetwork(LoopFabric fabric, NodeId self) : IPeerNetwork
             await Task.Delay(back(), fabric.Time, CancellationToken.None);
         }
 
+        link.HasRefused |= ReferenceEquals(reply, PeerReply.Unreachable.LostDisk);
         return passage == Passage.BreakAfter ? new PeerReply.Lost("connection reset") : reply;
     }
 
