@@ -36,7 +36,8 @@ public sealed class FallbackTests
                     $"mset {{{key}}}x 1 {{{key}}}y 2",
                     $"incr {{{key}}}n",
                 ];
-                Assert.Equal(["1", "1", "1", "OK", "CLUSTERDOWN"], await Task.WhenAll(requests.Select(cluster.SessionAt(0).CallAsync)));
+                var found = neighbour == 4 ? "0" : "1"; // only an owner has the key that is deleted
+                Assert.Equal(["1", "1", found, "OK", "CLUSTERDOWN"], await Task.WhenAll(requests.Select(cluster.SessionAt(0).CallAsync)));
                 Assert.InRange(cluster.Time.GetElapsedTime(began).TotalMilliseconds, 0, 50);
                 Assert.Equal(4, FallbacksOf(cluster));
 
