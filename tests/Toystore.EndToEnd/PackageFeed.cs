@@ -24,7 +24,7 @@ public sealed partial class PackageFeed : IAsyncLifetime
     /// <summary>The version of the newest release in the changelog.</summary>
     public static string Release =>
         File.ReadLines(Path.Combine(Dotnet.Repository, "CHANGELOG.md"))
-            .First(static line => line.StartsWith("## ", StringComparison.Ordinal))
+            .First(static line => line is ['#', '#', ' ', >= '0' and <= '9', ..])
             .Split(' ')[1];
 
     private readonly string _root = Directory.CreateTempSubdirectory("toystore-packages-").FullName;
