@@ -12,7 +12,12 @@ internal static class DrainCommand
 
     public static Command Create(SharedOptions shared, Terminal terminal)
     {
-        var node = new Argument<string>("node") { Description = "The node, like n2.", HelpName = "NODE" };
+        var node = new Argument<string?>("node")
+        {
+            Description = "The node, like n2. [default: the node at --node, if there is one address]",
+            HelpName = "NODE",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
         var undo = new Option<bool>("--undo") { Description = "Undo the drain: the node takes clients again." };
         var force = new Option<bool>("--force")
         {
@@ -30,10 +35,16 @@ internal static class DrainCommand
         };
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
-            var (id, isUndone) = (parsed.GetValue(node)!, parsed.GetValue(undo));
+            var (named, isUndone) = (parsed.GetValue(node), parsed.GetValue(undo));
+            if (named is null && shared.NamedNodes(parsed) is not [_])
+            {
+                throw new UsageException("Name the node to drain, like n2, or give its address as the only --node.");
+            }
+
             using var cluster = shared.Connect(parsed);
             var status = await cluster.StatusAsync(cancellationToken);
-            var address = AddressOf(status, id, isSecure: shared.Nodes(parsed)[0].IsSecure);
+            var (id, asked) = (named ?? status.Asked, shared.Nodes(parsed)[0]);
+            var address = named is null ? asked.ToUri() : AddressOf(status, id, asked.IsSecure);
             if (
                 !isUndone
                 && !parsed.GetValue(force)

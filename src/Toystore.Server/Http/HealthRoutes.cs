@@ -1,5 +1,6 @@
 using System.Text;
 using Microsoft.AspNetCore.Http;
+using Toystore.Node;
 
 namespace Toystore.Server.Http;
 
@@ -8,6 +9,10 @@ namespace Toystore.Server.Http;
 /// for. <c>/health/ready</c>: the node can serve requests, or why it cannot. <c>/health/writable</c>: it is ready, and also reaches enough
 /// members to write. None of them waits for a disk or another node.
 /// </summary>
+/// <remarks>
+/// Only <c>/health/ready?settled=true</c> asks the members, until the node has settled after its start. It is a parameter because earlier
+/// releases ignore those, so a pod that is rolled back still becomes ready.
+/// </remarks>
 internal sealed class HealthRoutes(INodeHealth? health)
 {
     private static readonly byte[] Live = "live\n"u8.ToArray();
@@ -40,6 +45,11 @@ internal sealed class HealthRoutes(INodeHealth? health)
         }
 
         var problem = health?.Problem ?? (path is "writable" ? health?.WriteProblem : null);
+        if (problem is null && path is "ready" && health is ToystoreNode node && context.Request.Query["settled"] == "true")
+        {
+            return AnswerSettledAsync(context, node);
+        }
+
         return problem is not null
             ? Answer.Text(
                 context,
@@ -57,4 +67,11 @@ internal sealed class HealthRoutes(INodeHealth? health)
                 }
             );
     }
+
+    private static async ValueTask AnswerSettledAsync(HttpContext context, ToystoreNode node) =>
+        await (
+            await node.SettlingProblemAsync(context.RequestAborted) is { } problem
+                ? Answer.Text(context, StatusCodes.Status503ServiceUnavailable, Encoding.UTF8.GetBytes(problem + "\n"))
+                : Answer.Text(context, StatusCodes.Status200OK, Ready)
+        );
 }

@@ -54,6 +54,17 @@ public sealed class DrainCommandTests
     }
 
     [Fact]
+    public async Task Drain_without_an_id_needs_the_address_of_one_node()
+    {
+        await using var node = await NodeAsync((_, _) => Report(underway: 0));
+        var terminal = new TestTerminal();
+        Assert.Equal(ExitCode.Usage, await terminal.RunAsync("drain", "--node", node.HostAndPort, "--node", node.HostAndPort));
+        Assert.Empty(node.Asked);
+        Assert.Equal(ExitCode.Done, await terminal.RunAsync("drain", "--force", "--node", node.HostAndPort));
+        Assert.Contains(node.Asked, asked => asked is { Method: "POST", Target: "/v1/node/drain" });
+    }
+
+    [Fact]
     public async Task Drain_can_be_undone()
     {
         var asked = new List<string>();
