@@ -31,6 +31,9 @@ internal sealed class ClusterToJoin : ISettingSource
     /// <summary>The node settings that were inherited from the cluster. They apply where no other source has a value.</summary>
     public required ISettingSource Inherited { get; init; }
 
+    /// <summary>The addresses of the members that the node asks.</summary>
+    public required Setting Join { get; init; }
+
     /// <summary>True if the node has no store yet.</summary>
     public bool IsNew { get; init; }
 
@@ -39,6 +42,7 @@ internal sealed class ClusterToJoin : ISettingSource
         name switch
         {
             SettingNames.Id => [new Setting(_id.ToString(), OwnId.FileName)],
+            SettingNames.Join => [Join],
             SettingNames.Member =>
             [
                 .. _cluster.Find(name).Where(member => !member.Text.StartsWith(_id + ",", StringComparison.Ordinal)),
@@ -59,6 +63,9 @@ internal sealed class ClusterToJoin : ISettingSource
         CancellationToken cancellationToken
     )
     {
+        var hasJoined = Said(SettingNames.Data) is { } data && File.Exists(Path.Combine(data.Text, FileNameOfCluster));
+        var pod = Said(SettingNames.Join) is null ? await JoiningPod.FindAsync(sources, hasJoined, ClientAsync, cancellationToken) : null;
+        sources = pod is null ? sources : [pod, .. sources];
         if (Said(SettingNames.Join) is not { } join)
         {
             return null;
@@ -67,23 +74,10 @@ internal sealed class ClusterToJoin : ISettingSource
         var directory = Said(SettingNames.Data)?.Text
             ?? throw new UsageException($"The data directory is missing: set --data DIR or {SettingNames.Variable(SettingNames.Data)}.");
         var peer = AddressForOthers(Said(SettingNames.Peer));
-        var nodes = join
-            .Text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-            .Select(text =>
-                NodeAddress.TryParse(text, out var address)
-                    ? address.ToUri()
-                    : throw new UsageException(
-                        $"{join.Origin} has '{text}', which is not an address: give the HTTP address of a member, like 10.0.0.1:8101."
-                    )
-            )
-            .ToArray();
-        var client = await JoinTls.SecureAsync(clientOf(nodes), name => Said(name) is not null, cancellationToken);
+        var client = await ClientAsync(join);
         var (cluster, report) = await AskAsync(client, directory, cancellationToken);
-        var id = new OwnId(directory).Find(
-            Said(SettingNames.Id) is { } named ? Named(named) : null,
-            report,
-            TimeProvider.System.GetUtcNow()
-        );
+        var named = pod is null ? Said(SettingNames.Id) : pod.IdIn(report);
+        var id = new OwnId(directory).Find(named is null ? null : Named(named), report, TimeProvider.System.GetUtcNow());
         var isNew = !RetiredStore.IsStore(directory);
 
         // An id that this node chose at an earlier start may have gone to another node since.
@@ -118,12 +112,29 @@ internal sealed class ClusterToJoin : ISettingSource
 
         return new ClusterToJoin(cluster, id, new Setting(self, "this node"))
         {
+            Join = join,
             IsNew = isNew,
             Inherited = InheritedSettings.Read(directory),
         };
 
         Setting? Said(string name) => sources.Select(source => source.Find(name)).FirstOrDefault(found => found.Count > 0)?[^1];
+
+        Task<ToystoreHttpOptions> ClientAsync(Setting members) =>
+            JoinTls.SecureAsync(clientOf(AddressesIn(members)), name => Said(name) is not null, cancellationToken);
     }
+
+    private static Uri[] AddressesIn(Setting join) =>
+        [
+            .. join
+                .Text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+                .Select(text =>
+                    NodeAddress.TryParse(text, out var address)
+                        ? address.ToUri()
+                        : throw new UsageException(
+                            $"{join.Origin} has '{text}', which is not an address: give the HTTP address of a member, like 10.0.0.1:8101."
+                        )
+                ),
+        ];
 
     private static void CheckRegion(Setting? region, ClusterStatus status)
     {
