@@ -62,58 +62,37 @@ public sealed class ContainerTests(ContainerTests.Built built) : RealProcessTest
             .Range(0, int.Parse(Text(set["replicas"])))
             .Select(index => $"toystore-{index}.{Text(set["serviceName"])}")
             .ToList();
-        var host = KeepLongest(await ContainerHost.CreateAsync(image, [.. names, "more-0.toystore"], Cancel));
+        var host = KeepLongest(await ContainerHost.CreateAsync(image, [.. names, "toystore-3.toystore"], Cancel));
         var map = Directory.CreateDirectory(Path.Combine(Root, "map")).FullName;
         File.Copy(Path.Combine(Root, "cluster.json"), Path.Combine(map, "cluster.json"));
-        await RunAsync(
-            host,
-            names,
-            async name =>
-            {
-                var volume = Path.Combine(Root, name);
-                await MakeVolumeAsync(volume);
-                return host.Start(
-                    name,
-                    [(volume, "/home/app"), (map, "/etc/toystore")],
-                    [
-                        .. Secrets(),
-                        .. ((YamlSequenceNode)container["env"])
-                            .Cast<YamlMappingNode>()
-                            .Select(variable =>
-                                $"{Text(variable["name"])}={(variable.Children.TryGetValue("value", out var value) ? Text(value) : name.Split('.')[0])}"
-                            ),
-                    ],
-                    Texts(container["args"])
-                );
-            },
-            async () =>
-            {
-                // As docs/operations.md has it.
-                var volume = Path.Combine(Root, "more-0");
-                await MakeVolumeAsync(volume);
-                var more = Keep(
-                    host.Start(
-                        "more-0.toystore",
-                        [(volume, "/home/app")],
-                        [
-                            .. Secrets(),
-                            "TOYSTORE_JOIN=toystore-0.toystore:8101",
-                            "TOYSTORE_PEER=more-0.toystore:9101",
-                            "TOYSTORE_HTTP=more-0.toystore:8101",
-                            "TOYSTORE_REDIS=more-0.toystore:7101",
-                        ],
-                        []
-                    )
-                );
-                await Patience.UntilAsync(
-                    "it is a member",
-                    async () => (await AskAsync(host, 3, "status")).Output.Contains("n4", StringComparison.Ordinal) || !more.IsRunning,
-                    Cancel
-                );
-                Assert.True(more.IsRunning);
-                return more;
-            }
-        );
+        await RunAsync(host, names, StartPodAsync, async () =>
+        {
+            var more = Keep(await StartPodAsync("toystore-3.toystore"));
+            await Patience.UntilAsync(
+                "it is a member",
+                async () => (await AskAsync(host, 3, "status")).Output.Contains("n4", StringComparison.Ordinal) || !more.IsRunning,
+                Cancel
+            );
+            Assert.True(more.IsRunning);
+            return more;
+        });
+
+        // There are no Services here, so the first pod stands in for toystore-clients.
+        async Task<RunningProcess> StartPodAsync(string name)
+        {
+            var volume = Path.Combine(Root, name);
+            await MakeVolumeAsync(volume);
+            var variables =
+                from variable in ((YamlSequenceNode)container["env"]).Cast<YamlMappingNode>()
+                let value = variable.Children.TryGetValue("value", out var given) ? Text(given) : name.Split('.')[0]
+                select $"{Text(variable["name"])}={value.Replace("toystore-clients", names[0], StringComparison.Ordinal)}";
+            return host.Start(
+                name,
+                [(volume, "/home/app"), (map, "/etc/toystore")],
+                [.. Secrets(), .. variables],
+                Texts(container["args"])
+            );
+        }
     }
 
     private async Task RunAsync(

@@ -2,8 +2,10 @@
 
 # Required: a GUID, such as the one in the cluster.json of `toystore init`. Never change it.
 clusterId: ""
-# The number of founders. Never change it: scaling the StatefulSet neither adds nor removes members.
+# The number of founders. Never change it: the scale.sh of `toystore init` adds and retires members.
 nodes: 3
+# The zones that the pods get in turn, such as [a, b, c]. Pods are then spread over the cluster's zones too. Decide before the first start.
+zones: []
 
 # Required: the image that you have built and pushed, with its tag.
 image: ""
@@ -60,6 +62,10 @@ serviceMonitor:
   credentials: {}
 
 serviceAccountName: ""
+priorityClassName: ""
+podAnnotations: {}
+# These replace the default, which spreads the pods over hosts and zones. Their labelSelector is filled in.
+topologySpreadConstraints: []
 nodeSelector: {}
 tolerations: []
 affinity: {}

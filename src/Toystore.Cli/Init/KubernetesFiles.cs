@@ -1,6 +1,5 @@
 using System.Globalization;
 using Toystore.Cli.Certificates;
-using Toystore.Cli.Serve;
 
 namespace Toystore.Cli.Init;
 
@@ -32,7 +31,58 @@ internal static class KubernetesFiles
             new=$(kubectl "$@" get pod "$pod" --ignore-not-found --output "$state")
             if [ "${new% *}" != "${old% *}" ] && [ "${new#* }" = True ]; then break; fi
           done
-          sleep 20 # the others deliver the writes that it has missed, and confirm its slots
+          sleep 20 # after a rollback to 0.7.0 or earlier, a pod is ready before the others count on it
+        done
+        """;
+
+    // A StatefulSet can only drop its last pod, and does not wait for the data to move.
+    private const string Scale = """
+        #!/bin/sh
+        # Adds or retires members, one at a time, until there are COUNT. More arguments go to kubectl: sh scale.sh 5 --context prod
+        # It can be run again if it was interrupted.
+        set -eu
+        namespace=NAMESPACE
+        wanted=${1:-}
+        case $wanted in [1-9] | [1-9][0-9]) shift ;; *) echo "usage: sh scale.sh COUNT, from 1 to 99" >&2; exit 2 ;; esac
+        set -- --namespace "$namespace" "$@"
+        manifest=$(dirname "$0")/toystore.yaml
+        count=$(kubectl "$@" get statefulset toystore --output 'jsonpath={.spec.replicas}')
+
+        scale() {
+          if [ -f "$manifest" ]; then # or the next `kubectl apply` would undo this
+            sed "s/^  replicas: [0-9]*/  replicas: $count/" "$manifest" >"$manifest.new"
+            mv "$manifest.new" "$manifest"
+          fi
+          kubectl "$@" scale statefulset toystore --replicas "$count"
+        }
+
+        # Prints the id of the member in the last pod, if it has one.
+        last_member() {
+          topology=$(kubectl "$@" exec toystore-0 -- /app/toystore topology show --json --timeout 30s) ||
+            { echo "The members cannot be changed now. If a pod is not ready, fix that one first." >&2; exit 1; }
+          echo "$topology" | awk -F '"' -v pod="toystore-$((count - 1))." '$2 == "id" { id = $4 } $2 == "peer" && index($4, pod) == 1 { print id }'
+        }
+
+        while [ "$count" -lt "$wanted" ]; do
+          pod=toystore-$count{PUBLISH}
+          count=$((count + 1))
+          scale "$@"
+          echo "Waiting for $pod to join."
+          until [ "$(kubectl "$@" get pod "$pod" --ignore-not-found --output 'jsonpath={.status.conditions[?(@.type=="Ready")].status}')" = True ]; do
+            sleep 2
+          done
+        done
+
+        while [ "$count" -gt "$wanted" ]; do
+          member=$(last_member "$@")
+          if [ -n "$member" ]; then
+            kubectl "$@" exec toystore-0 -- /app/toystore cluster leave "$member" --watch
+            member=$(last_member "$@")
+            [ -z "$member" ] || { echo "$member is still a member, so its pod stays." >&2; exit 1; }
+          fi
+          count=$((count - 1))
+          scale "$@"{UNPUBLISH}
+          echo "toystore-$count is retired. To free its disk: kubectl --namespace $namespace delete pvc data-toystore-$count"
         done
         """;
 
@@ -45,6 +95,19 @@ internal static class KubernetesFiles
               - tls.crt={InitCertificates.Folder}/{CertificateFolder.Shared}.pem
               - tls.key={InitCertificates.Folder}/{CertificateFolder.Shared}.key
               - ca.crt={InitCertificates.Folder}/ca.pem
+        """;
+
+    // For joining, and for the commands that run inside a pod.
+    private const string TlsVariables = """
+
+                    - { name: TOYSTORE_CA, value: /etc/toystore-tls/ca.crt }
+                    - { name: TOYSTORE_NODES, value: "https://127.0.0.1:8101" }
+        """;
+
+    // NodePorts hide the clients' addresses, by which the Sentinels would otherwise choose a master.
+    private const string OneMaster = """
+
+                    - { name: TOYSTORE_REDIS_MASTER, value: hub }
         """;
 
     private const string TlsMount = """
@@ -64,10 +127,7 @@ internal static class KubernetesFiles
                 new InitFile(
                     "toystore.yaml",
                     "StatefulSet, services and disruption budget",
-                    Manifests(plan)
-                        + string.Concat(
-                            plan.PublicHost is null ? [] : plan.Members.Select((member, index) => NodePorts(plan, member, index))
-                        )
+                    Manifests(plan) + string.Concat(plan.PublicHost is null ? [] : plan.Hosts.Select((_, index) => NodePorts(plan, index)))
                 ),
                 new InitFile(
                     "kustomization.yaml",
@@ -79,6 +139,7 @@ internal static class KubernetesFiles
                     "restarts the pods one at a time, after a change of the image or the settings",
                     Restart.Replace("NAMESPACE", plan.Namespace, StringComparison.Ordinal)
                 ),
+                new InitFile("scale.sh", "adds or retires members: sh scale.sh 5", ScaleScript(plan)),
             ],
             string.Create(
                 CultureInfo.InvariantCulture,
@@ -116,7 +177,7 @@ internal static class KubernetesFiles
         $"""
             apiVersion: kustomize.config.k8s.io/v1beta1
             kind: Kustomization
-            namespace: "{space}" # also in cluster.json and restart.sh
+            namespace: "{space}" # also in cluster.json and the scripts
             resources: [toystore.yaml]
             generatorOptions:
               disableNameSuffixHash: true
@@ -128,26 +189,48 @@ internal static class KubernetesFiles
                 env: toystore.env # unlike `envs`, this also works with the kubectl of Debian 12
             """;
 
-    private static string NodePorts(InitPlan plan, ServeMember member, int index) =>
+    // The founders' NodePorts are in the manifests, and the script manages those of later pods.
+    private static string ScaleScript(InitPlan plan)
+    {
+        var (publish, unpublish) = ("", "");
+        if (plan.PublicHost is not null)
+        {
+            var isFounder = FormattableString.Invariant($"[ \"$count\" -lt {plan.Hosts.Count} ]");
+            var service = NodePorts(plan, "$pod", static first => FormattableString.Invariant($"$(({first} + count))"));
+            publish = $"\n  {isFounder} || kubectl \"$@\" apply --filename - <<END{service}\nEND";
+            unpublish = $"\n  {isFounder} || kubectl \"$@\" delete service \"toystore-$count\" --ignore-not-found";
+        }
+
+        return Scale
+            .Replace("NAMESPACE", plan.Namespace, StringComparison.Ordinal)
+            .Replace("{PUBLISH}", publish, StringComparison.Ordinal)
+            .Replace("{UNPUBLISH}", unpublish, StringComparison.Ordinal);
+    }
+
+    private static string NodePorts(InitPlan plan, int index) =>
+        NodePorts(plan, FormattableString.Invariant($"toystore-{index}"), first => (first + index).ToString(CultureInfo.InvariantCulture));
+
+    // The function returns the pod's port for a port of the first pod.
+    private static string NodePorts(InitPlan plan, string pod, Func<int, string> portOf) =>
         string.Create(
             CultureInfo.InvariantCulture,
             $$"""
 
             ---
-            # For clients outside Kubernetes: the addresses of {{member.Id}} in cluster.json.
+            # For clients outside Kubernetes: the addresses that {{pod}} announces.
             apiVersion: v1
             kind: Service
             metadata:
-              name: toystore-{{index}}
+              name: {{pod}}
               labels: { app: toystore }
             spec:
               type: NodePort
               publishNotReadyAddresses: true # a drained node still serves
-              selector: { statefulset.kubernetes.io/pod-name: toystore-{{index}} }
+              selector: { statefulset.kubernetes.io/pod-name: {{pod}} }
               ports:
-                - { name: http, port: 8101, nodePort: {{member.Http!.Port}} }
-                - { name: redis, port: 7101, nodePort: {{member.Redis!.Port}} }
-                - { name: sentinel, port: {{plan.SentinelPort}}, nodePort: {{plan.SentinelOf(member).Port}} }
+                - { name: http, port: 8101, nodePort: {{portOf(plan.Members[0].Http!.Port)}} }
+                - { name: redis, port: 7101, nodePort: {{portOf(plan.Members[0].Redis!.Port)}} }
+                - { name: sentinel, port: {{plan.SentinelPort}}, nodePort: {{portOf(plan.SentinelOf(plan.Members[0]).Port)}} }
             """
         );
 
@@ -200,7 +283,7 @@ internal static class KubernetesFiles
               labels: { app: toystore }
             spec:
               serviceName: toystore
-              replicas: {{plan.Hosts.Count.ToString(CultureInfo.InvariantCulture)}} # the members in cluster.json
+              replicas: {{plan.Hosts.Count.ToString(CultureInfo.InvariantCulture)}} # change it only with scale.sh
               podManagementPolicy: Parallel
               updateStrategy: { type: OnDelete } # a rolling update would ignore the disruption budget: use restart.sh
               selector:
@@ -209,13 +292,14 @@ internal static class KubernetesFiles
                 metadata:
                   labels: { app: toystore }
                 spec:
-                  terminationGracePeriodSeconds: 30
+                  terminationGracePeriodSeconds: 45 # for the drain and the stop
                   securityContext:
                     runAsNonRoot: true
                     runAsUser: 1654
                     runAsGroup: 1654
                     fsGroup: 1654
                     fsGroupChangePolicy: OnRootMismatch
+                    seccompProfile: { type: RuntimeDefault }
                   topologySpreadConstraints:
                     - maxSkew: 1
                       topologyKey: kubernetes.io/hostname
@@ -230,7 +314,10 @@ internal static class KubernetesFiles
                         - name: TOYSTORE_ID # the member at this host: toystore-0 is n1
                           valueFrom:
                             fieldRef: { fieldPath: metadata.name }
-                        - { name: TOYSTORE_REDIS, value: "0.0.0.0:7101" }
+                        - { name: TOYSTORE_REDIS, value: "[::]:7101" }
+                        - { name: TOYSTORE_PODS_JOIN, value: "{{Scheme(plan)}}://toystore-clients:8101" }{{(
+                plan.UsesTls ? TlsVariables : ""
+            )}}{{(plan.PublicHost is null ? "" : OneMaster)}}
                       envFrom:
                         - secretRef: { name: toystore }
                       ports:
@@ -248,8 +335,13 @@ internal static class KubernetesFiles
                         timeoutSeconds: 5
                         failureThreshold: 6
                       readinessProbe:
-                        httpGet: { path: /health/ready, port: http }
+                        httpGet: { path: "/health/ready?settled=true", port: http }
                         periodSeconds: 2
+                        timeoutSeconds: 5
+                      lifecycle:
+                        preStop:
+                          exec:
+                            command: [/app/toystore, drain, --force, --timeout=5s, "--node={{Scheme(plan)}}://127.0.0.1:8101"]
                       resources:
                         requests: { cpu: 500m, memory: 1Gi }
                         limits: { memory: 1Gi }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net.Sockets;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node;
@@ -247,7 +248,8 @@ internal sealed class ServeSettingsReader(IReadOnlyList<ISettingSource> sources)
 
         if (NodeAddress.TryParse(setting.Text, out var address))
         {
-            return address;
+            // [::] stands for all addresses of both families, and a kernel without IPv6 would refuse it.
+            return address.Host == "::" && !Socket.OSSupportsIPv6 ? address with { Host = "0.0.0.0" } : address;
         }
 
         _problems.Add($"{setting.Origin} is '{setting.Text}', which is not an address: write it like 127.0.0.1:8101.");

@@ -109,7 +109,25 @@ public sealed class HelmChartTests : DeploymentTests
         Assert.Equal("--backup-to=s3://b/p", container.Items("args").Last().ToString());
     }
 
+    [Fact]
+    public async Task Values_set_the_zones_the_priority_the_annotations_and_the_spread()
+    {
+        var objects = await RenderAsync("nodes=4,zones={a,b,c},priorityClassName=storage,podAnnotations.team=shop");
+        var pod = objects["StatefulSet/toystore"].At("spec/template");
+        var members = JsonNode.Parse(objects["ConfigMap/toystore"].At("data").Text("cluster.json"))!.Items("members");
+        Assert.Equal(["a", "b", "c", "a"], members.Select(member => member.Text("zone")));
+        Assert.Equal(("storage", "shop"), (pod.Text("spec/priorityClassName"), pod.Text("metadata/annotations/team")));
+        Assert.Equal("topology.kubernetes.io/zone", pod.Text("spec/topologySpreadConstraints/1/topologyKey"));
+
+        objects = await RenderAsync("topologySpreadConstraints[0].topologyKey=rack");
+        var spread = Assert.Single(objects["StatefulSet/toystore"].Items("spec/template/spec/topologySpreadConstraints"));
+        Assert.Equal(("rack", "toystore"), (spread.Text("topologyKey"), spread.Text("labelSelector/matchLabels/app")));
+    }
+
     [Theory]
+    [InlineData("resources.limits.memory=256Mi", "needs at least 1Gi")]
+    [InlineData("resources.limits.memory=2048m", "needs at least 1Gi")]
+    [InlineData("resources.limits.memory=4096", "needs at least 1Gi")]
     [InlineData("clusterId=", "Set clusterId to a new GUID")]
     [InlineData("image=", "Set image to")]
     [InlineData("nodes=0", "nodes")]

@@ -7,3 +7,13 @@ labels: { app: toystore }
 {{- define "toystore.sentinelPort" -}}
 {{ if .Values.announce }}7001{{ else }}6101{{ end }}
 {{- end }}
+
+{{/* The bytes in a quantity like 512Mi, 1.5G or 1e9. */}}
+{{- define "toystore.bytes" -}}
+{{- $unit := regexFind "[a-zA-Z]*$" (toString .) }}
+{{- $factors := dict "" 1 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}
+{{- if not (hasKey $factors $unit) }}
+  {{- fail (printf "%v is not a size in Kubernetes: write it like 2Gi." .) }}
+{{- end }}
+{{- mulf (trimSuffix $unit (toString .)) (get $factors $unit) }}
+{{- end }}

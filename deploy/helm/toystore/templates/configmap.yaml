@@ -7,7 +7,11 @@
     {{- $http = printf "%s:%d" . (add 30801 $index) }}
     {{- $redis = printf "%s:%d" . (add 30701 $index) }}
   {{- end }}
-  {{- $members = append $members (dict "id" (printf "n%x" (add1 $index)) "peer" (printf "%s:9101" $pod) "http" $http "redis" $redis) }}
+  {{- $member := dict "id" (printf "n%x" (add1 $index)) "peer" (printf "%s:9101" $pod) "http" $http "redis" $redis }}
+  {{- with $.Values.zones }}
+    {{- $_ := set $member "zone" (index . (mod $index (len .))) }}
+  {{- end }}
+  {{- $members = append $members $member }}
 {{- end }}
 
 {{- $id := required "Set clusterId to a new GUID (uuidgen makes one), and keep it for every upgrade." .Values.clusterId }}

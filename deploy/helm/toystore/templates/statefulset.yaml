@@ -5,7 +5,23 @@
   {{- fail "backup.to must begin with s3://. For a directory, name a ReadWriteMany claim in backup.claim." }}
 {{- else if and (or $backup.every $backup.keep $backup.keySecret $backup.credentialsSecret) (not (or $backup.to $backup.claim)) }}
   {{- fail "Backups need a place: set backup.to or backup.claim." }}
-{{- end -}}
+{{- end }}
+{{- with ((.Values.resources).limits).memory }}
+  {{- if lt (include "toystore.bytes" . | float64) 1073741824.0 }}
+    {{- fail (printf "resources.limits.memory is %v, but a node needs at least 1Gi." .) }}
+  {{- end }}
+{{- end }}
+
+{{- $scheme := ternary "https" "http" .Values.tls.enabled }}
+{{- $variables := list (list "TOYSTORE_PODS_JOIN" (print $scheme "://toystore-clients:8101")) }}
+{{- if .Values.tls.enabled }}
+  {{- $variables = concat $variables (list (list "TOYSTORE_CA" "/etc/toystore-tls/ca.crt") (list "TOYSTORE_NODES" "https://127.0.0.1:8101")) }}
+{{- end }}
+{{- /* NodePorts hide the clients' addresses, by which the Sentinels would otherwise choose a master. */}}
+{{- if and .Values.announce (not .Values.settings.redisMaster) }}
+  {{- $variables = append $variables (list "TOYSTORE_REDIS_MASTER" "hub") }}
+{{- end }}
+{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace "toystore" -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -13,7 +29,7 @@ metadata:
   {{- include "toystore.metadata" . | nindent 2 }}
 spec:
   serviceName: toystore
-  replicas: {{ .Values.nodes }} # the members in cluster.json
+  replicas: {{ dig "spec" "replicas" .Values.nodes $running }} # an upgrade keeps what scale.sh has set
   podManagementPolicy: Parallel
   updateStrategy: { type: OnDelete } # a rolling update would ignore the disruption budget: use restart.sh
   selector:
@@ -21,9 +37,12 @@ spec:
   template:
     metadata:
       labels: { app: toystore }
+      {{- with .Values.podAnnotations }}
+      annotations: {{ toJson . }}
+      {{- end }}
     spec:
-      terminationGracePeriodSeconds: 30
-      {{- range $name, $value := pick .Values "serviceAccountName" "imagePullSecrets" "nodeSelector" "tolerations" "affinity" }}
+      terminationGracePeriodSeconds: 45 # for the drain and the stop
+      {{- range $name, $value := pick .Values "serviceAccountName" "priorityClassName" "imagePullSecrets" "nodeSelector" "tolerations" "affinity" }}
       {{- if $value }}
       {{ $name }}: {{ toJson $value }}
       {{- end }}
@@ -34,12 +53,24 @@ spec:
         runAsGroup: 1654
         fsGroup: 1654
         fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
       topologySpreadConstraints:
+        {{- range .Values.topologySpreadConstraints }}
+        - {{ merge (deepCopy .) (dict "labelSelector" (dict "matchLabels" (dict "app" "toystore"))) | toJson }}
+        {{- else }}
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: { app: toystore }
+        {{- if .Values.zones }}
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels: { app: toystore }
+        {{- end }}
+        {{- end }}
       containers:
         - name: toystore
           image: {{ required "Set image to the Toystore image that you have built and pushed." .Values.image | quote }}
@@ -71,9 +102,16 @@ spec:
             - name: TOYSTORE_ID # the member at this host: toystore-0 is n1
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
-            - { name: TOYSTORE_REDIS, value: "0.0.0.0:7101" }
+            - { name: TOYSTORE_REDIS, value: "[::]:7101" }
+            {{- $given := dict }}
             {{- range .Values.env }}
+            {{- $_ := set $given .name true }}
             - {{ toJson . }}
+            {{- end }}
+            {{- range $variables }}
+            {{- if not (hasKey $given (first .)) }}
+            - { name: {{ first . }}, value: {{ last . | quote }} }
+            {{- end }}
             {{- end }}
           envFrom:
             - secretRef: { name: {{ .Values.secret | quote }} }
@@ -95,8 +133,13 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: { path: /health/ready, port: http }
+            httpGet: { path: "/health/ready?settled=true", port: http }
             periodSeconds: 2
+            timeoutSeconds: 5
+          lifecycle:
+            preStop:
+              exec:
+                command: [/app/toystore, drain, --force, --timeout=5s, "--node={{ $scheme }}://127.0.0.1:8101"]
           resources: {{ toJson .Values.resources }}
           securityContext:
             allowPrivilegeEscalation: false
