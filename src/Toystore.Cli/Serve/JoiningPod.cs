@@ -73,7 +73,7 @@ internal sealed class JoiningPod : ISettingSource
         return text is null ? [] : [new Setting(text, _join.Origin)];
     }
 
-    /// <summary>Returns the id of the member at this pod's address, if there is one. A pod that has lost its volume keeps that id.</summary>
+    /// <summary>Returns the id of any member at this pod's address. A pod that has lost its volume keeps that id.</summary>
     public Setting? IdIn(TopologyReport? report) =>
         report?.Members.FirstOrDefault(member => member.Peer == _self.Peer.ToString()) is { } member
             ? new Setting(member.Id, _join.Origin)

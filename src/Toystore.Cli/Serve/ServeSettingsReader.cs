@@ -43,9 +43,9 @@ internal sealed class ServeSettingsReader(IReadOnlyList<ISettingSource> sources)
                     id,
                     MemberText.DefaultZone,
                     1,
-                    listenPeer ?? new NodeAddress("127.0.0.1", 9101),
-                    listenHttp ?? new NodeAddress("127.0.0.1", 8101),
-                    listenRedis
+                    Announced(listenPeer) ?? new NodeAddress("127.0.0.1", 9101),
+                    Announced(listenHttp) ?? new NodeAddress("127.0.0.1", 8101),
+                    Announced(listenRedis)
                 )
                 {
                     Region = Find(SettingNames.Region)?.Text,
@@ -97,6 +97,10 @@ internal sealed class ServeSettingsReader(IReadOnlyList<ISettingSource> sources)
                 []
             );
     }
+
+    // A client takes "all addresses" for its own loopback, and containers usually publish their ports only for IPv4.
+    private static NodeAddress? Announced(NodeAddress? listening) =>
+        listening is { Host: "::" } ? listening with { Host = "0.0.0.0" } : listening;
 
     private List<(NodeSetting Setting, string Text)> OfNode()
     {
