@@ -1,4 +1,5 @@
 using Toystore.Node.Operators;
+using Toystore.Node.Peers;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node;
@@ -6,6 +7,7 @@ namespace Toystore.Node;
 /// <content>The state by which Kubernetes decides that it may stop the next pod.</content>
 public sealed partial class ToystoreNode
 {
+    private volatile PeerNetwork? _network;
     private volatile bool _hasSettled;
 
     /// <summary>
@@ -24,7 +26,8 @@ public sealed partial class ToystoreNode
             return WhyNotServing;
         }
 
-        var problem = Settling.Problem(await engine.View.StatusAsync(cancellationToken).ThenOnPool());
+        var status = await engine.View.StatusAsync(cancellationToken).ThenOnPool();
+        var problem = Settling.Problem(status, _network!.Callers().ConvertAll(static id => id.ToString()));
         if (problem is null)
         {
             _hasSettled = true;

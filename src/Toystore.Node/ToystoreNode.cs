@@ -333,6 +333,7 @@ public sealed partial class ToystoreNode
         try
         {
             await node.StartAsync(cancellationToken);
+            _network = network;
             (_store, _node, _meter, _standstill) = (store, node, meter, new Standstill(_time, _options.Timeout));
             var saying = SayAsync(node, hasPort, () =>
                 Backup.Start(_options.Backup, secrets.BackupKey, meter, _loggers.CreateLogger<BackupOptions>())

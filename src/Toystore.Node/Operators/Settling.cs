@@ -14,7 +14,9 @@ internal static class Settling
     public static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(2);
 
     /// <summary>Returns what the node that made a status still waits for, in a sentence; null if it has settled.</summary>
-    public static string? Problem(ClusterStatus status)
+    /// <param name="status">The cluster as the node sees it.</param>
+    /// <param name="callers">The members that have a connection to the node. The others may still dial its old address.</param>
+    public static string? Problem(ClusterStatus status, IReadOnlyCollection<string> callers)
     {
         var self = status.Members.FirstOrDefault(member => member.Id == status.Asked);
         if (self?.Node is not { } node || node.UptimeSeconds >= TimeLimit.TotalSeconds)
@@ -38,6 +40,11 @@ internal static class Settling
         if (others.Find(member => member.Node?.Membership?.Doubts.Any(doubt => doubt.Id == self.Id) == true) is { } doubter)
         {
             return $"{doubter.Id} does not consider this node alive yet.";
+        }
+
+        if (others.Find(member => member.Reachable && !callers.Contains(member.Id)) is { } unconnected)
+        {
+            return $"{unconnected.Id} has not connected to this node yet.";
         }
 
         if (others.Find(member => member.Node?.Hints?.Any(hints => hints.Target == self.Id) == true) is { } holder)

@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
+using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Peers.Messages;
 
@@ -43,6 +44,9 @@ internal sealed class PeerNetwork : IPeerNetwork
 
     /// <inheritdoc/>
     public IPeers Peers => _links;
+
+    /// <inheritdoc cref="PeerServer.Callers"/>
+    public List<NodeId> Callers() => _server?.Callers() ?? [];
 
     /// <inheritdoc/>
     public void Follow(PeerDirectory directory)

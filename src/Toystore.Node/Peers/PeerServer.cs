@@ -61,6 +61,15 @@ internal sealed class PeerServer(
         }
     }
 
+    /// <summary>Returns the nodes that have a connection to this one.</summary>
+    public List<NodeId> Callers()
+    {
+        lock (_gate)
+        {
+            return _sessions.ConvertAll(static session => session.Caller);
+        }
+    }
+
     public void Add(PeerSession session)
     {
         lock (_gate)

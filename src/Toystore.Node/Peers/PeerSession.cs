@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
+using Toystore.Core;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
@@ -41,6 +42,9 @@ internal sealed class PeerSession
         _sender = new FrameSender(server.Options.QueuedBytesMax, server.Time);
         _closed = CancellationTokenSource.CreateLinkedTokenSource(wire.Closed, server.Stopping);
     }
+
+    /// <summary>The node at the other end; known once the handshake is over.</summary>
+    public NodeId Caller => _peer.Node;
 
     public async Task RunAsync()
     {

@@ -19,6 +19,7 @@ public sealed class SettlingTests
     {
         Assert.StartsWith("Only 1 of 3", Problem(Well, null, null, "dead"), StringComparison.Ordinal);
         Assert.StartsWith("n3 does not answer", Problem(Well, Well, null), StringComparison.Ordinal);
+        Assert.StartsWith("n3 has not connected", Problem(Well, Well, Well, callers: "n2"), StringComparison.Ordinal);
         var doubting = Well with { Membership = new("1.0", 1, [new("n1", "left", null, 9, null)]) };
         Assert.StartsWith("n3 does not consider", Problem(Well, Well, doubting), StringComparison.Ordinal);
     }
@@ -37,7 +38,7 @@ public sealed class SettlingTests
         Assert.Null(Problem(Well with { UptimeSeconds = Settling.TimeLimit.TotalSeconds }, null, null));
 
     // A member without a status does not answer, and gossip has it in the given state.
-    private static string? Problem(NodeStatus n1, NodeStatus? n2, NodeStatus? n3, string silentState = "alive")
+    private static string? Problem(NodeStatus n1, NodeStatus? n2, NodeStatus? n3, string silentState = "alive", string callers = "n2 n3")
     {
         var members = new[] { n1, n2, n3 }.Select(
             (node, index) =>
@@ -46,6 +47,6 @@ public sealed class SettlingTests
                     Membership = new(node is null ? silentState : "alive", 9, null),
                 }
         );
-        return Settling.Problem(new ClusterStatus("", "a.1", "n1", true, "", 3, 3, 2, 2, [.. members]));
+        return Settling.Problem(new ClusterStatus("", "a.1", "n1", true, "", 3, 3, 2, 2, [.. members]), callers.Split(' '));
     }
 }
