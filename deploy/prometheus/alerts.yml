@@ -11,6 +11,17 @@ groups:
           summary: "{{ $labels.instance }} does not answer Prometheus. If the target list shows 401, give Prometheus the cluster's token. Otherwise start the node, on an empty disk if its disk is lost. Other nodes stand in for it meanwhile."
           runbook: docs/operations.md#when-a-node-is-away
 
+      # A pod that is Pending has no address, so Prometheus has no target for it and the alert above stays silent.
+      - alert: ToystoreNodeMissing
+        expr: |
+          count by (job) (up{job="toystore"}) < max by (job) (sum by (job, instance) (toystore_membership_member_count))
+            or absent(up{job="toystore"})
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "Prometheus has no target for some members, or for any. In Kubernetes, look for pods that are Pending. Otherwise add the new nodes to the job."
+          runbook: docs/operations.md#when-a-node-is-away
+
       - alert: ToystoreMemberDead
         expr: max by (job) (toystore_membership_member_count{toystore_member_state="dead"}) > 0
         for: 30m
