@@ -48,6 +48,10 @@ public sealed class ServeSettingsTests
     }
 
     [Fact]
+    public void A_single_node_that_listens_everywhere_announces_an_IPv4_address() =>
+        Assert.Equal("0.0.0.0:8101", Read("{}", [], ("data", "/d"), ("http", "[::]:8101")).Self.Http!.ToString());
+
+    [Fact]
     public void A_file_and_an_id_are_enough()
     {
         var settings = Read(File, [], ("id", "n2"), ("data", "/d/n2"));
