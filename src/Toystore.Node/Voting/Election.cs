@@ -90,7 +90,7 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
         var silent = leaders
             .Others()
             .FindAll(node => !leaders.CanReach(node) && parts.Coordination.Peers.Health(node).State != PeerState.Refusing);
-        foreach (var each in silent.Count == 0 ? [] : Open)
+        foreach (var each in silent.Count == 0 ? [] : Open.Where(each => !parts.Log.IsUnused(each.Slot)))
         {
             var owners = cluster.Ring.Owners(each.Slot).ToArray();
             each.Rival = silent.Contains(each.LastLeader) ? each.LastLeader : Array.Find(owners, silent.Contains);
