@@ -17,9 +17,12 @@ internal static class Reach
         owner == cluster.Self
         || (cluster.IsMember(owner) && parts.Peers.Health(owner) is { IsCountedOn: true, State: not PeerState.Suspect });
 
-    /// <summary>True if there is evidence that an owner cannot be reached (<see cref="PeerHealth.IsOutOfReach"/>).</summary>
+    /// <summary>
+    /// True if there is evidence that an owner cannot be reached (<see cref="PeerHealth.IsOutOfReach"/>). This node counts as such while its
+    /// own disk is lost.
+    /// </summary>
     public static bool IsOutOfReach(this CoordinationParts parts, ClusterSnapshot cluster, NodeId owner) =>
-        owner != cluster.Self && (!cluster.IsMember(owner) || parts.Peers.Health(owner).IsOutOfReach);
+        owner == cluster.Self ? parts.IsInDoubt() : !cluster.IsMember(owner) || parts.Peers.Health(owner).IsOutOfReach;
 
     /// <summary>True if a majority of a slot's owners, and enough for a read and a write, are likely to answer this node.</summary>
     public static bool ReachesMajority(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot)

@@ -45,7 +45,7 @@ internal sealed class Link
         }
     } = static _ => Passage.Deliver;
 
-    /// <summary>True if the rule has refused the last request. That is evidence that the other node is out of reach.</summary>
+    /// <summary>True if the rule has refused the last request of a client. That is evidence that the other node is out of reach.</summary>
     public bool HasRefused { get; set; }
 
     /// <summary>The delay between the regions of its ends, for a request and again for its reply. Healing leaves it.</summary>

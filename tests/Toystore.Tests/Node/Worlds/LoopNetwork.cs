@@ -106,7 +106,7 @@ internal sealed class LoopNetwork(LoopFabric fabric, NodeId self) : IPeerNetwork
 
         var link = fabric[self, to];
         var passage = link.Rule(request);
-        link.HasRefused = passage == Passage.Refuse;
+        link.HasRefused = passage == Passage.Refuse && (link.HasRefused || request.SpanName is not null);
         if (passage == Passage.Refuse || fabric.Listener(to) is null)
         {
             return new PeerReply.Unreachable("connection refused");

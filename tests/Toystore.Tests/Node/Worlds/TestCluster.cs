@@ -285,10 +285,12 @@ internal sealed class TestCluster
     /// <summary>Lets time pass.</summary>
     public Task PassAsync(double milliseconds) => Task.Delay(TimeSpan.FromMilliseconds(milliseconds), Time);
 
-    public async Task<ContextToken> PutAsync(int node, Key key, string text, ContextToken? context = null, int? w = null) =>
-        Assert
-            .IsType<WriteOutcome.Done>(await this[node].PutAsync(key, Value(text), new WriteOptions { Context = context, W = w }))
-            .Context;
+    public async Task<ContextToken> PutAsync(int node, Key key, string text, ContextToken? context = null, int? w = null)
+    {
+        var outcome = await this[node].PutAsync(key, Value(text), new WriteOptions { Context = context, W = w });
+        Assert.True(outcome is WriteOutcome.Done, $"{outcome}");
+        return ((WriteOutcome.Done)outcome).Context;
+    }
 
     public async Task<string> ReadAsync(int node, Key key, int? r = null) =>
         Text(await this[node].GetAsync(key, new ReadOptions { R = r }));
