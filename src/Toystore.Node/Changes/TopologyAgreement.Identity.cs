@@ -7,12 +7,16 @@ namespace Toystore.Node.Changes;
 /// <remarks>
 /// Two processes with one id would count as one owner, with two different copies. The member is the process that the others reach, at its
 /// address in the topology. So a node calls that address before it does anything as a member, and again at each gossip until it has reached
-/// itself. If nobody answers there, the node may have moved, or be unable to call itself through a NAT, and goes on.
+/// itself. After that it calls less often, because a host name or a forwarded port can be pointed at another process. If nobody answers
+/// there, the node may have moved, or be unable to call itself through a NAT, and goes on.
 /// </remarks>
 internal sealed partial class TopologyAgreement
 {
+    private static readonly TimeSpan BetweenOwnCalls = TimeSpan.FromSeconds(5);
+
     private readonly TaskCompletionSource<NodeId> _idTaken = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private Endpoint? _ownAddress; // known to lead to this process
+    private Endpoint? _ownAddress; // led to this process at _reachedSelfAt
+    private long _reachedSelfAt;
     private volatile bool _wasCalled; // by another node, which found this one at its address in the topology
     private volatile string? _idConflict;
     private volatile string? _displacement;
@@ -50,7 +54,12 @@ internal sealed partial class TopologyAgreement
     private async ValueTask<string?> FindIdConflictAsync(Topology topology)
     {
         // A copy of the only member shares no quorum with it.
-        if (topology.Members.Length == 1 || topology.Member(Self) is not { PeerEndpoint: var address } || address == _ownAddress)
+        if (topology.Members.Length == 1 || topology.Member(Self) is not { PeerEndpoint: var address })
+        {
+            return null;
+        }
+
+        if (address == _ownAddress && _time.GetElapsedTime(_reachedSelfAt) < BetweenOwnCalls)
         {
             return null;
         }
@@ -59,6 +68,7 @@ internal sealed partial class TopologyAgreement
         if (holder == IdHolder.ThisProcess)
         {
             _ownAddress = address;
+            _reachedSelfAt = _time.GetTimestamp();
             return null;
         }
 

@@ -102,6 +102,21 @@ public sealed class IdentityTests
         );
 
     [Fact]
+    public void A_member_that_has_reached_itself_stops_once_its_address_leads_to_another_process() =>
+        Run(
+            async (world, ports) =>
+            {
+                var member = await JoinAsync(world, ports);
+                await world.PassAsync(20_000);
+                Assert.Null(member.Agreement.Departure);
+
+                ports.Redirected = 7004;
+                await world.PassAsync(8000);
+                Assert.StartsWith("Another process runs as n4", member.Agreement.Departure, StringComparison.Ordinal);
+            }
+        );
+
+    [Fact]
     public void A_member_with_a_new_disk_at_a_new_address_serves_once_the_topology_has_that_address() =>
         Run(
             async (world, ports) =>
@@ -159,6 +174,9 @@ public sealed class IdentityTests
 
         public AgreementNode? Hanging { get; set; }
 
+        /// <summary>The port whose address now leads to another process than the one that listens there.</summary>
+        public int? Redirected { get; set; }
+
         public async Task<AgreementNode> StartAsync(ulong id, int port, MemoryStore? disk = null, int told = 0) =>
             _processes[port] = await world.StartNewcomerAsync(id, port, told, disk, network => new AtPort(
                 this,
@@ -197,7 +215,7 @@ public sealed class IdentityTests
         public ValueTask<IdHolder> FindHolderAsync(EndPoint address, CancellationToken cancellationToken)
         {
             var called = ((IPEndPoint)address).Port;
-            return new(called == port ? IdHolder.ThisProcess : ports.HolderAt(called));
+            return new(called == port && called != ports.Redirected ? IdHolder.ThisProcess : ports.HolderAt(called));
         }
 
         public ValueTask DisposeAsync() => network.DisposeAsync();
