@@ -99,12 +99,14 @@ public sealed partial class ToystoreNode
 
     private async ValueTask<Reply> RunTransactionAsync(Job job, string name, bool isNoTouch)
     {
+        using var purgeTicket = Caches?.BeginTransaction(job.Commands);
+        await (purgeTicket?.WaitAsync() ?? Task.CompletedTask);
         var tickets = new List<WriteGate.Ticket>();
         try
         {
             foreach (
                 var ticket in job
-                    .Commands.Select(request => Caches?.Begin(Job.CommandOf(request), request, isNoTouch))
+                    .Commands.Select(request => Caches?.Begin(Job.CommandOf(request), request, isNoTouch, isInTransaction: true))
                     .OfType<WriteGate.Ticket>()
             )
             {

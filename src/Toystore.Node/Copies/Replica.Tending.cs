@@ -80,11 +80,12 @@ internal sealed partial class Replica
     /// </summary>
     /// <param name="sweeps">The keys.</param>
     /// <param name="watch">A watch that began before any <see cref="KeySweep.Seen"/> was read.</param>
+    /// <param name="removed">Called for each record of which nothing is left.</param>
     /// <returns>
     /// For each key the outcome of its write, or a failure if the disk gives no answer about the record. Null if there was nothing to do,
     /// or if the record cannot be judged until it is written again.
     /// </returns>
-    public async ValueTask<StoreWrite?[]> SweepAsync(IReadOnlyList<KeySweep> sweeps, WriteWatch watch)
+    public async ValueTask<StoreWrite?[]> SweepAsync(IReadOnlyList<KeySweep> sweeps, WriteWatch watch, Action? removed = null)
     {
         await floors.Loaded;
         var outcomes = new StoreWrite?[sweeps.Count];
@@ -95,7 +96,7 @@ internal sealed partial class Replica
         {
             for (var left = new Queue<PendingSweep>(ofPart); left.Count > 0; )
             {
-                await SweepNextAsync(left, watch, outcomes);
+                await SweepNextAsync(left, watch, outcomes, removed);
             }
         }
 
@@ -122,7 +123,7 @@ internal sealed partial class Replica
     }
 
     // Only the first key waits for its turn and for the disk. The next ones join it while they need neither, so no turn is held for long.
-    private async ValueTask SweepNextAsync(Queue<PendingSweep> left, WriteWatch watch, StoreWrite?[] outcomes)
+    private async ValueTask SweepNextAsync(Queue<PendingSweep> left, WriteWatch watch, StoreWrite?[] outcomes, Action? removed)
     {
         var first = left.Dequeue();
         List<PendingSweep> taken = [first];
@@ -171,6 +172,10 @@ internal sealed partial class Replica
         foreach (var sweep in taken.Where(static sweep => sweep.Next is not null))
         {
             outcomes[sweep.Index] = Finish(sweep.Turn, sweep.Number, sweep.MakesRoom ? ofFreeing : ofOthers, default, sweep.Trace);
+            if (outcomes[sweep.Index] == StoreWrite.Done && sweep.Next is { Container.IsEmpty: true })
+            {
+                removed?.Invoke();
+            }
         }
     }
 

@@ -83,18 +83,26 @@ internal sealed class MarkedCaches(CoordinationParts parts, CacheMemory memory, 
     /// <param name="command">The command.</param>
     /// <param name="request">Its words.</param>
     /// <param name="isNoTouch">True if only <c>TOUCH</c> counts as a use, as after <c>CLIENT NO-TOUCH ON</c>.</param>
-    public WriteGate.Ticket? Begin(StoreCommand command, Words request, bool isNoTouch = false)
+    /// <param name="isInTransaction">True if <see cref="BeginTransaction"/> passes the purge gate for it.</param>
+    public WriteGate.Ticket? Begin(StoreCommand command, Words request, bool isNoTouch = false, bool isInTransaction = false)
     {
         if (!WantsRequests || !command.Takes(request.Count) || OnlyLooks(command))
         {
             return null;
         }
 
-        // A blocking pop would keep its ticket while it waits, and can take only what others have pushed.
         var ticket = _now is { } set ? BeginInCaches(set, command, request, isNoTouch) : null;
-        return Purges.IsEngaged && command.WaitsFor is null && command.Writes(request)
-            ? Purges.Enter(Math.Max(1, (request.Count - 1) / 2), ticket)
-            : ticket;
+        var records = Purges.IsEngaged && !isInTransaction ? RecordsOf(command, request) : 0;
+        return records > 0 ? Purges.Enter(records, ticket) : ticket;
+    }
+
+    /// <summary>Lines up all writes of a transaction at the purge gate, as one. Returns null if it need not pass that gate.</summary>
+    public WriteGate.Ticket? BeginTransaction(IEnumerable<WordList> requests)
+    {
+        var records = Purges.IsEngaged
+            ? requests.Sum(static request => request.Command is { } command ? RecordsOf(command, request) : 0)
+            : 0;
+        return records > 0 ? Purges.Enter(records) : null;
     }
 
     /// <summary>Takes a change of one of this node's copies.</summary>
@@ -151,6 +159,11 @@ internal sealed class MarkedCaches(CoordinationParts parts, CacheMemory memory, 
 
         return ticket;
     }
+
+    // Estimates the records that a request writes. A blocking pop counts none: it would keep its ticket while it waits, and can take only
+    // what others have pushed.
+    private static int RecordsOf(StoreCommand command, Words request) =>
+        command.Takes(request.Count) && command.WaitsFor is null && command.Writes(request) ? Math.Max(1, (request.Count - 1) / 2) : 0;
 
     // As in Redis, these commands do not count as a use.
     private static bool OnlyLooks(StoreCommand command) =>

@@ -10,18 +10,20 @@ namespace Toystore.Node.Eviction;
 /// </summary>
 /// <remarks>
 /// Nobody can tell which writes will end as garbage, so all of them wait. The gate therefore engages only if a sweep is late, a quarter of
-/// the records are dead, and their number falls by less than half of what is purged. A sweep that is late because much was deleted at once,
-/// or because it has to search a large store for a few records, holds up nobody.
+/// the records are dead, and the garbage falls by less than half of what is purged. A key with an expiry counts as garbage from its write
+/// on, so that only writes add to it, and time does not. A sweep that is late because much was deleted or has expired at once, or because
+/// it has to search a large store for a few records, holds up nobody.
 /// </remarks>
 internal sealed class PurgeGate(SlotTrees trees, TimeProvider time)
 {
+    private const int AllowanceMin = 64; // records; a step that finds nothing to purge must not stop a light load
     private static readonly TimeSpan BetweenCounts = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan StepMax = TimeSpan.FromSeconds(1); // a sweep that hangs must not hold up writes
 
     private volatile WriteGate? _gate; // null unless engaged
     private long _steppedAt;
     private long _countedAt;
-    private double? _deadMax; // the number of dead records that is on schedule; null unless the sweep is late
+    private double? _garbageMax; // the number of dead and expiring records that is on schedule; null unless the sweep is late
     private long _waits;
 
     /// <summary>True if writes may have to wait.</summary>
@@ -53,15 +55,15 @@ internal sealed class PurgeGate(SlotTrees trees, TimeProvider time)
     /// <summary>Takes a step of a sweep that is late, and admits writes in proportion.</summary>
     public void NoteLateStep(int purged)
     {
-        var allowance = Math.Max(1, purged / 2);
+        var allowance = Math.Max(AllowanceMin, purged / 2);
         Volatile.Write(ref _steppedAt, time.GetTimestamp());
-        _deadMax -= purged / 2.0;
-        if (_deadMax is null || time.GetElapsedTime(_countedAt) >= BetweenCounts)
+        _garbageMax -= purged / 2.0;
+        if (_garbageMax is null || time.GetElapsedTime(_countedAt) >= BetweenCounts)
         {
-            var dead = Backlog;
+            var garbage = trees.DeadAt(ShownKeys.Never);
             _countedAt = time.GetTimestamp();
-            _deadMax ??= dead;
-            if (dead > _deadMax && 4 * dead > trees.Keys)
+            _garbageMax ??= garbage;
+            if (garbage > _garbageMax && 4 * Backlog > trees.Keys)
             {
                 _gate ??= new WriteGate(allowance, new Signal(), time);
             }
@@ -77,7 +79,7 @@ internal sealed class PurgeGate(SlotTrees trees, TimeProvider time)
     /// <summary>Admits all writes, because no sweep is late.</summary>
     public void Open()
     {
-        _deadMax = null;
+        _garbageMax = null;
         Disengage();
     }
 

@@ -227,10 +227,12 @@ internal sealed class Sweeper(
         }
     }
 
-    // Returns the number of records that were swept.
+    // Returns the number of records that were removed. Those that only became smaller do not count.
     private async Task<int> SweepAsync(List<DueKey> due, WriteWatch watch)
     {
-        var outcomes = await replica.SweepAsync(due.ConvertAll(each => new KeySweep(each.Key, each.Seen, lastWriteWins(each.Key))), watch);
+        var removed = 0;
+        var sweeps = due.ConvertAll(each => new KeySweep(each.Key, each.Seen, lastWriteWins(each.Key)));
+        var outcomes = await replica.SweepAsync(sweeps, watch, () => removed++);
         foreach (var ((key, _, at), outcome) in due.Zip(outcomes))
         {
             if (outcome == StoreWrite.Done)
@@ -243,7 +245,7 @@ internal sealed class Sweeper(
             }
         }
 
-        return outcomes.Count(static outcome => outcome == StoreWrite.Done);
+        return removed;
     }
 
     // Pauses for as long as it has worked, so that at least half of a processor is left to clients.

@@ -12,7 +12,8 @@ internal sealed partial class RespConnection
     {
         if (
             request.Problem is not null
-            || commands.Find(request.Word(0)) is not { Store: { } store } command
+            || commands.Find(request.Word(0)) is not { } command
+            || (command.Store is null && command.Name != "exec")
             || !command.Takes(request.Count)
             || !session.Caller.Allows(command, request)
         )
@@ -20,9 +21,13 @@ internal sealed partial class RespConnection
             return true;
         }
 
-        var ticket = caches.Begin(store, request, session.IsNoTouch);
+        var ticket = command.Store is { } store
+            ? caches.Begin(store, request, session.IsNoTouch, isInTransaction: session.Transaction is not null)
+            : caches.BeginTransaction(
+                session.Transaction?.Requests.Where(static each => each.Command.Store is not null).Select(static each => each.Request) ?? []
+            );
         var waits = ticket is { MustWait: true };
-        if (waits || store.WaitsFor is not null) // earlier writes must not keep their tickets through a wait
+        if (waits || command.Store?.WaitsFor is not null) // earlier writes must not keep their tickets through a wait
         {
             await EndPlainAsync();
             await EndCacheWritesAsync();

@@ -67,6 +67,54 @@ public sealed class SweeperTests
         });
 
     [Fact]
+    public void A_late_sweep_that_mostly_tidies_live_records_slows_down_nobody() =>
+        Run(async world =>
+        {
+            for (var i = 0; i < 6000; i++)
+            {
+                var overwritten = Written(A, 1).Put(new Sibling(new Dot(B, new HybridTime(2)), new byte[1]), Written(A, 1).Context);
+                await world.MergeAsync($"{{t}}{i}", i % 5 < 2 ? Deleted(A, 1) : overwritten);
+            }
+
+            for (var i = 0; i < 2000; i++)
+            {
+                await world.MergeAsync($"later{i}", Deleted(A, 3));
+            }
+
+            Assert.False(await EngagesGateAsync(world));
+            Assert.Equal(6000, world.Counters.Swept);
+        });
+
+    [Fact]
+    public void Old_keys_that_expire_during_a_late_sweep_slow_down_nobody() =>
+        Run(async world =>
+        {
+            var now = UnixTime.From(new NodeClock(world.Loop).GetUtcNow()).Milliseconds;
+            for (var i = 0; i < 6000; i++)
+            {
+                var value = new Sibling(new Dot(A, new HybridTime(3)), new byte[1], expiresAt: new UnixTime(now + 5000 + (2 * i)));
+                await world.MergeAsync($"{{t}}{i}", Deleted(A, 1));
+                await world.MergeAsync($"old{i}", Container.Empty.Put(value, default));
+            }
+
+            Assert.False(await EngagesGateAsync(world));
+            Assert.Equal(6000, world.Counters.Swept);
+        });
+
+    [Fact]
+    public void A_step_that_purges_nothing_still_admits_a_light_load() =>
+        Run(async world =>
+        {
+            var time = new NodeClock(world.Loop);
+            var gate = new PurgeGate(world.Store.Trees, time);
+            gate.NoteLateStep(purged: 0);
+            await world.MergeAsync(K, Deleted(A, 1));
+            await Task.Delay(TimeSpan.FromMilliseconds(300), time);
+            gate.NoteLateStep(purged: 0);
+            Assert.All(Enumerable.Range(0, 20), _ => Assert.False(gate.Enter(records: 1)!.MustWait));
+        });
+
+    [Fact]
     public void All_parts_of_a_slot_are_swept_in_one_pass() =>
         Run(async world =>
         {
@@ -315,6 +363,22 @@ public sealed class SweeperTests
 
     private static Container Deleted(ActorId actor, int reading) =>
         Container.Empty.Put(new Sibling(new Dot(actor, new HybridTime((ulong)reading)), default, kind: ValueKind.Tombstone), default);
+
+    // Sweeps the slot of {t} up to the floor 2, so slowly that the sweep is late.
+    private static async Task<bool> EngagesGateAsync(World world)
+    {
+        var time = new NodeClock(world.Loop);
+        var gate = new PurgeGate(world.Store.Trees, time);
+        world.Sweeper.Gate = gate;
+        world.Store.Paging = () => Task.Delay(TimeSpan.FromMilliseconds(400), time);
+        await world.RaiseAsync("{t}", 2);
+        while (world.Sweeper.IsPurging && !gate.IsEngaged)
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(100), time);
+        }
+
+        return gate.IsEngaged;
+    }
 
     private static void Run(Func<World, Task> scenario, TimeSpan patience = default) =>
         Pump.Run(async loop =>
