@@ -64,7 +64,9 @@ internal sealed class ClusterToJoin : ISettingSource
     )
     {
         var hasJoined = Said(SettingNames.Data) is { } data && File.Exists(Path.Combine(data.Text, FileNameOfCluster));
-        var pod = Said(SettingNames.Join) is null ? await JoiningPod.FindAsync(sources, hasJoined, ClientAsync, cancellationToken) : null;
+        var pod = Said(SettingNames.Join) is null
+            ? await JoiningPod.FindAsync(sources, hasJoined, members => ClientAsync(members, Patience), cancellationToken)
+            : null;
         sources = pod is null ? sources : [pod, .. sources];
         if (Said(SettingNames.Join) is not { } join)
         {
@@ -74,8 +76,9 @@ internal sealed class ClusterToJoin : ISettingSource
         var directory = Said(SettingNames.Data)?.Text
             ?? throw new UsageException($"The data directory is missing: set --data DIR or {SettingNames.Variable(SettingNames.Data)}.");
         var peer = AddressForOthers(Said(SettingNames.Peer));
-        var client = await ClientAsync(join);
-        var (cluster, report) = await AskAsync(client, directory, cancellationToken);
+        var client = await ClientAsync(join, hasJoined ? Patience : PatienceAtFirst);
+        var isSwitchedToTls = !client.Nodes.SequenceEqual(clientOf(AddressesIn(join)).Nodes);
+        var (cluster, report) = await AskAsync(client, Path.Combine(directory, FileNameOfCluster), isSwitchedToTls, cancellationToken);
         var named = pod is null ? Said(SettingNames.Id) : pod.IdIn(report);
         var id = new OwnId(directory).Find(named is null ? null : Named(named), report, TimeProvider.System.GetUtcNow());
         var isNew = !RetiredStore.IsStore(directory);
@@ -119,8 +122,11 @@ internal sealed class ClusterToJoin : ISettingSource
 
         Setting? Said(string name) => sources.Select(source => source.Find(name)).FirstOrDefault(found => found.Count > 0)?[^1];
 
-        Task<ToystoreHttpOptions> ClientAsync(Setting members) =>
-            JoinTls.SecureAsync(clientOf(AddressesIn(members)), name => Said(name) is not null, cancellationToken);
+        Task<ToystoreHttpOptions> ClientAsync(Setting members, TimeSpan timeout)
+        {
+            var given = clientOf(AddressesIn(members)) with { Timeout = timeout };
+            return JoinTls.SecureAsync(given, name => Said(name) is not null, cancellationToken);
+        }
     }
 
     private static Uri[] AddressesIn(Setting join) =>
@@ -171,14 +177,14 @@ internal sealed class ClusterToJoin : ISettingSource
 
     private static async Task<(ClusterFile Cluster, TopologyReport? Report)> AskAsync(
         ToystoreHttpOptions client,
-        string directory,
+        string path,
+        bool isSwitchedToTls,
         CancellationToken cancellationToken
     )
     {
-        var path = Path.Combine(directory, FileNameOfCluster);
         try
         {
-            using var members = new ToystoreHttpClient(client with { Timeout = File.Exists(path) ? Patience : PatienceAtFirst });
+            using var members = new ToystoreHttpClient(client);
             var report = await members.TopologyAsync(cancellationToken);
             if (report.Epoch is null)
             {
@@ -220,8 +226,9 @@ internal sealed class ClusterToJoin : ISettingSource
         }
         catch (ClusterUnreachableException e)
         {
+            var tls = isSwitchedToTls ? " This node has certificates, so it changed the addresses to https://." : "";
             throw new ClusterUnreachableException(
-                $"No member of the cluster to join answers. {e.Message} Give --join HOST:PORT the HTTP addresses of running members.",
+                $"No member of the cluster to join answers. {e.Message}{tls} Give --join HOST:PORT the HTTP addresses of running members.",
                 e
             );
         }

@@ -8,10 +8,8 @@ namespace Toystore.Cli.Serve;
 /// </summary>
 internal static class JoinTls
 {
-    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(10);
-
     /// <summary>Returns the options with which the node asks the members.</summary>
-    /// <param name="client">The options as they were given.</param>
+    /// <param name="client">The options as they were given. Their timeout also applies to the probe for plain HTTP.</param>
     /// <param name="isSet">Returns true if the node has the setting of that name.</param>
     /// <param name="cancellationToken">Stops the wait for a member.</param>
     public static async Task<ToystoreHttpOptions> SecureAsync(
@@ -30,14 +28,21 @@ internal static class JoinTls
         var usesTls =
             client.Tls is not null
             || isSet(SettingNames.Certificate)
-            || (isSet("peer-certificate") && !await ServesPlainHttpAsync(plain, cancellationToken));
+            || (isSet("peer-certificate") && !await ServesPlainHttpAsync(plain, client, cancellationToken));
         return usesTls ? client with { Nodes = [.. client.Nodes.Select(WithTls)] } : client;
     }
 
     // Asks without credentials. A member that does not answer may well require TLS.
-    private static async Task<bool> ServesPlainHttpAsync(Uri[] nodes, CancellationToken cancellationToken)
+    private static async Task<bool> ServesPlainHttpAsync(Uri[] nodes, ToystoreHttpOptions client, CancellationToken cancellationToken)
     {
-        using var anonymous = new ToystoreHttpClient(new ToystoreHttpOptions { Nodes = nodes, Timeout = ProbeTimeout });
+        using var anonymous = new ToystoreHttpClient(
+            new ToystoreHttpOptions
+            {
+                Nodes = nodes,
+                Timeout = client.Timeout,
+                TimeProvider = client.TimeProvider,
+            }
+        );
         try
         {
             await anonymous.TopologyAsync(cancellationToken);

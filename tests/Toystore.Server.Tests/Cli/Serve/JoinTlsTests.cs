@@ -1,6 +1,9 @@
+using Microsoft.Extensions.Time.Testing;
 using Toystore.Cli;
-using Toystore.Server.Http;
+using Toystore.Cli.Serve;
+using Toystore.Client;
 using Toystore.Tests.Client;
+using Problem = Toystore.Server.Http.Problem;
 
 namespace Toystore.Tests.Cli.Serve;
 
@@ -33,6 +36,7 @@ public sealed class JoinTlsTests : IDisposable
         await JoinAsync(scheme + member.HostAndPort, flag, file);
         Assert.DoesNotContain(member.Asked, static asked => asked.Headers.ContainsKey("Authorization"));
         Assert.Contains($"https://{member.HostAndPort}", _terminal.Error, StringComparison.Ordinal);
+        Assert.Contains("changed the addresses to https://", _terminal.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -41,6 +45,27 @@ public sealed class JoinTlsTests : IDisposable
         await using var member = await ScriptedNode.StartWithProblemAsync(401, "unauthorized");
         await JoinAsync(member.HostAndPort, "--peer-certificate", "n4.pem");
         Assert.Equal($"Bearer {Token}", member.Asked[^1].Headers["Authorization"]);
+    }
+
+    [Fact]
+    public async Task The_probe_waits_for_a_busy_member_as_long_as_the_request_would()
+    {
+        var time = new FakeTimeProvider();
+        await using var member = await ScriptedNode.StartAsync(context =>
+        {
+            time.Advance(TimeSpan.FromSeconds(12));
+            var problem = $$"""{"type":"{{Problem.TypePrefix}}unauthorized","status":401,"detail":"Log in."}""";
+            return ScriptedNode.WriteAsync(context, 401, problem, ("Content-Type", "application/problem+json"));
+        });
+        var given = new ToystoreHttpOptions
+        {
+            Nodes = [member.Address],
+            Token = Token,
+            Timeout = TimeSpan.FromSeconds(30),
+            TimeProvider = time,
+        };
+        var client = await JoinTls.SecureAsync(given, static name => name == "peer-certificate", TestContext.Current.CancellationToken);
+        Assert.Equal(member.Address, Assert.Single(client.Nodes));
     }
 
     private async Task JoinAsync(string member, string flag, string file)
