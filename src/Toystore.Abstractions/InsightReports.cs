@@ -113,6 +113,9 @@ internal sealed record BigReport(
     /// </summary>
     public IReadOnlyList<SizeGroup>? Evictable { get; init; }
 
+    /// <summary>True if the caller may not read every key, so that some may be left out. False from a node of release 0.7.</summary>
+    public bool Filtered { get; init; }
+
     /// <summary>Returns a sentence for each reason why figures may be too low.</summary>
     public IEnumerable<string> Caveats()
     {

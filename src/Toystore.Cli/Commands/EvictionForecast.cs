@@ -47,9 +47,10 @@ internal sealed record EvictionForecast(string Text, bool MayEvict)
                 : "None of them would be deleted now.";
         var caveat =
             report.SlotsMissed > 0 ? $" {Sizes.Count(report.SlotsMissed, "slot")} could not be scanned, so there may be more." : "";
+        var unseen = report.Filtered ? " Keys that you may not read were not counted, and any number of them may be deleted." : "";
         return new EvictionForecast(
-            $"The cache would have {Sizes.Count(keys, "key")} with {Sizes.Bytes(bytes)}. {loss}{caveat}",
-            MayEvict: excess > 0 || report.SlotsMissed > 0
+            $"The cache would have {Sizes.Count(keys, "key")} with {Sizes.Bytes(bytes)}. {loss}{caveat}{unseen}",
+            MayEvict: excess > 0 || report.SlotsMissed > 0 || report.Filtered
         );
     }
 }

@@ -44,7 +44,10 @@ internal sealed class GuardedInsight(ToystoreNode node, Caller caller)
                 throw new ToystoreException("The users were changed during the scan. Scan again.") { IsTransient = true };
             }
 
-            yield return report;
+            yield return report with
+            {
+                Filtered = permit is not { ReadsAll: true },
+            };
         }
     }
 

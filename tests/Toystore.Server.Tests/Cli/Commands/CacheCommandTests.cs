@@ -73,6 +73,21 @@ public sealed class CacheCommandTests : IAsyncLifetime
         Assert.Equal(exitCode == ExitCode.Done, _server.Node.Caches!.Now is not null);
     }
 
+    [Fact]
+    public async Task A_user_who_may_not_read_all_keys_is_asked_although_those_that_are_seen_fit()
+    {
+        await _server.SetAsync("ops", "+@all ~app:*");
+        _terminal.Environment.Remove("TOYSTORE_TOKEN");
+        _terminal.Environment["TOYSTORE_USER"] = "ops";
+        _terminal.Environment["TOYSTORE_SECRET"] = GuardedServer.Secret;
+        _terminal.IsLive = true;
+        _terminal.IsWatched = true;
+        _terminal.Input = "\n"u8.ToArray();
+        Assert.Equal(ExitCode.Failed, await RunAsync("cluster cache set --db 0 64KiB"));
+        Assert.Contains("any number of them may be deleted. Go on?", _terminal.Error, StringComparison.Ordinal);
+        Assert.Null(_server.Node.Caches!.Now);
+    }
+
     [Theory]
     [InlineData("list a:*", true)]
     [InlineData("big --prefix a:*", true)]
