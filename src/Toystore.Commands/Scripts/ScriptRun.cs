@@ -157,7 +157,7 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
 
         var mark = keys.Journal.Count;
         Budget.Spend(command.Cost?.Invoke(keys, request) ?? 0);
-        var reply = command.Publishes && SiteOf(1) is { IsStatement: true } ? keys.RunUncounted(request) : keys.Run(request);
+        var reply = command.Publishes && SiteOf(1) is not { IsStatement: true } ? keys.RunCounted(request) : keys.Run(request);
         if (command.IsAudited && reply is not Reply.Error)
         {
             keys.Results.RequireAudit(command.Name);

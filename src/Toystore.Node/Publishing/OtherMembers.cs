@@ -17,9 +17,12 @@ internal sealed class OtherMembers(Func<ClusterSnapshot> cluster, IPeers peers, 
         var deadline = Deadline.After(limits.TimeoutOf(request.SizeBound), time);
         var near = new List<Task<PeerReply>>(snapshot.Topology.Members.Length);
         List<Task<PeerReply>>? far = null;
+
+        // A script's count of receivers holds up its slot, so it does not wait again for a member that has stopped answering.
+        var skipsSilent = request is PeerRequest.AskChannels { Names.Count: > 0, Pattern.IsEmpty: false };
         foreach (var member in snapshot.Topology.Members)
         {
-            if (member.Id != snapshot.Self)
+            if (member.Id != snapshot.Self && (!skipsSilent || peers.Health(member.Id).IsCountedOn))
             {
                 var asked = snapshot.IsNear(member.Id) ? near : far ??= [];
                 asked.Add(peers.CallAsync(member.Id, snapshot.Epoch, request, deadline, CancellationToken.None).AsTask());

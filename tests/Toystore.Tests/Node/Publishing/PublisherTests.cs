@@ -150,8 +150,16 @@ public sealed class PublisherTests
         RunWithListeners(async (cluster, _) => Assert.Equal(reply, await EvalAsync(cluster, script)));
 
     [Fact]
-    public void PUBLISH_in_a_transaction_counts_the_listeners_of_all_members() =>
-        RunWithListeners(async (cluster, _) => Assert.Equal("[1 3]", await cluster.ExecAsync(0, "incr k", "publish news x")));
+    public void PUBLISH_in_a_transaction_waits_for_no_member() =>
+        RunWithListeners(
+            async (cluster, listener) =>
+            {
+                Assert.Equal("[1 0]", await cluster.ExecAsync(0, "incr k", "publish news x"));
+                await cluster.PassAsync(50);
+                Assert.Equal(["news x"], listener.Taken);
+                Assert.DoesNotContain(cluster.Fabric.Sent, static sent => sent.Request is PeerRequest.AskChannels);
+            }
+        );
 
     [Fact]
     public void A_script_that_publishes_while_somebody_listens_writes_and_sends_everything_once() =>
@@ -179,7 +187,7 @@ public sealed class PublisherTests
         );
 
     [Fact]
-    public void A_silent_member_does_not_fail_a_script_that_counts_listeners() =>
+    public void A_silent_member_does_not_fail_a_script_that_counts_listeners_and_is_not_waited_for_again() =>
         RunWithListeners(
             async (cluster, _) =>
             {
@@ -188,6 +196,11 @@ public sealed class PublisherTests
                 var began = cluster.Time.GetTimestamp();
                 Assert.Equal("2", await EvalAsync(cluster, "return redis.call('publish', 'news', 'x')"));
                 Assert.InRange(cluster.Time.GetElapsedTime(began).TotalSeconds, 0, 1);
+
+                cluster.Link(owners[0], owners[2]).IsSilent = true;
+                began = cluster.Time.GetTimestamp();
+                Assert.Equal("2", await EvalAsync(cluster, "return redis.call('publish', 'news', 'x')"));
+                Assert.InRange(cluster.Time.GetElapsedTime(began).TotalSeconds, 0, 0.2);
             }
         );
 
