@@ -29,6 +29,9 @@ internal sealed partial class CollectionCache(long share, IHeap? heap, Collectio
     private long _capacity = share;
     private long _bytes;
 
+    /// <inheritdoc cref="HiddenElements"/>
+    public HiddenElements Hidden { get; } = new();
+
     /// <summary>An estimate of the memory in use, in bytes.</summary>
     public long Bytes
     {

@@ -6,15 +6,20 @@ namespace Toystore.Node.Collections;
 /// <summary>
 /// The packed elements that a key's head does not show, such as those of a collection that has expired. The other side of a partition may
 /// have extended that expiry, so a write keeps them, as it leaves the records of a large collection (docs/protocols/packed.md, rule 10).
+/// Safe to call from any thread.
 /// </summary>
-internal static class HiddenElements
+internal sealed class HiddenElements
 {
+    private const int SightingsMax = 4096;
+
+    private readonly Sighting?[] _sightings = new Sighting?[SightingsMax];
+
     /// <summary>Returns the packed elements that a write builds on: those that go on showing, and the hidden ones that it keeps.</summary>
     /// <param name="record">The record that the write replaces.</param>
     /// <param name="found">The generations that its commands have found; none if the key had no live collection.</param>
     /// <param name="keepsFound">False if the commands have deleted or replaced that collection.</param>
     /// <param name="next">The collection after the write; null if there is none.</param>
-    public static PackedElements Prune(Container record, ulong[] found, bool keepsFound, Collection? next)
+    public PackedElements Prune(Container record, ulong[] found, bool keepsFound, Collection? next)
     {
         if (!HasAny(record.Packed, found))
         {
@@ -23,7 +28,7 @@ internal static class HiddenElements
 
         var kept = new PackedWriter();
         var (elementsLeft, bytesLeft) = PackingLimits.Default;
-        var mayReturn = !HasFloorPassedEnd(record, found);
+        var mayReturn = !HasFloorPassedEnd(record, found) && !HasFloorPassedSighting(record, found);
         var listed = GenerationsIn(record);
         foreach (var element in record.Packed)
         {
@@ -78,6 +83,31 @@ internal static class HiddenElements
         return record.LastWrite?.Dot.Time <= floor;
     }
 
+    // A busy key has no old write for the floor to pass, so the first one that this node has seen beside its hidden elements is remembered.
+    private bool HasFloorPassedSighting(Container record, ulong[] found)
+    {
+        if (found.Length == 0 || record.Siblings is not [var head])
+        {
+            return false;
+        }
+
+        var id = found[0];
+        foreach (var element in record.Packed)
+        {
+            id += found.Contains(element.Generation) ? 0 : element.Generation;
+        }
+
+        ref var place = ref _sightings[id % SightingsMax];
+        var first = Volatile.Read(ref place);
+        if (first is not null && first.At > record.Context.Floor)
+        {
+            return false;
+        }
+
+        Volatile.Write(ref place, new Sighting(id, head.Dot.Time));
+        return first?.Id == id;
+    }
+
     private static List<ulong> GenerationsIn(Container record)
     {
         var generations = new List<ulong>();
@@ -88,4 +118,7 @@ internal static class HiddenElements
 
         return generations;
     }
+
+    // The id is a hash of the generations that show and of those that are hidden.
+    private sealed record Sighting(ulong Id, HybridTime At);
 }

@@ -229,8 +229,8 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
         return new ClientWrite(value, seen, covers, RequestId: null, Above: default) { Kind = ValueKind.Element };
     }
 
-    private static PackedElements PackedOf(StoredKey key, bool keepsFound) =>
-        HiddenElements.Prune(key.Record, key.Found.Collection is null ? [] : key.Head!.Generations, keepsFound, key.Content.Collection);
+    private PackedElements PackedOf(StoredKey key, bool keepsFound) =>
+        cache.Hidden.Prune(key.Record, key.Found.Collection is null ? [] : key.Head!.Generations, keepsFound, key.Content.Collection);
 
     // True if the write ends a collection with records, or follows such a write, and no majority votes on it (collections.md, rule 8).
     private bool LeavesRemovalsUnconfirmed(StoredKey key) =>

@@ -260,6 +260,30 @@ public sealed class PackingTests
         });
 
     [Fact]
+    public void Rule_10_a_key_that_is_written_all_the_time_drops_its_hidden_elements_too() => TestCluster.Run(Three, async cluster =>
+        {
+            await AskAllAsync(cluster, 0, "hset {t} old 1; pexpire {t} 100");
+            await cluster.PassAsync(200);
+            for (var second = 0; second < 300; second++)
+            {
+                await AskAllAsync(cluster, 0, "hincrby {t} n 1");
+                await cluster.PassAsync(1000);
+                Assert.True(second > 2 || (await HeadRecordAsync(cluster, 0)).Packed.Count == 2);
+            }
+
+            Assert.Equal(1, (await HeadRecordAsync(cluster, 0)).Packed.Count);
+        });
+
+    [Fact]
+    public void Rule_10_a_collection_that_is_deleted_and_created_in_one_round_keeps_nothing() => TestCluster.Run(Three, async cluster =>
+        {
+            await AskAllAsync(cluster, 0, "sadd {t} a b");
+            Assert.Equal("[1 1]", await cluster.ExecAsync(0, "del {t}", "sadd {t} c"));
+            await cluster.PassAsync(10);
+            Assert.Equal(1, (await HeadRecordAsync(cluster, 0)).Packed.Count);
+        });
+
+    [Fact]
     public void Rule_10_a_key_that_keeps_expiring_does_not_keep_growing() => TestCluster.Run(Three, async cluster =>
         {
             for (var round = 0; round < 50; round++)
