@@ -13,12 +13,15 @@ namespace Toystore.Node.Collections;
 /// Removes the element records of collections that plain writes of this node have replaced (docs/protocols/collections.md, rule 2). Such a
 /// write covers the head and the packed elements, but no record, so a concurrent head would show all records again.
 /// </summary>
-/// <remarks>While all owners are reachable, the records are left to the purge, which needs no tombstones.</remarks>
+/// <remarks>Once all owners have the write, the records are left to the purge, which needs no tombstones.</remarks>
 internal sealed class ReplacedElements(CoordinationParts parts, Coordinator coordinator, LocalElements local, SlotFloors floors)
 {
     private const int NotedMax = 10_000; // further collections are left to the purge
     private const int AtOnce = 500; // few, since clients' writes wait behind them
 
+    private static readonly TimeSpan BetweenFirstTries = TimeSpan.FromSeconds(0.5); // doubles with each failure
+    private static readonly TimeSpan BetweenTriesMax = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan WorkMax = TimeSpan.FromSeconds(1); // for one call, since the tidier waits
     private static readonly WriteOptions Options = new() { OmitsContext = true };
 
     private readonly Lock _lock = new(); // guards the field below
@@ -40,31 +43,59 @@ internal sealed class ReplacedElements(CoordinationParts parts, Coordinator coor
         }
     }
 
-    /// <summary>Removes the records of the noted collections that have an owner out of reach. The next call retries failures.</summary>
+    /// <summary>Removes the records of the noted collections that have an owner out of reach. Later calls do what is left.</summary>
     public async Task RemoveAsync(CancellationToken cancellationToken)
     {
         List<Replaced> due;
         lock (_lock)
         {
             _noted.RemoveWhere(each => each.By.Time <= floors[Slot.Of(each.Key)]);
-            due = [.. _noted.Where(each => LacksOwner(Slot.Of(each.Key))).OrderBy(static each => each.By)];
+            due = [.. _noted.Where(each => each.RetryAt?.HasPassed(parts.Time) != false).OrderBy(static each => (each.Pause, each.By))];
         }
 
-        foreach (var replaced in due)
+        var until = Deadline.After(WorkMax, parts.Time);
+        foreach (var replaced in due.TakeWhile(_ => !until.HasPassed(parts.Time)))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            if (await TryRemoveAsync(replaced, cancellationToken))
+            if (!LacksOwner(Slot.Of(replaced.Key)))
             {
-                lock (_lock)
-                {
-                    _noted.Remove(replaced);
-                }
+                ForgetIf(await IsOnAllOwnersAsync(replaced, cancellationToken), replaced);
+                continue;
             }
+
+            ForgetIf(await TryRemoveAsync(replaced, cancellationToken), replaced);
+            replaced.Pause = TimeSpan.FromTicks(Math.Clamp(replaced.Pause.Ticks * 2, BetweenFirstTries.Ticks, BetweenTriesMax.Ticks));
+            replaced.RetryAt = Deadline.After(replaced.Pause, parts.Time);
         }
     }
 
     private static bool IsSeen(Container element, VersionVector seen) =>
         element.Siblings.ToArray().Any(version => version.Kind == ValueKind.Element && seen.Covers(version.Dot));
+
+    private void ForgetIf(bool isDone, Replaced replaced)
+    {
+        lock (_lock)
+        {
+            if (isDone)
+            {
+                _noted.Remove(replaced);
+            }
+        }
+    }
+
+    // A read sees one group of owners, so it cannot tell with regions or during a move. It is brief, since an owner may just have gone.
+    private async Task<bool> IsOnAllOwnersAsync(Replaced replaced, CancellationToken cancellationToken)
+    {
+        var (cluster, slot) = (parts.Cluster.Now, Slot.Of(replaced.Key));
+        if (!cluster.Topology.Regions.IsEmpty || cluster.Ring.StageOf(slot) != MoveStage.Settled)
+        {
+            return false;
+        }
+
+        var (owners, until) = (cluster.Ring.AllOwners(slot).Length, Deadline.After(parts.Limits.Timeout / 4, parts.Time));
+        var reading = await coordinator.Reader.ReadAsync(cluster, replaced.Key, owners, sloppy: false, until, cancellationToken);
+        return reading.Container?.Context.Covers(replaced.By) == true;
+    }
 
     private bool LacksOwner(Slot slot)
     {
@@ -166,6 +197,11 @@ internal sealed class ReplacedElements(CoordinationParts parts, Coordinator coor
         public CollectionHead[] Heads => heads;
 
         public Dot By => by;
+
+        // The wait after the last failed removal, and its end.
+        public TimeSpan Pause { get; set; }
+
+        public Deadline? RetryAt { get; set; }
 
         // The dots of the elements that the write has replaced.
         public required VersionVector Seen { get; set; }
