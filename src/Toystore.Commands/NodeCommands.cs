@@ -165,7 +165,7 @@ internal static class NodeCommands
 
     private static Reply Watch(Keyspace keys, Words request)
     {
-        keys.Watched?.Add(keys[request.Key(1)].Version);
+        keys.Watched?.Add(keys[request.Key(1)].Version, keys.Now);
         return VersionOf(keys, request);
     }
 

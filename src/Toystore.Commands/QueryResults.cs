@@ -12,7 +12,7 @@ internal sealed class QueryResults(long bytesMax)
 {
     private const int ChannelsOfQueryMax = 1000;
     private const int ElementsOfQueryMax = 1000;
-    private const int OwnerQueriesMax = 16;
+    private const int UpToDateQueriesMax = 16;
 
     private readonly ReplyLimit _memory = new(bytesMax);
     private readonly List<KeyListing> _listings = [];
@@ -21,7 +21,7 @@ internal sealed class QueryResults(long bytesMax)
     private readonly HashSet<string> _audited = [];
     private readonly Dictionary<ChannelName, long> _receivers = [];
     private readonly HashSet<ChannelName> _uncounted = []; // in the present run
-    private readonly Dictionary<(Key Key, long Version, string Names), bool> _onAllOwners = [];
+    private readonly Dictionary<(Key Key, long Version, string Names), bool> _upToDate = [];
     private Query.Counts? _counts;
 
     /// <summary>Prepares for a run that begins with these open keys.</summary>
@@ -95,24 +95,24 @@ internal sealed class QueryResults(long bytesMax)
         }
     }
 
-    /// <summary>Returns the result of a query of the owners; false if the job has had too many, or this one is too large.</summary>
-    public bool AreOnAllOwners(Query.Owners query)
+    /// <summary>Returns the result of a query of the members; false if the job has had too many, or this one is too large.</summary>
+    public bool IsUpToDate(Query.UpToDate query)
     {
         if (query.Elements.Count > ElementsOfQueryMax)
         {
             return false;
         }
 
-        if (!_onAllOwners.TryGetValue(NameOf(query), out var areThere) && _onAllOwners.Count < OwnerQueriesMax)
+        if (!_upToDate.TryGetValue(NameOf(query), out var isUpToDate) && _upToDate.Count < UpToDateQueriesMax)
         {
             throw Need(query);
         }
 
-        return areThere;
+        return isUpToDate;
     }
 
     /// <summary>Keeps a query with its result.</summary>
-    public void Add(Query.Owners query, bool areOnAll) => _onAllOwners[NameOf(query)] = areOnAll;
+    public void Add(Query.UpToDate query, bool isUpToDate) => _upToDate[NameOf(query)] = isUpToDate;
 
     /// <summary>Keeps the number of a channel's receivers.</summary>
     public void Add(ChannelName channel, long receivers) => _receivers[channel] = receivers;
@@ -135,7 +135,7 @@ internal sealed class QueryResults(long bytesMax)
     /// <summary>Returns the exception that ends the run until a query has its result.</summary>
     public QueryNeededException Need(Query query) => new(query, this);
 
-    private static (Key, long, string) NameOf(Query.Owners query) =>
+    private static (Key, long, string) NameOf(Query.UpToDate query) =>
         (query.Key.Key, query.Key.Version, TextOf(query.Elements.Select(static element => element.Name)));
 
     private static string TextOf(WordList request) => $"{request.Database} {TextOf(request.All)}";
@@ -171,8 +171,8 @@ internal abstract record Query
     /// <summary>Counts the clients that get a message to each of some channels.</summary>
     public sealed record Receivers(IReadOnlyList<ChannelName> Channels) : Query;
 
-    /// <summary>Finds out whether no owner has a removal of some elements that the leader lacks.</summary>
-    public sealed record Owners(OpenKey Key, IReadOnlyList<Element> Elements) : Query;
+    /// <summary>Finds out whether the leader has every write that any member holds of a key and of some of its elements.</summary>
+    public sealed record UpToDate(OpenKey Key, IReadOnlyList<Element> Elements) : Query;
 
     /// <summary>Writes a command to the audit log.</summary>
     public sealed record Audit(string Command) : Query;

@@ -49,18 +49,14 @@ internal readonly record struct ScoreRules(
     public Reply Apply(Keyspace keys, Key key, ReadOnlySpan<(ReadOnlyMemory<byte> Name, double Score)> members)
     {
         var set = OnlyUpdates ? keys.Find(key, KeyType.SortedSet) : keys.FindOrCreate(key, KeyType.SortedSet);
-        if (!DependsOnOldScore && keys.IsWatched(set!) && keys.MaySkipWrite(set!, WithSameScores(set!, members)))
-        {
-            return Reply.Zero;
-        }
-
+        var skipsWrites = keys.IsWatched(key) && Rewritten(set, members) is [_, ..] rewritten && keys.MaySkipWrite(key, rewritten);
         var (counted, written) = (0, default(double?));
         foreach (var (name, given) in members)
         {
             var old = set?.Find(name.Span)?.Score;
             if (NewScore(old, given) is { } score)
             {
-                if (score != old || !DependsOnOldScore)
+                if (!skipsWrites)
                 {
                     Put(set!, name.Span, score);
                 }
@@ -75,8 +71,21 @@ internal readonly record struct ScoreRules(
             : Reply.Null.Instance;
     }
 
-    private static List<Element?> WithSameScores(Collection set, ReadOnlySpan<(ReadOnlyMemory<byte> Name, double Score)> members) =>
-        [.. members.ToArray().Select(member => set.Find(member.Name.Span) is { } found && found.Score == member.Score ? found : null)];
+    // Returns the element of each member that would be written; null for one that is new, or gets another score.
+    private List<Element?> Rewritten(Collection? set, ReadOnlySpan<(ReadOnlyMemory<byte> Name, double Score)> members)
+    {
+        var rewritten = new List<Element?>();
+        foreach (var (name, given) in members)
+        {
+            var old = set?.Find(name.Span);
+            if (NewScore(old?.Score, given) is { } score)
+            {
+                rewritten.Add(score == old?.Score ? old : null);
+            }
+        }
+
+        return rewritten;
+    }
 
     private ScoreRules? With(Words request, int index) =>
         request.Is(index, "NX"u8) ? this with { OnlyAdds = true }

@@ -62,7 +62,7 @@ internal static class SetCommands
     private static Reply Add(Keyspace keys, Words request)
     {
         var (set, added) = (keys.FindOrCreate(request.Key(1), KeyType.Set), 0);
-        if (keys.IsWatched(set) && keys.MaySkipWrite(set, MembersOf(set, request)))
+        if (keys.IsWatched(request.Key(1)) && keys.MaySkipWrite(request.Key(1), MembersOf(set, request)))
         {
             return Reply.Zero;
         }
@@ -122,7 +122,7 @@ internal static class SetCommands
         if (isThere && target != source)
         {
             source.Remove(request.Word(3));
-            if (target?.Find(request.Word(3)) is null)
+            if (!keys.MaySkipWrite(request.Key(2), [target?.Find(request.Word(3))]))
             {
                 keys.FindOrCreate(request.Key(2), KeyType.Set).Put(request.Word(3));
             }
@@ -177,9 +177,8 @@ internal static class SetCommands
 
     private static Reply Store(Keyspace keys, Words request, List<Element> members)
     {
-        if (members.Count == 0)
+        if (members.Count == 0 && keys.TypeOf(request.Key(1)) == KeyType.None && keys.MaySkipWrite(request.Key(1)))
         {
-            keys.Delete(request.Key(1));
             return Reply.Zero;
         }
 

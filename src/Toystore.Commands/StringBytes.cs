@@ -14,10 +14,10 @@ internal static class StringBytes
     public static void Rewrite(this Keyspace keys, Key key, byte[] bytes) =>
         keys.SetString(key, keys.String(key) is { } old ? old with { Bytes = bytes } : new Value(bytes));
 
-    /// <summary>Does the same as <see cref="Rewrite"/>, but writes nothing if the key has these bytes, which must not be empty.</summary>
+    /// <summary>Does the same as <see cref="Rewrite"/>, but spares a watched key that has these bytes, which must not be empty.</summary>
     public static void RewriteIfChanged(this Keyspace keys, Key key, byte[] bytes)
     {
-        if (!keys.Bytes(key).Span.SequenceEqual(bytes))
+        if (!(keys.IsWatched(key) && keys.Bytes(key).Span.SequenceEqual(bytes) && keys.MaySkipWrite(key)))
         {
             keys.Rewrite(key, bytes);
         }

@@ -47,6 +47,9 @@ internal sealed class ConsumerGroup
     /// <summary>The elements of all pending entries, by ID.</summary>
     public ElementRange Pending => ElementRange.Named(Elements, _pendingPrefix);
 
+    /// <summary>The element that <see cref="MoveTo"/> writes; null if there is none.</summary>
+    public Element? OwnElement => Elements.Find(_ownName);
+
     private Collection Elements => Stream.Elements;
 
     private ReadOnlySpan<byte> Position => Elements.Find(_ownName)!.Value.Span;
@@ -105,7 +108,8 @@ internal sealed class ConsumerGroup
         if (Elements.Find(name) is { } known)
         {
             (_, var seenAtMs, activeAtMs) = ConsumerOf(known);
-            if (seenAtMs > nowMs - (keys.IsWatched(Elements) ? WatchedSeenEveryMs : SeenEveryMs))
+            var isWatched = Elements.OpenAs is { } open && keys.IsWatched(open.Key);
+            if (seenAtMs > nowMs - (isWatched ? WatchedSeenEveryMs : SeenEveryMs))
             {
                 return;
             }

@@ -83,7 +83,8 @@ internal static class GroupCommand
 
         var id = request.Is(4, "$"u8) ? group.Stream.LastId : StreamId.ParseBound(request.Word(4));
         entriesRead = Math.Min(entriesRead, group.Stream.Added);
-        if (id != group.LastDeliveredId || entriesRead != group.EntriesRead || !keys.IsWatched(group.Stream.Elements))
+        var isSame = id == group.LastDeliveredId && entriesRead == group.EntriesRead;
+        if (!(isSame && keys.IsWatched(request.Key(2)) && keys.MaySkipWrite(request.Key(2), [group.OwnElement])))
         {
             group.MoveTo(id, entriesRead);
         }

@@ -159,7 +159,9 @@ internal static class StreamCommands
         }
 
         var figures = (Last: id, MaxDeleted: maxDeleted == StreamId.Min ? stream.MaxDeletedId : maxDeleted, Added: added ?? stream.Added);
-        if (figures != (stream.LastId, stream.MaxDeletedId, stream.Added) || !keys.IsWatched(stream.Elements))
+        var isSame = figures == (stream.LastId, stream.MaxDeletedId, stream.Added);
+        List<Element?> stored = stream.Elements.Find([StoredBytes.Figures]) is { } element ? [element] : [];
+        if (!(isSame && keys.IsWatched(request.Key(1)) && keys.MaySkipWrite(request.Key(1), stored)))
         {
             stream.SetFigures(figures.Last, figures.MaxDeleted, figures.Added);
         }

@@ -4,6 +4,7 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Jobs;
+using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
 
@@ -17,6 +18,7 @@ namespace Toystore.Node.Rounds;
 internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until, QueryState state)
 {
     private const int ListingsAtOnce = 32;
+    private const int ReadsOfQueryMax = 5000;
 
     private static readonly Reply TooSlow = Errors.Of(
         ErrorCause.Busy,
@@ -58,8 +60,8 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until, Que
                 case Query.Receivers(var channels):
                     await CountReceiversAsync(channels);
                     return null;
-                case Query.Owners owners:
-                    results.Add(owners, await AreOnAllOwnersAsync(owners));
+                case Query.UpToDate asked:
+                    results.Add(asked, await IsUpToDateAsync(asked));
                     return null;
                 case Query.Audit audit:
                     var isLogged = await InTimeAsync(parts.AuditAsync(job.User, audit.Command).AsTask());
@@ -94,31 +96,53 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until, Que
     }
 
     // False in any doubt. A read sees one group of owners, so it cannot tell with regions or during a move.
-    private async Task<bool> AreOnAllOwnersAsync(Query.Owners query)
+    private async Task<bool> IsUpToDateAsync(Query.UpToDate query)
     {
         var (cluster, slot) = (parts.Coordination.Cluster.Now, Slot.Of(query.Key.Key));
-        var owners = cluster.Ring.AllOwners(slot).ToArray();
+        var members = Array.ConvertAll(cluster.Topology.Members.ToArray(), static member => member.Id);
         if (
             query.Key is not StoredKey { Certainty: Certainty.Strict, IsPartial: false } key
             || !cluster.Topology.Regions.IsEmpty
             || cluster.Ring.StageOf(slot) != MoveStage.Settled
-            || !owners.All(owner => parts.Coordination.Reaches(cluster, owner))
+            || members.Length * (query.Elements.Count + 1) > ReadsOfQueryMax
+            || !members.All(member => parts.Coordination.Reaches(cluster, member))
         )
         {
             return false;
         }
 
-        var giveUpAt = BriefDeadline();
-        var records = key.Cached is { } cached
-            ? query.Elements.Select(key.Overlay.RecordOf).OfType<Element>().Select(cached.Records.KeyOf)
+        var (giveUpAt, owners) = (BriefDeadline(), cluster.Ring.AllOwners(slot).ToArray());
+        var checks = key.Cached is { } cached
+            ? query
+                .Elements.Select(key.Overlay.RecordOf)
+                .OfType<Element>()
+                .Select(element => IsLastAsync(cached.Records.KeyOf(element), element.Dot))
             : [];
-        var merged = await Task.WhenAll(records.Prepend(key.Key).Select(ReadAsync));
-        return merged[0]?.Digest == key.Record.Digest && merged.Skip(1).All(static record => record?.Has(ValueKind.Element) == true);
+        return !(await Task.WhenAll(checks.Prepend(HasSameRecordAsync()))).Contains(false);
 
-        async Task<Container?> ReadAsync(Key record) =>
-            (
-                await parts.Coordinator.Reader.ReadAsync(cluster, record, owners.Length, sloppy: false, giveUpAt, CancellationToken.None)
-            ).Container;
+        async Task<bool> HasSameRecordAsync() => (await ReadAsync(key.Key))?.Digest == key.Record.Digest;
+
+        async Task<bool> IsLastAsync(Key record, Dot dot) => (await ReadAsync(record))?.LastWrite?.Dot == dot;
+
+        // The stand-ins come first, so that a hint which is delivered meanwhile is found at an owner.
+        async Task<Container?> ReadAsync(Key record)
+        {
+            var lackHints = await Task.WhenAll(members.Except(owners).Select(member => LacksHintAsync(member, record)));
+            var reader = parts.Coordinator.Reader;
+            return lackHints.Contains(false)
+                ? null
+                : (await reader.ReadAsync(cluster, record, owners.Length, sloppy: false, giveUpAt, CancellationToken.None)).Container;
+        }
+
+        async Task<bool> LacksHintAsync(NodeId member, Key record)
+        {
+            var (request, peers) = (new PeerRequest.ReadKept(record), parts.Coordination.Peers);
+            var reply =
+                member == cluster.Self
+                    ? new PeerReply.Held(await parts.Coordination.HintStore.ReadAsync(record, CancellationToken.None), Unknowing: false)
+                    : await peers.CallAsync(member, cluster.Epoch, request, giveUpAt, CancellationToken.None);
+            return reply is PeerReply.Held { Container.IsEmpty: true };
+        }
     }
 
     // The end of a query that the job can do without.
