@@ -61,14 +61,31 @@ internal sealed class NothingLeft(IClusterUnderTest cluster, History history, Co
             return $"a {version.Kind}";
         }
 
-        // Hidden elements stay beside a head until the key's next write, also if a string hides that head (packed.md, rules 9 and 10).
+        // Hidden elements stay beside a head until a later write, also if a string hides that head (packed.md, rules 9 and 10).
         var head = CollectionHead.Of(held, UnixTime.From(history.Clocks.Latest));
         var kept = HeadOfOtherType(held)?.Generations ?? [];
-        return PackedVersion
+        var unshown = PackedVersion
             .AllIn(held)
-            .Where(element => head is null ? !held.Has(ValueKind.Collection) : head.Generations.Contains(element.Generation))
-            .FirstOrDefault(element => !kept.Contains(element.Generation) && !ShowsFieldOf(element.ItemName, last))
-            ?.ToString();
+            .FindAll(element => !kept.Contains(element.Generation) && !ShowsFieldOf(element.ItemName, last));
+        var hiddenMax = 2 * PackingLimits.Default.ElementsMax * cluster.Nodes; // each side brings the elements that it showed and hid
+        return unshown.Count > hiddenMax ? $"{unshown.Count} hidden elements" : unshown.Find(element => !MayStay(element))?.ToString();
+
+        bool MayStay(PackedVersion element) =>
+            held.Has(ValueKind.Collection)
+            && head?.Generations.Contains(element.Generation) != true
+            && MayHaveEndedUnseen(last.Key, element.Generation);
+    }
+
+    // True if a generation may have expired or lost a merge. Otherwise the write that ended it has seen its elements, and has to drop them.
+    private bool MayHaveEndedUnseen(Key key, ulong generation)
+    {
+        var versions = commands.VersionsOf(key);
+        return versions
+            .Where(version => CollectionHead.Read(version.Sibling)?.Generations.Contains(generation) == true)
+            .Any(head =>
+                head.Sibling.ExpiresAt is not null
+                || versions.Any(other => other.Dot != head.Dot && !other.Follows(head) && !head.Follows(other))
+            );
     }
 
     private string? RestOfElement(Key record, Container held, Container ofKey, CommandOp last)
