@@ -122,6 +122,11 @@ internal sealed class CopyParts
         }
 
         var hasOlderShard = await _shardCounters.FindOlderShardAsync(cancellationToken);
+        if (hasOlderShard)
+        {
+            Copies.Log.OlderShard(_seams.Log);
+        }
+
         var lostRecords = _seams.Loss?.Why ?? (hasOlderShard ? "the log of a shard has lost its end" : null);
         var isLossKnown = lostRecords is not null && await Known.LoseAllAsync(lostRecords);
 
@@ -146,5 +151,7 @@ internal sealed class CopyParts
         {
             await Known.LoseAsync(slots, "their floors are lost");
         }
+
+        await Floors.CountLoadedAsync();
     }
 }

@@ -138,7 +138,10 @@ public sealed partial class Exchange
         {
             var record = mine[index];
             sum ^= record.Versions.Value;
-            if (differences.TryAdd(record.Key.Prefix, new Difference(work, record.Key.Prefix, record.Bytes, [])))
+            if (
+                _manner != ExchangeManner.Takes
+                && differences.TryAdd(record.Key.Prefix, new Difference(work, record.Key.Prefix, record.Bytes, []))
+            )
             {
                 _unfetched.Enqueue(differences[record.Key.Prefix]);
                 work.Records++;
@@ -355,7 +358,7 @@ public sealed partial class Exchange
             {
                 work.HasFailed = true;
             }
-            else if (!VersionsHash.AreSame(result, record.Container))
+            else if (_manner != ExchangeManner.Takes && !VersionsHash.AreSame(result, record.Container))
             {
                 PushTo(work, new HeldRecord(record.Key, result), round + 1);
             }

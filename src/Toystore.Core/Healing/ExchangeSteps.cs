@@ -84,6 +84,12 @@ public enum ExchangeManner : byte
     /// has seen it replaced.
     /// </summary>
     Gives,
+
+    /// <summary>
+    /// Fetch from an owner that may be unable to store anything. Records only come to this side, which at the end holds all of a settled
+    /// slot, or has seen it replaced.
+    /// </summary>
+    Takes,
 }
 
 /// <summary>The limits of one exchange.</summary>

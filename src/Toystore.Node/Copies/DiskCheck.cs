@@ -13,20 +13,15 @@ namespace Toystore.Node.Copies;
 /// </remarks>
 internal sealed class DiskCheck
 {
-    private static readonly TimeSpan MovesWaitMax = TimeSpan.FromMinutes(1); // a move may be the way to replace a member that is stuck
-
     private readonly NodeId _self;
-    private readonly TimeProvider _time;
-    private readonly Deadline _movesFrom;
     private readonly Lock _lock = new(); // guards _unsettled, its sets, and the replacement of _awaited
     private readonly Dictionary<NodeId, SlotSet> _unsettled = []; // by awaited member
     private volatile NodeId[] _awaited = []; // the keys of _unsettled
 
     public DiskCheck(Ring ring, NodeId self, TimeSpan requestTimeout, TimeProvider time)
     {
-        (_self, _time) = (self, time);
+        _self = self;
         From = Deadline.After(requestTimeout, time);
-        _movesFrom = Deadline.After(MovesWaitMax, time);
         foreach (var member in ring.Topology.Members)
         {
             if (member.Id != self)
@@ -61,15 +56,34 @@ internal sealed class DiskCheck
         }
     }
 
-    /// <summary>True while no member may copy from this node the slots that it gains.</summary>
-    public bool DelaysMoves => IsUnverified && !_movesFrom.HasPassed(_time);
-
     /// <summary>Returns the slots that a member has yet to copy for a move. It has confirmed no write there that old owners lack.</summary>
     public static SlotSet CopiedBy(Ring ring, NodeId member) =>
         new(ring.SlotsGainedBy(member).ToArray().Where(slot => ring.Placement(slot).Stage == MoveStage.ReadOld));
 
     /// <summary>True if this node has yet to compare its disk with a member.</summary>
     public bool Awaits(NodeId member) => _awaited.Contains(member);
+
+    /// <summary>Returns the slots that this node has yet to compare with a member.</summary>
+    public SlotSet UnsettledWith(NodeId member)
+    {
+        lock (_lock)
+        {
+            return _unsettled.TryGetValue(member, out var left) ? left.Copy() : new SlotSet();
+        }
+    }
+
+    /// <summary>Returns the slots that a member gains, and may not copy from this node yet: its disk may lack writes there.</summary>
+    public SlotSet WithheldFrom(Ring ring, NodeId gaining)
+    {
+        var withheld = new SlotSet();
+        foreach (var member in _awaited.Where(member => !IsDown(member)))
+        {
+            withheld.UnionWith(UnsettledWith(member));
+        }
+
+        withheld.IntersectWith(CopiedBy(ring, gaining));
+        return withheld;
+    }
 
     /// <summary>Notes the slots that an exchange has settled, which began after <see cref="From"/>. Returns true if none is left.</summary>
     public bool NoteSettled(NodeId member, IEnumerable<SlotSet> settled)

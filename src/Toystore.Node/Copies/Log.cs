@@ -102,4 +102,7 @@ internal static partial class Log
         "The disk could not record that all writes are synced. If power is lost before the next start, this node refills all its slots from the other owners"
     )]
     public static partial void UnsyncedStay(ILogger logger);
+
+    [LoggerMessage(1327, LogLevel.Warning, "The log of a shard has lost its end. Writes that no other owner has are lost. Check the disk")]
+    public static partial void OlderShard(ILogger logger);
 }

@@ -24,6 +24,7 @@ internal sealed class SlotFloors(IStore store, DotMint mint, TimeProvider time, 
 
     private readonly TaskCompletionSource _loaded = new();
     private Task _turn = Task.CompletedTask;
+    private bool _hasStaleRows; // true while the disk has floors that were discarded
     private View _view = new(new SlotReadings(), new SlotSet(), false); // the content of the disk; replaced in turn, never modified
 
     /// <summary>
@@ -97,9 +98,29 @@ internal sealed class SlotFloors(IStore store, DotMint mint, TimeProvider time, 
     /// </summary>
     public async Task<bool> DiscardAsync(bool isLossStored)
     {
-        var isOver = await WriteAsync(SlotSet.All(), _view) && isLossStored && await RaiseCountersAsync();
+        _hasStaleRows = !await WriteAsync(SlotSet.All(), _view);
+        var isOver = !_hasStaleRows && isLossStored && await RaiseCountersAsync();
         _loaded.SetResult();
         return isOver;
+    }
+
+    /// <summary>Raises the counters for the floors that were loaded, since older releases raise floors without them.</summary>
+    public async Task CountLoadedAsync()
+    {
+        var over = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var before = Interlocked.Exchange(ref _turn, over.Task);
+        await before;
+        try
+        {
+            if (All.Highest != default)
+            {
+                await RaiseCountersAsync();
+            }
+        }
+        finally
+        {
+            over.SetResult();
+        }
     }
 
     /// <summary>
@@ -200,7 +221,17 @@ internal sealed class SlotFloors(IStore store, DotMint mint, TimeProvider time, 
         return true;
     }
 
-    private ValueTask<bool> RaiseCountersAsync() => Counters?.RaiseAsync() ?? new(true);
+    // A lower counter may be the only sign that the floors on the disk are void, so those go first.
+    private async ValueTask<bool> RaiseCountersAsync()
+    {
+        if (_hasStaleRows && !await WriteAsync(SlotSet.All(), _view))
+        {
+            return false;
+        }
+
+        _hasStaleRows = false;
+        return Counters is null || await Counters.RaiseAsync();
+    }
 
     private async ValueTask<bool> WriteAsync(SlotSet risen, View next)
     {

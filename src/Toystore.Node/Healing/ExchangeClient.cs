@@ -107,6 +107,28 @@ internal sealed class ExchangeClient(
             : new SlotSet();
     }
 
+    /// <summary>
+    /// Merges another owner's data of some slots, and needs no write to that owner's disk. Returns the slots of which this node has
+    /// everything now. That proves nothing about floors.
+    /// </summary>
+    public async Task<SlotSet> TakeAsync(NodeId other, SlotSet slots, CancellationToken cancellationToken)
+    {
+        var mine = rounds.TermsFor(slots) with { Processes = ProcessSet.None, Tickets = new SlotReadings() };
+        if (
+            mine.Slots.Count == 0
+            || await AskAsync(other, new RoundsRequest.Begin(mine), cancellationToken) is not RoundsAnswer.Begun begun
+            || begun.Terms.Process.Node != other
+        )
+        {
+            return new SlotSet();
+        }
+
+        var offered = rounds.Unchanged(begun.Terms.Slots, mine, begun.Terms);
+        offered.IntersectWith(mine.Slots);
+        var result = await ExchangeAsync(other, begun.Number, offered, ExchangeManner.Takes, cancellationToken);
+        return rounds.Unchanged(result.Settled, mine, begun.Terms);
+    }
+
     /// <summary>Carries out one exchange with another owner about slots that both own; null if it did not begin.</summary>
     public async Task<ExchangeResult?> RunAsync(NodeId other, SlotSet slots, CancellationToken cancellationToken)
     {

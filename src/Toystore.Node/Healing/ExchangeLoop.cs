@@ -338,7 +338,7 @@ internal sealed partial class ExchangeLoop : IBackgroundJob
     // time; and it would bring back what this node has purged before the others. The wait is limited, since there may always be some hints.
     private bool IsBehindHints(NodeId other, Course course)
     {
-        if (_exchanges.IsOrdered(other) || IsWanted(other) || !_isBringing(other))
+        if (_exchanges.IsOrdered(other) || IsWanted(other) || Check.Awaits(other) || !_isBringing(other))
         {
             return false;
         }
@@ -409,9 +409,9 @@ internal sealed partial class ExchangeLoop : IBackgroundJob
             wanted.Count > 0 ? await _run.RefillAsync(other, wanted, _stopping.Token)
             : await RunAsync(other, null) is { } one ? [one]
             : [];
-        if (mayVerify && Check.NoteSettled(other, results.Select(static result => result.Settled)) && await CopyVotes(other))
+        if (mayVerify && Check.Awaits(other))
         {
-            Check.End(other);
+            await VerifyAsync(other, results, isRefill: wanted.Count > 0);
         }
 
         var isWhole =
@@ -453,6 +453,21 @@ internal sealed partial class ExchangeLoop : IBackgroundJob
         return wanted.Count > 0
             && results.Any(result => result.Settled.Count > 0)
             && (_cluster().Region is null || _known.WantedFrom(other, wanted).Count < wanted.Count);
+    }
+
+    // An owner whose disk stores nothing settles no slot in which it lacks a write. Its data is all that the check needs, though.
+    private async Task VerifyAsync(NodeId other, IReadOnlyList<ExchangeResult> results, bool isRefill)
+    {
+        var isSettled = Check.NoteSettled(other, results.Select(static result => result.Settled));
+        if (!isSettled && !isRefill && results.Count > 0)
+        {
+            isSettled = Check.NoteSettled(other, [await _run.TakeAsync(other, Check.UnsettledWith(other), _stopping.Token)]);
+        }
+
+        if (isSettled && await CopyVotes(other))
+        {
+            Check.End(other);
+        }
     }
 
     private bool IsWanted(NodeId other) => _known.LacksAny && _known.WantedFrom(other, _rounds.SharedWith(other)).Count > 0;

@@ -364,9 +364,9 @@ internal sealed class RoundsService
     {
         var slots = isGift ? SlotSet.OwnedBy(_cluster.Now.Whole.Ring, _cluster.Now.Self) : SharedWith(from);
         slots.IntersectWith(theirs.Slots);
-        if (!isGift && Check.DelaysMoves)
+        if (!isGift && Check.IsUnverified)
         {
-            slots.ExceptWith(DiskCheck.CopiedBy(_cluster.Now.Whole.Ring, from));
+            slots.ExceptWith(Check.WithheldFrom(_cluster.Now.Whole.Ring, from));
         }
 
         var mine = TermsFor(slots);

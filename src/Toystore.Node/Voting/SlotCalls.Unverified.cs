@@ -18,7 +18,7 @@ internal sealed partial class SlotCalls
     private async Task CountWithOthersAsync(List<int> numbers, Deadline deadline)
     {
         Interlocked.Exchange(ref _nextAnswer, null)?.TrySetResult(); // other unverified owners may be waiting for this one
-        await AwaitOthersAsync(ExtraOwner.Due(parts.Coordination, deadline.Remaining(parts.Time) / 2));
+        await AwaitOthersAsync(numbers, ExtraOwner.Due(parts.Coordination, deadline.Remaining(parts.Time) / 2));
         foreach (var number in numbers)
         {
             if (_calls[number].Withheld is { } agreement)
@@ -36,47 +36,52 @@ internal sealed partial class SlotCalls
         }
     }
 
-    private async Task AwaitOthersAsync(Deadline due)
+    private async Task AwaitOthersAsync(List<int> numbers, Deadline due)
     {
         while (true)
         {
             var mine = new TaskCompletionSource();
             var next = Interlocked.CompareExchange(ref _nextAnswer, mine, null) ?? mine;
-            if (AwaitedOwners().Count == 0)
+            if (!AwaitedOwners(numbers).Any())
             {
                 return;
             }
 
             if (!await Alarm.EndsBeforeAsync(next.Task, due, parts.Coordination.Wheel))
             {
-                AwaitedOwners().ForEach(owner => ExtraOwner.GiveUp(parts.Coordination, owner));
+                AwaitedOwners(numbers).Distinct().ToList().ForEach(owner => ExtraOwner.GiveUp(parts.Coordination, owner));
                 return;
             }
         }
     }
 
-    private List<NodeId> AwaitedOwners() =>
-        [
-            .. Enumerable
-                .Range(0, _calls.Count)
-                .Where(number => !_calls[number].IsHeld && Received(number) is null)
-                .Select(number => _calls[number].To)
-                .Distinct()
-                .Where(parts.Coordination.Leaders.CanReach),
-        ];
+    private IEnumerable<NodeId> AwaitedOwners(List<int> numbers) =>
+        numbers
+            .Where(number => _calls[number].Withheld is not null)
+            .SelectMany(OfSameSlot)
+            .Where(number => !_calls[number].IsHeld && Received(number) is null)
+            .Select(number => _calls[number].To)
+            .Where(parts.Coordination.Leaders.CanReach);
 
-    private SlotAnswer? Received(int number) => this[number] ?? Volatile.Read(ref CollectionsMarshal.AsSpan(_calls)[number].Withheld);
-
-    // Returns the answer that the owner would have given if it knew what the slot's other owners know. Their questions are beside its own.
-    private SlotAnswer Corrected(int number, SlotAnswer agreement)
+    // The questions to the owners of a slot are beside each other.
+    private IEnumerable<int> OfSameSlot(int number)
     {
-        var (slot, first, latest) = (_calls[number].Question.Slot, number, agreement.Vote);
+        var (slot, first) = (_calls[number].Question.Slot, number);
         while (first > 0 && _calls[first - 1].Question.Slot == slot)
         {
             first--;
         }
 
-        for (var other = first; other < _calls.Count && _calls[other].Question.Slot == slot; other++)
+        return Enumerable.Range(first, _calls.Count - first).TakeWhile(other => _calls[other].Question.Slot == slot);
+    }
+
+    private SlotAnswer? Received(int number) => this[number] ?? Volatile.Read(ref CollectionsMarshal.AsSpan(_calls)[number].Withheld);
+
+    // Returns the answer that the owner would have given if it knew what the slot's other owners know.
+    private SlotAnswer Corrected(int number, SlotAnswer agreement)
+    {
+        var latest = agreement.Vote;
+        foreach (var other in OfSameSlot(number))
         {
             switch (Received(other))
             {

@@ -1,6 +1,8 @@
 using Toystore.Core;
+using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
@@ -157,9 +159,123 @@ public sealed class DiskCheckTests
             Assert.Equal(StoreReadStatus.Found, (await gaining.Store.Kept.GetAsync(StoreKey.Data(key), CancellationToken.None)).Status);
         });
 
-    // Under its floor, the absent record would erase the value at the other owners.
     [Fact]
-    public void A_shard_that_has_lost_writes_below_the_floors_is_refilled() => TestCluster.Run(Newest, async cluster =>
+    public void A_move_waits_for_the_lost_writes_however_long_their_owner_refuses_to_compare() =>
+        TestCluster.Run(Newest with { Members = 4 }, async cluster =>
+        {
+            const int Gaining = 3;
+            var key = cluster.KeyWhere(static owners => !owners.Contains(Gaining));
+            await LoseAsync(cluster, () => cluster.PutAsync(Intact, key, "v"));
+            cluster.Isolate(Intact, Passage.Overload);
+            await cluster.PassAsync(70_000);
+            var moving = cluster.Leaving(Intact);
+            cluster.Nodes.ForEach(node => node.Engine.Follow(moving));
+            await cluster.PassAsync(20_000);
+            var gaining = cluster.Nodes[Gaining];
+            Assert.False(gaining.Engine.Known.Knows(Slot.Of(key)));
+
+            cluster.Heal();
+            await cluster.PassAsync(30_000);
+            Assert.True(gaining.Engine.Known.Knows(Slot.Of(key)));
+            Assert.Equal(StoreReadStatus.Found, (await gaining.Store.Kept.GetAsync(StoreKey.Data(key), CancellationToken.None)).Status);
+        });
+
+    // The full disk has the only copy of one write, and lacks others in more slots than one exchange looks into.
+    [Fact]
+    public void A_node_is_verified_although_another_owner_can_store_nothing() => TestCluster.Run(Newest, async cluster =>
+        {
+            await LoseAsync(cluster, () => cluster.PutAsync(Intact, "key", "lost"));
+            cluster.Nodes[Intact].Store.Rule = static _ => StoreWrite.Failed;
+            for (var number = 0; number < 1200; number++)
+            {
+                await cluster[Damaged].PutAsync($"other{number}", TestCluster.Value("v"), new WriteOptions { W = 1 });
+            }
+
+            Assert.True(cluster.Nodes[Damaged].Engine.IsUnverified);
+            await cluster.PassAsync(15_000);
+            Assert.False(cluster.Nodes[Damaged].Engine.IsUnverified);
+            cluster.Crash(Intact);
+            Assert.Equal("lost", await cluster.ReadAsync(Damaged, "key"));
+        });
+
+    [Fact]
+    public void A_node_is_verified_while_it_still_delivers_hints() => TestCluster.Run(Newest, async cluster =>
+        {
+            cluster.Crash(Behind);
+            await cluster.PutAsync(Damaged, "key", "v");
+            await cluster.PassAsync(3000);
+            cluster.Crash(Damaged);
+            await cluster.StartAsync(Behind);
+            cluster.Link(Damaged, Behind).DelayOf = static request =>
+                TimeSpan.FromSeconds(request is PeerRequest.AskRoom or PeerRequest.Store or PeerRequest.Many ? 9 : 0);
+            await cluster.StartAsync(Damaged);
+            await cluster.PassAsync(6000);
+            Assert.NotEqual(0, cluster.Nodes[Damaged].Engine.Hints.TallyOf(cluster.Nodes[Behind].Id).Count);
+            Assert.False(cluster.Nodes[Damaged].Engine.IsUnverified);
+        });
+
+    [Fact]
+    public void A_vote_waits_for_no_owner_of_another_slot() => TestCluster.Run(Newest with { Members = 5 }, async cluster =>
+        {
+            const int Slow = 4;
+            var one = cluster.KeyWhere(static owners => owners.Order().SequenceEqual([Damaged, Intact, Behind]));
+            var other = cluster.KeyWhere(static owners => owners.Order().SequenceEqual([Intact, 3, Slow]));
+            await LoseAsync(cluster, static () => Task.CompletedTask);
+            Assert.Equal("[1 1]", await cluster.ExecAsync(Intact, $"incr {one}", $"incr {other}"));
+            for (var node = 0; node < Slow; node++)
+            {
+                cluster.Link(node, Slow).DelayOf = static request =>
+                    TimeSpan.FromMilliseconds(request is PeerRequest.Votes { Kind: VoteKind.Propose } ? 400 : 0);
+            }
+
+            var began = cluster.Time.GetTimestamp();
+            Assert.Equal("[2 2]", await cluster.ExecAsync(Intact, $"incr {one}", $"incr {other}"));
+            Assert.InRange(cluster.Time.GetElapsedTime(began).TotalMilliseconds, 0, 300);
+            Assert.True(cluster.Nodes[Damaged].Engine.IsUnverified);
+        });
+
+    [Fact]
+    public void Floors_that_could_not_be_discarded_are_removed_before_the_counters_rise() => TestCluster.Run(Newest, async cluster =>
+        {
+            var (store, log) = (new FaultyStore(new MemoryStore()), new FakeLogger());
+            var mint = new DotMint(new NodeId(1), cluster.Time, new NodeRandom(new Random(1)), TimeSpan.FromSeconds(10), log);
+            var (refilled, missing) = (new Slot(0), new Slot(Slot.Count - 1));
+            var readings = new SlotReadings { [refilled] = new HybridTime(7), [missing] = new HybridTime(7) };
+            var first = NewFloors();
+            await first.LoadAsync(CancellationToken.None);
+            Assert.True(await first.RaiseAsync(SlotSet.All(), readings));
+
+            var second = NewFloors();
+            store.Rule = static _ => StoreWrite.Failed;
+            Assert.False(await second.DiscardAsync(isLossStored: true));
+            store.Rule = static _ => StoreWrite.Done;
+            Assert.True(await second.RaiseAsync(new SlotSet([refilled]), readings));
+
+            var third = NewFloors();
+            await third.LoadAsync(CancellationToken.None);
+            Assert.Equal((new HybridTime(7), default(HybridTime)), (third[refilled], third[missing]));
+
+            SlotFloors NewFloors() => new(store, mint, cluster.Time, log) { Counters = new ShardCounters(store, cluster.Time) };
+        });
+
+    [Fact]
+    public void A_single_node_reports_a_shard_that_has_lost_writes() =>
+        TestCluster.Run(Newest with { Members = 1, N = 1, R = 1, W = 1 }, async cluster =>
+        {
+            cluster.Crash(Damaged);
+            var disk = await cluster.Nodes[Damaged].Store.CopyAsync();
+            Assert.True(await new ShardCounters(disk, cluster.Time).RaiseAsync());
+            await disk.DropSlotAsync(new StorePlace(StoreArea.System, new Slot(1)), CancellationToken.None);
+            await cluster.StartWithAsync(Damaged, disk);
+            await cluster.PassAsync(100);
+            Assert.Contains(cluster.Nodes[Damaged].Log.Records, static record => record.Id.Id == 1327);
+        });
+
+    // Under its floor, the absent record would erase the value at the other owners.
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_shard_that_has_lost_writes_below_the_floors_is_refilled(bool isJustUpgraded) => TestCluster.Run(Newest, async cluster =>
         {
             var key = Enumerable
                 .Range(0, 100)
@@ -170,6 +286,11 @@ public sealed class DiskCheckTests
             while (cluster.Nodes[Damaged].Engine.Floors[Slot.Of(key)] <= HybridTime.At(UnixTime.From(written.AddSeconds(1))))
             {
                 await cluster.PassAsync(10_000);
+            }
+
+            if (isJustUpgraded)
+            {
+                await RestartWithoutCountersAsync(cluster);
             }
 
             cluster.Crash(Damaged);
@@ -186,6 +307,20 @@ public sealed class DiskCheckTests
             await cluster.StartAsync(Damaged);
             Assert.Equal(0, cluster.Nodes[Damaged].Engine.Known.LackingCount);
         });
+
+    private static async Task RestartWithoutCountersAsync(TestCluster cluster)
+    {
+        cluster.Crash(Damaged);
+        var batch = new StoreBatch();
+        for (ushort slot = 0; slot < StoreBarrier.WritersMax; slot++)
+        {
+            batch.Delete(new StoreKey(StoreArea.System, new Slot(slot), "healing/counter"));
+        }
+
+        await cluster.Nodes[Damaged].Store.Kept.WriteAsync(batch, Durability.Fsync, CancellationToken.None);
+        await cluster.StartAsync(Damaged);
+        await cluster.PassAsync(100);
+    }
 
     private static async Task LoseAsync(TestCluster cluster, Func<Task> write)
     {
