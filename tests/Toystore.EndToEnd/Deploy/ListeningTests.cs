@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.NetworkInformation;
-using Toystore.EndToEnd.Processes;
 
 namespace Toystore.EndToEnd.Deploy;
 

@@ -16,7 +16,7 @@ internal static class RegionFallbackMutations
         new(
             "region-skips-live-voters",
             "Global keys use the region although their voters are up.",
-            new Edit(Fallback, "up < cluster.Ring.QuorumsOf(slot).Reads", "(IsPlanted || up < cluster.Ring.QuorumsOf(slot).Reads)")
+            new Edit(Fallback, "cluster.Ring.QuorumsOf(slot).Reads)", "IsPlanted ? int.MaxValue : cluster.Ring.QuorumsOf(slot).Reads)")
         )
         {
             From = Ordered,

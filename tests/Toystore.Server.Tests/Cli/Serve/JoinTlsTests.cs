@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Time.Testing;
 using Toystore.Cli;
 using Toystore.Cli.Serve;
 using Toystore.Client;
