@@ -1,8 +1,8 @@
 namespace Toystore.Commands;
 
 /// <summary>
-/// The versions (<see cref="OpenKey.Version"/>) that a leader has given to <c>WATCH</c> in the last 30 s. A version is a hash that any write
-/// of its key changes. One that is forgotten only costs a needless abort. Safe to call from any thread.
+/// The versions (<see cref="OpenKey.Version"/>) that a leader has given to <c>WATCH</c> in the last 30 s. A version is a hash that any
+/// write of its key changes. One that is forgotten only costs a needless abort. Safe to call from any thread.
 /// </summary>
 internal sealed class WatchedVersions
 {

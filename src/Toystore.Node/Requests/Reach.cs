@@ -18,8 +18,8 @@ internal static class Reach
         || (cluster.IsMember(owner) && parts.Peers.Health(owner) is { IsCountedOn: true, State: not PeerState.Suspect });
 
     /// <summary>
-    /// True if there is evidence that an owner cannot be reached (<see cref="PeerHealth.IsOutOfReach"/>). This node counts as such while its
-    /// own disk is lost.
+    /// True if there is evidence that an owner cannot be reached (<see cref="PeerHealth.IsOutOfReach"/>). This node counts as such while
+    /// its own disk is lost.
     /// </summary>
     public static bool IsOutOfReach(this CoordinationParts parts, ClusterSnapshot cluster, NodeId owner) =>
         owner == cluster.Self ? parts.IsInDoubt() : !cluster.IsMember(owner) || parts.Peers.Health(owner).IsOutOfReach;

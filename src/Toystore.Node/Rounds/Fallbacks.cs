@@ -19,8 +19,8 @@ internal static class Fallbacks
     public static bool MustBeVoted(JobRequest request, Job job) => job.IsOrdered && !request.Batch.IsToFallback;
 
     /// <summary>
-    /// Returns the redirect of a job that cannot be voted on; null if it is refused instead. <paramref name="refusal"/>: the reason; null if
-    /// too few owners could answer a read.
+    /// Returns the redirect of a job that cannot be voted on; null if it is refused instead. <paramref name="refusal"/>: the reason; null
+    /// if too few owners could answer a read.
     /// </summary>
     /// <remarks>An atomic operation never falls back, but gets the redirect if another owner may do better.</remarks>
     public static Redirect? RedirectOf(Job job, WriteOutcome.NotDone? refusal, NodeId self) =>

@@ -8,7 +8,9 @@ internal enum FaultReach
 {
     Anywhere,
 
-    /// <summary>The <see cref="Shape.Victim"/>, and its link to one other node. A bridge cuts its other links. Any node may stall.</summary>
+    /// <summary>
+    /// The <see cref="Shape.Victim"/>, and its link to one other node. A bridge cuts its other links. Any node may stall.
+    /// </summary>
     Victim,
 
     /// <summary>The victim, with at most one fault.</summary>
