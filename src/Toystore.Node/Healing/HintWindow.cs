@@ -32,7 +32,7 @@ internal sealed class HintWindow
     /// Returns the maximum number of hints in the next page. <paramref name="backlog"/>: the hints that are left for an owner that has been
     /// away. The largest page tells the owner that it is far behind (<see cref="Requests.CatchUp"/>).
     /// </summary>
-    public int PageHints(long backlog) => 
+    public int PageHints(long backlog) =>
         IsWide ? HintRoom.WidePageHints
         : backlog >= BacklogMin ? BacklogPageHints
         : HintRoom.SmallPageHints;

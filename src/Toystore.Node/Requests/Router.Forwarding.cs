@@ -41,9 +41,7 @@ internal sealed partial class Router
             var lacksMajority =
                 atomic is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } refused
                 && (!refused.IsTransient || parts.LacksMajority(snapshot, slot));
-            return lacksMajority && MayCount(snapshot, key, options)
-                ? await AddToShareAsync(snapshot, slot, key, options)
-                : atomic;
+            return lacksMajority && MayCount(snapshot, key, options) ? await AddToShareAsync(snapshot, slot, key, options) : atomic;
         }
 
         if (parts.SkipsVoters(snapshot, slot) && MayWriteInRegion(snapshot, slot, options))

@@ -66,7 +66,12 @@ internal sealed record VotingParts(CoordinationParts Coordination, Coordinator C
     /// Returns the refusal for a missed quorum in a slot. Owners that have not answered may only be slow. <paramref name="verdictAt"/>: the
     /// answer of the owner at a position; null if the answers are not known.
     /// </summary>
-    public WriteOutcome.NotDone RefusalOf(ClusterSnapshot cluster, Slot slot, VoteVerdict verdict, Func<int, VoteVerdict?>? verdictAt = null)
+    public WriteOutcome.NotDone RefusalOf(
+        ClusterSnapshot cluster,
+        Slot slot,
+        VoteVerdict verdict,
+        Func<int, VoteVerdict?>? verdictAt = null
+    )
     {
         var refusal = RefusalOf(verdict);
         var lacksOwners = refusal == Refusals.TooFewVoters || (refusal == Refusals.Refilling && verdictAt is not null);

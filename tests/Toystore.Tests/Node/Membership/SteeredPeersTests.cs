@@ -132,6 +132,10 @@ public sealed class SteeredPeersTests
         }
 
         public PeerHealth Health(NodeId node) =>
-            new(State, TimeSpan.Zero, 0, State == PeerState.Up ? null : "It does not listen.") { LastAnswer = LastAnswer, LastHeard = LastHeard };
+            new(State, TimeSpan.Zero, 0, State == PeerState.Up ? null : "It does not listen.")
+            {
+                LastAnswer = LastAnswer,
+                LastHeard = LastHeard,
+            };
     }
 }
