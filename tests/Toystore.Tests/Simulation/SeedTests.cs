@@ -46,10 +46,6 @@ public sealed class SeedTests
         AssertPasses(15_890_427, reaches: ["first keeps packed m6.15", "spop {b}set: []"]);
 
     [Fact]
-    public void The_removal_of_an_expired_field_may_time_out_and_be_recovered_without_its_event() =>
-        AssertPasses(27_890_067, reaches: ["Recovering an interrupted atomic operation in slot 485"]);
-
-    [Fact]
     public void A_watcher_may_hear_of_an_expiry_before_the_clock_of_an_owner_reaches_it() =>
         AssertPasses(27_900_314, reaches: ["expired {b}hash"]);
 

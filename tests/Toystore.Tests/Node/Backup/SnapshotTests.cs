@@ -76,17 +76,28 @@ public sealed class SnapshotTests
             {
                 await FillAsync(world, 50);
                 await world.Cluster.PassAsync(200);
-                foreach (var (from, to) in ((int, int)[])[(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)])
-                {
-                    world.Cluster.Link(from, to).Rule = static request =>
-                        request is Toystore.Node.Peers.Messages.PeerRequest.Votes ? Worlds.Passage.Refuse : Worlds.Passage.Deliver;
-                }
-
-                var backup = await BackUpAsync(world, () => isBusy ? world.Cluster.AskAsync(0, "rpush {t}b y") : Task.CompletedTask);
+                RefuseVotes(world.Cluster);
+                var backup = await BackUpAsync(world, () => isBusy ? PushDespiteRefusalsAsync(world.Cluster) : Task.CompletedTask);
                 Assert.Equal(isBusy ? 1 : 0, DoubtsOf(backup).Count(static doubt => doubt.Contains("snapshot", StringComparison.Ordinal)));
             },
             members: 3
         );
+
+    private static void RefuseVotes(Worlds.TestCluster cluster)
+    {
+        foreach (var (from, to) in ((int, int)[])[(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)])
+        {
+            cluster.Link(from, to).Rule = static request =>
+                request is Toystore.Node.Peers.Messages.PeerRequest.Votes ? Worlds.Passage.Refuse : Worlds.Passage.Deliver;
+        }
+    }
+
+    private static async Task PushDespiteRefusalsAsync(Worlds.TestCluster cluster)
+    {
+        cluster.Heal();
+        await cluster.AskAsync(0, "rpush {t}b y");
+        RefuseVotes(cluster);
+    }
 
     private static IEnumerable<string> DoubtsOf(BackupManifest backup) =>
         backup.Rows.SelectMany(static row => row.Doubts).Select(static doubt => doubt.Reason);

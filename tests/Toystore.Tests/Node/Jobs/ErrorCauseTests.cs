@@ -80,10 +80,17 @@ public sealed class ErrorCauseTests
     [InlineData(Passage.Overload, Passage.Overload, "TRYAGAIN")]
     [InlineData(Passage.Refuse, Passage.Overload, "TRYAGAIN")]
     [InlineData(Passage.Refuse, Passage.Refuse, "CLUSTERDOWN")]
-    [InlineData(Passage.LoseRequest, Passage.LoseRequest, "CLUSTERDOWN")]
-    public void A_read_is_CLUSTERDOWN_only_if_too_few_owners_can_be_reached(Passage toSecond, Passage toThird, string word) =>
+    [InlineData(Passage.LoseRequest, Passage.LoseRequest, "TRYAGAIN")] // a timeout is no evidence
+    [InlineData(Passage.LoseRequest, Passage.LoseRequest, "CLUSTERDOWN", true)]
+    public void A_read_is_CLUSTERDOWN_only_if_too_few_owners_can_be_reached(
+        Passage toSecond,
+        Passage toThird,
+        string word,
+        bool isSilent = false
+    ) =>
         TestCluster.Run(async cluster =>
         {
+            cluster.Link(0, 1).IsSilent = cluster.Link(0, 2).IsSilent = isSilent;
             (cluster.Link(0, 1).Rule, cluster.Link(0, 2).Rule) = (_ => toSecond, _ => toThird);
             Assert.Equal(word, WordOf(Errors.Of(Assert.IsType<ReadOutcome.Unavailable>(await cluster[0].GetAsync("k")))));
         });

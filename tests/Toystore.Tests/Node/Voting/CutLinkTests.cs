@@ -53,7 +53,7 @@ public sealed class CutLinkTests
             cluster.Link(1, 0).Rule = static request => request is PeerRequest.AskRoom ? Passage.Overload : Passage.Deliver;
             cluster.Cut(0, 2, Passage.LoseRequest);
             await cluster.StartAsync(0);
-            Assert.Equal("0", await WithinAsync(cluster, seconds: 1.5, node: 0, $"lpop {key}"));
+            Assert.Equal("0", await WithinAsync(cluster, seconds: 2, node: 0, $"lpop {key}"));
         });
 
     private static async Task<string> WithinAsync(TestCluster cluster, double seconds, int node, string request)

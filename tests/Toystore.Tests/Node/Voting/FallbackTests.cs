@@ -100,6 +100,15 @@ public sealed class FallbackTests
                 var key = cluster.KeyOf(leader, 2, 3);
                 cluster.Cut(0, 2);
                 cluster.Cut(0, 3);
+                foreach (var link in (Link[])[cluster.Link(0, 2), cluster.Link(0, 3)])
+                {
+                    link.Rule = _ =>
+                    {
+                        link.HasRefused = true; // as a real link, whichever request was refused
+                        return Passage.Refuse;
+                    };
+                }
+
                 Assert.Equal("CLUSTERDOWN", await cluster.CallAsync(4, $"mset {key} 1 {other} 1"));
                 cluster.Heal();
                 Assert.Equal("[nil nil]", await cluster.CallAsync(4, $"mget {key} {other}"));

@@ -383,7 +383,7 @@ public sealed class SimulatedNetworkTests
                 for (var i = 0; i < 12; i++)
                 {
                     Assert.IsNotType<PeerReply.HeldDigest>(await n1.AskAsync(2, PeerWorld.Digest('b')));
-                    await world.Loop.PassAsync(Second / 10);
+                    await world.Loop.PassAsync(Second); // calls fail at once when the peer ignores pings
                 }
 
                 world.Network[PeerWorld.Id(1), PeerWorld.Id(2)].IsCut = false;
