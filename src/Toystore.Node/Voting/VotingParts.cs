@@ -75,11 +75,24 @@ internal sealed record VotingParts(CoordinationParts Coordination, Coordinator C
     {
         var refusal = RefusalOf(verdict);
         var lacksOwners = refusal == Refusals.TooFewVoters || (refusal == Refusals.Refilling && verdictAt is not null);
-        return lacksOwners && HasQuorum(cluster, slot, MayBeOnlySlow) ? Refusals.SlowOwners : refusal;
+        if (!lacksOwners)
+        {
+            return refusal;
+        }
 
-        bool MayBeOnlySlow(NodeId owner) =>
-            !Coordination.IsOutOfReach(cluster, owner)
-            && verdictAt?.Invoke(cluster.Ring.AllOwners(slot).IndexOf(owner)) != VoteVerdict.Refilling;
+        // This node may be among the owners that cannot help.
+        var maybeSlow = default(OwnerSet);
+        var owners = cluster.Ring.AllOwners(slot);
+        for (var position = 0; position < owners.Length; position++)
+        {
+            if (!Coordination.IsOutOfReach(cluster, owners[position]) && verdictAt?.Invoke(position) != VoteVerdict.Refilling)
+            {
+                maybeSlow.Add(position);
+            }
+        }
+
+        var promises = OwnersNeeded.Any(cluster.Ring.Owners(slot).Length, PromisesNeeded(cluster, slot));
+        return VotesNeeded(cluster, slot).Missing(maybeSlow) == 0 && promises.Missing(maybeSlow) == 0 ? Refusals.SlowOwners : refusal;
     }
 
     /// <summary>
