@@ -201,7 +201,7 @@ internal sealed class RedisConnection : IAsyncDisposable
         }
         catch (Exception e) when (e is RedisException or RedisCommandException or RedisTimeoutException)
         {
-            // It needs Redis 7.2, and the right to it.
+            // Servers before Redis 7.2 lack the command, and an ACL may forbid it. The keys are read anyway.
         }
     }
 
