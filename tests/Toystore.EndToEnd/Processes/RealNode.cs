@@ -68,18 +68,16 @@ internal sealed class RealNode(string id, NodePlace place, IReadOnlyList<int> po
     public string Text => string.Join($"\n--- {id} is started again ---\n", _runs.Select(run => run.Text));
 
     /// <summary>Starts it; ready some time later.</summary>
-    public void Start()
-    {
-        string[] variables = HasManyProcessors ? [$"{ManyProcessors.Key}={ManyProcessors.Value}", .. Variables] : Variables;
+    public void Start() =>
         _runs.Add(
             RunningProcess.Toystore(
-                variables is [] ? place.Before : [.. place.Before, "env", .. variables],
+                Variables is [] ? place.Before : [.. place.Before, "env", .. Variables],
                 ServeWords(["--data", DataDirectory, .. Flags]),
                 Token,
-                Program
+                Program,
+                HasManyProcessors ? [ManyProcessors] : []
             )
         );
-    }
 
     /// <summary>What starts this node, with these words behind.</summary>
     public string[] ServeWords(params string[] more) =>

@@ -37,10 +37,16 @@ internal sealed class RunningProcess : IAsyncDisposable
     public static RunningProcess Toystore(params string[] words) => Toystore([], words);
 
     /// <summary>The same, as the last words of another command. <paramref name="program"/> is the toystore.dll of another build.</summary>
-    public static RunningProcess Toystore(IReadOnlyList<string> before, string[] words, string? token = null, string? program = null)
+    public static RunningProcess Toystore(
+        IReadOnlyList<string> before,
+        string[] words,
+        string? token = null,
+        string? program = null,
+        params IReadOnlyList<KeyValuePair<string, string>> environment
+    )
     {
         string[] all = [.. before, Dotnet.Host, program ?? Dotnet.ToystoreDll, .. words];
-        return Start(all[0], all[1..], environment: token is null ? [] : [new("TOYSTORE_TOKEN", token)]);
+        return Start(all[0], all[1..], environment: token is null ? environment : [new("TOYSTORE_TOKEN", token), .. environment]);
     }
 
     /// <summary>
