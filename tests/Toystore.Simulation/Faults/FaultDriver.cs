@@ -245,7 +245,7 @@ internal sealed class FaultDriver
 
         Task PauseAsync(TimeSpan pause, TimeSpan thenRuns)
         {
-            node.Life?.PausedUntil = _world.Loop.Now + pause.Ticks;
+            node.Life?.Pause(pause);
             return _world.Loop.PassAsync(pause + thenRuns);
         }
     }

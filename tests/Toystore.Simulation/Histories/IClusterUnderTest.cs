@@ -77,6 +77,9 @@ internal interface IClusterUnderTest
     /// <summary>True if a node takes requests.</summary>
     bool IsUp(int node);
 
+    /// <summary>Returns how long a node's process has been paused between a time and now.</summary>
+    TimeSpan PausedSince(int node, TimeSpan since) => TimeSpan.Zero;
+
     /// <summary>What a node's wall clock says.</summary>
     DateTimeOffset WallClock(int node);
 

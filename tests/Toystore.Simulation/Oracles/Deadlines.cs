@@ -5,7 +5,7 @@ using Toystore.Simulation.Worlds;
 namespace Toystore.Simulation.Oracles;
 
 /// <summary>
-/// Every request ends by its timeout, whatever hangs, even if only as "unknown" or "unavailable". A paused process cannot answer at all.
+/// Every request ends by its timeout, whatever hangs, even if only as "unknown" or "unavailable". The pauses of its own node do not count.
 /// </summary>
 internal sealed class Deadlines(IClusterUnderTest cluster) : IOracle
 {
@@ -29,12 +29,12 @@ internal sealed class Deadlines(IClusterUnderTest cluster) : IOracle
 
     private void Check(Operation operation)
     {
-        if (cluster.HasSlowNodes || TimeOf(operation) is not { } time)
+        if (TimeOf(operation) is not { } time)
         {
             return;
         }
 
-        var waited = TimeSpan.FromTicks(cluster.Loop.Now) - operation.SentAt;
+        var waited = TimeSpan.FromTicks(cluster.Loop.Now) - operation.SentAt - cluster.PausedSince(operation.Node, operation.SentAt);
         if (waited > (time * Slowness) + Slack)
         {
             cluster.Violations.Add(

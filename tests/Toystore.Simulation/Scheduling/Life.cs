@@ -9,6 +9,7 @@ namespace Toystore.Simulation.Scheduling;
 internal sealed class Life(EventLoop loop, string name) : SynchronizationContext
 {
     private readonly LinkedList<Action> _waiting = new();
+    private readonly List<(long From, long Until)> _pauses = [];
 
     /// <summary>The newest cluster level that its program knows.</summary>
     public int Level { get; init; } = ClusterLevel.Newest;
@@ -22,10 +23,17 @@ internal sealed class Life(EventLoop loop, string name) : SynchronizationContext
     public bool IsOver { get; private set; }
 
     /// <summary>The moment (<see cref="EventLoop.Now"/>) until which none of its code runs. Its clocks go on.</summary>
-    public long PausedUntil { get; set; }
+    public long PausedUntil => _pauses is [.., var last] ? last.Until : 0;
 
     /// <summary>Called once, at the end, outside of this life: connections break, disks lose power.</summary>
     public event Action? Ended;
+
+    /// <summary>Keeps its code from running for a while.</summary>
+    public void Pause(TimeSpan duration) => _pauses.Add((loop.Now, loop.Now + duration.Ticks));
+
+    /// <summary>Returns how long it has been paused between a time and now.</summary>
+    public TimeSpan PausedSince(TimeSpan since) =>
+        TimeSpan.FromTicks(_pauses.Sum(pause => Math.Max(0, Math.Min(pause.Until, loop.Now) - Math.Max(pause.From, since.Ticks))));
 
     /// <summary>Kills it.</summary>
     public void End()

@@ -217,6 +217,8 @@ internal sealed class World : IClusterUnderTest
 
     public bool KeepsOtherOwnerUp => Shape.FaultKinds is [FaultKind.CutLogs];
 
+    public TimeSpan PausedSince(int node, TimeSpan since) => Nodes[node].Life?.PausedSince(since) ?? TimeSpan.Zero;
+
     public DateTimeOffset WallClock(int node) =>
         Nodes[node].Engine?.Clock is { } own && (Shape.HasWrongClock || own.State != ClockState.Trusted)
             ? own.GetUtcNow()
