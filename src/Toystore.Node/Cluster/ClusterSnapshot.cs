@@ -128,9 +128,12 @@ internal sealed class ClusterSnapshot
 
     /// <summary>
     /// Returns the epoch that every request about a slot carries: that of the topology in which the slot last changed
-    /// (docs/protocols/moves.md, rule 4).
+    /// (docs/protocols/moves.md, rule 4), or of the one that raised the level if that is later.
     /// </summary>
-    public Epoch EpochOf(Slot slot) => new(Epoch.Lineage, Topology.SinceOf(slot));
+    public Epoch EpochOf(Slot slot) => AtLeastRaised(Epoch with { Number = Topology.SinceOf(slot) });
+
+    /// <summary>Returns an epoch that is no earlier than a given one, and that makes its receiver learn the cluster's level first.</summary>
+    public Epoch AtLeastRaised(Epoch epoch) => new(Epoch.Lineage, Math.Max(epoch.Number, Topology.Level.Since));
 
     /// <summary>
     /// Returns the epoch to send with a value or container that needs a cluster level: that of the topology which raised the cluster to the
