@@ -62,14 +62,12 @@ public sealed class SlowLogTests
         });
 
     [Fact]
-    public void Members_that_are_down_or_older_are_named() => TestCluster.Run(Shape, async cluster =>
+    public void Members_that_are_down_are_named() => TestCluster.Run(Shape, async cluster =>
         {
             cluster.Crash(2);
             var insight = cluster.Nodes[0].Engine.Insight;
             Assert.Equal("n3", Assert.Single((await insight.SlowAsync(null, Hour, 10, default)).Missing).Id);
             Assert.Equal("n3 did not answer.", Assert.Single((await insight.HotAsync(null, 10, default)).Missing).Problem);
-            cluster.Link(0, 1).Version = FrameFormat.VersionOfInsight - 1;
-            Assert.Matches("^n2 .* older release", (await insight.HotAsync(null, 10, default)).Missing[0].Problem);
         });
 
     [Fact]

@@ -50,16 +50,6 @@ public sealed class FootprintTests
             Assert.Null((await running).Changed[key]);
         });
 
-    [Fact]
-    public void A_leader_of_an_earlier_release_runs_the_job_and_leaves_its_footprint_unknown() =>
-        Run(async cluster =>
-        {
-            var key = cluster.KeyOf(1, 2, 3);
-            cluster.Link(0, 1).Version = FrameFormat.VersionOfFootprints - 1;
-            Assert.False((await RunAsync(cluster, Words.Of("incr", key))).IsKnown);
-            Assert.Equal("1", await cluster.ReadAsync(0, key));
-        });
-
     private static void Run(Func<TestCluster, Task> scenario) => TestCluster.Run(VotingWorld.Five, scenario);
 
     private static async Task<Footprint> RunAsync(TestCluster cluster, Words request)

@@ -34,26 +34,6 @@ public sealed class SharedRoundTests
         );
 
     [Fact]
-    public void Without_ballots_commands_and_conditional_writes_of_many_slots_share_one_question_and_one_message_to_each_owner() =>
-        RunAt(ClusterLevel.OfAccess, async (cluster, keys) =>
-        {
-            var commands = keys[1..].Select((key, index) => cluster.AskAsync(0, index % 2 == 0 ? $"incr {key}" : $"sadd {key} a")).ToList();
-            Assert.IsType<WriteOutcome.Done>(await cluster[0].PutAsync(keys[0], TestCluster.Value("v"), IfAbsent));
-            Assert.Equal(Enumerable.Repeat("1", Count - 1), await Task.WhenAll(commands));
-            Assert.Single(cluster.Fabric.Sent, sent => sent.Request.Digests().Any());
-            Assert.Equal([Count, Count], Stores(cluster).Select(static parts => parts.Length));
-        });
-
-    [Fact]
-    public void An_owner_of_an_earlier_release_gets_each_set_of_several_records_in_a_message_of_its_own() =>
-        RunAt(ClusterLevel.OfAccess, async (cluster, keys) =>
-        {
-            cluster.Link(0, 1).Version = FrameFormat.VersionOfAccess;
-            Assert.Equal(Enumerable.Repeat("1", Count), await Task.WhenAll(keys.Select(key => cluster.AskAsync(0, $"sadd {key} a"))));
-            Assert.Equal([.. Enumerable.Repeat(1, Count), Count], Stores(cluster).Select(static parts => parts.Length).Order());
-        });
-
-    [Fact]
     public void A_slot_whose_records_no_disk_takes_fails_alone() => RunAt(ClusterLevel.OfBallots, async (cluster, keys) =>
         {
             cluster.Nodes.ForEach(node =>

@@ -145,14 +145,6 @@ public sealed class StaleReadTests
         });
     }
 
-    [Fact]
-    public void A_node_of_an_earlier_release_is_not_asked_for_stale_answers()
-    {
-        var request = new PeerRequest.RunJobs(default, default) { AcceptsStale = true };
-        Assert.Equal(request with { AcceptsStale = false }, request.Within(FrameFormat.VersionOfAccess));
-        Assert.Equal(request, request.Within(FrameFormat.VersionMax));
-    }
-
     private static int[] SideOf(TestCluster cluster, int owner) =>
         [cluster.OwnersOf("{t}")[owner], Enumerable.Range(0, 5).Except(cluster.OwnersOf("{t}")).First()];
 

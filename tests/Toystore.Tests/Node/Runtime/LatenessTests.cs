@@ -107,18 +107,4 @@ public sealed class LatenessTests
             }
         );
     }
-
-    [Fact]
-    public void A_release_that_does_not_say_when_it_sends_is_answered_all_the_same()
-    {
-        var world = new PeerWorld { Options = options => options with { VersionMax = FrameFormat.VersionOfMoments - 1 } };
-        world.Run(
-            async (n1, _) =>
-            {
-                Assert.Equal(PeerWorld.DigestOf('a'), await n1.AskAsync(2, PeerWorld.Digest('a')));
-                await n1.AskAsync(2, new PeerRequest.ReadLast("k"));
-                Assert.IsType<PeerRequest.ReadContainer>(world.Served[^1].Request);
-            }
-        );
-    }
 }

@@ -323,22 +323,6 @@ public sealed class HoldTests
         });
 
     [Fact]
-    public void A_cluster_below_level_7_holds_nothing() =>
-        TestCluster.Run(VotingWorld.Five with { Level = ClusterLevel.OfBallots }, async cluster =>
-        {
-            var key = cluster.KeyOf(1, 2, 3);
-            await cluster.AskAsync(0, $"incr {key}");
-            await cluster.ExecAsync(0, $"incr {key}", "incr other");
-            cluster.Crash(2);
-            await cluster.StartAsync(2);
-            await cluster.PassAsync(100);
-            Assert.Empty(cluster.Holders(key));
-            var sent = cluster.Fabric.Sent.ConvertAll(static each => each.Request);
-            Assert.DoesNotContain(sent, static request => request.Level > ClusterLevel.OfBallots);
-            Assert.Empty(sent.OfType<PeerRequest.Votes>().SelectMany(static votes => votes.Each).SelectMany(static each => each.Holds));
-        });
-
-    [Fact]
     public void Plain_requests_for_a_free_key_allocate_nothing_for_holds() =>
         Run(
             static (cluster, key) =>

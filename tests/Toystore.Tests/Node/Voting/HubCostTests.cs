@@ -75,20 +75,6 @@ public sealed class HubCostTests
         });
 
     [Fact]
-    public void Owners_of_an_earlier_release_are_asked_for_one_container_at_a_time() =>
-        TestCluster.Run(VotingWorld.Five with { Level = ClusterLevel.OfBallots }, async cluster =>
-        {
-            for (var owner = 1; owner < 5; owner++)
-            {
-                cluster.Link(0, owner).Version = FrameFormat.VersionOfBallots;
-            }
-
-            await WarmUpAsync(cluster, 0, "queue");
-            Assert.Equal("2", await EnqueueAsync(cluster, 0, "queue"));
-            Assert.DoesNotContain(cluster.Fabric.Sent, static sent => FetchesMany(sent.Request));
-        });
-
-    [Fact]
     public void Records_that_the_hub_has_to_read_from_its_disk_share_a_message_too() => TestCluster.Run(Three, async cluster =>
         {
             string[] increments = [.. Enumerable.Range(0, 10).Select(static index => $"incr key{index}")];

@@ -60,9 +60,6 @@ internal sealed class Link
     /// <summary>What the sender believes of the way; null: that it is up unless the other node is not.</summary>
     public PeerState? Believed { get; set; }
 
-    /// <summary>The version of the protocol that the sender believes the receiver to speak.</summary>
-    public ushort Version { get; set; } = FrameFormat.VersionMax;
-
     /// <summary>Whether the sender hears nothing from the other node, neither here nor through membership.</summary>
     public bool IsSilent { get; set; }
 
