@@ -282,7 +282,14 @@ internal sealed class NodeEngine : IAsyncDisposable
     }
 
     /// <summary>Starts to take requests. Neither a disk nor a member that does not answer delays this for long.</summary>
-    public async Task StartAsync(CancellationToken cancellationToken)
+    public Task StartAsync(CancellationToken cancellationToken) =>
+        StartAsync(static () => throw new InvariantException("an engine serves only at the newest level"), cancellationToken);
+
+    /// <summary>
+    /// Starts to take requests, once the cluster is at the newest level. Until <paramref name="awaitRaise"/> ends, the node only greets the
+    /// members, takes part in membership and reports its status, so its old release can still open its disk.
+    /// </summary>
+    public async Task StartAsync(Func<Task> awaitRaise, CancellationToken cancellationToken)
     {
         var state = _seams.Store.State;
         if (state.Writable != StoreWrite.Done)
@@ -293,7 +300,16 @@ internal sealed class NodeEngine : IAsyncDisposable
         _loading = _copies.LoadAsync(_stopping.Token);
         await EndsBeforeAsync(Floors.Loaded, JoinTimeout);
         await _seams.Network.StartAsync(_rollbackGate.Around(_service, _copies.Check), cancellationToken);
-        foreach (var job in Jobs)
+        var isGated = Snapshot.AwaitsRaise;
+        IBackgroundJob[] beforeRaise = isGated ? [_clockMonitor, _healing.Exchanges] : [];
+        if (isGated)
+        {
+            Array.ForEach(beforeRaise, static job => job.Start());
+            await JoinMembersAsync(cancellationToken);
+            await awaitRaise();
+        }
+
+        foreach (var job in Jobs.Except(beforeRaise))
         {
             job.Start();
         }
@@ -302,10 +318,9 @@ internal sealed class NodeEngine : IAsyncDisposable
         Introductions.Open();
         _healing.Delivery.Start(); // a node that may have forgotten something gives nothing to others
         await EndsBeforeAsync(_healing.Delivery.Loaded, JoinTimeout);
-        if (Membership is not null)
+        if (!isGated)
         {
-            await Membership.StartAsync(cancellationToken);
-            await EndsBeforeAsync(Membership.Joined, JoinTimeout); // so that all members know each other once the last of them has started
+            await JoinMembersAsync(cancellationToken);
         }
     }
 
@@ -337,6 +352,15 @@ internal sealed class NodeEngine : IAsyncDisposable
         await _seams.Store.DisposeAsync();
         _basis.Wheel.DisarmIfIdle();
         _stopping.Dispose();
+    }
+
+    private async Task JoinMembersAsync(CancellationToken cancellationToken)
+    {
+        if (Membership is not null)
+        {
+            await Membership.StartAsync(cancellationToken);
+            await EndsBeforeAsync(Membership.Joined, JoinTimeout); // so that all members know each other once the last of them has started
+        }
     }
 
     // A member that refuses only this node's connections stays alive for membership.

@@ -17,10 +17,12 @@ internal sealed class NodeLifetime : IAsyncDisposable
     private readonly ToystoreOptions _options;
     private readonly NodeSeams _seams;
     private readonly NodeGate _gate;
+    private readonly AutomaticRaise _raise;
     private readonly long _started;
     private readonly CancellationTokenSource _stopping = new();
     private volatile NodeEngine? _engine;
     private volatile string? _departure;
+    private volatile bool _hasMetGate;
     private Task _up = Task.CompletedTask;
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _isClosing; // 1 once closing has begun
@@ -45,13 +47,9 @@ internal sealed class NodeLifetime : IAsyncDisposable
         Access = seams.Access is { } access ? new AccessParts(Agreement, access, options, seams) : null;
         _gate = new NodeGate(seams.Network, Agreement, WaitingStatus, Memory) { Access = Access?.Calls };
         _started = seams.Time.GetTimestamp();
-        Changes = new ClusterChanges(
-            Agreement,
-            ClusterTopology,
-            () => _up.IsCompletedSuccessfully ? _engine?.View : null,
-            options.FreeBytesReserve,
-            seams.Time
-        )
+        var level = new LevelChange(Agreement, () => View, seams.Time);
+        _raise = new AutomaticRaise(level, [.. options.UpgradeWithout], seams.Time, seams.Log);
+        Changes = new ClusterChanges(Agreement, ClusterTopology, () => View, options.FreeBytesReserve, seams.Time)
         {
             FindObjectionToLocal = (prefix, cancellationToken) =>
                 _up.IsCompletedSuccessfully ? _engine?.FindObjectionToLocalAsync(prefix, cancellationToken) : null,
@@ -82,6 +80,12 @@ internal sealed class NodeLifetime : IAsyncDisposable
     /// <summary>The engine; null before there is a topology.</summary>
     public NodeEngine? Engine => _engine;
 
+    /// <summary>The status of the cluster; null until the engine takes requests, or waits for the cluster to be raised.</summary>
+    public IClusterView? View => _up.IsCompletedSuccessfully || _hasMetGate ? _engine?.View : null;
+
+    /// <summary>What the node waits for before it serves: a topology, or the raise of its level. Null for neither.</summary>
+    public string? Problem => Agreement.Problem ?? _raise.Problem;
+
     /// <summary>
     /// The reason why the node no longer serves requests: it was removed, has left, or another process is the member with its id. Null if
     /// it is a member, or may become one.
@@ -105,7 +109,6 @@ internal sealed class NodeLifetime : IAsyncDisposable
     /// <summary>Ends the requests under way, and closes everything.</summary>
     public async ValueTask DisposeAsync()
     {
-        _stopping.Cancel();
         if (Interlocked.Exchange(ref _isClosing, 1) == 0)
         {
             await CloseAsync();
@@ -130,6 +133,7 @@ internal sealed class NodeLifetime : IAsyncDisposable
 
     private async Task EndAllAsync()
     {
+        _stopping.Cancel();
         await Agreement.DisposeAsync();
         await (Access?.Watch.DisposeAsync() ?? default);
         try
@@ -141,6 +145,7 @@ internal sealed class NodeLifetime : IAsyncDisposable
             // callers that wait for Up have heard of it
         }
 
+        await _raise.Ended;
         if (Interlocked.Exchange(ref _engine, null) is { } engine)
         {
             await engine.DisposeAsync();
@@ -157,6 +162,10 @@ internal sealed class NodeLifetime : IAsyncDisposable
         if (Agreement.Departure is not { } departure)
         {
             _engine?.Follow(topology);
+            if (_engine is { Snapshot.AwaitsRaise: false })
+            {
+                _raise.NoteRaised();
+            }
         }
         else if (Interlocked.Exchange(ref _isClosing, 1) == 0)
         {
@@ -187,8 +196,14 @@ internal sealed class NodeLifetime : IAsyncDisposable
         Follow(Agreement.Edition!.Topology);
         engine.HeardOf = Agreement.HeardOf;
         engine.Drive(Agreement.ChangeAsync, _options.RemoveAfter);
-        _ = VoteAsync(engine);
-        await engine.StartAsync(_stopping.Token);
+        var mayVote = VoteAsync(engine);
+        await engine.StartAsync(AwaitRaiseAsync, _stopping.Token);
+
+        Task AwaitRaiseAsync()
+        {
+            _hasMetGate = true;
+            return _raise.WaitAsync(topology.Level.Number, mayVote, _stopping.Token);
+        }
     }
 
     // The counts of requests are 0: the node has not served any.

@@ -26,12 +26,8 @@ internal sealed partial class PeerService
         var held = await copies.Replica.ReadAsync(read.Key, cancellationToken);
         return held.Trouble == RecordTrouble.Unreadable
             ? new PeerReply.Failed(HeldContainer.CannotBeRead)
-            : new PeerReply.Held(held.Container, held.Unknowing) { Hold = HoldSince(place, watch) };
+            : new PeerReply.Held(held.Container, held.Unknowing) { Hold = Holds.StateSince(place, watch) };
     }
-
-    // Earlier releases cannot read any other state than free.
-    private HoldState HoldSince(in StoreKey place, HoldWatch watch) =>
-        basis.Cluster.Now.HasOneOrder ? Holds.StateSince(place, watch) : HoldState.Free;
 
     [SkipLocalsInit]
     private PeerReply ReadValue(Key key)
@@ -42,8 +38,8 @@ internal sealed partial class PeerService
         var watch = Holds.Watch(place.Slot);
         return !copies.Replica.TryReadLastValue(place, now, record, out var value, out var digest)
                 ? new PeerReply.Failed("the key has to be read in another way")
-            : value is { } range ? new PeerReply.HeldValue(digest, record[range].ToArray()) { Hold = HoldSince(place, watch) }
-            : new PeerReply.HeldValue(digest, null) { Hold = HoldSince(place, watch) };
+            : value is { } range ? new PeerReply.HeldValue(digest, record[range].ToArray()) { Hold = Holds.StateSince(place, watch) }
+            : new PeerReply.HeldValue(digest, null) { Hold = Holds.StateSince(place, watch) };
     }
 
     // Answers a question for the digest or the last write.
@@ -86,7 +82,7 @@ internal sealed partial class PeerService
                 Digest = digest,
                 Mark = copies.Marks.Mark,
             },
-            _ => new PeerReply.HeldDigest(digest, unknowing) { Hold = HoldSince(question.Place, question.Watch) },
+            _ => new PeerReply.HeldDigest(digest, unknowing) { Hold = Holds.StateSince(question.Place, question.Watch) },
         };
 
     private async ValueTask<PeerReply> ReadKeptAsync(PeerRequest.ReadKept read, CancellationToken cancellationToken) =>

@@ -6,10 +6,7 @@ namespace Toystore.Node;
 /// <summary>Answers the questions of operators about the cluster, and takes their orders.</summary>
 public sealed partial class ToystoreNode
 {
-    private IClusterView View =>
-        Node is { Up.IsCompletedSuccessfully: true, Engine: { } engine }
-            ? engine.View
-            : new WaitingView(Node, Problem ?? "The node is starting.");
+    private IClusterView View => Node.View ?? new WaitingView(Node, Problem ?? "The node is starting.");
 
     private IClusterInspection Inspection =>
         Node is { Up.IsCompletedSuccessfully: true, Engine: { } engine }

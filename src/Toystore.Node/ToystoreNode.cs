@@ -110,7 +110,7 @@ public sealed partial class ToystoreNode
                         ? "The node is about to stop. It still serves requests, but clients should use another node."
                         : DiskProblem,
                     { IsFaulted: true } up => $"The node could not start: {up.Exception!.InnerException!.Message}",
-                    _ => node.Agreement.Problem ?? "The node is starting.",
+                    _ => node.Problem ?? "The node is starting.",
                 };
 
     /// <inheritdoc/>
@@ -345,7 +345,7 @@ public sealed partial class ToystoreNode
                 await node.Up;
                 await Task.Yield(); // the caller may dispose of the node, which waits for its own tasks: so the caller must not continue within one of them
             }
-            else if (node.Agreement.Problem is { } problem)
+            else if (node.Problem is { } problem)
             {
                 Log.Waits(_logger, setup.Self, setup.Topology.ClusterId, setup.Member.PeerEndpoint, problem);
             }

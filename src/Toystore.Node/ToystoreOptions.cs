@@ -199,8 +199,8 @@ public sealed class ToystoreOptions
     internal PeerTlsMode? PeerTlsInUse => string.IsNullOrEmpty(PeerCertificate) ? null : PeerTls ?? PeerTlsMode.Require;
 
     /// <summary>
-    /// The path of a file with Base64 of 32 bytes: the key that encrypts the gossip keys and the topology in the store, from
-    /// cluster level 5 on. The node does not start without it afterwards. Default: null, and they are stored unencrypted.
+    /// The path of a file with Base64 of 32 bytes: the key that encrypts the gossip keys and the topology in the store.
+    /// The node does not start without it afterwards. Default: null, and they are stored unencrypted.
     /// </summary>
     public string? DiskKey { get; set; }
 
@@ -209,6 +209,12 @@ public sealed class ToystoreOptions
     /// no new one. Default: null.
     /// </summary>
     public string? OldDiskKey { get; set; }
+
+    /// <summary>
+    /// The ids of members that an upgrade does not wait for, because they are gone. A cluster of an earlier release serves again once all
+    /// its other members run, and these are a majority. Default: none.
+    /// </summary>
+    public IList<string> UpgradeWithout { get; set; } = [];
 
     /// <summary>
     /// The kind of network between the members, which decides how soon a member that does not answer is declared dead. Default

@@ -67,6 +67,11 @@ internal sealed class ClusterAccess(
             return new UserChangeReport(false, agreement.Departure ?? agreement.Problem ?? "The node is starting.", []);
         }
 
+        if (agreement.RefusalBeforeRaise is { } tooEarly)
+        {
+            return new UserChangeReport(false, tooEarly, []);
+        }
+
         ReadyOrder ready;
         AccessSection planned;
         try

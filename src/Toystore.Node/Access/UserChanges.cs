@@ -28,17 +28,11 @@ internal sealed class UserChanges(TopologyAgreement agreement, TimeProvider time
     /// <exception cref="RuleException">The order is invalid, or is refused.</exception>
     public static AccessSection Apply(Topology topology, AccessSection access, ReadyOrder order)
     {
-        RequireLevel(topology, ClusterLevel.OfAccess, "users");
         var next = access;
         foreach (var change in order.Changes)
         {
             RequirePresence(next, change, order);
             next = change.Rules is null ? next.Remove(change.Name, change.Role) : Set(next, change, order);
-        }
-
-        if (next.LimitsDatabases)
-        {
-            RequireLevel(topology, ClusterLevel.OfDatabaseRights, "rules about databases");
         }
 
         if (order.NeedsKey(access.Key) || (access.Key is null && next != access))
@@ -92,16 +86,6 @@ internal sealed class UserChanges(TopologyAgreement agreement, TimeProvider time
 
         _ = WorkAsync();
         return waiting.Task;
-    }
-
-    private static void RequireLevel(Topology topology, int level, string feature)
-    {
-        if (topology.Level.Number < level)
-        {
-            throw new RuleException(
-                $"The cluster is at level {topology.Level.Number}, and {feature} need level {level}: finish its upgrade with `toystore cluster upgrade --finish`."
-            );
-        }
     }
 
     private static void RequirePresence(AccessSection access, UserChange change, ReadyOrder order)

@@ -63,11 +63,6 @@ internal sealed class ClusterBackup(CoordinationParts parts, Coordinator coordin
             );
         }
 
-        if (!commands.HasHub)
-        {
-            throw new BackupException("This node has not learned yet that the cluster has snapshots.") { IsTransient = true };
-        }
-
         var (asked, empty) = (order.Snapshots, Array.Empty<int>());
         if (order.Step == SnapshotStep.Begin)
         {
@@ -164,13 +159,6 @@ internal sealed class ClusterBackup(CoordinationParts parts, Coordinator coordin
 
     private void RequireReady()
     {
-        if (parts.Cluster.Now.Topology.Level.Number is < ClusterLevel.OfAccess and var level)
-        {
-            throw new BackupException(
-                $"The cluster is at level {level}, and backups need level {ClusterLevel.OfAccess}: finish its upgrade with `toystore cluster upgrade --finish`."
-            );
-        }
-
         if (parts.Doubt is { } doubt)
         {
             throw new BackupException(doubt) { IsTransient = true };

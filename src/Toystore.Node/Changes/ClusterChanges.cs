@@ -46,6 +46,11 @@ internal sealed class ClusterChanges(
             return await _level.OrderAsync(order, last, cancellationToken);
         }
 
+        if (agreement.RefusalBeforeRaise is { } tooEarly)
+        {
+            return Refused(tooEarly);
+        }
+
         if (changes.Any(change => change.What is "set" or "cache" or "uncache"))
         {
             return await _setting.OrderAsync(order, last, cancellationToken);

@@ -6,7 +6,7 @@ using Toystore.Core.Placement;
 namespace Toystore.Node.Changes;
 
 /// <summary>
-/// Raises the cluster's level for an operator, once all members know the new level. There is no way back: before a member stores anything
+/// Raises the cluster's level, once all members know the new level. There is no way back: before a member stores anything
 /// in a format of the new level, it marks its disk, so that an older release refuses the disk.
 /// </summary>
 /// <remarks>
@@ -18,7 +18,7 @@ namespace Toystore.Node.Changes;
 /// <param name="time">The clock.</param>
 internal sealed class LevelChange(TopologyAgreement agreement, Func<IClusterView?> view, TimeProvider time)
 {
-    private readonly OperatorDecisions _decisions = new(agreement, time);
+    private readonly OperatorDecisions _decisions = new(agreement, time) { ChangesLevel = true };
 
     /// <summary>Carries out an order to change the level, or plans it.</summary>
     public async ValueTask<ChangeReport> OrderAsync(ChangeOrder order, Topology last, CancellationToken cancellationToken)
@@ -49,49 +49,87 @@ internal sealed class LevelChange(TopologyAgreement agreement, Func<IClusterView
             return Report(false, $"This release of Toystore knows levels up to {ClusterLevel.Newest}. Upgrade the nodes first.");
         }
 
+        wanted = ClusterLevel.Newest; // this release would serve at no level in between
         if (view() is not { } cluster || await cluster.StatusAsync(cancellationToken) is not { } status)
         {
             return Report(false, "The node is starting. Use another node, or try again in a moment.");
         }
 
-        var unready = status.Members.Where(member => member.Node is not { } node || node.Level < wanted).ToList();
-        var missing = unready.Where(member => order.Without?.Contains(member.Id) != true).ToList();
-        if (missing.Count > 0)
+        if (ObjectionTo(status, order.Without ?? []) is { } objection)
         {
-            return Report(false, Objection(missing, wanted));
-        }
-
-        var deciders = Array.ConvertAll(agreement.Newest?.Acceptors.ToArray() ?? [], name => name.Node.ToString());
-        var absent = deciders.Intersect(unready.Select(member => member.Id)).ToList();
-        if (deciders.Length - absent.Count < Instance.Majority(deciders.Length))
-        {
-            return Report(
-                false,
-                $"{string.Join(", ", deciders)} decide on the topology, and a majority of them must support level {wanted}. Start or upgrade one of {string.Join(", ", absent)} first."
-            );
+            return Report(false, objection);
         }
 
         var brings = ClusterLevel.Brings(now, wanted);
         return order.PlanOnly
             ? Report(
                 true,
-                $"The cluster can go from level {now} to {wanted}. {brings} After that no node can go back to a release before this one. Nothing has been changed yet."
+                $"The cluster can go from level {now} to {wanted}. {brings} After that no node can go back to a release before 0.7.0. Nothing has been changed yet."
             )
             : await RaiseAsync(now, wanted, brings, cancellationToken);
 
         ChangeReport Report(bool isDone, string summary) => new(isDone, summary, last.Epoch.ToString(), order.Changes, null);
     }
 
-    private async ValueTask<ChangeReport> RaiseAsync(int now, int wanted, string brings, CancellationToken cancellationToken)
+    /// <summary>Proposes the newest level, if the members are ready. Returns the reason why it was not raised; null if it was.</summary>
+    /// <param name="without">The members that need not be ready.</param>
+    /// <param name="cancellationToken">Cancelled when the node stops.</param>
+    public async Task<string?> TryRaiseAsync(IReadOnlyList<string> without, CancellationToken cancellationToken)
     {
-        var outcome = await _decisions.DecideAsync(
-            $"The cluster is at level {wanted}. {brings}",
+        var status = await view()!.StatusAsync(cancellationToken);
+        if (status.Upgrade is null)
+        {
+            return null;
+        }
+
+        if (ObjectionTo(status, without) is { } objection)
+        {
+            return objection;
+        }
+
+        return await ProposeAsync(status.Level, ClusterLevel.Newest, cancellationToken) switch
+        {
+            { Problem: null } => null,
+            { Problem: var problem } => $"{PendingRaise.Opening(status.Level)} {problem}",
+            null => $"{PendingRaise.Opening(status.Level)} The acceptors have not agreed on the raise yet: see `toystore topology show`.",
+        };
+    }
+
+    // Returns null if every member supports the newest level or is left out, and a majority of the acceptors support it.
+    private string? ObjectionTo(ClusterStatus status, IReadOnlyList<string> without)
+    {
+        if (status.Upgrade is not { } upgrade)
+        {
+            return null;
+        }
+
+        var opening = PendingRaise.Opening(status.Level);
+        var unready = upgrade.Outdated.Concat(upgrade.Away).ToList();
+        if (unready.Except(without).Any())
+        {
+            return $"{opening} {PendingRaise.NextStep(upgrade.Outdated, upgrade.Away)}";
+        }
+
+        var acceptors = Array.ConvertAll(agreement.Newest?.Acceptors.ToArray() ?? [], name => name.Node.ToString());
+        var absent = acceptors.Intersect(unready).ToList();
+        return acceptors.Length - absent.Count >= Instance.Majority(acceptors.Length)
+            ? null
+            : $"{opening} {string.Join(", ", acceptors)} decide on the topology, and a majority of them must support that level. Start or upgrade one of {string.Join(", ", absent)} first. If they are gone for good, see `toystore topology force`.";
+    }
+
+    private ValueTask<TopologyOutcome?> ProposeAsync(int now, int wanted, CancellationToken cancellationToken) =>
+        _decisions.DecideAsync(
+            $"The cluster is at level {wanted}. {ClusterLevel.Brings(now, wanted)}",
             edition =>
                 edition.Topology.Level.Number >= wanted
                     ? TopologyVerdict.Settled.Instance
                     : new TopologyVerdict.Next(edition.Topology.RaisedTo(wanted)),
             cancellationToken
         );
+
+    private async ValueTask<ChangeReport> RaiseAsync(int now, int wanted, string brings, CancellationToken cancellationToken)
+    {
+        var outcome = await ProposeAsync(now, wanted, cancellationToken);
         if (outcome is null)
         {
             var stayed = await StayAsync(now, cancellationToken);
@@ -113,7 +151,7 @@ internal sealed class LevelChange(TopologyAgreement agreement, Func<IClusterView
         }
 
         await _decisions.SpreadAsync(outcome.Newest!.Topology.Epoch, cancellationToken);
-        return Report(true, $"The cluster is at level {wanted}. {brings} No node can go back to a release before this one.", wanted);
+        return Report(true, $"The cluster is at level {wanted}. {brings} No node can go back to a release before 0.7.0.", wanted);
     }
 
     // Makes certain that no raise proposed earlier can still come through. Each order decides on a topology of its own: there may have been
@@ -137,7 +175,11 @@ internal sealed class LevelChange(TopologyAgreement agreement, Func<IClusterView
         return level > now
                 ? Report(false, $"The cluster is at level {level}. No node can go back to a release that does not know it.", level.Value)
             : outcome is { Problem: null }
-                ? Report(true, $"The cluster stays at level {now}: every node can still go back to the release before.", now)
+                ? Report(
+                    true,
+                    $"The cluster stays at level {now}, and every node can still go back to its old release. Nodes of this release raise the level as soon as all members answer.",
+                    now
+                )
             : Report(
                 false,
                 $"{outcome?.Problem} The level may still be raised. Do not start an older release on any node until `toystore cluster upgrade --cancel` or `--finish` has succeeded. `toystore topology show` lists the acceptors that are down.".Trim(),
@@ -147,24 +189,4 @@ internal sealed class LevelChange(TopologyAgreement agreement, Func<IClusterView
 
     private ChangeReport Report(bool isDone, string summary, int level) =>
         new(isDone, summary, agreement.Epoch.ToString(), [new ClusterChange("level") { Level = level }], null);
-
-    private static string Objection(List<MemberStatus> missing, int wanted)
-    {
-        var (away, outdated) = (
-            Names(missing.Where(member => member.Node is null)),
-            Names(missing.Where(member => member.Node is not null))
-        );
-        return string.Join(
-            " ",
-            new[]
-            {
-                outdated is null ? null : $"{outdated}: an older release, which does not support level {wanted}. Upgrade there first.",
-                away is null ? null : $"{away}: no answer, so the release is unknown. Start the nodes that you can.",
-                $"To upgrade a node later, leave it out: --without {string.Join(" --without ", missing.Select(member => member.Id))}. It is excluded from the cluster until then.",
-            }.Where(sentence => sentence is not null)
-        );
-
-        static string? Names(IEnumerable<MemberStatus> members) =>
-            string.Join(", ", members.Select(member => member.Id)) is { Length: > 0 } names ? names : null;
-    }
 }

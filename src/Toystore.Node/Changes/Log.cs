@@ -8,6 +8,16 @@ namespace Toystore.Node.Changes;
 /// <summary>The log messages of this folder.</summary>
 internal static partial class Log
 {
+    [LoggerMessage(13, LogLevel.Warning, "This node serves no requests yet. {Problem}")]
+    public static partial void WaitsForRaise(this ILogger logger, string problem);
+
+    [LoggerMessage(
+        14,
+        LogLevel.Information,
+        "The cluster was raised from level {From} to {To}. It cannot go back to a release before 0.7.0"
+    )]
+    public static partial void Raised(this ILogger logger, int from, int to);
+
     [LoggerMessage(1500, LogLevel.Information, "The topology is now {Epoch}: {What}")]
     public static partial void Learned(this ILogger logger, Epoch epoch, string what);
 

@@ -16,6 +16,9 @@ internal sealed class OperatorDecisions(TopologyAgreement agreement, TimeProvide
 
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>True if the changes are those of the level, the only ones that a cluster below the newest level takes.</summary>
+    public bool ChangesLevel { get; init; }
+
     /// <summary>Proposes a change. Returns null if its outcome is unknown.</summary>
     public async ValueTask<TopologyOutcome?> DecideAsync(
         string what,
@@ -27,7 +30,9 @@ internal sealed class OperatorDecisions(TopologyAgreement agreement, TimeProvide
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
         try
         {
-            return await agreement.ChangeAsync(what, change, either.Token);
+            return ChangesLevel
+                ? await agreement.ChangeAtAnyLevelAsync(what, change, either.Token)
+                : await agreement.ChangeAsync(what, change, either.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

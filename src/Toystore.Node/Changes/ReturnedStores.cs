@@ -57,7 +57,7 @@ internal sealed class ReturnedStores(
                 asked.Add(
                     owner == now.Self
                         ? OfferHereAsync(key, container, now.Topology.SinceOf(slot))
-                        : OfferToAsync(owner, now.EpochOf(slot, container.Level), key, container, cancellationToken)
+                        : OfferToAsync(owner, now.EpochOf(slot), key, container, cancellationToken)
                 );
             }
         }

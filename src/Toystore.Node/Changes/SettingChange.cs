@@ -24,15 +24,6 @@ internal sealed class SettingChange(TopologyAgreement agreement, OperatorDecisio
             return Report(isDone: false, ((Invalid)wish).Problem);
         }
 
-        if (last.Level.Number < ClusterLevel.OfOneOrder)
-        {
-            return Report(
-                isDone: false,
-                $"{edit.Subject} needs level {ClusterLevel.OfOneOrder}, and the cluster is at level {last.Level.Number}. "
-                    + "Run `toystore cluster upgrade --finish` first."
-            );
-        }
-
         if (order.PlanOnly)
         {
             return Change(last) is TopologyVerdict.Refuse(var reason)

@@ -11,12 +11,28 @@ internal sealed partial class TopologyAgreement
     // The number of members of each region, besides the acceptors, that are asked for their disks at most.
     private const int CandidatesMax = 16;
 
+    /// <summary>The reason why the cluster takes no change but that of its level; null once it has been raised.</summary>
+    public string? RefusalBeforeRaise =>
+        Edition?.Topology.Level.Number is < ClusterLevel.Newest and int level
+            ? $"{PendingRaise.Opening(level)} Nothing else can be changed until it is raised: see `toystore cluster upgrade`."
+            : null;
+
     /// <summary>
     /// Makes a change; ends when the change is final, or cannot be made. <paramref name="what"/>: a description of the change for the
     /// history. After a cancellation the outcome is unknown: the proposal may still be chosen.
     /// </summary>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
-    public async Task<TopologyOutcome> ChangeAsync(string what, Func<Edition, TopologyVerdict> change, CancellationToken cancellationToken)
+    public Task<TopologyOutcome> ChangeAsync(string what, Func<Edition, TopologyVerdict> change, CancellationToken cancellationToken) =>
+        RefusalBeforeRaise is { } refusal
+            ? Task.FromResult(new TopologyOutcome(Edition, refusal))
+            : ChangeAtAnyLevelAsync(what, change, cancellationToken);
+
+    /// <summary>Makes a change as <see cref="ChangeAsync"/> does, even while the cluster waits for its raise.</summary>
+    public async Task<TopologyOutcome> ChangeAtAnyLevelAsync(
+        string what,
+        Func<Edition, TopologyVerdict> change,
+        CancellationToken cancellationToken
+    )
     {
         if (_current is null || Acceptor.MustRead || _idConflict is not null)
         {

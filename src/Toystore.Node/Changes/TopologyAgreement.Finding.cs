@@ -2,7 +2,6 @@ using Toystore.Core;
 using Toystore.Core.Agreement;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
-using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Changes;
 
@@ -155,31 +154,15 @@ internal sealed partial class TopologyAgreement
                 _setup.Self,
                 _time.GetUtcNow(),
                 $"The cluster was founded by {string.Join(", ", seeds.Nodes.ToArray())}.",
-                LevelFor(seeds)
+                _setup.LevelToFound
             );
-            if (edition.Topology.Level.Number >= ClusterLevel.OfOneOrder && _setup.SettingsToFound != default)
+            if (edition.Topology.Level.Number == ClusterLevel.Newest && _setup.SettingsToFound != default)
             {
                 edition = edition with { Topology = edition.Topology.With(_setup.SettingsToFound) };
             }
 
             return Decree.First(seeds, topology.Epoch.Lineage, ChooseAcceptors([], topology, disks), edition.Encode());
         }
-    }
-
-    // A seed of an older release could not read the first topology of a later level. A seed that is away is assumed to run this release. A
-    // seed that cannot read the policies or regions does not count: it has other options.
-    private int LevelFor(SeedList seeds)
-    {
-        var level = _setup.LevelToFound;
-        while (level > Math.Max(_setup.Topology.Policies.Level, _setup.Topology.Level.Number) && seeds.Nodes.ToArray().Any(IsOlder))
-        {
-            level--;
-        }
-
-        return level;
-
-        bool IsOlder(NodeId seed) =>
-            _network.Peers.Health(seed).Version is > 0 and var version && version < FrameFormat.VersionMinOf(level);
     }
 
     private async Task ReadAsync()

@@ -123,7 +123,7 @@ internal sealed partial class TopologyAgreement
             _setup.Joins
             || options.Fingerprint == edition.Options
             || !CanAdopt(options, edition.Topology)
-            || IsTooEarly(options, edition.Topology)
+            || RefusalBeforeRaise is not null
             || edition.Topology.Members[0].Id != _setup.Self
             || !_underway.IsCompleted
         )
@@ -164,9 +164,6 @@ internal sealed partial class TopologyAgreement
 
     private static bool CanAdopt(Topology options, Topology inForce) =>
         PlacementComparison.AreAlike(options, inForce) && !options.Policies.ConflictsWith(inForce.Regions).Any();
-
-    // Older releases could not read a topology with these policies.
-    private static bool IsTooEarly(Topology options, Topology inForce) => options.Policies.Level > inForce.Level.Number;
 
     // True if the epoch is that of a later decree, as far as this node can tell.
     private bool IsNews(Epoch epoch) => epoch != default && (_current is not { } current || IsEarlier(current.Decree.Epoch, epoch));

@@ -53,7 +53,7 @@ internal sealed partial class TopologyAgreement
             return _timing.BetweenGossips;
         }
 
-        // Not left to the members, because those of an older release cannot read a request with a region.
+        // The members would refuse too, but this needs none of them to be up.
         if (_setup.Member.Region is { } region && edition.Topology.Regions.Find(region) is null)
         {
             Say($"{_setup.Self} cannot join the cluster. {RegionProblems.Unknown(edition.Topology.Regions, region)}");

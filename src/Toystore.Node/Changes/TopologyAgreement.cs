@@ -344,16 +344,7 @@ internal sealed partial class TopologyAgreement : IAsyncDisposable
             : OptionsDifference.Of(options, edition.Topology);
         if (differences.Count > 0)
         {
-            var isTooEarly = !_setup.Joins && IsTooEarly(options, edition.Topology);
-            _logger.OptionsDiffer(
-                _current.Decree.Epoch,
-                string.Join(" ", differences)
-                    + (
-                        isTooEarly
-                            ? " The policies `replace` and `counters` come into force once the cluster's upgrade is finished: `toystore cluster upgrade --finish`."
-                            : ""
-                    )
-            );
+            _logger.OptionsDiffer(_current.Decree.Epoch, string.Join(" ", differences));
         }
     }
 

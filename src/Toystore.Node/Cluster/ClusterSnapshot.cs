@@ -146,6 +146,9 @@ internal sealed class ClusterSnapshot
     public Epoch EpochFor(Epoch epoch, int level) =>
         new(Epoch.Lineage, level == ClusterLevel.First ? epoch.Number : Math.Max(epoch.Number, Topology.Level.Since));
 
+    /// <summary>True while the cluster is at an old level. The node then serves nothing (docs/protocols/levels.md).</summary>
+    public bool AwaitsRaise => Topology.Level.Number < ClusterLevel.Newest;
+
     /// <summary>True if atomic operations are voted on.</summary>
     public bool HasBallots => Topology.Level.Number >= ClusterLevel.OfBallots;
 
@@ -153,7 +156,7 @@ internal sealed class ClusterSnapshot
     public bool HasOneOrder => Topology.Level.Number >= ClusterLevel.OfOneOrder;
 
     /// <summary>True if plain requests in this view respect the holds of rounds. Only voters have holds.</summary>
-    public bool UsesHolds => HasOneOrder && View == OwnerView.Voters;
+    public bool UsesHolds => View == OwnerView.Voters;
 
     /// <summary>True if commands of several keys are atomic, and a connection's commands ordered, across slots.</summary>
     public bool OrdersAllSlots => Topology.Settings.Order == CommandOrder.All;

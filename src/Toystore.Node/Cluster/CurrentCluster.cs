@@ -37,12 +37,6 @@ internal sealed class CurrentCluster(ClusterSnapshot first)
     /// </summary>
     public ulong SinceUnder(ClusterSnapshot begun, Slot slot) => ReferenceEquals(_now, begun.Voters) ? 0 : begun.Topology.SinceOf(slot);
 
-    /// <summary>
-    /// True if this node may store a container of a level: the cluster already uses its form, as far as this node knows. An older release
-    /// could not read a newer form from this disk.
-    /// </summary>
-    public bool Takes(int level) => level <= _now.Topology.Level.Number;
-
     /// <summary>Returns the task that a read of this slot has to wait for; null if the read may go to the store at once.</summary>
     public Task? SettlingOf(Slot slot) =>
         _unsettled is { } unsettled && _now.Topology.SinceOf(slot) > unsettled.After ? unsettled.Over.Task : null;

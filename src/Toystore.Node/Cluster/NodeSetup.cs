@@ -32,10 +32,10 @@ internal sealed record NodeSetup(NodeId Self, Topology Topology)
     public SeedList? Seeds =>
         Joins ? null : new(Array.ConvertAll(Topology.Members.ToArray(), member => member.Id), BitConverter.GetBytes(Topology.Fingerprint));
 
-    /// <summary>The level at which a cluster is founded, unless a seed runs a release that does not know it.</summary>
+    /// <summary>The level at which a cluster is founded. Only tests lower it, to get a cluster that has to be raised.</summary>
     public int LevelToFound { get; init; } = ClusterLevel.Newest;
 
-    /// <summary>The settings with which a cluster is founded, if its level has any.</summary>
+    /// <summary>The settings with which a cluster is founded.</summary>
     public ClusterSettings SettingsToFound { get; init; }
 
     /// <summary>The timing options of membership (SWIM).</summary>

@@ -187,7 +187,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
     // count as arrivals until they can be written back (collections.md, rule 11).
     private async Task WithholdAsync(ClusterSnapshot cluster, CachedCollection cached, CollectionHead head, int needed)
     {
-        if (cached.Refused is not { Count: <= WithheldMax } refused || !cluster.HasOneOrder || head.ConfirmedDigest == cached.Digest)
+        if (cached.Refused is not { Count: <= WithheldMax } refused || head.ConfirmedDigest == cached.Digest)
         {
             return;
         }
@@ -233,13 +233,13 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
     // A busy queue has far more tombstones than items, so they are listed only if a fallback may have removed something.
     private async Task<bool> CompareAsync(ClusterSnapshot cluster, CachedCollection cached, CollectionHead head, int needed)
     {
-        var listsRemovals = cluster.HasOneOrder && head.ConfirmedDigest is null;
+        var listsRemovals = head.ConfirmedDigest is null;
         if (!await CompareOnceAsync(cluster, cached, needed, listsRemovals))
         {
             return false;
         }
 
-        var mayLackRemovals = cluster.HasOneOrder && !listsRemovals && head.Digest != cached.Digest;
+        var mayLackRemovals = !listsRemovals && head.Digest != cached.Digest;
         if (mayLackRemovals && !await CompareOnceAsync(cluster, cached, needed, listsRemovals: true))
         {
             return false;
@@ -299,7 +299,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         int needed
     )
     {
-        var epoch = cluster.EpochOf(Slot.Of(request.Key), request.Level);
+        var epoch = cluster.EpochOf(Slot.Of(request.Key));
         var late = Deadline.After(TimeoutsForPage * parts.Limits.Timeout, parts.Time);
         var calls = owners.ConvertAll(CallAsync);
         var all = Task.WhenAll(calls);

@@ -79,7 +79,7 @@ internal sealed class CollectionTidier(
             {
                 await Task.Delay(BetweenLooks, parts.Time, _stopping.Token);
                 _pausedAt = parts.Time.GetTimestamp();
-                if (floors.IsLoaded && parts.Cluster.Now.Topology.Level.Number >= ClusterLevel.OfCollections)
+                if (floors.IsLoaded)
                 {
                     await replaced.RemoveAsync(_stopping.Token);
                     await LookAsync();

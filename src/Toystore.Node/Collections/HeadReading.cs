@@ -6,7 +6,7 @@ namespace Toystore.Node.Collections;
 /// <param name="Head">The head.</param>
 /// <param name="Record">The digest of the head's record.</param>
 /// <param name="HasQuorum">True if a strict quorum has given the head, so that other owners can be asked.</param>
-/// <param name="Lead">The round's ballot; null if it has none, has no quorum, or runs below level 7.</param>
+/// <param name="Lead">The round's ballot; null if it has none, or has no quorum.</param>
 internal readonly record struct HeadReading(CollectionHead Head, ulong Record, bool HasQuorum, SlotLead? Lead)
 {
     /// <summary>True if the owners have to be compared, even if a copy adds up to the head's digest (collections.md, rule 8).</summary>

@@ -24,7 +24,7 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
     public LocalWrite Merge(StoreKey place, Container held, Container incoming, in Arrival arrival)
     {
         mint.Observe(incoming);
-        if (Admit(place, held, incoming, incoming.Level, arrival) is var refusal and not CopyRefusal.None)
+        if (Admit(place, held, incoming, arrival) is var refusal and not CopyRefusal.None)
         {
             return Refused(refusal);
         }
@@ -41,8 +41,7 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
         var arrival = new Arrival(IsForeign: true, incoming.Dot, Stamp: 0) { Since = SinceUnder(begun, place) };
         var theirs = incoming.View;
         mint.Observe(theirs, now);
-        var level = incoming.Kind == ValueKind.Collection ? ClusterLevel.OfPackedCollections : ClusterLevel.First;
-        return Admit(place, held.View, theirs, level, arrival) == CopyRefusal.None && held.TryMerge(incoming);
+        return Admit(place, held.View, theirs, arrival) == CopyRefusal.None && held.TryMerge(incoming);
     }
 
     /// <summary>
@@ -127,9 +126,9 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
     }
 
     // The rules for every container that arrives.
-    private CopyRefusal Admit(in StoreKey place, in VersionView held, in VersionView incoming, int level, in Arrival arrival)
+    private CopyRefusal Admit(in StoreKey place, in VersionView held, in VersionView incoming, in Arrival arrival)
     {
-        if (Cluster?.Takes(level) == false || !IsCurrent(place, arrival.Since))
+        if (!IsCurrent(place, arrival.Since))
         {
             return CopyRefusal.Overtaken;
         }

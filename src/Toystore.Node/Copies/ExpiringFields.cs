@@ -13,7 +13,7 @@ internal static class ExpiringFields
     /// <summary>The content type of an element whose value ends with its expiry.</summary>
     public const string ContentType = "x";
 
-    /// <summary>The format of a head that expires with its last field, from <see cref="ClusterLevel.OfRedis8"/> on.</summary>
+    /// <summary>The format of a head that expires with its last field.</summary>
     public const byte HeadFormat = 2;
 
     /// <summary>Returns the expiry of a version of an element; null if it has none.</summary>

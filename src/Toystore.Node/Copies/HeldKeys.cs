@@ -259,7 +259,7 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
     private bool SurvivesRestart(Slot slot, in HoldName hold) => hold.Ballot == default || votes.HasStoredPromise(slot);
 
     private IEnumerable<Slot> SlotsWithBallots(ClusterSnapshot cluster) =>
-        cluster.HasOneOrder ? SlotSet.OwnedBy(cluster.Ring, cluster.Self).ToArray().Where(slot => !votes.IsUnused(slot)) : [];
+        SlotSet.OwnedBy(cluster.Ring, cluster.Self).ToArray().Where(slot => !votes.IsUnused(slot));
 
     private Stripe StripeOf(Slot slot) => _stripes[slot.Index % StripeCount];
 

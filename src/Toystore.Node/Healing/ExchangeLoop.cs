@@ -247,6 +247,11 @@ internal sealed partial class ExchangeLoop : IBackgroundJob
             await GreetAsync(strangers);
         }
 
+        if (_cluster().AwaitsRaise)
+        {
+            return false;
+        }
+
         if (_reportFrom.HasPassed(_time))
         {
             _reportFrom = Later(_timing.BetweenReports);

@@ -143,7 +143,7 @@ internal sealed partial class HintDelivery
             return await local.Stored == StoreWrite.Done ? PageEnd.Done : PageEnd.Failed;
         }
 
-        var epoch = snapshot.EpochOf(record.Key.Slot, store.Container.Level);
+        var epoch = snapshot.EpochOf(record.Key.Slot);
         var reply = await links.CallAsync(owner, epoch, store, Deadline.After(CallTimeout, time), _stopping.Token);
         if (reply is PeerReply.Stale(var stamp))
         {

@@ -100,10 +100,7 @@ internal sealed class RecordMender(
     public async Task SearchAsync(Slot slot)
     {
         await SearchAsync(slot, prefix: default);
-        if (store.Level >= ClusterLevel.OfCollections)
-        {
-            await SearchAsync(slot, ElementKeys.PrefixOfSlot(slot));
-        }
+        await SearchAsync(slot, ElementKeys.PrefixOfSlot(slot));
     }
 
     /// <summary>

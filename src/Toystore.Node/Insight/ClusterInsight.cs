@@ -119,11 +119,6 @@ internal sealed class ClusterInsight(CoordinationParts parts, LocalInsight local
     {
         var cluster = parts.Cluster.Now;
         var request = new PeerRequest.Insight(JsonSerializer.SerializeToUtf8Bytes(question, InsightJson.Default.InsightQuestion));
-        if (IsOlder(member))
-        {
-            return new PeerReply.Failed("it runs an older release. Upgrade it");
-        }
-
         if (member != cluster.Self)
         {
             return await parts.Peers.CallAsync(member, cluster.Epoch, request, Deadline.After(timeout, parts.Time), cancellationToken);
@@ -138,9 +133,6 @@ internal sealed class ClusterInsight(CoordinationParts parts, LocalInsight local
             return new PeerReply.Failed("its store is stalled or closed");
         }
     }
-
-    private bool IsOlder(NodeId member) =>
-        member != parts.Cluster.Now.Self && parts.Peers.Health(member).Version is > 0 and < FrameFormat.VersionOfInsight;
 
     private static MissingMember Missing(NodeId member, PeerReply reply) =>
         new(

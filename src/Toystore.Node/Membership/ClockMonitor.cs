@@ -29,7 +29,6 @@ internal sealed class ClockMonitor : IBackgroundJob
     private readonly Lock _lock = new(); // guards _next, the fields below, and the answers of a comparison
     private readonly HashSet<NodeId> _agreeing = []; // by their greetings
     private readonly HashSet<NodeId> _compared = [];
-    private readonly HashSet<NodeId> _older = []; // their release reports no clock
     private readonly TaskCompletionSource _firstVerdict = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _seeksFirstVerdict;
     private bool _hasWarned;
@@ -175,7 +174,6 @@ internal sealed class ClockMonitor : IBackgroundJob
             _clock.CorrectedMembers = [.. answers.Where(static answer => answer.Clock.IsCorrected).Select(static answer => answer.From)];
             var trust = _clock.Judge(now => Verdict(now, answers));
             _compared.UnionWith(answers.Select(static answer => answer.From));
-            _compared.UnionWith(_older);
             _firstVerdict.TrySetResult();
             Announce(trust);
             Schedule(trust);
@@ -199,12 +197,7 @@ internal sealed class ClockMonitor : IBackgroundJob
         {
             if (node.Clock is { } theirs)
             {
-                _older.Remove(member);
                 answers.Add(new Answer(member, theirs, sent, arrived));
-            }
-            else if (node.Level < ClusterLevel.OfOneOrder)
-            {
-                _older.Add(member);
             }
 
             // Requests are being refused, so the verdict does not wait for a silent member.
@@ -215,8 +208,7 @@ internal sealed class ClockMonitor : IBackgroundJob
         }
     }
 
-    private ClockTrust Verdict(ClockTrust before, List<Answer> answers) =>
-        before.After(answers.ConvertAll(SampleOf), Members, _older.Count(member => _cluster.Now.Ring.Member(member) is not null));
+    private ClockTrust Verdict(ClockTrust before, List<Answer> answers) => before.After(answers.ConvertAll(SampleOf), Members);
 
     private ClockSample SampleOf(Answer answer) =>
         _clock.Compare(answer.Clock.SystemTime, answer.Sent, answer.Arrived) with

@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Changes;
 using Toystore.Node.Cluster;
 using Toystore.Node.Eviction;
 using Toystore.Node.Healing;
@@ -61,12 +62,15 @@ internal sealed class ClusterView(
         var wanted = snapshot.Topology.Quorums;
         var atHome = snapshot.Topology.Members.ToArray().Count(member => member.Region == snapshot.Topology.Regions.Home);
         var kept = wanted.ForOwners(Math.Clamp(onlyNear ? members.Count : atHome, 1, wanted.Copies));
+        var upgrade = PendingRaise.Of(snapshot.Topology.Level.Number, members, id =>
+            NodeId.TryParse(id, out var node) && peers.Health(node).IsOutdated
+        );
         var status = new ClusterStatus(
             snapshot.ClusterId.ToString(),
             snapshot.Epoch.ToString(),
             snapshot.Self.ToString(),
-            !members.Exists(member => member.IsTroubled),
-            Summary(members, wanted, kept),
+            upgrade is null && !members.Exists(member => member.IsTroubled),
+            upgrade?.Summary ?? Summary(members, wanted, kept),
             wanted.Copies,
             kept.Copies,
             kept.Reads,
@@ -75,10 +79,10 @@ internal sealed class ClusterView(
         )
         {
             Level = snapshot.Topology.Level.Number,
-            Settings = snapshot.HasOneOrder ? ClusterSetting.Describe(snapshot.Topology.Settings) : null,
+            Settings = snapshot.AwaitsRaise ? null : ClusterSetting.Describe(snapshot.Topology.Settings),
             Caches = caches.Status(),
             Layout = onlyNear ? null : LayoutReport.Of(snapshot.Topology, members),
-            Upgrade = UpgradeOf(snapshot, answers),
+            Upgrade = upgrade,
             Warnings = MemberSettings.Warnings(members) is { Count: > 0 } warnings ? warnings : null,
         };
         return ProblemRules.Find(status, time.GetUtcNow()) is { Count: > 0 } problems ? status with { Problems = problems } : status;
@@ -214,39 +218,6 @@ internal sealed class ClusterView(
             members,
             unknown
         );
-    }
-
-    private static UpgradeStatus? UpgradeOf(ClusterSnapshot snapshot, List<(Member Member, NodeStatus? Node)> answers)
-    {
-        const int Level = ClusterLevel.Newest;
-        var now = snapshot.Topology.Level.Number;
-        if (now >= Level)
-        {
-            return null;
-        }
-
-        var (ready, outdated, away) = (
-            Where(node => node?.Level >= Level),
-            Where(node => node?.Level < Level),
-            Where(node => node is null)
-        );
-        var next = (outdated.Length, away.Length) switch
-        {
-            (0, 0) => "All members are ready: `toystore cluster upgrade --finish`. Until then each can go back to the previous release.",
-            (0, _) => $"No answer from {string.Join(", ", away)}.",
-            _ => $"Upgrade {string.Join(", ", outdated)} first.",
-        };
-        return new UpgradeStatus(
-            $"The cluster is at level {now}, and level {Level} is available. {ClusterLevel.Brings(now, Level)} {next}",
-            Level,
-            ClusterLevel.Brings(now, Level),
-            ready,
-            outdated,
-            away
-        );
-
-        string[] Where(Func<NodeStatus?, bool> holds) =>
-            [.. answers.Where(answer => holds(answer.Node)).Select(answer => answer.Member.Id.ToString())];
     }
 
     private MemberStatus StatusOf(

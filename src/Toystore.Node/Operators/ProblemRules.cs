@@ -1,4 +1,5 @@
 using Toystore.Core.Placement;
+using Toystore.Node.Changes;
 using Toystore.Node.Collections;
 using static System.FormattableString;
 
@@ -173,15 +174,11 @@ internal static class ProblemRules
     {
         if (status.Upgrade is { } upgrade)
         {
-            var first =
-                upgrade.Outdated.Count > 0 ? $"Upgrade {string.Join(", ", upgrade.Outdated)}, then"
-                : upgrade.Away.Count > 0 ? $"Start {string.Join(", ", upgrade.Away)}, then"
-                : "All members are ready:";
             yield return new(
                 ClusterProblem.UnfinishedUpgrade,
                 [.. upgrade.Outdated, .. upgrade.Away],
-                $"The upgrade is unfinished: the cluster is at level {status.Level}, and level {upgrade.Level} is available. {upgrade.Brings}",
-                $"{first} run `toystore cluster upgrade --finish`. Until then each member can go back to the previous release."
+                PendingRaise.Opening(status.Level),
+                PendingRaise.NextStep(upgrade.Outdated, upgrade.Away)
             );
         }
     }

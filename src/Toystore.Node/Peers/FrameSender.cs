@@ -16,9 +16,6 @@ internal enum Queued : byte
 
     /// <summary>Refused: the connection is closed.</summary>
     Closed,
-
-    /// <summary>Refused: the peer speaks an older version, which has no form for the message.</summary>
-    TooNew,
 }
 
 /// <summary>
@@ -30,11 +27,6 @@ internal sealed class FrameSender(int queuedBytesMax, TimeProvider time)
 {
     // A batch of this size does not wait for the end of the loop's round: the peer can work on it while the next one is made here.
     private const int EagerBytesMin = 2 << 10;
-
-    // Goes to peers of releases before content encodings in the place of what they cannot read.
-    private static readonly PeerReply TooNew = new PeerReply.Failed(
-        "The answer has a form that this release cannot read: upgrade Toystore on this node."
-    );
 
     private readonly Lock _gate = new(); // guards all fields below
     private readonly Signal _work = new();
@@ -90,22 +82,10 @@ internal sealed class FrameSender(int queuedBytesMax, TimeProvider time)
                 return refusal;
             }
 
-            if (Version < FrameFormat.VersionMax && Version < FrameFormat.VersionMinOf(request.Level))
-            {
-                return Queued.TooNew;
-            }
-
             wake = _filling.Length == 0;
             try
             {
-                _filling.Request(
-                    requestId,
-                    epoch,
-                    microsecondsLeft,
-                    request.Within(Version),
-                    Version >= FrameFormat.VersionOfTraces ? trace : null,
-                    Version >= FrameFormat.VersionOfMoments ? (ulong)Lateness.Clock(now, time) : null
-                );
+                _filling.Request(requestId, epoch, microsecondsLeft, request, trace, (ulong)Lateness.Clock(now, time));
             }
             catch
             {
@@ -136,18 +116,9 @@ internal sealed class FrameSender(int queuedBytesMax, TimeProvider time)
                 return refusal;
             }
 
-            if (Version < FrameFormat.VersionOfInsight && reply is PeerReply.Ran { Times: not null } ran)
-            {
-                reply = ran with { Times = null };
-            }
-
             try
             {
-                _filling.Reply(
-                    requestId,
-                    epoch,
-                    Version < FrameFormat.VersionMax && Version < FrameFormat.VersionMinOf(reply.Level) ? TooNew : reply
-                );
+                _filling.Reply(requestId, epoch, reply);
             }
             catch
             {

@@ -93,6 +93,9 @@ internal readonly record struct PeerHealth(PeerState State, TimeSpan Latency, in
     /// <summary>True if the peer has answered the last request for clients with <see cref="PeerReply.Unreachable.LostDisk"/>.</summary>
     public bool HasLostDisk { get; init; }
 
+    /// <inheritdoc cref="PeerFailure.IsOutdated"/>
+    public bool IsOutdated { get; init; }
+
     /// <summary>True if the link has heard from a peer since it was declared dead or has left. Membership is about to learn that.</summary>
     public bool IsBack { get; init; }
 

@@ -113,7 +113,7 @@ internal sealed class PeerConnection : IDisposable
             var (problem, version) = await (
                 wire is TlsWire secure
                     ? ShakeHandsWithTlsAsync(secure, mine, options, time, cancellationToken)
-                    : ShakeHandsAsync(wire, mine, options.VersionMin, time, either.Token)
+                    : ShakeHandsAsync(wire, mine, time, either.Token)
             );
             if (problem is not null)
             {
@@ -246,21 +246,19 @@ internal sealed class PeerConnection : IDisposable
         await wire.ConnectAsync(either.Token);
         return wire.Problem(mine.Cluster, mine.Expected) is { } problem
             ? (problem, default)
-            : await ShakeHandsAsync(wire, mine, options.VersionMin, time, either.Token);
+            : await ShakeHandsAsync(wire, mine, time, either.Token);
     }
 
-    // Returns the problem that keeps the two nodes from talking, or the version that they use. The hello names the oldest version of this
-    // release, not of the cluster. So a peer that is too old for the cluster still greets, and can be told by name to upgrade.
+    // Returns the problem that keeps the two nodes from talking, or the version that they use.
     private static async Task<(string? Problem, ushort Version)> ShakeHandsAsync(
         PeerWire wire,
         Hello mine,
-        ushort versionMin,
         TimeProvider time,
         CancellationToken cancellationToken
     )
     {
         var writer = new FrameWriter();
-        writer.Hello(mine with { VersionMin = versionMin, Sent = (ulong)Lateness.Clock(time.GetTimestamp(), time) });
+        writer.Hello(mine with { VersionMin = FrameFormat.VersionToGreet, Sent = (ulong)Lateness.Clock(time.GetTimestamp(), time) });
         var input = wire.Input;
         await wire.WriteAsync(writer.Written, cancellationToken);
         while (true)
@@ -307,7 +305,7 @@ internal sealed class PeerConnection : IDisposable
 internal sealed record PeerFailure(PeerState State, string Problem)
 {
     /// <summary>
-    /// True if the peer runs an older release than the cluster uses. Only an upgrade helps; after that, the peer connects by itself.
+    /// True if the peer runs a release that is too old for this node. Only an upgrade helps; after that, the peer connects by itself.
     /// </summary>
     public bool IsOutdated { get; init; }
 

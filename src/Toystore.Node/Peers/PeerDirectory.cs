@@ -40,7 +40,6 @@ internal sealed record PeerDirectory(Epoch Epoch, ulong Fingerprint, IReadOnlyDi
         return new PeerDirectory(topology.Epoch, topology.Fingerprint, members)
         {
             Elsewhere = elsewhere.ToDictionary(member => member.Id, member => EndPointOf(member.PeerEndpoint)),
-            VersionMin = FrameFormat.VersionMinOf(topology.Level.Number),
             Former = topology.Former.Length == 0 ? Nobody : topology.Former.ToArray().Select(former => former.Id).ToHashSet(),
         };
     }

@@ -92,6 +92,7 @@ internal sealed class PeerLink : IAsyncDisposable
                     LastHeard = lastHeard,
                     IgnoresPings = ignoresPings,
                     HasLostDisk = _hasLostDisk,
+                    IsOutdated = failure is { IsOutdated: true },
                     Version = connection?.Sender.Version ?? 0,
                 };
             }
@@ -442,7 +443,6 @@ internal sealed class PeerLink : IAsyncDisposable
         queued switch
         {
             Queued.Full => PeerReply.Overloaded.Instance,
-            Queued.TooNew => new PeerReply.Unreachable("The peer runs an older release, which cannot read this request."),
             _ => new PeerReply.Unreachable("The connection broke before the request was sent."),
         };
 }

@@ -14,7 +14,8 @@ namespace Toystore.Node.Rounds;
 
 /// <summary>
 /// The right under which one piece of work runs in one round (docs/protocols/atomic.md): no ballot (<see cref="Unvoted"/>), the ballot of
-/// its slot (<see cref="OwnBallot"/>), or those that the hub has borrowed (<see cref="Borrowed"/>).
+/// its slot (<see cref="OwnBallot"/>), those of a shared batch (<see cref="SharedBallots"/>), or those
+/// that the hub has borrowed (<see cref="Borrowed"/>).
 /// </summary>
 /// <remarks>
 /// Redis jobs and conditional writes take the same three steps. <c>Admit</c> says whether a request runs here, <see cref="BeginRead"/>
@@ -58,6 +59,9 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     /// <summary>True if no later leader can miss the work's changes or see a part of them, so that a receipt can vouch for them.</summary>
     public bool CommitsAtomically => IsVoted || IsAtomicWithoutVote;
 
+    /// <summary>True if the work may run atomic operations.</summary>
+    public bool MayRunAtomic => CanVote || IsAtomicWithoutVote;
+
     /// <summary>True if the work may use keys of any slot.</summary>
     public virtual bool SpansSlots => false;
 
@@ -67,7 +71,7 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     /// <summary>The result of the round's attempt to lead <see cref="Home"/>.</summary>
     protected Claim Claim => claim;
 
-    /// <summary>True if the cluster has no ballots yet, or this node is the slot's only owner.</summary>
+    /// <summary>True if this node is the slot's only owner.</summary>
     protected abstract bool IsAtomicWithoutVote { get; }
 
     /// <summary>True if the owners vote on the work's atomic operations.</summary>
@@ -76,6 +80,11 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     /// <summary>Returns the authority of work that is about to read its keys.</summary>
     public static Authority For(RoundWork work, LeaderParts parts, ClusterSnapshot cluster)
     {
+        if (work is { IsShared: true, IsAtHub: false })
+        {
+            return new SharedBallots(parts, cluster, work);
+        }
+
         if (work.IsInRegion)
         {
             return new Unvoted(parts, cluster, work.Slot, Refusals.TooFewVoters);
@@ -106,11 +115,8 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
         : claim.Refusal is { } refusal ? new Admission.Refused(refusal)
         : Admission.Later;
 
-    /// <summary>True if a batch may run atomic operations. Without ballots, only the sender's choice keeps two leaders apart.</summary>
-    public bool MayRunAtomic(JobRequest request) => cluster.HasBallots ? CanVote || IsAtomicWithoutVote : !request.Batch.IsToFallback;
-
     /// <summary>True unless a job needs a ballot that the work lacks.</summary>
-    public bool MayRun(JobRequest request, Job job) => MayRunAtomic(request) || !(cluster.HasBallots ? job.NeedsBallot : job.IsAtomic);
+    public bool MayRun(Job job) => MayRunAtomic || !job.NeedsBallot;
 
     /// <summary>Has the slot's next round take a ballot. Returns false if that would not help.</summary>
     public virtual bool TryAskForBallot() => false;
@@ -232,7 +238,7 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
 
     private HoldName HoldIn(Slot slot)
     {
-        if (!NeedsHolds || !cluster.HasOneOrder || !IsExclusiveIn(slot))
+        if (!NeedsHolds || !IsExclusiveIn(slot))
         {
             return default;
         }

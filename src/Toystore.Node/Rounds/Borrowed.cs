@@ -67,7 +67,7 @@ internal sealed class Borrowed(LeaderParts parts, ClusterSnapshot cluster, Round
         var failed = ClaimOf(slot);
 
         // The owners would only send the job back, while it holds up the fallbacks behind it.
-        if (Cluster.HasOneOrder && job.IsAtomic && failed.Refusal == Refusals.Interrupted)
+        if (job.IsAtomic && failed.Refusal == Refusals.Interrupted)
         {
             return new Admission.Refused(Refusals.Interrupted);
         }

@@ -192,7 +192,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
                     break;
                 }
 
-                if (Authority.Cluster.HasOneOrder && MayComeAgain(job, outcome.Reply))
+                if (MayComeAgain(job, outcome.Reply))
                 {
                     break;
                 }
@@ -279,7 +279,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
             }
 
             // Without a ballot nothing runs that the sender would send again.
-            request.Receipt = request.Jobs.Length > 0 && Authority.MayRunAtomic(request) ? request.Batch.Receipt : null;
+            request.Receipt = request.Jobs.Length > 0 && Authority.MayRunAtomic ? request.Batch.Receipt : null;
             earliest = Math.Min(earliest, request.Deadline.Timestamp);
         }
 

@@ -234,9 +234,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
 
     // True if the write ends a collection with records, or follows such a write, and no majority votes on it (collections.md, rule 8).
     private bool LeavesRemovalsUnconfirmed(StoredKey key) =>
-        !(IsAtomic && key.Certainty == Certainty.Strict)
-        && topology.Level.Number >= ClusterLevel.OfOneOrder
-        && (key.Cached is not null || UnconfirmedDeletes.AreIn(key.Record));
+        !(IsAtomic && key.Certainty == Certainty.Strict) && (key.Cached is not null || UnconfirmedDeletes.AreIn(key.Record));
 
     private void Add(StoredKey key)
     {
@@ -382,8 +380,8 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
         var next = head with
         {
             Digest = isWhole ? cached?.Digest ?? 0 : null,
-            IsUnconfirmed = head.HasRecords && !isConfirmed && topology.Level.Number >= ClusterLevel.OfOneOrder,
-            IsRepair = key.IsOnlyRepaired && topology.Level.Number >= ClusterLevel.OfOneOrder,
+            IsUnconfirmed = head.HasRecords && !isConfirmed,
+            IsRepair = key.IsOnlyRepaired,
             AwaitsUntil = awaits ? awaitsUntil : default,
             ExpiresAt = expiresAt,
             FieldsEndAt = isWhole && !awaits && !(expiresAt <= collection.EndsAt) ? collection.EndsAt : null,

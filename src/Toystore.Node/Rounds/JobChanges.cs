@@ -247,17 +247,16 @@ internal sealed class JobChanges(
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<Ending> StoreAsync()
     {
-        var packs = authority.Cluster.Topology.Level.Number >= ClusterLevel.OfPackedCollections;
         _plan = new CommitPlan(Parts.Cache, Parts.Coordination.Random, UnixTime.From(Keys.Now), Parts.Floors, authority.Cluster.Topology)
         {
-            Limits = packs ? Parts.Packing : PackingLimits.None,
+            Limits = Parts.Packing,
             View = authority.Cluster.View,
             IsAtomic = authority.CommitsAtomically,
         };
         _plan.Add(Keys);
 
         // A voted write covers all earlier ones of this process, so it would erase the packed elements that its read has missed.
-        if (packs && authority.IsVoted && opened.Certainty < Certainty.Strict && Keys.Keys.Any(IsChangedOnWeakRead))
+        if (authority.IsVoted && opened.Certainty < Certainty.Strict && Keys.Keys.Any(IsChangedOnWeakRead))
         {
             authority.DistrustOwnCopies();
             return Ending.RunAgain;

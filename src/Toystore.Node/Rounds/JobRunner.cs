@@ -115,7 +115,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
                 return JobOutcome.NextRound; // the round's time was wrong
             }
 
-            var canBeVoted = opened.Certainty == Certainty.Strict && authority.MayRunAtomic(request);
+            var canBeVoted = opened.Certainty == Certainty.Strict && authority.MayRunAtomic;
             if (!canBeVoted && Fallbacks.MustBeVoted(request, job))
             {
                 return OutcomeWithoutVote(job);
@@ -123,7 +123,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
 
             // A stale read must not fail because this node lacks the key of another job.
             var certainty = needed == Certainty.Stale && opened.Certainty < Certainty.Sloppy ? opened.CertaintyOf(job) : opened.Certainty;
-            if (certainty < needed || !authority.MayRun(request, job))
+            if (certainty < needed || !authority.MayRun(job))
             {
                 return JobOutcome.Replied(NoQuorum);
             }

@@ -92,7 +92,7 @@ internal sealed class KeyOpener(
 
         var isNew = !cached.IsLoaded;
         var hasQuorum = head.IsAlive(moment) && certainty > Certainty.Sloppy;
-        var reading = new HeadReading(head, record.Digest, hasQuorum, hasQuorum && cluster.HasOneOrder ? authority.LeadOf(slot) : null);
+        var reading = new HeadReading(head, record.Digest, hasQuorum, hasQuorum ? authority.LeadOf(slot) : null);
         if (!await TryLoadAsync(cluster, cached, reading, loadWait ?? deadline.Remaining(parts.Time) / 3))
         {
             return null;

@@ -36,15 +36,13 @@ internal sealed partial class Leader
             return refused;
         }
 
-        if (batch.IsToFallback || !_coordination.Cluster.Now.HasBallots)
+        if (batch.IsToFallback)
         {
             return null;
         }
 
-        // Reads and long polls follow the writes, since this node's copies fall behind. Not so while there may be senders of an earlier
-        // release: if all disks are full, they would find no last resort.
+        // Reads and long polls follow the writes, since this node's copies fall behind.
         var isForHub = batch.Role == LeaderRole.Borrower || _queues.IsBorrowed(slot);
-        var movesReads = _coordination.Cluster.Now.Topology.Level.Number > ClusterLevel.OfBallots;
-        return isForHub || Fitness.HasResigned(slot) || (movesReads && !Fitness.CanLead(slot)) ? LeaderFitness.Resigned : null;
+        return isForHub || Fitness.HasResigned(slot) || !Fitness.CanLead(slot) ? LeaderFitness.Resigned : null;
     }
 }

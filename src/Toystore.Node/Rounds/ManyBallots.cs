@@ -44,7 +44,7 @@ internal abstract class ManyBallots : Authority
     public override bool SpansSlots => true;
 
     /// <inheritdoc/>
-    protected override bool IsAtomicWithoutVote => !Cluster.HasBallots;
+    protected override bool IsAtomicWithoutVote => false;
 
     /// <summary>The work.</summary>
     protected RoundWork Work { get; }

@@ -9,7 +9,7 @@ namespace Toystore.Node.Rounds;
 internal sealed class OwnBallot(LeaderParts parts, ClusterSnapshot cluster, SlotLead lead) : Authority(parts, cluster, lead.Slot, lead)
 {
     /// <inheritdoc/>
-    protected override bool IsAtomicWithoutVote { get; } = !cluster.HasBallots || Leads.IsSoleOwner(cluster, lead.Slot);
+    protected override bool IsAtomicWithoutVote { get; } = Leads.IsSoleOwner(cluster, lead.Slot);
 
     /// <inheritdoc/>
     protected override void AddBallots(Proposal proposal, KeyDigest[]? digests) => proposal.Add(Claim.Lead!, digests);

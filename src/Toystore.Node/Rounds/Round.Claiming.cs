@@ -14,12 +14,6 @@ internal sealed partial class Round
     // Removes the work that has to wait.
     private void Claim(List<RoundWork> all)
     {
-        if (!_cluster.HasBallots)
-        {
-            all.ForEach(static work => work.Claim = default);
-            return;
-        }
-
         List<Claimant>? asking = null,
             taking = null,
             borrowing = null;
@@ -50,7 +44,7 @@ internal sealed partial class Round
             }
 
             // A proposal to owners that are known to be out of reach would only leave its outcome unknown, and prevent the fallback.
-            if (_cluster.HasOneOrder && parts.Leads.TooFew(_cluster, work.Slot) is { } noMajority)
+            if (parts.Leads.TooFew(_cluster, work.Slot) is { } noMajority)
             {
                 work.Claim = noMajority;
                 return false;

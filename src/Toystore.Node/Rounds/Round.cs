@@ -63,9 +63,7 @@ internal sealed partial class Round(LeaderParts parts, OwnerView view = OwnerVie
             try
             {
                 var before = start.Reads.Questions;
-                work.Authority = work is { IsShared: true, IsAtHub: false }
-                    ? new SharedBallots(parts, _cluster, work)
-                    : Authority.For(work, parts, _cluster);
+                work.Authority = Authority.For(work, parts, _cluster);
                 work.Open(start);
                 (start.Reads.Questions == before ? ready : asking).Add(work);
             }

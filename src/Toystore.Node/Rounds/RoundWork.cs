@@ -55,13 +55,13 @@ internal abstract class RoundWork(Slot slot) : WheelEntry, ICommitListener
     /// <summary>True if it has requests, and none of them has asked this node to borrow slots.</summary>
     public virtual bool MayGoToOwners => false;
 
-    /// <summary>True if its jobs were sent as fallbacks, at level 7.</summary>
+    /// <summary>True if its jobs were sent as fallbacks.</summary>
     public virtual bool IsFallback => false;
 
     /// <summary>True if it uses the owners in this node's region, and so has no ballot (regions.md, rule 3).</summary>
     public virtual bool IsInRegion => false;
 
-    /// <summary>Returns what it needs before it reads, at an owner in a cluster with ballots. Ask once for each round.</summary>
+    /// <summary>Returns what it needs before it reads, at an owner. Ask once for each round.</summary>
     public virtual LeadNeed TakeNeed() => LeadNeed.None;
 
     /// <summary>Returns the slots whose ballots it needs before it reads, if it runs at the hub.</summary>

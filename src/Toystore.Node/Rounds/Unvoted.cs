@@ -6,14 +6,11 @@ using Toystore.Node.Voting;
 
 namespace Toystore.Node.Rounds;
 
-/// <summary>
-/// The authority of work without a ballot: fallbacks, long polls, and everything at a slot's sole owner. Below level 7 it also runs all
-/// reads and writes that merge, and below level 6 atomic operations too.
-/// </summary>
+/// <summary>The authority of work without a ballot: fallbacks, long polls, and everything at a slot's sole owner.</summary>
 internal sealed class Unvoted(LeaderParts parts, ClusterSnapshot cluster, Slot home, Claim claim) : Authority(parts, cluster, home, claim)
 {
     /// <inheritdoc/>
-    protected override bool IsAtomicWithoutVote { get; } = !cluster.HasBallots || parts.Leads.IsAlone(cluster, home);
+    protected override bool IsAtomicWithoutVote { get; } = parts.Leads.IsAlone(cluster, home);
 
     /// <inheritdoc/>
     protected override bool CanVote => false;

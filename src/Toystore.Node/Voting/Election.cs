@@ -65,7 +65,7 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
                     : Task.CompletedTask
             );
             await AskRivalsAsync();
-            if (tries == 0 && cluster.HasOneOrder)
+            if (tries == 0)
             {
                 await AskSilentNodesAsync();
             }
@@ -168,7 +168,7 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
         }
 
         // A busy rival may have used up the time. Owners that miss the rest are not even slow.
-        var isHurried = cluster.HasOneOrder && deadline.Remaining(parts.Time) < parts.Coordination.Limits.Timeout / 2;
+        var isHurried = deadline.Remaining(parts.Time) < parts.Coordination.Limits.Timeout / 2;
         calls.Send(deadline);
         await calls.UntilAsync(deadline, () => slots.TrueForAll(each => IsDecided(calls, each)));
         slots.ForEach(each => Conclude(calls, each));

@@ -70,7 +70,7 @@ internal sealed class FinishedNotices(CoordinationParts parts)
         if (Take(owner) is { Length: > 0 } finished && cluster.Ring.Member(owner) is not null && !parts.IsClosed)
         {
             var notice = new PeerRequest.Votes(VoteKind.Store, cluster.Self, []) { Finished = finished };
-            var epoch = cluster.EpochFor(default, ClusterLevel.OfBallots);
+            var epoch = cluster.AtLeastRaised(default);
             _ = parts
                 .Peers.CallAsync(owner, epoch, notice, Deadline.After(parts.Limits.Timeout, parts.Time), CancellationToken.None)
                 .AsTask();

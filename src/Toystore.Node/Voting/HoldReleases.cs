@@ -39,13 +39,7 @@ internal sealed class HoldReleases(CoordinationParts parts)
             {
                 var request = new PeerRequest.Votes(VoteKind.Release, cluster.Self, releases);
                 var deadline = Deadline.After(parts.Limits.Timeout, parts.Time);
-                await parts.Peers.CallAsync(
-                    owner,
-                    cluster.EpochFor(default, ClusterLevel.OfOneOrder),
-                    request,
-                    deadline,
-                    CancellationToken.None
-                );
+                await parts.Peers.CallAsync(owner, cluster.AtLeastRaised(default), request, deadline, CancellationToken.None);
             }
         }
     }

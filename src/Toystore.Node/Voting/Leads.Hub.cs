@@ -26,7 +26,7 @@ internal sealed partial class Leads
     public void ReturnIfStale(ClusterSnapshot cluster, Slot slot)
     {
         // The owners would only send an interrupted transaction back.
-        var isInterrupted = cluster.HasOneOrder && Held(cluster, slot) is { IsRecovered: false, SlotsToRecover.Length: > 0 };
+        var isInterrupted = Held(cluster, slot) is { IsRecovered: false, SlotsToRecover.Length: > 0 };
         var needsLoan = ReadyFor(cluster, slot) is null && !isInterrupted;
         if (queues.IsBorrowed(slot) && (IsLeaving(cluster) || needsLoan) && !_borrowing.ContainsKey(slot))
         {
@@ -66,7 +66,7 @@ internal sealed partial class Leads
         await RecoverAsync(cluster, claims, deadline);
 
         // A transaction's other slots may only be changing their leaders. That is worth another try, and no reason for a fallback.
-        foreach (var slot in slots.Where(slot => cluster.HasOneOrder && !lacksMajority && claims[slot].Refusal == Refusals.Interrupted))
+        foreach (var slot in slots.Where(slot => !lacksMajority && claims[slot].Refusal == Refusals.Interrupted))
         {
             claims[slot] = Refusals.NoLeader;
         }
@@ -180,7 +180,7 @@ internal sealed partial class Leads
         if (lender is not { } node)
         {
             // A lender that was busy until the deadline is not out of reach.
-            var isLate = cluster.HasOneOrder && deadline.HasPassed(parts.Time);
+            var isLate = deadline.HasPassed(parts.Time);
             return Array.ConvertAll(slots, each =>
                 (Claim)(
                     isLate && parts.Coordination.ReachesMajority(cluster, each.Slot)

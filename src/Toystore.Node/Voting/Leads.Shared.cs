@@ -77,7 +77,7 @@ internal sealed partial class Leads
 
     // True if this node has found a proposal for several slots in a slot, and is the one to recover it.
     private bool HasToRecover(ClusterSnapshot cluster, Slot slot) =>
-        cluster.HasOneOrder && Held(cluster, slot) is { SlotsToRecover.Length: > 0 } lead && RecovererOf(cluster, lead) == cluster.Self;
+        Held(cluster, slot) is { SlotsToRecover.Length: > 0 } lead && RecovererOf(cluster, lead) == cluster.Self;
 
     // Returns null if only the hub can recover the proposal that a lead has found.
     private NodeId? RecovererOf(ClusterSnapshot cluster, SlotLead lead)

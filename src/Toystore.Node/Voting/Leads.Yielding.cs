@@ -27,7 +27,7 @@ internal sealed partial class Leads
                     kept[index] is null ? GiveUpAsync(cluster, question.Slot, request.Leader, isLoan) : Task.FromResult(default(Given))
             )
         );
-        if (cluster.HasOneOrder && !isLoan)
+        if (!isLoan)
         {
             parts.Notices.Send(request.Leader); // or it would recover the last proposal, and take all its slots for that
         }
@@ -86,7 +86,7 @@ internal sealed partial class Leads
     // Another owner's election cannot wait for this node's, since two shared batches may each need a slot of the other.
     private Task<Given> GiveUpAsync(ClusterSnapshot cluster, Slot slot, NodeId to, bool isLoan)
     {
-        return queues.BetweenRoundsAsync(slot, GiveUp, passesUnopened: cluster.HasOneOrder && !isLoan);
+        return queues.BetweenRoundsAsync(slot, GiveUp, passesUnopened: !isLoan);
 
         Given GiveUp()
         {

@@ -137,11 +137,11 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
             deadline
         );
 
-        // Below level 7, only the hub recovers a proposal for several slots. It borrows the lead.
+        // A proposal for several slots needs all their ballots, so it is recovered apart from the others.
         var interrupted = slots.FindAll(slot => claims[slot].Lead is { SlotsToRecover.Length: > 0 });
         interrupted.ForEach(slot => claims[slot] = Redirect.ToHub);
         await RecoverAsync(cluster, claims, deadline);
-        if (interrupted.Count > 0 && cluster.HasOneOrder)
+        if (interrupted.Count > 0)
         {
             var attempt = await SharedRecoveries.AttemptAsync(cluster, interrupted, deadline.Remaining(parts.Time), mayShare: true);
             interrupted.ForEach(slot => claims[slot] = attempt.Claims[slot]);

@@ -179,13 +179,7 @@ internal sealed partial class SlotCalls(VotingParts parts, ClusterSnapshot clust
             since = Math.Max(since, each[index].Vote.Ballot.Since);
         }
 
-        var (request, epoch) = (
-            message with
-            {
-                Each = each,
-            },
-            cluster.EpochFor(cluster.Epoch with { Number = since }, ClusterLevel.OfBallots)
-        );
+        var (request, epoch) = (message with { Each = each }, cluster.AtLeastRaised(cluster.Epoch with { Number = since }));
         var isOwnUnverified = to == cluster.Self && parts.Coordination.Check.IsUnverified;
         var reply =
             to == cluster.Self

@@ -57,7 +57,7 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : IBackg
     public async Task<bool> CopyFromAsync(NodeId member)
     {
         var cluster = parts.Coordination.Cluster.Now;
-        if (!cluster.HasBallots || SlotSet.OwnedBy(cluster.Ring, cluster.Self).OwnedToo(cluster.Ring, member) is not { } shared)
+        if (SlotSet.OwnedBy(cluster.Ring, cluster.Self).OwnedToo(cluster.Ring, member) is not { } shared)
         {
             return true;
         }
@@ -87,7 +87,7 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : IBackg
             }
         }
 
-        HoldSlots(cluster, later.Where(static each => each.Vote.Open is not null));
+        HoldSlots(later.Where(static each => each.Vote.Open is not null));
         return (later.Count == 0 || await parts.Log.AdoptAsync(later)) && areAll;
     }
 
@@ -107,12 +107,9 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : IBackg
                 }
 
                 await Task.Delay(pause, parts.Time, _stopping.Token);
-                if (
-                    parts.Known.Missing is { All.Count: > 0 } missing
-                    && isReady()
-                    && parts.Coordination.Cluster.Now is { HasBallots: true } cluster
-                )
+                if (parts.Known.Missing is { All.Count: > 0 } missing && isReady())
                 {
+                    var cluster = parts.Coordination.Cluster.Now;
                     await CopyAsync(cluster, missing);
                     await CheckForOpenVotesAsync(cluster, missing);
                 }
@@ -156,7 +153,7 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : IBackg
             parts.Events.NoteFence(fence);
         }
 
-        HoldSlots(cluster, votes);
+        HoldSlots(votes);
 
         // A leader may have counted the lost disk for records that reach the other owners only now.
         var again = fence > 0 ? lost : new SlotSet();
@@ -165,13 +162,7 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : IBackg
     }
 
     // Rounds may hold keys at a quorum that had another node or disk in this one's place (holds.md, rule 6).
-    private void HoldSlots(ClusterSnapshot cluster, IEnumerable<(Slot Slot, SlotVote Vote)> votes)
-    {
-        if (cluster.HasOneOrder)
-        {
-            parts.Holds.HoldSlots(votes.Select(static each => each.Slot));
-        }
-    }
+    private void HoldSlots(IEnumerable<(Slot Slot, SlotVote Vote)> votes) => parts.Holds.HoldSlots(votes.Select(static each => each.Slot));
 
     // Lets refilled slots answer reads without a fence. A slot that has ever had a vote is refilled once more first.
     private async Task CheckForOpenVotesAsync(ClusterSnapshot cluster, MissingVotes missing)

@@ -130,7 +130,7 @@ internal static class FrameDecoder
         var (node, expected) = (new NodeId(from.U64()), new NodeId(from.U64()));
         var fingerprint = from.U64();
         var lane = (PeerLane)from.U8((int)PeerLane.Bulk);
-        var sent = max >= FrameFormat.VersionOfMoments ? from.U64() : 0;
+        var sent = max >= FrameFormat.VersionMin ? from.U64() : 0; // the hello of a peer that will be refused may end here
         hello = new Hello(min, max, cluster, node, expected, header.Epoch, fingerprint, lane, header.RequestId) { Sent = sent };
         return !from.HasFailed && node != default;
     }

@@ -28,10 +28,15 @@ internal static class FrameFormat
     public const uint Magic = 0x53594F54;
 
     /// <summary>The oldest version that this release speaks.</summary>
-    public const ushort VersionMin = 1;
+    public const ushort VersionMin = 12;
+
+    /// <summary>
+    /// The oldest version that the first hello of a connection names. A peer of any release then greets, and can be told by name to upgrade.
+    /// </summary>
+    public const ushort VersionToGreet = 1;
 
     /// <summary>The newest version that this release speaks.</summary>
-    public const ushort VersionMax = 12; // versions up to 11 are released, and must not change
+    public const ushort VersionMax = 12; // released, so it must not change
 
     /// <summary>The longest frame accepted before the handshake is over, in bytes.</summary>
     public const int HelloBytesMax = 8 * 1024;
@@ -111,21 +116,6 @@ internal static class FrameFormat
     /// The number of bytes of a span's name: 16 for the trace's id, 8 for the span's, 1 for the flags of W3C's <c>traceparent</c>.
     /// </summary>
     public const int TraceBytes = 16 + 8 + 1;
-
-    /// <summary>
-    /// Returns the oldest version that members speak at a cluster level. Older releases cannot read what these members store.
-    /// </summary>
-    public static ushort VersionMinOf(int level) =>
-        level switch
-        {
-            >= ClusterLevel.OfDatabaseRights => VersionOfDatabaseRights,
-            >= ClusterLevel.OfBallots => VersionOfBallots,
-            >= ClusterLevel.OfAccess => VersionOfAccess,
-            >= ClusterLevel.OfCollections => VersionOfCollections,
-            >= ClusterLevel.OfReplacing => VersionOfReplacing,
-            >= ClusterLevel.OfContentEncodings => VersionOfContentEncodings,
-            _ => VersionMin,
-        };
 
     /// <summary>The longest text that only explains something, in characters; longer text is cut off.</summary>
     public const int DetailCharsMax = 1000;

@@ -38,9 +38,7 @@ internal readonly record struct Hello(
     ulong Session
 )
 {
-    /// <summary>
-    /// The sender's monotonic clock in µs when it sent the hello; 0 from versions before <see cref="FrameFormat.VersionOfMoments"/>.
-    /// </summary>
+    /// <summary>The sender's monotonic clock in µs when it sent the hello.</summary>
     public ulong Sent { get; init; }
 
     /// <summary>Returns the version that two sides use. Check <see cref="Problem"/> first.</summary>
@@ -57,9 +55,9 @@ internal readonly record struct Hello(
     {
         if (theirs.VersionMin > theirs.VersionMax || CommonVersion(mine, theirs) < Math.Max(mine.VersionMin, theirs.VersionMin))
         {
-            if (theirs.VersionMax < mine.VersionMin && mine.VersionMin > FrameFormat.VersionMin)
+            if (theirs.VersionMax < mine.VersionMin)
             {
-                return $"{theirs.Node} runs an older release of Toystore than this cluster has required since its last upgrade: upgrade {theirs.Node}. (It speaks versions {theirs.VersionMin} to {theirs.VersionMax} of the peer protocol, and the members need {mine.VersionMin} or later.)";
+                return $"{theirs.Node} runs an older release of Toystore than {mine.Node} can work with: upgrade {theirs.Node}. (It speaks versions {theirs.VersionMin} to {theirs.VersionMax} of the peer protocol, and {mine.Node} needs {mine.VersionMin} or later.)";
             }
 
             return $"{theirs.Node} speaks versions {theirs.VersionMin} to {theirs.VersionMax} of the peer protocol, {mine.Node} speaks {mine.VersionMin} to {mine.VersionMax}: upgrade one release at a time.";

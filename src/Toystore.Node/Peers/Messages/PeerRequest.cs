@@ -28,15 +28,6 @@ internal abstract partial record PeerRequest
     /// <summary>The cluster level that its values need (<see cref="ClusterLevel"/>).</summary>
     internal virtual int Level => ClusterLevel.First;
 
-    /// <summary>Returns a request that a peer of this version knows, and that asks for as much as this one.</summary>
-    internal PeerRequest Within(ushort version) =>
-        this switch
-        {
-            ReadLast(var key) when version < FrameFormat.VersionOfLastWrites => new ReadContainer(key),
-            RunJobs { AcceptsStale: true } jobs when version < FrameFormat.VersionOfStaleReads => jobs with { AcceptsStale = false },
-            _ => this,
-        };
-
     /// <summary>Writes the payload.</summary>
     internal virtual void Write(FrameWriter to) { }
 

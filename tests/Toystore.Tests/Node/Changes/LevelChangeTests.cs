@@ -7,7 +7,7 @@ namespace Toystore.Tests.Node.Changes;
 
 public sealed class LevelChangeTests
 {
-    private static readonly ChangeOrder ToSecond = new([new("level") { Level = 2 }]);
+    private static readonly ChangeOrder ToNewest = new([new("level") { Level = ClusterLevel.Newest }]);
     private static readonly ChangeOrder ToFirst = new([new("level") { Level = 1 }]);
 
     [Fact]
@@ -16,12 +16,12 @@ public sealed class LevelChangeTests
             async (world, changes, _) =>
             {
                 Assert.All(world.Nodes, node => Assert.Equal(1, node.Store.Level));
-                var report = await changes.ChangeAsync(ToSecond);
+                var report = await changes.ChangeAsync(ToNewest);
                 Assert.True(report.Done, report.Summary);
                 Assert.Contains("Content-Encoding", report.Summary, StringComparison.Ordinal);
                 await world.PassAsync(2000);
-                Assert.All(world.Nodes, node => Assert.Equal((2, 2), (node.Store.Level, node.Agreement.Edition!.Topology.Level.Number)));
-                Assert.True((await changes.ChangeAsync(ToSecond)).Done);
+                Assert.All(world.Nodes, node => Assert.Equal((7, 7), (node.Store.Level, node.Agreement.Edition!.Topology.Level.Number)));
+                Assert.True((await changes.ChangeAsync(ToNewest)).Done);
             }
         );
 
@@ -31,12 +31,12 @@ public sealed class LevelChangeTests
             async (world, changes, _) =>
             {
                 world[2].Store.IsRaised = false;
-                Assert.True((await changes.ChangeAsync(ToSecond)).Done);
+                Assert.True((await changes.ChangeAsync(ToNewest)).Done);
                 await world.PassAsync(5000);
                 Assert.Equal((1, 1), (world[2].Store.Level, world[2].Agreement.Edition!.Topology.Level.Number));
                 world[2].Store.IsRaised = true;
                 await world.PassAsync(5000);
-                Assert.Equal((2, 2), (world[2].Store.Level, world[2].Agreement.Edition!.Topology.Level.Number));
+                Assert.Equal((7, 7), (world[2].Store.Level, world[2].Agreement.Edition!.Topology.Level.Number));
             }
         );
 
@@ -47,27 +47,24 @@ public sealed class LevelChangeTests
             {
                 members.Away.Add("n2");
                 members.Outdated.Add("n3");
-                var report = await changes.ChangeAsync(ToSecond);
+                var report = await changes.ChangeAsync(ToNewest);
                 Assert.False(report.Done);
                 Assert.Equal(
-                    "n3: an older release, which does not support level 2. Upgrade there first. n2: no answer, so the release is unknown. Start the nodes that you can. "
-                        + "To upgrade a node later, leave it out: --without n2 --without n3. It is excluded from the cluster until then.",
+                    "The cluster is at level 1, and this release serves only at level 7. n3 runs a release before 0.7.0. "
+                        + "Stop all nodes and start this release on each, or go back to the old release and upgrade through 0.7.0. "
+                        + "No answer from n2: the level is raised as soon as all members run. To go on without a member that is gone, run "
+                        + "`toystore cluster upgrade --finish --without n3 --without n2`, or set the option UpgradeWithout in an application.",
                     report.Summary
                 );
-                Assert.False((await changes.ChangeAsync(ToSecond with { Without = ["n3"] })).Done);
+                Assert.False((await changes.ChangeAsync(ToNewest with { Without = ["n3"] })).Done);
                 Assert.Equal(1, world[0].Agreement.Edition!.Topology.Level.Number);
 
                 // Without most of those who decide nothing could be decided, on this or on anything later.
-                var headless = await changes.ChangeAsync(ToSecond with { Without = ["n3", "n2"] });
-                Assert.Equal(
-                    (
-                        false,
-                        "n1, n2, n3 decide on the topology, and a majority of them must support level 2. Start or upgrade one of n2, n3 first."
-                    ),
-                    (headless.Done, headless.Summary)
-                );
+                var headless = await changes.ChangeAsync(ToNewest with { Without = ["n3", "n2"] });
+                Assert.False(headless.Done);
+                Assert.Contains("Start or upgrade one of n2, n3 first.", headless.Summary, StringComparison.Ordinal);
                 members.Away.Clear();
-                Assert.True((await changes.ChangeAsync(ToSecond with { Without = ["n3"] })).Done);
+                Assert.True((await changes.ChangeAsync(ToNewest with { Without = ["n3"] })).Done);
             }
         );
 
@@ -76,7 +73,7 @@ public sealed class LevelChangeTests
         Run(
             async (world, changes, _) =>
             {
-                var report = await changes.ChangeAsync(ToSecond with { PlanOnly = true });
+                var report = await changes.ChangeAsync(ToNewest with { PlanOnly = true });
                 Assert.True(report.Done);
                 Assert.Contains("no node can go back", report.Summary, StringComparison.Ordinal);
                 Assert.Equal(1, world[0].Agreement.Edition!.Topology.Level.Number);
@@ -101,7 +98,7 @@ public sealed class LevelChangeTests
         Run(
             async (_, changes, _) =>
             {
-                Assert.True((await changes.ChangeAsync(ToSecond)).Done);
+                Assert.True((await changes.ChangeAsync(ToNewest)).Done);
                 var report = await changes.ChangeAsync(ToFirst);
                 Assert.False(report.Done);
                 Assert.Contains("cannot go back", report.Summary, StringComparison.Ordinal);
@@ -113,10 +110,9 @@ public sealed class LevelChangeTests
         Run(
             async (world, changes, _) =>
             {
-                var toNewest = new ChangeOrder([new ClusterChange("level") { Level = ClusterLevel.Newest }]);
-                Assert.True((await changes.ChangeAsync(toNewest)).Done);
+                Assert.True((await changes.ChangeAsync(ToNewest)).Done);
                 var epoch = world[0].Agreement.Epoch;
-                var again = await changes.ChangeAsync(toNewest);
+                var again = await changes.ChangeAsync(ToNewest);
                 Assert.True(again.Done);
                 Assert.Equal($"The cluster is at level {ClusterLevel.Newest}.", again.Summary);
                 Assert.Equal(epoch, world[0].Agreement.Epoch);
@@ -139,15 +135,15 @@ public sealed class LevelChangeTests
                         : Passage.LoseRequest;
                 }
 
-                var raising = changes.ChangeAsync(ToSecond).AsTask();
+                var raising = changes.ChangeAsync(ToNewest).AsTask();
                 await world.PassAsync(4900);
                 isCut = false;
                 var report = await raising;
                 var level = world[0].Agreement.Edition!.Topology.Level.Number;
-                Assert.True(report.Done == (level == 2), report.Summary);
+                Assert.True(report.Done == (level == 7), report.Summary);
                 Assert.DoesNotContain("Do not start an older release", report.Summary, StringComparison.Ordinal);
                 await world.PassAsync(1000);
-                Assert.Null((await world.ChangeAsync(1, "A change.")).Problem);
+                Assert.Null((await ConfirmAsync(world[1].Agreement)).Problem);
                 await world.PassAsync(2000);
                 Assert.All(world.Nodes, node => Assert.Equal(level, node.Agreement.Edition!.Topology.Level.Number));
             }
@@ -167,21 +163,21 @@ public sealed class LevelChangeTests
                 Assert.False((await changes.ChangeAsync(ToFirst)).Done);
                 world.Cut(0, 1);
                 world.Cut(0, 2);
-                Assert.Null((await world.ChangeAsync(1, "A change.")).Problem);
+                Assert.Null((await ConfirmAsync(world[1].Agreement)).Problem);
 
                 // Then n2 has it decided that the cluster is raised, and does not hear so either.
                 world.Fabric[world[1].Id, world[2].Id].Rule = request => IsVote(request) ? Passage.LoseReply : Passage.Deliver;
                 using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(1), world.Time);
                 await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
                     world[1]
-                        .Agreement.ChangeAsync(
+                        .Agreement.ChangeAtAnyLevelAsync(
                             "The raise.",
-                            edition => new TopologyVerdict.Next(edition.Topology.RaisedTo(2)),
+                            edition => new TopologyVerdict.Next(edition.Topology.RaisedTo(7)),
                             patience.Token
                         )
                 );
                 world.Heal();
-                Assert.Contains("The cluster is at level 2.", (await changes.ChangeAsync(ToFirst)).Summary, StringComparison.Ordinal);
+                Assert.Contains("The cluster is at level 7.", (await changes.ChangeAsync(ToFirst)).Summary, StringComparison.Ordinal);
             }
         );
 
@@ -192,7 +188,7 @@ public sealed class LevelChangeTests
             {
                 world.Crash(1);
                 world.Crash(2);
-                foreach (var order in new[] { ToSecond, ToFirst })
+                foreach (var order in new[] { ToNewest, ToFirst })
                 {
                     var report = await changes.ChangeAsync(order);
                     Assert.False(report.Done);
@@ -208,6 +204,31 @@ public sealed class LevelChangeTests
                 await world.PassAsync(2000);
                 Assert.All(world.Nodes, node => Assert.Equal(1, node.Agreement.Edition!.Topology.Level.Number));
             }
+        );
+
+    [Fact]
+    public void Nothing_but_the_level_changes_before_the_raise() =>
+        Run(
+            async (world, changes, _) =>
+            {
+                var weight = new ChangeOrder([new("weight", "n2") { Weight = 2 }]);
+                var report = await changes.ChangeAsync(weight with { PlanOnly = true });
+                Assert.False(report.Done);
+                Assert.StartsWith(PendingRaise.Opening(1), report.Summary, StringComparison.Ordinal);
+                Assert.StartsWith(PendingRaise.Opening(1), (await world.ChangeAsync(1, "A change.")).Problem, StringComparison.Ordinal);
+
+                Assert.True((await changes.ChangeAsync(ToNewest)).Done);
+                Assert.True((await changes.ChangeAsync(weight)).Done);
+            }
+        );
+
+    // Decides on a later topology, which completes a raise that an acceptor still holds.
+    private static Task<TopologyOutcome> ConfirmAsync(TopologyAgreement agreement) =>
+        agreement.ChangeAtAnyLevelAsync(
+            "A change.",
+            edition =>
+                edition.Tells(agreement.Self, "A change.") ? TopologyVerdict.Settled.Instance : new TopologyVerdict.Next(edition.Topology),
+            CancellationToken.None
         );
 
     private static bool IsVote(PeerRequest request) =>

@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Changes;
 
 namespace Toystore.Tests.Node.Changes;
 
@@ -13,7 +14,7 @@ internal sealed class StatedDisks(Func<Topology> topology) : IClusterView
 
     public HashSet<string> Away { get; } = [];
 
-    /// <summary>Members that run a release which knows level 1 alone.</summary>
+    /// <summary>Members that are refused, because they run a release before 0.7.0.</summary>
     public HashSet<string> Outdated { get; } = [];
 
     public ValueTask<ClusterStatus> StatusAsync(CancellationToken cancellationToken = default)
@@ -31,14 +32,16 @@ internal sealed class StatedDisks(Func<Topology> topology) : IClusterView
                 0,
                 !Away.Contains(id),
                 null,
-                Away.Contains(id)
+                Away.Contains(id) || Outdated.Contains(id)
                     ? null
                     : new NodeStatus("1", 1, 1, 1, 1, 1, 0, 0, 0, 0, 0, 0, BytesUsed, Free.GetValueOrDefault(id, 1L << 40), "os", null)
                     {
-                        Level = Outdated.Contains(id) ? 0 : ClusterLevel.Newest,
+                        Level = ClusterLevel.Newest,
                     }
             ));
-        return ValueTask.FromResult(new ClusterStatus("c", "1.1", "n1", true, "s", 3, 3, 2, 2, [.. members]));
+        var level = topology().Level.Number;
+        var status = new ClusterStatus("c", "1.1", "n1", true, "s", 3, 3, 2, 2, [.. members]) { Level = level };
+        return ValueTask.FromResult(status with { Upgrade = PendingRaise.Of(level, status.Members, Outdated.Contains) });
     }
 
     public ValueTask<RingStatus> RingAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();

@@ -86,7 +86,7 @@ internal sealed class Neighbours : IAsyncDisposable
             new Dictionary<NodeId, EndPoint> { [Asker] = new IPEndPoint(IPAddress.Loopback, 1), [Answerer] = Address ?? Listening }
         );
 
-    /// <summary>The cluster has been raised to the newest level, and those know it that can.</summary>
+    /// <summary>Raises the cluster to a level that needs the newest version, as far as each side knows one.</summary>
     public void Raise()
     {
         var before = DirectoryOf(AskerOptions, AskerFingerprint);
@@ -98,9 +98,7 @@ internal sealed class Neighbours : IAsyncDisposable
     private PeerDirectory DirectoryOf(PeerOptions options, ulong fingerprint) =>
         Directory(fingerprint) with
         {
-            VersionMin = FrameFormat.VersionMinOf(
-                _isRaised && options.VersionMax == FrameFormat.VersionMax ? ClusterLevel.Newest : ClusterLevel.First
-            ),
+            VersionMin = _isRaised ? options.VersionMax : options.VersionMin,
         };
 
     private PeerDirectory DirectoryOfAnswerer()

@@ -1,42 +1,28 @@
-using Toystore.Core;
-using Toystore.Core.Versions;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
-using Toystore.Storage;
 
 namespace Toystore.Tests.Node.Peers;
 
-/// <summary>Peers of a release before cluster levels, which speak version 3.</summary>
+/// <summary>Peers whose release is too old for this node, or becomes too old when the cluster is raised.</summary>
 public sealed class OutdatedPeerTests
 {
-    private static readonly PeerOptions Answerer = new Neighbours().AnswererOptions;
-
-    [Fact]
-    public async Task An_older_release_is_sent_no_request_that_it_cannot_read()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(11)]
+    public async Task A_release_before_protocol_12_is_refused_and_known_to_be_outdated(int version)
     {
-        await using var both = await new Neighbours { AnswererOptions = Older(Answerer) }.ListenAsync();
-        Assert.IsType<PeerReply.HeldDigest>(await both.AskAsync(Store(null)));
-        Assert.Contains(
-            "older release",
-            Assert.IsType<PeerReply.Unreachable>(await both.AskAsync(Store("gzip"))).Detail,
-            StringComparison.Ordinal
-        );
-        Assert.IsType<PeerReply.HeldDigest>(await both.AskAsync(Store(null)));
-        Assert.Equal(PeerState.Up, both.Peers.Health(Neighbours.Answerer).State);
+        await using var both = await Speaking(asker: FrameFormat.VersionMax, answerer: version).ListenAsync();
+        var refusal = Assert.IsType<PeerReply.Unreachable>(await both.AskAsync(Neighbours.Digest('a')));
+        Assert.Contains("upgrade n2", refusal.Detail, StringComparison.Ordinal);
+        Assert.True(both.Peers.Health(Neighbours.Answerer).IsOutdated);
     }
 
     [Fact]
-    public async Task An_older_release_is_sent_no_reply_that_it_cannot_read()
+    public async Task A_caller_of_a_release_before_protocol_12_is_told_to_upgrade()
     {
-        await using var both = await new Neighbours { AskerOptions = Older(new Neighbours().AskerOptions) }.ListenAsync();
-        both.Handler = (_, _) => new(new PeerReply.Held(Holding("gzip"), Unknowing: false));
-        Assert.Contains(
-            "upgrade Toystore",
-            Assert.IsType<PeerReply.Failed>(await both.AskAsync(Neighbours.Digest('a'))).Detail,
-            StringComparison.Ordinal
-        );
-        both.Handler = (_, _) => new(new PeerReply.Held(Holding(null), Unknowing: false));
-        Assert.IsType<PeerReply.Held>(await both.AskAsync(Neighbours.Digest('a')));
+        await using var both = await Speaking(asker: 11, answerer: FrameFormat.VersionMax).ListenAsync();
+        var refusal = Assert.IsType<PeerReply.Unreachable>(await both.AskAsync(Neighbours.Digest('a')));
+        Assert.Contains("upgrade n1", refusal.Detail, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -44,12 +30,7 @@ public sealed class OutdatedPeerTests
     [InlineData(false)]
     public async Task Once_the_cluster_is_raised_an_older_release_is_told_to_upgrade(bool isAskerOld)
     {
-        var usual = new Neighbours();
-        await using var both = await new Neighbours
-        {
-            AnswererOptions = isAskerOld ? Answerer : Older(Answerer),
-            AskerOptions = isAskerOld ? Older(usual.AskerOptions) : usual.AskerOptions,
-        }.ListenAsync();
+        await using var both = await BeforeRaise(isAskerOld).ListenAsync();
         Assert.IsType<PeerReply.HeldDigest>(await both.AskAsync(Neighbours.Digest('a')));
         both.Raise();
         var advice = isAskerOld ? "upgrade n1" : "upgrade n2";
@@ -63,12 +44,7 @@ public sealed class OutdatedPeerTests
     [InlineData(false)]
     public async Task A_cluster_that_is_raised_during_a_handshake_with_an_older_release_tells_it_to_upgrade(bool isAskerOld)
     {
-        var usual = new Neighbours();
-        await using var both = await new Neighbours
-        {
-            AnswererOptions = isAskerOld ? Answerer : Older(Answerer),
-            AskerOptions = isAskerOld ? Older(usual.AskerOptions) : usual.AskerOptions,
-        }.ListenAsync();
+        await using var both = await BeforeRaise(isAskerOld).ListenAsync();
         both.WhileGreeting = both.Raise;
         var advice = isAskerOld ? "upgrade n1" : "upgrade n2";
         await both.AskUntilAsync(Neighbours.Digest('a'), reply =>
@@ -86,15 +62,17 @@ public sealed class OutdatedPeerTests
         Assert.Equal(0, both.Peers.Evidence(Neighbours.Answerer).Broken);
     }
 
-    [Fact]
-    public async Task An_older_release_gets_the_replies_of_slow_jobs_without_their_times()
+    // Only one side has the next release, for which a later level would raise the oldest version.
+    private static Neighbours BeforeRaise(bool isAskerOld) =>
+        Speaking(FrameFormat.VersionMax + (isAskerOld ? 0 : 1), FrameFormat.VersionMax + (isAskerOld ? 1 : 0));
+
+    private static Neighbours Speaking(int asker, int answerer)
     {
-        await using var both = await new Neighbours { AskerOptions = Older(new Neighbours().AskerOptions) }.ListenAsync();
-        both.Handler = (_, _) => new(new PeerReply.Ran(new byte[] { 1 }) { Times = BatchTimes.Zero });
-        Assert.Null(Assert.IsType<PeerReply.Ran>(await both.AskAsync(Neighbours.Digest('a'))).Times);
+        var usual = new Neighbours();
+        return new Neighbours { AskerOptions = UpTo(asker, usual.AskerOptions), AnswererOptions = UpTo(answerer, usual.AnswererOptions) };
     }
 
-    private static PeerOptions Older(PeerOptions options) =>
+    private static PeerOptions UpTo(int version, PeerOptions options) =>
         new()
         {
             Cluster = options.Cluster,
@@ -102,15 +80,7 @@ public sealed class OutdatedPeerTests
             ConnectTimeout = options.ConnectTimeout,
             BackoffMin = TimeSpan.FromMilliseconds(1),
             BackoffMax = TimeSpan.FromMilliseconds(5),
-            VersionMax = 3,
+            VersionMin = (ushort)Math.Min(version, FrameFormat.VersionMin),
+            VersionMax = (ushort)version,
         };
-
-    private static PeerRequest.Store Store(string? encoding) =>
-        new("key", Holding(encoding), Durability.Os, TellHigher: false, Completes: false);
-
-    private static Container Holding(string? encoding)
-    {
-        var dot = new Dot(new ActorId(new NodeId(1), 1), new HybridTime(1 << 20));
-        return Container.Empty.Put(new Sibling(dot, new byte[] { 1 }) { ContentEncoding = encoding }, default);
-    }
 }

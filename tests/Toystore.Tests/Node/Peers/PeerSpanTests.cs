@@ -33,25 +33,6 @@ public sealed class PeerSpanTests
     }
 
     [Fact]
-    public async Task A_node_of_the_version_before_is_told_nothing_of_spans()
-    {
-        using var recorder = new Recorder();
-        await using var nodes = await new Neighbours
-        {
-            AnswererOptions = new PeerOptions
-            {
-                Cluster = Neighbours.Cluster,
-                Self = Neighbours.Answerer,
-                ConnectTimeout = TimeSpan.FromSeconds(20),
-                VersionMax = 1,
-            },
-        }.ListenAsync();
-        Assert.Equal(Neighbours.DigestOf('k'), await AskAsync(nodes));
-        Assert.Equal(Neighbours.DigestOf('l'), await AskAsync(nodes, 'l'));
-        Assert.Equal([ActivityKind.Client, ActivityKind.Client], recorder.Ended.Select(span => span.Kind));
-    }
-
-    [Fact]
     public async Task A_request_that_no_kept_trace_needs_looks_as_it_always_did()
     {
         await using var nodes = await new Neighbours().ListenAsync();
