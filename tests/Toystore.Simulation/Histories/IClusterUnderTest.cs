@@ -89,14 +89,8 @@ internal interface IClusterUnderTest
     /// </summary>
     ReadOnlyMemory<byte> OnDisk(int node, StoreKey key, bool synced);
 
-    /// <summary>True if nodes may run the release before, which does not say when a request was sent, and carries out late ones.</summary>
-    bool IsMixed => false;
-
     /// <summary>The highest cluster level whose forms a node's disk may hold: a program that does not know it refuses the disk.</summary>
     int LevelOfDisk(int node) => ClusterLevel.Newest;
-
-    /// <summary>True if the program of a node keeps content encodings, once the cluster does.</summary>
-    bool KnowsEncodings(int node) => true;
 
     /// <summary>True if a running node has a membership loop; false for a scripted cluster.</summary>
     bool RunsMembership(int node) => false;

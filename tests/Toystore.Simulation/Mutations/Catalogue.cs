@@ -23,7 +23,6 @@ internal static class Catalogue
             FloorMutations.All,
             MoveMutations.All,
             ChangeMutations.All,
-            LevelMutations.All,
             ReplaceMutations.All,
             PlainMutations.All,
             BatchMutations.All,

@@ -48,11 +48,6 @@ internal sealed class Flow(SimulatedNetwork network, Wire wire, Wire back, int n
         {
             var frame = FrameMark.At(bytes.AsSpan(at));
             network.Trace.Note(wire.Name, $"#{number} sent {frame}");
-            if (to.Life.Level < from.Life.Level)
-            {
-                network.SentToEarlier?.Invoke(wire.From, wire.To, bytes.AsMemory(at, frame.Length));
-            }
-
             if (IsInOrder(frame, bytes.AsMemory(at, frame.Length)))
             {
                 marks.Add(frame);

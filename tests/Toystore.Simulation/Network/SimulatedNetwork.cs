@@ -27,9 +27,6 @@ internal sealed class SimulatedNetwork(EventLoop loop, Trace trace, Chance chanc
     /// <summary>Hears of all that is handed to a wire at once: its name, how many frames, how many bytes.</summary>
     public Action<string, int, int>? Sent { get; set; }
 
-    /// <summary>Hears of each frame to a process whose program knows fewer cluster levels: from whom, to whom, and its bytes.</summary>
-    public Action<NodeId, NodeId, ReadOnlyMemory<byte>>? SentToEarlier { get; set; }
-
     /// <summary>Frames that others have overtaken, or that come a second time, and that are still to come.</summary>
     public int Stragglers { get; set; }
 

@@ -6,8 +6,7 @@ namespace Toystore.Simulation.Oracles;
 
 /// <summary>
 /// A conditional write happens if, and only if, the key is as it asks. The oracle checks only the certain cases: against state that was
-/// settled before the write and untouched during it, and against other conditional writes. In a cluster that began without ballots, that
-/// holds only of two that one process has run.
+/// settled before the write and untouched during it, and against other conditional writes.
 /// </summary>
 internal sealed class ConditionalWrites(IClusterUnderTest cluster, History history) : IOracle
 {
@@ -92,11 +91,7 @@ internal sealed class ConditionalWrites(IClusterUnderTest cluster, History histo
                 other != write
                 && other is { Attempts: 1, Told: Told.Done, Dots.Count: 1 }
                 && other.End > write.Begin
-                && other.Options.Precondition?.GetType() == precondition.GetType()
-                && (
-                    other.Dots[0].Actor == write.Dots[0].Actor
-                    || cluster.Ring.Topology.Level is { Number: >= ClusterLevel.OfBallots, Since: <= 1 }
-                );
+                && other.Options.Precondition?.GetType() == precondition.GetType();
             if (!isRival || other.Dots.Concat(write.Dots).SelectMany(history.Ledger.LossesOf).Any())
             {
                 continue;

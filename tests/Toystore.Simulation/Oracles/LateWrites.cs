@@ -22,7 +22,7 @@ internal sealed class LateWrites(IClusterUnderTest cluster) : IOracle
 
     public void FirstStored(StoredDot stored, WriteOp? write)
     {
-        if (cluster.IsMixed || write is not { IsPending: false } || write.Options.Timeout is not { } patience)
+        if (write is not { IsPending: false } || write.Options.Timeout is not { } patience)
         {
             return;
         }

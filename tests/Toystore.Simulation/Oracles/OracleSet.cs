@@ -24,8 +24,7 @@ internal sealed class OracleSet
         History = new History(cluster);
         _bounds = new Bounds(cluster, History.Ledger);
         _packed = new PackedRecords(cluster, History.Commands);
-        Levels = new Levels(cluster);
-        _decrees = new Decrees(cluster) { Followed = Follow, Kept = Levels.Kept };
+        _decrees = new Decrees(cluster) { Followed = Follow };
         var (commands, items) = (History.Commands, new ItemExpectations(cluster, History, History.Commands));
         (Carts, Bank) = (new CartsKeepItems(cluster), new BankBalances(cluster));
         (Backups, Restores) = (new Backups(cluster, History, items, new BankBackups(Bank)), new Restores(cluster, History));
@@ -67,7 +66,6 @@ internal sealed class OracleSet
             new Membership(cluster),
             new RolledBackDisks(cluster),
             new Refilled(cluster, History),
-            Levels,
             _decrees,
         ];
     }
@@ -87,9 +85,6 @@ internal sealed class OracleSet
     /// <summary>What restores write, and what they must leave.</summary>
     public Restores Restores { get; }
 
-    /// <summary>What programs of the release before can read, and when they can come back.</summary>
-    public Levels Levels { get; }
-
     /// <summary>
     /// A batch became visible on a node's disk; or, with <paramref name="synced"/>, reached the platter, at once or after it had been
     /// visible.
@@ -99,8 +94,7 @@ internal sealed class OracleSet
         History.Ledger.Written(node, batch, synced);
         History.Commands.Written(node, batch);
         History.Counters.Written(node, batch);
-        _packed.Written(node, batch);
-        Levels.Written(node, batch);
+        _packed.Written(batch);
         _decrees.Written(node, batch);
     }
 

@@ -70,7 +70,7 @@ internal sealed class Outcomes(IClusterUnderTest cluster, History history) : IOr
                 break;
             case WriteOutcome.Invalid when write.Options.Precondition is not null && write.Group != Group.Voters:
                 break; // regions.md, rule 5
-            case WriteOutcome.Invalid invalid when !(invalid.NeedsUpgrade && write.ContentEncoding is not null):
+            case WriteOutcome.Invalid invalid:
                 Report($"A write that makes sense was refused: {write}: {invalid.Problem}");
                 break;
             default:

@@ -6,16 +6,13 @@ using Toystore.Storage;
 
 namespace Toystore.Simulation.Oracles;
 
-/// <summary>
-/// A dot and a number name one packed element everywhere. No write packs more than the limits allow, and none reaches a disk that a
-/// release without packing would open.
-/// </summary>
+/// <summary>A dot and a number name one packed element everywhere. No write packs more than the limits allow.</summary>
 internal sealed class PackedRecords(IClusterUnderTest cluster, CommandHistory commands)
 {
     private readonly Dictionary<(Dot Dot, ulong Number), PackedVersion> _first = [];
 
     /// <summary>Checks a batch that was written to a node's disk.</summary>
-    public void Written(int node, StoreBatch batch)
+    public void Written(StoreBatch batch)
     {
         foreach (var change in batch.Changes)
         {
@@ -25,18 +22,13 @@ internal sealed class PackedRecords(IClusterUnderTest cluster, CommandHistory co
                     change.Key.Area == StoreArea.Hints
                         ? HeldRecord.OfHint(change.Key, change.Bytes)
                         : HeldRecord.Of(change.Key.Key, change.Bytes);
-                Check(node, change.Key.Key, PackedVersion.AllIn(held.Container));
+                Check(change.Key.Key, PackedVersion.AllIn(held.Container));
             }
         }
     }
 
-    private void Check(int node, Key key, List<PackedVersion> elements)
+    private void Check(Key key, List<PackedVersion> elements)
     {
-        if (elements.Count > 0 && cluster.LevelOfDisk(node) < ClusterLevel.OfPackedCollections)
-        {
-            Report(FailureKind.Level, $"{DotLedger.IdOf(node)} stores packed elements of {key} on a disk of an earlier level.");
-        }
-
         foreach (var element in elements)
         {
             if (!_first.TryAdd((element.Dot, element.Number), element) && _first[(element.Dot, element.Number)] != element)

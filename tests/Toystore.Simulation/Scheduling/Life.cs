@@ -1,5 +1,3 @@
-using Toystore.Core;
-
 namespace Toystore.Simulation.Scheduling;
 
 /// <summary>
@@ -10,9 +8,6 @@ internal sealed class Life(EventLoop loop, string name) : SynchronizationContext
 {
     private readonly LinkedList<Action> _waiting = new();
     private readonly List<(long From, long Until)> _pauses = [];
-
-    /// <summary>The newest cluster level that its program knows.</summary>
-    public int Level { get; init; } = ClusterLevel.Newest;
 
     /// <summary>Whose life it is, for the trace.</summary>
     public string Name => name;

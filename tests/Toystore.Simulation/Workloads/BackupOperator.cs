@@ -83,7 +83,7 @@ internal sealed class BackupOperator
             {
                 var shared = new RowWriter.Shared(hasty, archive, [], "", stored, static _ => Task.CompletedTask)
                 {
-                    HasSnapshots = (await _connection.BackupStateAsync(default)).Level >= ClusterLevel.OfBallots,
+                    HasSnapshots = true,
                 };
                 notes[row] = await new RowWriter(shared, row).WriteAsync(notes.GetValueOrDefault(row), default);
             }

@@ -46,9 +46,6 @@ internal sealed record CollectionPlan
     /// <summary>The share of deletes that create their key again with another type: 0..1.</summary>
     public double TypeChanges { get; init; }
 
-    /// <summary>True if the cluster is founded without packing, and raised to its level while clients work.</summary>
-    public bool RaisesLevel { get; init; }
-
     public override string ToString() =>
-        $"{Clients} clients on {string.Join(" ", Keys.Select(collection => collection.Key))} ({string.Join(" ", Mix.Select(share => share.Kind))}){(CacheBytes < 1 << 20 ? $", {CacheBytes} bytes for them" : "")}, packing {Packing.ElementsMax} elements in {Packing.BytesMax} bytes{(RaisesLevel ? " after a raise of the level" : "")}";
+        $"{Clients} clients on {string.Join(" ", Keys.Select(collection => collection.Key))} ({string.Join(" ", Mix.Select(share => share.Kind))}){(CacheBytes < 1 << 20 ? $", {CacheBytes} bytes for them" : "")}, packing {Packing.ElementsMax} elements in {Packing.BytesMax} bytes";
 }

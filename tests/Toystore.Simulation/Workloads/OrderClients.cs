@@ -20,14 +20,12 @@ internal sealed class OrderClients(World world, OrderPlan plan)
     private const int VisitorsMax = 6;
 
     private readonly List<Episode> _episodes = [];
-    private readonly List<Episode> _unchecked = [];
-    private bool _isRaised = !plan.RaisesLevel;
 
     public IEnumerable<Call> Calls => _episodes.SelectMany(static episode => episode.Calls);
 
     private TimeSpan Now => TimeSpan.FromTicks(world.Loop.Now);
 
-    /// <summary>Sends pipelines to any node, until the world's time has come, and for a while after a raise of the level.</summary>
+    /// <summary>Sends pipelines to any node, until the world's time has come.</summary>
     public Task RunAsync(long until)
     {
         if (plan.HasRaces)
@@ -35,13 +33,12 @@ internal sealed class OrderClients(World world, OrderPlan plan)
             return plan.Staged is { } race ? StageAsync(race) : RaceAsync(until);
         }
 
-        var raising = plan.RaisesLevel ? RaiseAsync() : Task.CompletedTask;
         var clients = Enumerable
             .Range(0, plan.Clients)
             .Select(client => RunAsync($"o{client}", world.For($"order client {client}"), IsOver));
-        return Task.WhenAll(clients.Append(raising).Append(VisitAsync(IsOver)));
+        return Task.WhenAll(clients.Append(VisitAsync(IsOver)));
 
-        bool IsOver() => world.Loop.Now >= until && raising.IsCompleted;
+        bool IsOver() => world.Loop.Now >= until;
     }
 
     /// <summary>Reads all keys after the faults have ended, and checks the histories.</summary>
@@ -53,11 +50,6 @@ internal sealed class OrderClients(World world, OrderPlan plan)
             foreach (var request in episode.Audit().Where(request => request.IsPlain || !plan.HasRaces))
             {
                 await AuditAsync(episode, request, chance);
-            }
-
-            if (_unchecked.Contains(episode))
-            {
-                continue;
             }
 
             var (verdict, explanation) = OrderSearch.Check(episode.Calls, episode.Mix.Scope);
@@ -129,16 +121,6 @@ internal sealed class OrderClients(World world, OrderPlan plan)
         }
     }
 
-    private async Task RaiseAsync()
-    {
-        var chance = world.For("raise");
-        await world.Loop.PassAsync(chance.Between(TimeSpan.Zero, world.Shape.Duration / 2));
-        await new LevelRaise(world, chance).RunAsync();
-        _isRaised = true;
-        BeginEpisode();
-        await world.Loop.PassAsync(world.Shape.Duration / 3);
-    }
-
     private async Task RunAsync(string name, Chance chance, Func<bool> isOver)
     {
         var began = world.Loop.Now;
@@ -186,16 +168,10 @@ internal sealed class OrderClients(World world, OrderPlan plan)
         return _episodes[^1];
     }
 
-    // Before the raise, only atomic operations are linearizable. They take turns with the whole mix, which just has to get its answers.
     private void BeginEpisode()
     {
         var name = $"{OrderPlan.Prefix}{_episodes.Count}";
-        var mix = _isRaised || _episodes.Count % 2 == 1 ? plan.Mix : plan.Mix with { IsAtomicOnly = true, Scope = OrderScope.Key };
-        _episodes.Add(new Episode(mix, name, world.For(name)));
-        if (!_isRaised && !mix.IsAtomicOnly)
-        {
-            _unchecked.Add(_episodes[^1]);
-        }
+        _episodes.Add(new Episode(plan.Mix, name, world.For(name)));
     }
 
     private async Task AuditAsync(Episode episode, Request request, Chance chance)

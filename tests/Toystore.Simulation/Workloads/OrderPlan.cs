@@ -25,9 +25,6 @@ internal sealed record OrderPlan(RequestMix Mix, int Clients, TimeSpan Beat)
     /// <summary>A part of all keys that these clients write.</summary>
     public const string Prefix = "ord:";
 
-    /// <summary>True if the cluster is founded at the level before the one order, and raised while the clients work.</summary>
-    public bool RaisesLevel { get; init; }
-
     /// <summary>True if each beat has a <see cref="Race"/>, with clients and requests of its own.</summary>
     public bool HasRaces { get; init; }
 
@@ -45,5 +42,5 @@ internal sealed record OrderPlan(RequestMix Mix, int Clients, TimeSpan Beat)
     public override string ToString() =>
         Staged is { } race ? $"the staged race {race}"
         : HasRaces ? $"races in order {Mix.Scope}"
-        : $"{Clients} clients with {Mix}{(RaisesLevel ? ", after a raise of the level" : "")}";
+        : $"{Clients} clients with {Mix}";
 }

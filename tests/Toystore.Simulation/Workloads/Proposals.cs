@@ -21,8 +21,7 @@ internal sealed class Proposals(World world, Chance chance)
         // A topology takes more of the processor than all commands on collections, or all races, in a run.
         if (
             !chance.Hits(
-                world.Shape.IsMixed ? 0.5
-                : world.Shape is { Order.HasRaces: true } or { HasWrongClock: true } or { Regions: not null } ? 0
+                world.Shape is { Order.HasRaces: true } or { HasWrongClock: true } or { Regions: not null } ? 0
                 : world.Collections is null ? 0.2
                 : 0.02
             )

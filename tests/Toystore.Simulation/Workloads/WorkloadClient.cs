@@ -106,8 +106,8 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
         var payload = isDelete ? null : History.Payload(name, PickSize());
         var expires = payload is null ? null : PickExpiry(node);
         var encoding =
-            payload is not null && Plan.Encoded > 0 && cluster.KnowsEncodings(node) && chance.Hits(Plan.Encoded)
-                ? ReleaseBefore.ContentEncoding
+            payload is not null && Plan.Encoded > 0 && chance.Hits(Plan.Encoded)
+                ? "br"
                 : null;
         var write = History.BeginWrite(number, node, key, name, payload, options, seen, expires, encoding);
         for (var attempt = 1; ; attempt++)
@@ -129,7 +129,7 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
             }
 
             await cluster.Loop.PassAsync(chance.Exponential(Plan.Pause));
-            if (PickNode() is not { } again || (encoding is not null && !cluster.KnowsEncodings(again)))
+            if (PickNode() is not { } again)
             {
                 return;
             }

@@ -70,7 +70,7 @@ internal sealed record WorkloadPlan
     /// <summary>How often a value is to expire.</summary>
     public double Expires { get; init; }
 
-    /// <summary>How often a value has a content encoding, where the program that is asked knows them.</summary>
+    /// <summary>How often a value has a content encoding.</summary>
     public double Encoded { get; init; }
 
     /// <summary>How often a value is so large that it travels apart from the others.</summary>

@@ -14,7 +14,6 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
     private static readonly TimeSpan Introductions = TimeSpan.FromSeconds(3); // of distant nodes, which have just founded the cluster
 
     private readonly FaultDriver _faults = new(world);
-    private readonly Upgrades _upgrades = new(world, world.For("upgrades"));
     private readonly OrderClients? _ordered = world.Shape.Order is { } order ? new(world, order) : null;
     private bool _isOver;
 
@@ -57,7 +56,7 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
 
     public async Task RunAsync()
     {
-        await _upgrades.BeginAsync();
+        await world.StartAllAsync();
         if (world.Regions is not null)
         {
             await world.Loop.PassAsync(Introductions);
@@ -78,9 +77,7 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
             SampleAsync(),
             new Operator(world, world.For("operator")).RunAsync(() => _isOver),
             new Proposals(world, world.For("proposals")).RunAsync(() => _isOver),
-            reshaping.RunAsync(() => _isOver),
-            _upgrades.RunAsync(() => _isOver),
-            RaiseLevelAsync()
+            reshaping.RunAsync(() => _isOver)
         );
         _faults.Schedule(faults);
         var workload = new Workload(world, world.Oracles.History, world.Shape.Work);
@@ -109,7 +106,6 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
         await (cutting ?? Task.CompletedTask);
         await watching;
         await backingUp;
-        await _upgrades.EndAsync();
 
         // Let delayed frames arrive after the floors have risen.
         for (var until = world.Loop.Now + StragglersMax.Ticks; world.Network.Stragglers > 0 && world.Loop.Now < until; )
@@ -140,16 +136,6 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
             CallOutcome.Refused => Told.NotDone,
             _ => Told.Unknown,
         };
-
-    private async Task RaiseLevelAsync()
-    {
-        if (world.Shape.Collections is { RaisesLevel: true })
-        {
-            var chance = world.For("raise");
-            await world.Loop.PassAsync(chance.Between(TimeSpan.Zero, world.Shape.Duration / 2));
-            await new LevelRaise(world, chance).RunAsync();
-        }
-    }
 
     private Task ShopAsync(long until) =>
         world.Shape.Carts is { } plan

@@ -53,10 +53,8 @@ internal sealed record Shape
     /// </summary>
     public const ulong FirstContested = 3_000_000;
 
-    /// <summary>
-    /// From this seed on nodes of all clusters run programs of two releases; below <see cref="FirstElastic"/> those of every eleventh do.
-    /// </summary>
-    public const ulong FirstMixed = 5_000_000;
+    /// <summary>From this seed on clusters are founded at an old level, and must raise it before they serve.</summary>
+    public const ulong FirstRaised = 5_000_000;
 
     /// <summary>From this seed on a write without a context replaces what was there before, except where the last one wins.</summary>
     public const ulong FirstReplacing = 7_000_000;
@@ -211,12 +209,6 @@ internal sealed record Shape
 
     /// <summary>True if owners change in this run.</summary>
     public bool IsElastic => Reshaping.Count > 0;
-
-    /// <summary>True if nodes run programs of two releases, one of which replaces the other here and there while clients work.</summary>
-    public bool IsMixed { get; init; }
-
-    /// <summary>The mean pause between two of these replacements.</summary>
-    public TimeSpan ReplacePause { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Copies of a key, as configured: 1..5. A smaller cluster keeps fewer.</summary>
     public int N { get; init; } = 3;
@@ -469,25 +461,16 @@ internal sealed record Shape
                 : Themes.Apply(shape, Chance.For(seed, "theme"), Chance.For(seed, "rare theme"));
         }
 
-        var releases = Chance.For(seed, "releases");
-        if (seed >= FirstMixed)
+        if (seed >= FirstRaised)
         {
-            return Themes.Mix(
-                releases.Hits(0.1)
-                    ? Themes.Move(shape, Chance.For(seed, "moves"), Chance.For(seed, "handovers"))
-                    : Themes.Apply(shape, Chance.For(seed, "theme"), Chance.For(seed, "rare theme")),
-                releases
-            );
+            return Themes.Apply(shape, Chance.For(seed, "theme"), Chance.For(seed, "rare theme"));
         }
 
         shape =
             seed >= FirstContested ? Themes.Contest(shape, Chance.For(seed, "contests"))
             : seed >= FirstElastic ? Themes.Move(shape, Chance.For(seed, "moves"), Chance.For(seed, "handovers"))
             : Themes.Apply(shape, Chance.For(seed, "theme"), Chance.For(seed, "rare theme"));
-
-        // A cluster of one or two has a single acceptor. If its disk is lost, the topology cannot change until an operator forces it.
-        var decidesToTheEnd = !shape.LosesDisk || shape.Members > 2;
-        return seed < FirstElastic && seed % 11 == 10 && decidesToTheEnd ? Themes.Mix(shape, releases) : shape;
+        return seed < FirstElastic && seed % 11 == 10 ? shape with { Work = shape.Work with { Encoded = 0.5 } } : shape;
     }
 
     /// <summary>Returns the shape with the nodes of some regions, and with the quorums that regions require.</summary>
@@ -506,7 +489,7 @@ internal sealed record Shape
     public override string ToString() =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"{Members} nodes{(Zones > 1 ? $" in {Zones} zones" : "")}{(IsElastic ? $" and {Joiners} more ({string.Join(" ", Reshaping.Select(each => each.Kind))} every {ReshapePause.TotalSeconds:0.0} s)" : "")}, N={N} R={R} W={W}, order {Settings.Order}, {Settings.WithoutMajority} without a majority, {Work.Clients} clients on {Work.Keys}+{Work.LastWriteKeys} keys{(Replaces ? " (replaced)" : "")} for {Duration.TotalSeconds:0.0} s, patience {Work.Patience.TotalMilliseconds:0} ms, wire {WireDelay.TotalMilliseconds:0.00} ms, sync {SyncDelay.TotalMilliseconds:0.00} ms, {Durability.ToString().ToLowerInvariant()}, skew {SkewMax.TotalSeconds:0.0} s, drift {DriftMax:0.000}, {(Shuffles ? "any order" : "in order")}{(BatchesSingleWrites ? ", single writes in batches" : "")}{(LosesDisk ? ", loses a disk" : "")}{(IsMixed ? string.Create(CultureInfo.InvariantCulture, $", two releases (one replaced every {ReplacePause.TotalSeconds:0.0} s)") : "")}{(HintBytesMax == 1 ? ", no hints" : "")}{(Healing.Margin < TimeSpan.FromSeconds(10) ? $", marks {Healing.Margin.TotalSeconds:0.00} s behind" : "")}{(Regions is null ? "" : $"; {Regions}")}{(Collections is null ? "" : $"; {Collections}")}{(Counters is null ? "" : $"; {Counters}")}{(Bank is null ? "" : $"; {Bank}")}{(Order is null ? "" : $"; {Order}")}{(Carts is null ? "" : $"; {Carts}")}{(AllowsStaleReads ? "; stale reads" : "")}{(Backups is null ? "" : $"; {Backups}")}; faults{(FaultReach == FaultReach.Anywhere ? "" : $" at n{Victim + 1}")}: {string.Join(" ", FaultKinds)}"
+            $"{Members} nodes{(Zones > 1 ? $" in {Zones} zones" : "")}{(IsElastic ? $" and {Joiners} more ({string.Join(" ", Reshaping.Select(each => each.Kind))} every {ReshapePause.TotalSeconds:0.0} s)" : "")}, N={N} R={R} W={W}, order {Settings.Order}, {Settings.WithoutMajority} without a majority, {Work.Clients} clients on {Work.Keys}+{Work.LastWriteKeys} keys{(Replaces ? " (replaced)" : "")} for {Duration.TotalSeconds:0.0} s, patience {Work.Patience.TotalMilliseconds:0} ms, wire {WireDelay.TotalMilliseconds:0.00} ms, sync {SyncDelay.TotalMilliseconds:0.00} ms, {Durability.ToString().ToLowerInvariant()}, skew {SkewMax.TotalSeconds:0.0} s, drift {DriftMax:0.000}, {(Shuffles ? "any order" : "in order")}{(BatchesSingleWrites ? ", single writes in batches" : "")}{(LosesDisk ? ", loses a disk" : "")}{(HintBytesMax == 1 ? ", no hints" : "")}{(Healing.Margin < TimeSpan.FromSeconds(10) ? $", marks {Healing.Margin.TotalSeconds:0.00} s behind" : "")}{(Regions is null ? "" : $"; {Regions}")}{(Collections is null ? "" : $"; {Collections}")}{(Counters is null ? "" : $"; {Counters}")}{(Bank is null ? "" : $"; {Bank}")}{(Order is null ? "" : $"; {Order}")}{(Carts is null ? "" : $"; {Carts}")}{(AllowsStaleReads ? "; stale reads" : "")}{(Backups is null ? "" : $"; {Backups}")}; faults{(FaultReach == FaultReach.Anywhere ? "" : $" at n{Victim + 1}")}: {string.Join(" ", FaultKinds)}"
         );
 
     private static List<FaultKind> FaultKindsOf(Chance chance, bool losesDisk)

@@ -5,7 +5,6 @@ using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Membership;
 using Toystore.Node.Peers;
-using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Disks;
@@ -42,9 +41,6 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
 
     /// <summary>What its disk does to the process.</summary>
     public DiskConditions Conditions { get; } = new();
-
-    /// <summary>The newest cluster level that the program on it knows, from its next start on.</summary>
-    public int Level { get; set; } = ClusterLevel.Newest;
 
     /// <summary>The process; null if none runs.</summary>
     public Life? Life { get; private set; }
@@ -98,13 +94,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
             return;
         }
 
-        if (disk.Level > Level)
-        {
-            world.Trace.Note(Id.ToString(), "refuses to open a disk of a later release");
-            return;
-        }
-
-        var life = Life = new Life(world.Loop, Id.ToString()) { Level = Level };
+        var life = Life = new Life(world.Loop, Id.ToString());
         clock.Life = life;
         world.Trace.Note(life.Name, "starts");
         var chance = world.For($"node {index} life {++_lives}");
@@ -116,14 +106,8 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                     _store = store;
                     Trees = store.Trees;
                     var transport = _transport = world.Network.Join(Id, life);
-                    var isBefore = life.Level < ClusterLevel.Newest;
-                    var options = world.PeerOptions with
-                    {
-                        Self = Id,
-                        VersionMax = isBefore ? ReleaseBefore.VersionMax : FrameFormat.VersionMax,
-                    };
                     var network = new PeerNetwork(
-                        options,
+                        world.PeerOptions with { Self = Id },
                         setup.Topology,
                         listen: null,
                         transport,
@@ -134,14 +118,11 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                     var running = Running = new NodeLifetime(
                         setup with
                         {
-                            LevelToFound = world.Shape is { Order.RaisesLevel: true } or { Collections.RaisesLevel: true }
-                                ? ClusterLevel.OfOneOrder - 1
-                                : life.Level,
                             SettingsToFound = world.Shape.Settings,
                             Swim = world.Options.Membership.Over(world.Options.Network),
                         },
                         world.Options,
-                        new NodeSeams(store, isBefore ? ReleaseBefore.On(network) : network, clock, chance.Fork("engine"), _log)
+                        new NodeSeams(store, network, clock, chance.Fork("engine"), _log)
                         {
                             Gossip = new SimulatedGossip(world.Network, Id, setup.Member.PeerEndpoint, life),
                             FillNonce = chance.Fork("nonces").NextBytes,
@@ -154,13 +135,13 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                             BatchesSingleWrites = world.Shape.BatchesSingleWrites,
                             PromptHintsMax = world.Shape.PromptHintsMax,
                             BallotsAhead = world.Shape.Bank?.BallotsAhead ?? new(),
-                            Reads = (decree, read) => isBefore && !ReleaseBefore.Understands(decree) ? null : world.Read(decree, read),
+                            Reads = world.Read,
                             Boot = new Guid(_boots, (short)index, 0, new byte[8]),
                             Process = () => new ProcessFigures(index + 1, 0, 0, 0),
                         }
                     );
                     await running.StartAsync(CancellationToken.None);
-                    if (world.IsElastic || world.Shape.IsMixed)
+                    if (world.IsElastic)
                     {
                         _ = RiseAsync(life, running);
                         return false;
@@ -181,7 +162,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
         }
     }
 
-    // A joining node waits until it is admitted, a removed one forever, and an outdated one until it is upgraded.
+    // A joining node waits until it is admitted, and a removed one forever.
     private async Task RiseAsync(Life life, NodeLifetime running)
     {
         try

@@ -61,7 +61,7 @@ internal static partial class Themes
                 Pause = TimeSpan.FromMilliseconds(500),
                 Patience = isShort || keepsMajority ? TimeSpan.FromSeconds(2) : shape.Work.Patience,
             },
-            Order = new OrderPlan(mix, Clients: chance.Next(3, 7), beat) { RaisesLevel = seed % 10 == 8 },
+            Order = new OrderPlan(mix, Clients: chance.Next(3, 7), beat),
         };
     }
 

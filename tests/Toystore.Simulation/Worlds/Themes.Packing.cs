@@ -57,7 +57,6 @@ internal static partial class Themes
                 Mix = ShrinkingMix(chance),
                 LongItems = chance.Pick([0, 0.3, 0.6]),
                 TypeChanges = chance.Pick([0, 0, 0.2]),
-                RaisesLevel = seed % 10 == 4,
             },
         };
     }

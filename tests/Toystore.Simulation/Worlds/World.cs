@@ -77,7 +77,6 @@ internal sealed class World : IClusterUnderTest
         Nodes.Skip(shape.Members).ToList().ForEach(joiner => joiner.Hold());
         Oracles = new OracleSet(this);
         Network.Sent = Oracles.Sent;
-        Network.SentToEarlier = (from, to, frame) => Oracles.Levels.Sent(from, to, frame.Span);
         foreach (var node in Nodes)
         {
             node.Disk.Watch(new DiskReporter(Oracles, node.Index));
@@ -118,8 +117,6 @@ internal sealed class World : IClusterUnderTest
     public Ring Ring => Chronicle?.Ring ?? Setup.Ring;
 
     public bool IsElastic => Shape.IsElastic;
-
-    public bool IsMixed => Shape.IsMixed;
 
     /// <summary>Returns enough acceptors to block any decision, starting at a given node; none if the topology is fixed.</summary>
     public List<SimulatedNode> MostAcceptors(int from)
@@ -184,8 +181,6 @@ internal sealed class World : IClusterUnderTest
     public bool IsUp(int node) => Nodes[node].IsUp;
 
     public int LevelOfDisk(int node) => Nodes[node].Disk.Level;
-
-    public bool KnowsEncodings(int node) => Nodes[node].Life is { Level: >= ClusterLevel.OfContentEncodings };
 
     public bool RunsMembership(int node) => IsUp(node);
 
