@@ -6,9 +6,6 @@ internal enum OperationKind : byte
     /// <summary>A read, or a write that merges with concurrent ones, such as <c>HSET</c>.</summary>
     Merging,
 
-    /// <summary>A Redis command whose write depends on what it reads, such as <c>INCR</c> or a pop.</summary>
+    /// <summary>A write that depends on what it reads: <c>INCR</c>, a pop, a conditional write or an update.</summary>
     Atomic,
-
-    /// <summary>A conditional write or an update over HTTP or <see cref="IToystore"/>.</summary>
-    Conditional,
 }

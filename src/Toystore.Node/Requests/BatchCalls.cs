@@ -41,8 +41,8 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
     /// <summary>Returns a request, by the number that <see cref="Add"/> returned.</summary>
     public ref readonly Call this[int number] => ref CollectionsMarshal.AsSpan(_calls)[number];
 
-    /// <summary>True if a node is up, and supports batched requests.</summary>
-    public static bool CanReach(PeerHealth node) => node is { State: PeerState.Up, Version: >= FrameFormat.VersionOfBatches };
+    /// <summary>True if a node is connected, and answers.</summary>
+    public static bool CanReach(PeerHealth node) => node.State == PeerState.Up;
 
     /// <summary>
     /// Picks an owner that is likely to answer and is not in <paramref name="asked"/>, and adds it to that set. Prefers one that
@@ -131,15 +131,6 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
         SignalElsewhere();
     }
 
-    // Callers add other requests only for nodes that they CanReach.
-    private static bool JoinsOthers(PeerRequest request, int version) =>
-        request switch
-        {
-            PeerRequest.StoreTogether => version >= FrameFormat.VersionOfRounds,
-            PeerRequest.Store => version >= FrameFormat.VersionOfBatches,
-            _ => true,
-        };
-
     private int FirstReceiverAmong(ReadOnlySpan<NodeId> owners, OwnerSet except)
     {
         foreach (var receiver in CollectionsMarshal.AsSpan(_receivers))
@@ -158,16 +149,12 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
     {
         var calls = CollectionsMarshal.AsSpan(_calls)[first..];
         var (to, count, bytes) = (calls[0].To, 0, 0L);
-        var version = cluster.IsMember(to) ? parts.Peers.Health(to).Version : 0;
         foreach (ref var call in calls)
         {
             if (call.To == to)
             {
                 bytes += call.Request.SizeBound;
-                if (
-                    count > 0
-                    && (bytes > MessageBytesMax || !JoinsOthers(calls[0].Request, version) || !JoinsOthers(call.Request, version))
-                )
+                if (count > 0 && bytes > MessageBytesMax)
                 {
                     break; // requests to one node arrive in their order
                 }
@@ -183,11 +170,10 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
             {
                 (requests[taken++], calls[number].IsSent) = (calls[number].Request, true);
                 since = since < cluster.Ring.LastChange ? Math.Max(since, cluster.Topology.SinceOf(calls[number].Slot)) : since;
-                since = calls[number].Request.Level > ClusterLevel.First ? Math.Max(since, cluster.Topology.Level.Since) : since;
             }
         }
 
-        epoch = cluster.Epoch with { Number = since };
+        epoch = cluster.AtLeastRaised(cluster.Epoch with { Number = since });
         return requests;
     }
 

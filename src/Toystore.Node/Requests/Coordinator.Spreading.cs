@@ -321,7 +321,7 @@ internal sealed partial class Coordinator
         return leader == newer.Self
             || await parts.Peers.CallAsync(
                 leader,
-                newer.EpochOf(slot, store.Container.Level),
+                newer.EpochOf(slot),
                 store with
                 {
                     IsNext = true,

@@ -96,10 +96,7 @@ internal sealed class DigestReads(CoordinationParts parts, ClusterSnapshot clust
         for (var index = 0; index < others; index++)
         {
             var fetches = self < 0 && index == 0;
-            if (
-                !BatchCalls.TryPick(parts, _questions, cluster.Ring.Owners(slot), ref asked, out var other)
-                || (fetches && parts.Peers.Health(other).Version < FrameFormat.VersionOfManyContainers)
-            )
+            if (!BatchCalls.TryPick(parts, _questions, cluster.Ring.Owners(slot), ref asked, out var other))
             {
                 return false;
             }

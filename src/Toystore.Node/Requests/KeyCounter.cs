@@ -51,7 +51,6 @@ internal sealed class KeyCounter(CoordinationParts parts, KnownSlots known)
     public async ValueTask<KeyCounts?> CountAsync(Deadline deadline, CancellationToken cancellationToken)
     {
         var (total, open) = (new DatabaseCount[Databases.Count], SlotSet.All());
-        var byDatabase = parts.Cluster.Now.Topology.Level.Number >= ClusterLevel.OfDatabases;
         var patience = Deadline.After(Patience, parts.Time);
         deadline = patience.Timestamp < deadline.Timestamp ? patience : deadline;
         for (var look = 1; ; look++)
@@ -62,7 +61,7 @@ internal sealed class KeyCounter(CoordinationParts parts, KnownSlots known)
             var answers = await AskAsync(
                 cluster,
                 cluster.MembersOf(views),
-                new RoundsRequest.CountKeys(open) { ByDatabase = byDatabase },
+                new RoundsRequest.CountKeys(open) { ByDatabase = true },
                 deadline,
                 cancellationToken
             );
@@ -90,7 +89,7 @@ internal sealed class KeyCounter(CoordinationParts parts, KnownSlots known)
 
             if (left.Count == 0)
             {
-                return new KeyCounts(total, HasExpiries: byDatabase);
+                return new KeyCounts(total, HasExpiries: true);
             }
 
             open = left;

@@ -314,12 +314,7 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
             parts.Choice.Laggards.SaidUnknowing(owner);
         }
 
-        var last = reply switch
-        {
-            PeerReply.LastWrite { Unknowing: false } answer => answer.Dot,
-            PeerReply.Held { Unknowing: false } held => held.Container.LastWrite?.Dot ?? default, // from an older release
-            _ => default(Dot?),
-        };
+        var last = reply is PeerReply.LastWrite { Unknowing: false } answer ? answer.Dot : default(Dot?);
         lock (_lock)
         {
             _underway--;

@@ -86,7 +86,7 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
     /// </summary>
     public bool IsCutOffFrom(NodeId sender)
     {
-        if (CanReach(sender) || !cluster.Now.HasBallots)
+        if (CanReach(sender))
         {
             return false;
         }
@@ -142,10 +142,7 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
         var (leader, first) = (choice.Node!.Value, choice.Via == default ? choice.Node.Value : choice.Via);
         if (choice.Role != LeaderRole.Owner || first != leader)
         {
-            (request, epoch) = (
-                new PeerRequest.ToLeader(leader, choice.Role, request),
-                cluster.Now.EpochFor(epoch, ClusterLevel.OfBallots)
-            );
+            (request, epoch) = (new PeerRequest.ToLeader(leader, choice.Role, request), cluster.Now.AtLeastRaised(epoch));
         }
 
         return givesUp

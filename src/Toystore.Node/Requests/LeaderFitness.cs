@@ -45,9 +45,7 @@ internal sealed class LeaderFitness(IStore store, LeaderCalls leaders, CurrentCl
 
     /// <summary>True if this node leaves a slot to its other owners, whatever the state of its disk.</summary>
     public bool HasResigned(Slot slot) =>
-        IsCutOff(slot)
-        || (time.State == ClockState.Distrusted && cluster.Now.HasBallots && HasOwnerWithRightClock(slot))
-        || (cluster.Now.HasOneOrder && CatchUp.IsBehindIn(slot));
+        IsCutOff(slot) || (time.State == ClockState.Distrusted && HasOwnerWithRightClock(slot)) || CatchUp.IsBehindIn(slot);
 
     /// <summary>True if this node reaches too few owners of a slot, although enough of them are up.</summary>
     public bool IsCutOff(Slot slot) => leaders.Detours?.CutOff.Contains(slot) == true;

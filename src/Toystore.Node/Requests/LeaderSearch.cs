@@ -11,7 +11,7 @@ namespace Toystore.Node.Requests;
 /// Finds the node that runs a Redis job or a conditional write. The caller asks the node of <see cref="Choice"/> and passes its reply to
 /// <see cref="GoesOnAfter"/>, until a node has taken the request or none is left.
 /// </summary>
-/// <remarks>From level 7 on, the search decides whether a job falls back (docs/protocols/fallback.md).</remarks>
+/// <remarks>The search decides whether a job falls back (docs/protocols/fallback.md).</remarks>
 internal struct LeaderSearch
 {
     private const int RedirectsMax = 4;
@@ -55,19 +55,12 @@ internal struct LeaderSearch
 
     /// <summary>The outcome of the request if no node takes it.</summary>
     public readonly WriteOutcome.NotDone Refusal =>
-        _refusal is { Reason: NotDoneReason.Unavailable, IsTransient: false }
-        && _cluster.HasOneOrder
-        && _slot is { } slot
-        && MayHaveMajority(slot)
+        _refusal is { Reason: NotDoneReason.Unavailable, IsTransient: false } && _slot is { } slot && MayHaveMajority(slot)
             ? Refusals.SlowOwners
             : _refusal;
 
     /// <summary>True if another node could take over from the chosen one, so that it is not waited for once it is silent.</summary>
-    public readonly bool MayGiveUp =>
-        _cluster.HasBallots && (Choice.Role != LeaderRole.Owner || _cluster.Ring.Owners(_slot!.Value).Length > 2);
-
-    // Below level 7, operations that merge go to a fallback whenever no leader is found.
-    private readonly bool FallsBackFreely => _kind == OperationKind.Merging && _slot is not null && !_cluster.HasOneOrder;
+    public readonly bool MayGiveUp => Choice.Role != LeaderRole.Owner || _cluster.Ring.Owners(_slot!.Value).Length > 2;
 
     /// <summary>Returns a node's refusal to lead as the outcome of a write.</summary>
     public static WriteOutcome.NotDone OutcomeOf(PeerReply.Refused refused) =>
@@ -193,7 +186,7 @@ internal struct LeaderSearch
         Choice =
             asked.IsLastResort || _deadline.HasPassed(_parts.Time) ? default
             : !wasReached && asked.Via == default && _relay != default ? asked with { Via = _relay }
-            : Choose(toHub: asked.Role == LeaderRole.Borrower && !FallsBackFreely);
+            : Choose(toHub: asked.Role == LeaderRole.Borrower);
         _relay = default;
     }
 
@@ -226,7 +219,7 @@ internal struct LeaderSearch
     {
         if (_redirects > RedirectsMax)
         {
-            return FallsBackFreely && _redirects == RedirectsMax + 1 ? Choose(toHub: false) : default;
+            return default;
         }
 
         if (_cluster.Ring.Member(to.Leader) is null)
@@ -246,13 +239,7 @@ internal struct LeaderSearch
     private readonly LeaderChoice Choose(bool toHub)
     {
         var choice = toHub ? Leadership.ChooseHub(_cluster, _stateOf) : ChooseInSlot(_slot!.Value);
-        if (choice.Node is { } node && _parts.Leaders.RelayTo(node) is { } relay)
-        {
-            choice = choice with { Via = relay };
-        }
-
-        // Below level 7, operations that merge end at a fallback if the nodes keep naming each other.
-        return !toHub && _redirects > RedirectsMax ? choice with { IsFallback = true } : choice;
+        return choice.Node is { } node && _parts.Leaders.RelayTo(node) is { } relay ? choice with { Via = relay } : choice;
     }
 
     // Every owner that might have the request voted on is asked before any fallback.
@@ -270,7 +257,7 @@ internal struct LeaderSearch
             return default; // a refusal is better than an unknown outcome
         }
 
-        if (!choice.IsFallback || !_cluster.HasOneOrder)
+        if (!choice.IsFallback)
         {
             return choice;
         }

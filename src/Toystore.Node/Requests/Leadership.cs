@@ -1,7 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
-using Toystore.Node.Legacy;
 using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Requests;
@@ -17,7 +16,9 @@ internal static class Leadership
     public static LeaderChoice Choose(ClusterSnapshot cluster, Slot slot, OperationKind kind, Func<NodeId, CandidateState> stateOf)
     {
         var owners = cluster.Ring.Owners(slot);
-        var (choice, full, firstFull, firstSilent) = (default(LeaderChoice), 0, default(NodeId), default(NodeId?));
+        var full = 0;
+        NodeId? firstFull = null;
+        NodeId? firstSilent = null;
         NodeId? firstResigned = null;
         foreach (var owner in owners)
         {
@@ -27,35 +28,22 @@ internal static class Leadership
             }
 
             var state = stateOf(owner);
-            if (state == CandidateState.Up || LeadershipWithoutBallots.MustAsk(cluster, state, kind))
+            if (state == CandidateState.Up)
             {
-                return choice with { Node = owner };
+                return new LeaderChoice { Node = owner };
             }
 
-            choice = choice with
-            {
-                PassedOver = owner,
-                Why = state,
-                IsFallback = choice.IsFallback || LeadershipWithoutBallots.MayStillLead(cluster, state, kind),
-            };
             firstResigned ??= state == CandidateState.Resigned ? owner : null;
             firstSilent ??= state == CandidateState.Silent ? owner : null;
-            if (choice.IsFallback && kind != OperationKind.Merging)
-            {
-                return choice;
-            }
-
-            if (state == CandidateState.Full && full++ == 0)
-            {
-                firstFull = owner;
-            }
+            firstFull ??= state == CandidateState.Full ? owner : null;
+            full += state == CandidateState.Full ? 1 : 0;
         }
 
         // A full owner leads as the last resort. Otherwise a cluster whose disks are full could not be emptied.
-        return full > owners.Length / 2 ? choice with { Node = firstFull, IsLastResort = true }
-            : firstResigned is not null ? choice with { Node = firstResigned, IsLastResort = true }
-            : kind == OperationKind.Merging ? choice with { Node = StandInOf(cluster, slot, stateOf), IsFallback = true }
-            : choice with { Node = firstSilent };
+        return full > owners.Length / 2 ? new LeaderChoice { Node = firstFull, IsLastResort = true }
+            : firstResigned is not null ? new LeaderChoice { Node = firstResigned, IsLastResort = true }
+            : kind == OperationKind.Merging ? new LeaderChoice { Node = StandInOf(cluster, slot, stateOf), IsFallback = true }
+            : new LeaderChoice { Node = firstSilent };
     }
 
     /// <summary>
@@ -141,7 +129,7 @@ internal static class Leadership
     }
 }
 
-/// <summary>The node that runs an operation, and the reason.</summary>
+/// <summary>The node that runs an operation, and how it is asked.</summary>
 internal readonly record struct LeaderChoice
 {
     /// <summary>The node to ask; null if the operation has to be refused.</summary>
@@ -161,10 +149,4 @@ internal readonly record struct LeaderChoice
 
     /// <summary>True if the node has refused, but no other can do better. A full one then runs the operations that only remove.</summary>
     public bool IsLastResort { get; init; }
-
-    /// <summary>The last owner that was passed over; null if none was.</summary>
-    public NodeId? PassedOver { get; init; }
-
-    /// <summary>The state of that owner.</summary>
-    public CandidateState Why { get; init; }
 }

@@ -24,7 +24,7 @@ internal sealed class LocalKeys(CurrentCluster current, IStore store, Replica re
 
     /// <summary>
     /// Returns the lowest hash of a request that wants only keys which show a value here. Its lowest bit is set to say so, which misses no
-    /// key. Releases that do not know the bit answer with all keys, deleted ones too.
+    /// key. Without the bit, a request gets all keys, deleted ones too.
     /// </summary>
     public static KeyHash Visible(KeyHash from) => new(from.Value | 1);
 

@@ -221,7 +221,7 @@ internal sealed class MissedShares(
         return false;
 
         ValueTask<PeerReply> SendAsync(NodeId to, PeerRequest.Store store) =>
-            peers.CallAsync(to, cluster.EpochOf(Slot.Of(store.Key), store.Container.Level), store, deadline, CancellationToken.None);
+            peers.CallAsync(to, cluster.EpochOf(Slot.Of(store.Key)), store, deadline, CancellationToken.None);
     }
 
     // Old dots, such as those of packed elements, have to be read after the receiver's stamp is known (floors.md, rule 9). Returns null

@@ -414,7 +414,7 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
 
         var health = parts.Peers.Health(node);
         var isUp = BatchCalls.CanReach(health);
-        var isDown = health is { State: PeerState.Refusing } or { State: PeerState.Suspect, Version: >= FrameFormat.VersionOfBatches };
+        var isDown = health is { State: PeerState.Refusing } or { State: PeerState.Suspect, IsConnected: true };
         _peers.Add((node, isUp, isDown));
         return (isUp, isDown);
     }

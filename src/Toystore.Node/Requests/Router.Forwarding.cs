@@ -266,7 +266,7 @@ internal sealed partial class Router
         Deadline deadline
     )
     {
-        var search = new LeaderSearch(parts, snapshot, slot, OperationKind.Conditional, deadline);
+        var search = new LeaderSearch(parts, snapshot, slot, OperationKind.Atomic, deadline);
         while (search.Choice is { Node: { } leader } choice)
         {
             PeerReply reply;
@@ -277,7 +277,14 @@ internal sealed partial class Router
                     return Refusals.LateRequest;
                 }
 
-                reply = await SendWriteAsync(snapshot, choice, new(key, value, options), deadline, search.MayGiveUp);
+                reply = await parts.Leaders.CallAsync(
+                    choice,
+                    snapshot.EpochOf(slot),
+                    new PeerRequest.CoordinateWrite(key, value, options),
+                    deadline,
+                    search.MayGiveUp,
+                    canBeRepeated: false
+                );
             }
             else if (parts.Fitness.RefusalOfWrite(slot, value) is { } refused)
             {
@@ -319,7 +326,7 @@ internal sealed partial class Router
     {
         var isLate = deadline.HasPassed(parts.Time);
         write = snapshot.View == OwnerView.Fallback ? write with { FallsBack = true } : write;
-        var reply = await SendWriteAsync(snapshot, new LeaderChoice { Node = node }, write, deadline, givesUp: false);
+        var reply = await parts.Peers.CallAsync(node, snapshot.EpochOf(Slot.Of(write.Key)), write, deadline, CancellationToken.None);
         if (await FollowAsync(snapshot, node, reply, deadline) is not null)
         {
             return (null, true);
@@ -327,24 +334,6 @@ internal sealed partial class Router
 
         var w = write.Options.W ?? snapshot.Ring.QuorumsOf(Slot.Of(write.Key)).Writes;
         return (OutcomeOf(reply, node, w, isLate), reply is not PeerReply.Unreachable);
-    }
-
-    private ValueTask<PeerReply> SendWriteAsync(
-        ClusterSnapshot snapshot,
-        LeaderChoice to,
-        PeerRequest.CoordinateWrite write,
-        Deadline deadline,
-        bool givesUp
-    )
-    {
-        var (key, value, options) = write;
-        var level =
-            options.Order != WriteOrder.Preferred ? ClusterLevel.OfOneOrder
-            : options.DependsOnValue && snapshot.HasBallots ? ClusterLevel.OfBallots
-            : options.Policy == ConflictPolicy.Replace ? ClusterLevel.OfReplacing
-            : (value ?? (options.Update as Update.Swap)?.By)?.ContentEncoding is not null ? ClusterLevel.OfContentEncodings
-            : ClusterLevel.First;
-        return parts.Leaders.CallAsync(to, snapshot.EpochOf(Slot.Of(key), level), write, deadline, givesUp, canBeRepeated: false);
     }
 
     private static WriteOutcome OutcomeOf(PeerReply reply, NodeId node, int w, bool isLate = false) =>

@@ -40,10 +40,6 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
     {
         var request = options is { IsRepeated: true } ? default : parts.Observer.Begin(Operation.Get, key);
         options ??= DefaultRead;
-        if (options.Policy == ConflictPolicy.Replace)
-        {
-            options = options with { Policy = ConflictPolicy.Siblings }; // shows the same values, and every release knows it
-        }
 
         if (RequestRules.Check(key, options) is { } problem)
         {
@@ -114,10 +110,8 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
     {
         ArgumentNullException.ThrowIfNull(update);
         options ??= DefaultWrite;
-        var problem = RequestRules.Check(update, options);
-        var invalid = problem is not null ? new WriteOutcome.Invalid(problem) : NeedsLevel((update as Update.Swap)?.By);
-        return invalid is not null
-            ? parts.Observer.Begin(Operation.Update, key).End(invalid)
+        return RequestRules.Check(update, options) is { } problem
+            ? parts.Observer.Begin(Operation.Update, key).End(new WriteOutcome.Invalid(problem))
             : await AcceptWriteAsync(key, null, options with { Update = update });
     }
 
@@ -126,7 +120,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
     {
         var request = parts.Observer.Begin(Operation.List);
         options ??= DefaultList;
-        if ((RequestRules.Check(options) ?? ProblemOfOrder(options)) is { } problem)
+        if (RequestRules.Check(options) is { } problem)
         {
             return request.End(new ListOutcome.Invalid(problem));
         }
@@ -185,11 +179,6 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
         if (RequestRules.Check(key, value, options) is { } problem)
         {
             return request.End(new WriteOutcome.Invalid(problem));
-        }
-
-        if ((NeedsLevel(value) ?? NeedsLevel(options.Policy)) is { } tooEarly)
-        {
-            return request.End(tooEarly);
         }
 
         var bytes = RequestRules.BytesOf(value, options.Update);
@@ -258,31 +247,6 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
 
     private bool AcceptsStale(ReadOptions options) =>
         parts.Limits.StaleReads && options is { Sloppy: not false, R: null, RefusesStale: false };
-
-    private string? ProblemOfOrder(ListOptions options) =>
-        options.Order != ListOrder.Store && parts.Cluster.Now.Topology.Level.Number < ClusterLevel.OfReplacing
-            ? $"The cluster is at level {parts.Cluster.Now.Topology.Level.Number}, and listing keys by name needs level {ClusterLevel.OfReplacing}: finish its upgrade with `toystore cluster upgrade --finish`, or list them in store order."
-            : null;
-
-    private WriteOutcome.Invalid? NeedsLevel(Value? value) =>
-        value?.ContentEncoding is not null && parts.Cluster.Now.Topology.Level.Number < ClusterLevel.OfContentEncodings
-            ? new WriteOutcome.Invalid(
-                $"The cluster is at level {parts.Cluster.Now.Topology.Level.Number}, and content encodings need level {ClusterLevel.OfContentEncodings}: finish its upgrade with `toystore cluster upgrade --finish`, or send the value unencoded."
-            )
-            {
-                NeedsUpgrade = true,
-            }
-            : null;
-
-    private WriteOutcome.Invalid? NeedsLevel(ConflictPolicy? policy) =>
-        policy == ConflictPolicy.Replace && parts.Cluster.Now.Topology.Level.Number < ClusterLevel.OfReplacing
-            ? new WriteOutcome.Invalid(
-                $"The cluster is at level {parts.Cluster.Now.Topology.Level.Number}, and the policy `replace` needs level {ClusterLevel.OfReplacing}: finish its upgrade with `toystore cluster upgrade --finish`, or send the context of a read."
-            )
-            {
-                NeedsUpgrade = true,
-            }
-            : null;
 
     /// <summary>Counts a request as under way until <see cref="Leave"/>. False if too many are.</summary>
     public bool TryEnter(bool isLocal = false)

@@ -55,7 +55,7 @@ internal sealed partial class WriteGathering : Gathering
         _parts = parts;
         _cluster = cluster;
         _slot = Slot.Of(request.Key);
-        _epoch = cluster.EpochOf(_slot, request.Container.Level);
+        _epoch = cluster.EpochOf(_slot);
         _request = request;
         _deadline = deadline;
         _shares = shares;
@@ -273,9 +273,7 @@ internal sealed partial class WriteGathering : Gathering
             if (local.Refusal == CopyRefusal.Overtaken)
             {
                 _fold.AddRefused(owner);
-                _newer = _parts.Cluster.IsSince(_slot, _cluster.Topology.SinceOf(_slot))
-                    ? _newer
-                    : new Newer(_cluster.Self, _parts.Cluster.Now.Epoch); // otherwise this node has not learned the cluster's level yet
+                _newer = new Newer(_cluster.Self, _parts.Cluster.Now.Epoch);
             }
             else if (local.Refusal == CopyRefusal.Stale)
             {
@@ -422,7 +420,7 @@ internal sealed partial class WriteGathering : Gathering
                 ? new PeerReply.Stale(stamp)
                 : await _parts.Peers.CallAsync(
                     node,
-                    _cluster.EpochOf(_slot, held.Container.Level),
+                    _epoch,
                     request with
                     {
                         Container = held.Container,

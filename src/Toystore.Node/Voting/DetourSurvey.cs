@@ -71,7 +71,7 @@ internal sealed class DetourSurvey(CoordinationParts parts, ILogger logger) : IB
     {
         var others = Leaders.Others();
         var missing = others.FindAll(node => !Leaders.CanReach(node));
-        if (!cluster.HasBallots || missing.Count == 0 || SlotsWithoutQuorum(cluster, missing) is not { Length: > 0 } slots)
+        if (missing.Count == 0 || SlotsWithoutQuorum(cluster, missing) is not { Length: > 0 } slots)
         {
             return null;
         }

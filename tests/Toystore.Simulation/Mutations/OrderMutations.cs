@@ -61,7 +61,7 @@ internal static class OrderMutations
             new Edit(
                 "src/Toystore.Node/Requests/LeaderSearch.cs",
                 "var choice = Leadership.Choose(_cluster, slot, _kind, stateOf);",
-                "var choice = Leadership.Choose(_cluster, slot, _kind, stateOf); choice = choice with { IsFallback = choice.IsFallback || (IsPlanted && _kind == OperationKind.Merging && choice.PassedOver is not null) };"
+                "var choice = Leadership.Choose(_cluster, slot, _kind, stateOf); choice = choice with { IsFallback = choice.IsFallback || (IsPlanted && _kind == OperationKind.Merging && choice.Node != Leadership.UsualLeader(_cluster, slot)) };"
             ),
             new Edit(
                 "src/Toystore.Node/Requests/LeaderSearch.cs",

@@ -12,7 +12,6 @@ public sealed class LayerTests
         "Runtime",
         "Sockets",
         "Cluster",
-        "Legacy",
         "Peers.Messages",
         "Peers",
         "Publishing",
