@@ -21,7 +21,6 @@ internal static class DatabaseCommands
             {
                 MayUseOtherDatabase = true,
                 Events = EventRule.Move,
-                Level = ClusterLevel.OfDatabases,
             },
             // A script goes on in the database that it has selected.
             Reads("select", 2, Select) with
@@ -33,30 +32,27 @@ internal static class DatabaseCommands
         ];
 
     /// <summary>Returns an argument as the number of a database.</summary>
-    /// <exception cref="CommandException">It is none, or the cluster's level has only database 0.</exception>
-    public static int DatabaseAt(this Words request, int index, int level) =>
+    /// <exception cref="CommandException">The argument names no database.</exception>
+    public static int DatabaseAt(this Words request, int index) =>
         request.Integer(index) switch
         {
             < int.MinValue or > int.MaxValue => throw new CommandException(
                 $"ERR value is out of range, value must between {int.MinValue} and {int.MaxValue}"
             ),
             < 0 or >= Databases.Count => throw new CommandException(OutOfRange),
-            > 0 when level < ClusterLevel.OfDatabases => throw new CommandException(
-                Errors.NeedsLevel("databases", ClusterLevel.OfDatabases, level)
-            ),
             var database => (int)database,
         };
 
     private static Reply Select(Keyspace keys, Words request)
     {
-        request.DatabaseAt(1, keys.Level);
+        request.DatabaseAt(1);
         return Reply.Ok;
     }
 
     // Both keys are in one slot.
     private static Reply Move(Keyspace keys, Words request)
     {
-        var (database, from) = (request.DatabaseAt(2, keys.Level), request.Key(1));
+        var (database, from) = (request.DatabaseAt(2), request.Key(1));
         if (!Databases.TryCreateKey(database, request[1].ToArray(), out var to) || to == from)
         {
             return to == from ? SameKey : Errors.BadKey;

@@ -230,7 +230,7 @@ internal static class KeyCommands
             }
             else if (request.Is(index, "DB"u8) && index + 1 < request.Count)
             {
-                database = request.DatabaseAt(++index, keys.Level);
+                database = request.DatabaseAt(++index);
             }
             else
             {

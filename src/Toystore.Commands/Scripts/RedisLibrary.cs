@@ -32,8 +32,8 @@ internal static class RedisLibrary
             ("REPL_SLAVE", 2),
             ("REPL_REPLICA", 2),
             ("REPL_ALL", ReplicateAll),
-            ("REDIS_VERSION", RedisVersions.Newest),
-            ("REDIS_VERSION_NUM", RedisVersions.NewestNumber)
+            ("REDIS_VERSION", RedisVersion.Text),
+            ("REDIS_VERSION_NUM", RedisVersion.Number)
         );
 
     private static LuaValue Run(LuaCall call, bool raises)

@@ -177,7 +177,7 @@ internal sealed class ConnectionCommands(Connections connections, DoorAccess acc
             Reply.Of("server"),
             Reply.Of("redis"),
             Reply.Of("version"),
-            Reply.Of(role.Version),
+            Reply.Of(RedisVersion.Text),
             Reply.Of("proto"),
             new Reply.Integer(wanted),
             Reply.Of("id"),

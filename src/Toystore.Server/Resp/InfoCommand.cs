@@ -203,7 +203,7 @@ internal sealed class InfoCommand(
         var (now, port) = (time.GetUtcNow(), IPEndPoint.TryParse(asking.LocalAddress, out var local) ? local.Port : 0);
         return
         [
-            $"redis_version:{role.Version}",
+            $"redis_version:{RedisVersion.Text}",
             $"toystore_version:{version}",
             $"redis_mode:{role.Mode}",
             $"os:{RuntimeInformation.OSDescription} {RuntimeInformation.OSArchitecture}",

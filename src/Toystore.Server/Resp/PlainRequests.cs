@@ -322,7 +322,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
 
         if (word == request.Count)
         {
-            if (request.Count > 2 && _entries.FindIndex(entries, static entry => entry.Batch!.HasOneOrder) >= 0)
+            if (request.Count > 2 && _entries.FindIndex(entries, static entry => !entry.Batch!.IsLocal) >= 0)
             {
                 _secondReadsIn = batches;
             }

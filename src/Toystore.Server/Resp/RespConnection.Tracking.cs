@@ -1,5 +1,4 @@
 using Toystore.Commands;
-using Toystore.Core;
 using Toystore.Node.Jobs;
 
 namespace Toystore.Server.Resp;
@@ -52,7 +51,7 @@ internal sealed partial class RespConnection
         && command is { IsQueued: false, Store: { } store }
         && store.IsPlain(request)
         && ValueRoom.IsSmall(request.Length)
-        && session is { R: null, W: null, Keys.Level: >= ClusterLevel.OfBallots };
+        && session is { R: null, W: null };
 
     private async ValueTask<Reply> RunAsTransactionAsync(Command command, RespRequest request)
     {

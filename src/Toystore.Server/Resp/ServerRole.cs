@@ -34,12 +34,6 @@ internal sealed class ServerRole(RespDoorOptions options, ToystoreNode? node, IC
         : IsCluster ? "cluster"
         : "standalone";
 
-    /// <summary>The level of the cluster, as far as the node knows it.</summary>
-    public int Level => node?.Level ?? ClusterLevel.Newest;
-
-    /// <summary>The version of Redis that is announced.</summary>
-    public string Version => RedisVersions.At(Level);
-
     /// <summary>The number of databases that clients may select.</summary>
     public int DatabaseCount => IsCluster ? 1 : Databases.Count;
 
@@ -64,7 +58,7 @@ internal sealed class ServerRole(RespDoorOptions options, ToystoreNode? node, IC
                 return DatabaseCommands.OutOfRange;
             }
 
-            database = request.DatabaseAt(1, Level);
+            database = request.DatabaseAt(1);
             return null;
         }
         catch (CommandException problem)

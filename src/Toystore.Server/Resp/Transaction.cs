@@ -80,10 +80,10 @@ internal sealed class Transaction(int database)
     /// Returns, for each request, whether it is a part of the job for the leader. The others run at this node once the job is stored. So
     /// does a listing that nothing of the job follows: it shows the same there, and holds up no leader.
     /// </summary>
-    public bool[] PartsOfJob(int level)
+    public bool[] PartsOfJob()
     {
         var parts = new bool[_requests.Count];
-        var mayJoin = level >= ClusterLevel.OfListingJobs && _requests.Exists(static each => each.Command.Store is not null);
+        var mayJoin = _requests.Exists(static each => each.Command.Store is not null);
         var isFollowed = false;
         for (var index = parts.Length - 1; index >= 0; index--)
         {

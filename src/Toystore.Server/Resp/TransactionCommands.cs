@@ -143,7 +143,7 @@ internal static class TransactionCommands
             return transaction is null ? Without("EXEC") : Aborted;
         }
 
-        var isInJob = transaction.PartsOfJob(session.Keys.Level);
+        var isInJob = transaction.PartsOfJob();
         if (isInJob.Contains(true) && FirstOnKeysOutside(requests, isInJob) is { } other)
         {
             return new Reply.Error(

@@ -125,6 +125,33 @@ public sealed class HealthSummaryTests
     }
 
     [Fact]
+    public void A_node_that_waits_for_an_upgrade_says_once_what_it_waits_for()
+    {
+        const string Problem = "The cluster is at level 6, and this release serves only at level 7. It waits for n3.";
+        var status = Cluster(
+            Up("n1") with
+            {
+                Problem = Problem,
+            },
+            Up("n2") with
+            {
+                Problem = Problem,
+            },
+            Up("n3") with
+            {
+                Reachable = false,
+                Node = null,
+            }
+        );
+        var summary = HealthSummary.Of(status with { Level = 6, Upgrade = new UpgradeStatus("", 7, "", ["n1", "n2"], [], ["n3"]) }, null);
+        Assert.Equal(
+            (Weight.Bad, "n1 serves no clients until the upgrade of the cluster is finished."),
+            (summary.Weight, summary.Sentence)
+        );
+        Assert.Equal(Problem, Assert.Single(summary.Findings).Text);
+    }
+
+    [Fact]
     public void A_cluster_with_too_few_members_reports_its_missing_copies()
     {
         var summary = HealthSummary.Of(Cluster(Up("n1")) with { Copies = 1, R = 1, W = 1 }, Settled);
