@@ -76,6 +76,12 @@ internal sealed record Command(string Name, int Arity, CommandAction RunAsync)
     /// <summary>True if its requests are jobs, which need not wait for each other (<see cref="ConnectionRuns"/>).</summary>
     public bool IsQueued { get; init; }
 
+    /// <summary>True if a leader runs its requests: those that are queued, and <c>EXEC</c>.</summary>
+    public bool IsJob => IsQueued || Name == "exec";
+
+    /// <summary>True if a request only reads keys, and can run again when its reply is next.</summary>
+    public bool CanRepeat => this is { Writes: false, IsAlone: false, IsQueued: false, KeyFirst: > 0 };
+
     /// <summary>The form of the command that joins the queue of its slot, if it has another one as well.</summary>
     public Command? Queued { get; init; }
 

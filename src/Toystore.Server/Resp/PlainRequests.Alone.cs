@@ -47,7 +47,7 @@ internal sealed partial class PlainRequests
             }
 
             var reply = await running;
-            if (entry.IsPacked && RespConnection.IsLarge(reply))
+            if (entry.IsPacked && ReplyOutput.IsLarge(reply))
             {
                 KeepLarge(entry, reply, session);
             }
@@ -141,6 +141,6 @@ internal sealed partial class PlainRequests
             await many.Others.EndAsync();
         }
 
-        return RespConnection.IsLarge(reply) ? Reply.Later.Instance : reply;
+        return ReplyOutput.IsLarge(reply) ? Reply.Later.Instance : reply;
     }
 }

@@ -2,13 +2,21 @@ using Toystore.Node.Eviction;
 
 namespace Toystore.Server.Resp;
 
-/// <content>Reports requests to the marked caches, and stops reading while a write waits at a <see cref="WriteGate"/>.</content>
-internal sealed partial class RespConnection
+/// <summary>Reports requests to the marked caches, and stops the reader while a write waits at a <see cref="WriteGate"/>.</summary>
+internal sealed class CacheWrites(
+    RespSession session,
+    CommandTable commands,
+    PlainPipeline plain,
+    IncomingRequests incoming,
+    ReplyQueue queue
+)
 {
-    private List<WriteGate.Ticket>? _cacheWrites; // of the requests that have begun since the reader last waited
+    private List<WriteGate.Ticket>? _tickets; // of the requests that have begun since the reader last waited
 
-    // Returns false if the client has left while its write waited. It may have sent something newer through another connection.
-    private async ValueTask<bool> PassCachesAsync(MarkedCaches caches, RespRequest request)
+    /// <summary>
+    /// Returns false if the client has left while its write waited. It may have sent something newer through another connection.
+    /// </summary>
+    public async ValueTask<bool> PassAsync(MarkedCaches caches, RespRequest request)
     {
         if (
             request.Problem is not null
@@ -29,8 +37,8 @@ internal sealed partial class RespConnection
         var waits = ticket is { MustWait: true };
         if (waits || command.Store?.WaitsFor is not null) // earlier writes must not keep their tickets through a wait
         {
-            await EndPlainAsync();
-            await EndCacheWritesAsync();
+            await plain.EndAsync();
+            await EndAsync();
         }
 
         if (ticket is null)
@@ -38,31 +46,27 @@ internal sealed partial class RespConnection
             return true;
         }
 
-        (_cacheWrites ??= []).Add(ticket);
+        (_tickets ??= []).Add(ticket);
         if (!waits)
         {
             return true;
         }
 
-        if (_hasAnswered)
-        {
-            await SendAsync();
-        }
-
-        await ReadAheadUntilAsync(ticket.WaitAsync());
+        await queue.SendWrittenAsync();
+        await incoming.ReadAheadUntilAsync(ticket.WaitAsync());
         return !session.HasLeft;
     }
 
-    // Has the tickets returned once all requests so far have ended.
-    private ValueTask EndCacheWritesAsync()
+    /// <summary>Has the tickets returned once all requests so far have ended.</summary>
+    public ValueTask EndAsync()
     {
-        if (_cacheWrites is not { } tickets)
+        if (_tickets is not { } tickets)
         {
             return default;
         }
 
-        _cacheWrites = null;
-        if (Volatile.Read(ref _queued) == 0)
+        _tickets = null;
+        if (queue.IsEmpty)
         {
             _ = ReturnAsync(tickets, Task.CompletedTask);
             return default;
@@ -70,7 +74,7 @@ internal sealed partial class RespConnection
 
         var reached = new TaskCompletionSource<bool>();
         _ = ReturnAsync(tickets, reached.Task);
-        return QueueAsync(new PendingReply(default) { Reached = reached });
+        return queue.AddMarkerAsync(reached);
     }
 
     private static async Task ReturnAsync(List<WriteGate.Ticket> tickets, Task ended)

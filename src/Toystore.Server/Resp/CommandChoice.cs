@@ -3,14 +3,14 @@ using Toystore.Node.Routing;
 
 namespace Toystore.Server.Resp;
 
-/// <content>The choice whether a request runs, and in which form: at once, in the queue of its slot, or waiting for elements.</content>
-internal sealed partial class RespConnection
+/// <summary>The choice whether a request runs, and in which form: at once, in the queue of its slot, or waiting for elements.</summary>
+internal sealed class CommandChoice(RespSession session, CommandTable commands, Monitors monitors, RequestOrder order)
 {
-    // Returns the command to run, or the reply if the request is queued, or not allowed in the current state of the session.
-    private (Command? Command, Reply? Problem) Find(RespRequest request)
+    /// <summary>Returns the command to run, or the reply if the request is queued, or not allowed in the session's state.</summary>
+    public (Command? Command, Reply? Problem) Find(RespRequest request)
     {
         var (command, problem) = commands.Find(request);
-        if (command is not null && Refuse(command, request) is { } refusal)
+        if (command is not null && RefuseIfForbidden(command, request) is { } refusal)
         {
             return (null, refusal);
         }
@@ -23,7 +23,7 @@ internal sealed partial class RespConnection
 
         if (command is not null)
         {
-            connections.Monitors.Show(session, command, request);
+            monitors.Show(session, command, request);
         }
 
         if (session.Transaction is { } transaction && command is not { IsForTransactions: true })
@@ -47,33 +47,15 @@ internal sealed partial class RespConnection
         return (command is { Store: { } store } ? FormOf(command, store, request) : command, problem);
     }
 
-    // Returns the form of a command that takes the request's path.
-    private Command FormOf(Command command, StoreCommand store, RespRequest request)
-    {
-        var path = session.Keys.PathOf(store, request);
-        if (path == CommandPath.AnyOwner && (NeedsOwnRound(command) ? command.Writes : ShouldFollowJobs(command.InRun(request), request)))
-        {
-            path = session.Keys.PathOf(store, request, followsJobs: true);
-            _runs.NotePlainAsJob();
-        }
-
-        return path switch
-        {
-            CommandPath.Waiting => command.Waiting!,
-            CommandPath.Leader when command.MustBeAlone?.Invoke(request) == true => command with { IsAlone = true },
-            CommandPath.Leader => command.Queued ?? command,
-            _ => command,
-        };
-    }
-
-    // Returns the error for a request that is not allowed, which also spoils an open transaction; null if it is allowed.
-    private Reply? Refuse(Command command, RespRequest request)
+    /// <summary>Returns the error for a request that is not allowed, which also spoils an open transaction; null if it is allowed.</summary>
+    public Reply? RefuseIfForbidden(Command command, RespRequest request)
     {
         session.CheckedUnder = session.Caller.Permit;
         return session.Caller.Refusal(command, request, session.Transaction is not null) is { } refusal ? Refuse(command, refusal) : null;
     }
 
-    private Reply Refuse(Command command, Reply refusal)
+    /// <summary>Returns the reply to a refused request. An open transaction is spoiled, and ends if the request is its <c>EXEC</c>.</summary>
+    public Reply Refuse(Command command, Reply refusal)
     {
         var open = session.Transaction;
         if (command.Name == "exec")
@@ -83,5 +65,27 @@ internal sealed partial class RespConnection
         }
 
         return open?.Refuse(refusal) ?? refusal;
+    }
+
+    // Returns the form of a command that takes the request's path.
+    private Command FormOf(Command command, StoreCommand store, RespRequest request)
+    {
+        var path = session.Keys.PathOf(store, request);
+        if (
+            path == CommandPath.AnyOwner
+            && (order.NeedsOwnRound(command) ? command.Writes : order.ShouldFollowJobs(command.InRun(request), request))
+        )
+        {
+            path = session.Keys.PathOf(store, request, followsJobs: true);
+            order.Runs.NotePlainAsJob();
+        }
+
+        return path switch
+        {
+            CommandPath.Waiting => command.Waiting!,
+            CommandPath.Leader when command.MustBeAlone?.Invoke(request) == true => command with { IsAlone = true },
+            CommandPath.Leader => command.Queued ?? command,
+            _ => command,
+        };
     }
 }

@@ -1,0 +1,264 @@
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Logging;
+using Toystore.Commands;
+using Toystore.Tasks;
+
+namespace Toystore.Server.Resp;
+
+/// <summary>
+/// Awaits the entries of a <see cref="ReplyQueue"/> in their order, and sends their replies, with pushes between them. Requests in progress
+/// are awaited even if the client no longer reads, because they use the request's memory. <c>isOpen</c> is false from then on.
+/// </summary>
+internal sealed class ReplyLoop(
+    RespSession session,
+    ReplyQueue queue,
+    ReplyOutput output,
+    RequestRunner runner,
+    ConnectionClosing closing,
+    ValueRooms rooms,
+    TimeProvider time,
+    ILogger logger
+)
+{
+    private const int SparesMax = 4;
+
+    private readonly Stack<PlainRequests> _spares = new(); // answered, and ready for reuse; guards itself
+    private Task<bool>? _first; // replies that come before all in the queue; false if the client is gone
+    private long _readyAt; // when the last reply that had to be awaited was ready
+
+    /// <summary>Answers until the queue is complete, and then ends the output.</summary>
+    public async Task RunAsync()
+    {
+        var isOpen = true;
+        try
+        {
+            while (await queue.Entries.WaitToReadAsync(CancellationToken.None))
+            {
+                var answered = 0;
+                isOpen = (_first is null || await _first) && isOpen;
+                while (queue.Entries.TryRead(out var pending))
+                {
+                    // Messages come before replies to what the client sent after it had begun to listen.
+                    if (isOpen && pending.Sent is null && session.Subscriptions is { } subscriptions)
+                    {
+                        isOpen = await output.WritePushesAsync(subscriptions);
+                    }
+
+                    if (!pending.IsWake)
+                    {
+                        isOpen = await AnswerAsync(pending, isOpen) && isOpen;
+                        answered++;
+                    }
+                }
+
+                isOpen = isOpen && await output.FlushAsync();
+                queue.NoteSent(answered);
+            }
+        }
+        finally
+        {
+            await (_first ?? Task.CompletedTask);
+            await output.CompleteAsync();
+        }
+    }
+
+    /// <summary>
+    /// Answers plain requests that no other reply comes before. They need not pass the queue, which is the rule for a client that waits for
+    /// each reply. <paramref name="ending"/> is null while the batches are under way: if they are awaited here, no other method has to be
+    /// suspended.
+    /// </summary>
+    public void AnswerFirst(PlainRequests plain, Task ofBatches, Task? ending)
+    {
+        queue.CountFirst();
+        _first = AnswerFirstAsync(plain, ofBatches, ending);
+    }
+
+    /// <summary>Returns plain requests that were answered and cleared, for reuse; null if there are none.</summary>
+    public PlainRequests? TakeSpare()
+    {
+        lock (_spares)
+        {
+            return _spares.TryPop(out var spare) ? spare : null;
+        }
+    }
+
+    private async Task<bool> AnswerFirstAsync(PlainRequests plain, Task ofBatches, Task? ending)
+    {
+        var flushing = output.HasUnsent ? output.FlushAsync() : new ValueTask<bool>(true);
+        await ofBatches.ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+        ending ??= runner.EndAsync(plain, ofBatches); // also if the client does not read
+        var isOpen = await AnswerPlainAsync(plain, ending, await flushing) && await output.FlushAsync();
+        queue.NoteSent(1);
+        return isOpen;
+    }
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<bool> AnswerAsync(PendingReply pending, bool isOpen)
+    {
+        queue.NoteNext();
+        if (pending.Reached is { } reached)
+        {
+            reached.TrySetResult(true);
+            return true;
+        }
+
+        if (pending.Sent is { } sent)
+        {
+            return await sent;
+        }
+
+        var isThere = pending.Ended?.IsCompleted ?? pending.Reply.IsCompleted;
+        if (isOpen && !isThere && output.HasUnsent)
+        {
+            // Writes end in groups: after this pause, the replies of a whole group are sent together.
+            await Task.Yield();
+            isOpen = (pending.Ended?.IsCompleted ?? pending.Reply.IsCompleted) || await output.FlushAsync();
+        }
+
+        if (pending is { Plain: { } plain, Ended: { } ended })
+        {
+            return await AnswerPlainAsync(plain, ended, isOpen);
+        }
+
+        if (isOpen && session is { Blocked: not null, Version: 3 })
+        {
+            pending = pending with { Reply = new ValueTask<Reply>(pending.Reply.AsTask()) };
+            isOpen = await PushUntilAsync(pending.Reply.AsTask());
+        }
+
+        var (reply, place) = (await runner.ReplyOfAsync(pending.Reply), default(ValuePlace));
+        pending = pending with { Reply = default }; // it may hold a large value
+        var counted = queue.MemoryOf(pending.Request) + (pending.IsCounted ? queue.MemoryOf(reply) : 0);
+        if (reply is Reply.Later && (isOpen || ((pending.Command!.Writes || pending.Command.FollowsWrites) && !output.IsCut)))
+        {
+            reply = await runner.ReplyOfAsync(runner.RunLate(pending.Command!, pending.Request!));
+            var late = pending.Command is { IsJob: true } ? queue.MemoryOf(reply) : 0;
+            session.Backlog.Add(late);
+            counted += late;
+        }
+
+        if (isOpen && !pending.IsSilent && ReplyOutput.IsLarge(reply))
+        {
+            (reply, place) = await TakeRoomAsync(pending.Command, pending.Request, reply);
+        }
+
+        using var room = place;
+        if (pending.Request is { } request)
+        {
+            runner.Observe(pending.Command, request, pending.Began, reply, nextSince: Math.Max(pending.Began, _readyAt));
+        }
+
+        _readyAt = time.GetTimestamp();
+
+        if (isOpen)
+        {
+            isOpen = await output.WriteAsync(pending.Place.FormOf(reply, session), pending.IsSilent);
+        }
+        else if (reply is Reply.Long many)
+        {
+            await many.Others.EndAsync();
+        }
+
+        session.Subscriptions?.NoteReplied();
+        if (pending.Tracked is { } tracked)
+        {
+            runner.NoteAnswered(tracked, reply);
+            isOpen = isOpen && (session.Subscriptions is not { } subscriptions || await output.WritePushesAsync(subscriptions));
+        }
+
+        isOpen = isOpen && await output.FlushIfFullAsync();
+        pending.Request?.Dispose();
+        session.Backlog.Add(-counted);
+        return isOpen;
+    }
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<bool> AnswerPlainAsync(PlainRequests plain, Task ended, bool isOpen)
+    {
+        try
+        {
+            await ended;
+        }
+        catch (Exception problem)
+        {
+            Log.Failed(logger, problem);
+            closing.End(); // nobody knows which of the requests were done
+            return false;
+        }
+
+        var sent = 0;
+        for (var index = 0; isOpen && index < plain.Postponed.Count; index++)
+        {
+            var (at, command, request) = plain.Postponed[index];
+            output.WriteEncodedPart(plain.Replies.Span[sent..at]);
+            sent = at;
+            isOpen = await AnswerLateAsync(command, request);
+        }
+
+        output.WriteEncoded(isOpen ? plain.Replies.Span[sent..] : default);
+        runner.Finish(plain, Math.Max(plain.Began, _readyAt)); // time spent waiting for other replies does not count
+        _readyAt = time.GetTimestamp();
+        lock (_spares)
+        {
+            if (_spares.Count < SparesMax)
+            {
+                _spares.Push(plain);
+            }
+        }
+
+        return isOpen && await output.FlushIfFullAsync();
+    }
+
+    private async ValueTask<bool> AnswerLateAsync(Command command, RespRequest request)
+    {
+        var (reply, place) = await TakeRoomAsync(command, request, await runner.ReplyOfAsync(runner.RunLate(command, request)));
+        using var room = place;
+        return await output.WriteAsync(request.Place.FormOf(reply, session), isSilent: false) && await output.FlushAsync();
+    }
+
+    // Sends pushes until a blocking command has its reply. Returns false if the client is gone.
+    private async Task<bool> PushUntilAsync(Task reply)
+    {
+        while (!reply.IsCompleted)
+        {
+            var pushed = queue.NextWake();
+            if (session.Subscriptions is { } subscriptions && !(await output.WritePushesAsync(subscriptions) && await output.FlushAsync()))
+            {
+                return false;
+            }
+
+            await Task.WhenAny(reply, pushed);
+        }
+
+        return true;
+    }
+
+    // Returns the reply that is next, and reserves memory for it while it is sent. If there is no room, the value is released, and read
+    // again once there is, so that waiting replies hold no memory.
+    private async ValueTask<(Reply Reply, ValuePlace Place)> TakeRoomAsync(Command? command, RespRequest? request, Reply reply)
+    {
+        if (reply is not Reply.Bulk { Bytes.Length: var length })
+        {
+            return (reply, default);
+        }
+
+        var taking = rooms.Reads.TakeAsync(length);
+        if (command is not { CanRepeat: true })
+        {
+            return (reply, await taking); // the result of a write cannot be read again, so it is sent without room, too
+        }
+
+        reply = taking.IsCompleted ? reply : Reply.Later.Instance;
+        var place = await taking;
+        if (place.IsThere && reply is not Reply.Later)
+        {
+            return (reply, place);
+        }
+
+        request!.HasReplyRoom = place.IsThere;
+        var later = place.IsThere
+            ? await runner.ReplyOfAsync(runner.RunLate(command, request))
+            : Errors.Of(new ReadOutcome.Overloaded(TimeSpan.FromSeconds(1)));
+        return (later, place);
+    }
+}
