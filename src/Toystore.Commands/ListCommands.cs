@@ -227,7 +227,6 @@ internal static class ListCommands
             KeyLast = 2,
             WaitsFor = waits ? request => (endsOf(request), Timeout: request.Timeout(arity - 1)).Timeout : null, // the ends are checked first
             FindAwaited = static _ => new Awaited([1]),
-            AcrossSlotsAsync = (runner, request) => MoveAsync(runner, request, endsOf(request)),
             IsAtomicAcrossSlots = true,
         };
 
@@ -242,17 +241,5 @@ internal static class ListCommands
         var item = Take(source, ends.FromLeft, 1)[0].Value;
         Push(keys, target, item.Span, ends.ToLeft);
         return new Reply.Bulk(item);
-    }
-
-    private static async ValueTask<Reply> MoveAsync(ICommandRunner runner, Words request, (bool FromLeft, bool ToLeft) ends)
-    {
-        var popped = await ElementMoves.ProblemAsync(runner, "llen", request)
-            ?? await runner.RunAsync(request.Derive(ends.FromLeft ? "lpop" : "rpop", request[1]));
-        return popped is Reply.Bulk
-            ? await ElementMoves.GiveAsync(runner, Pushing(request[2], ends.ToLeft), Pushing(request[1], ends.FromLeft)) ?? popped
-            : popped;
-
-        Words Pushing(ReadOnlyMemory<byte> list, bool isLeft) =>
-            request.Derive(isLeft ? "lpush" : "rpush", list, ((Reply.Bulk)popped).Bytes);
     }
 }

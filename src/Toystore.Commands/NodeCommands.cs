@@ -38,7 +38,10 @@ internal static class NodeCommands
     /// <summary>The command <c>toy.evict key</c>: <c>DEL</c> of a key in a cache, announced as <c>evicted</c>. Needs a majority.</summary>
     public const string Evict = "toy.evict";
 
-    /// <summary>The command <c>toy.take key member</c>: <c>SREM</c> as an atomic operation.</summary>
+    /// <summary>
+    /// The command <c>toy.take key member</c>: <c>SREM</c> as an atomic operation. Only 0.7.0 sends it, for an <c>SMOVE</c> that has begun
+    /// before an upgrade was finished.
+    /// </summary>
     public const string Take = "toy.take";
 
     /// <summary>The command with which backups use a leader's snapshots. The leader answers it, without a keyspace.</summary>

@@ -18,7 +18,6 @@ internal static class SetCommands
             {
                 Events = EventRule.SetMove,
                 KeyLast = 2,
-                AcrossSlotsAsync = MoveAsync,
                 IsAtomicAcrossSlots = true,
             },
             Reads("sismember", 3, static (keys, request) => Reply.Of(Find(keys, request)?.Find(request.Word(2)) is not null)),
@@ -129,19 +128,6 @@ internal static class SetCommands
         }
 
         return Reply.Of(isThere);
-    }
-
-    private static async ValueTask<Reply> MoveAsync(ICommandRunner runner, Words request)
-    {
-        var taken = await ElementMoves.ProblemAsync(runner, "scard", request)
-            ?? await runner.RunAsync(request.Derive(NodeCommands.Take, request[1], request[3]));
-        return taken == Reply.One
-            ? await ElementMoves.GiveAsync(
-                runner,
-                request.Derive("sadd", request[2], request[3]),
-                request.Derive("sadd", request[1], request[3])
-            ) ?? taken
-            : taken;
     }
 
     private static IEnumerable<StoreCommand> Combining(string name, Combination combine) =>

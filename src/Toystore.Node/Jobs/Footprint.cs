@@ -12,7 +12,7 @@ internal sealed class Footprint
     private const int BatchBytesMax = 4 << 20; // of the footprints in one message; the others stay unknown
     private const int KeyBytesMin = 40;
 
-    /// <summary>False if the job has failed, ran at a node of an earlier release, or was answered from its receipt.</summary>
+    /// <summary>False if the job has failed, or was answered from its receipt.</summary>
     public bool IsKnown { get; set; }
 
     /// <summary>The keys that its reading commands have used.</summary>

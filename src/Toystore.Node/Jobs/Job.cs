@@ -77,11 +77,6 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     /// </summary>
     public bool WantsVote => IsOrdered || NeedsBallot || (IsTransaction ? Summed.HasSeveralKeys : IsScriptOrTransaction);
 
-    /// <summary>
-    /// True if the job gets a <see cref="Receipt"/>. Below level 7, that is only so if an unknown outcome may cost a queue its item.
-    /// </summary>
-    public bool WantsReceipt => IsWrite && (IsOrdered || (NeedsBallot && MayUseQueue));
-
     /// <summary>True if the hub runs the job when it uses keys of several slots.</summary>
     public bool MaySpanSlots => Order == JobOrder.All || AlwaysSpansSlots;
 
@@ -100,7 +95,7 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
             _ => SlotPurpose.None,
         };
 
-    /// <summary>True for a transaction or a script. In a cluster without ballots, all its keys have to be in one slot.</summary>
+    /// <summary>True for a transaction or a script.</summary>
     public bool IsScriptOrTransaction => IsTransaction || CommandOf(Commands[0]).IsScript;
 
     /// <summary>True for one command that local keys allow: a plain read or write, or any read of one string.</summary>
@@ -118,9 +113,6 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     /// <summary>True for the read of a page of elements (<see cref="ElementCommands.ToRead"/>).</summary>
     public bool ReadsElements => !IsTransaction && ElementCommands.IsRead(Commands[0]);
 
-    /// <summary>The lowest level of a cluster that can run the job.</summary>
-    public int Level => Summed.Level;
-
     /// <summary>The length of all words, in bytes.</summary>
     public long Bytes => Summed.Bytes;
 
@@ -129,8 +121,6 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
 
     /// <summary>The slot of all keys that the job names; null if it names none, or keys of several slots.</summary>
     public Slot? OnlySlot => Summed.OnlySlot;
-
-    private bool MayUseQueue => IsScriptOrTransaction || CommandOf(Commands[0]).Group is "list" or "set" or "sorted-set" or "stream";
 
     private ref readonly Summary Summed
     {
@@ -182,7 +172,6 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
             var (request, command) = (Commands[index], CommandOf(Commands[index]));
             var writes = command.Writes(request);
             sum.IsWrite |= writes;
-            sum.Level = Math.Max(sum.Level, command.Level);
             sum.HasRead |= !writes;
             sum.IsAtomic |= command.IsAtomic(request) && (IsTransaction || command.MergesAlone?.Invoke(request) != true);
             for (var word = 0; word < request.Count; word++)
@@ -212,7 +201,6 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
         public bool HasRead;
         public bool IsAtomic;
         public long Bytes;
-        public int Level;
 
         public void Add(Key key)
         {

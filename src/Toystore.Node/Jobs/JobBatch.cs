@@ -43,7 +43,7 @@ internal sealed record JobBatch(Job[] Jobs, bool IsToFallback)
     /// <summary>True if a job may be in a shared batch for the leader of its slot.</summary>
     public static bool MayShare(Job job) => job is { OnlySlot: not null, Purpose: SlotPurpose.None, Foreign.Count: 0 };
 
-    /// <summary>Returns the reply of a job that its leader refuses. From level 7 on, a job outlasts a change of leader.</summary>
+    /// <summary>Returns the reply of a job that its leader refuses. An ordered job outlasts a change of leader.</summary>
     public static Reply RefusalOf(Job job, WriteOutcome.NotDone reason) =>
         job.IsOrdered && reason == Refusals.NoLeader ? Again : Errors.Of(reason);
 

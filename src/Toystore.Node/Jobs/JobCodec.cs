@@ -19,14 +19,14 @@ internal static class JobCodec
     private const int BytesBesideWords = 64; // of a usual job
     private const int ToFallback = 1;
     private const int LastResort = 2;
-    private const int HasReceipt = 4; // from ClusterLevel.OfBallots on
-    private const int IsShared = 8; // from ClusterLevel.OfOneOrder on
+    private const int HasReceipt = 4;
+    private const int IsShared = 8;
     private const int InRegion = 16; // only in clusters with regions
     private const int OfTransaction = 1;
-    private const int OfUser = 2; // from ClusterLevel.OfAccess on
-    private const int HasDatabases = 4; // from ClusterLevel.OfDatabases on
-    private const int WantsFootprint = 8; // from FrameFormat.VersionOfFootprints on
-    private const int OrderShift = 4; // two bits for the JobOrder, from ClusterLevel.OfOneOrder on
+    private const int OfUser = 2;
+    private const int HasDatabases = 4;
+    private const int WantsFootprint = 8;
+    private const int OrderShift = 4; // two bits for the JobOrder
     private const int DepthMax = Commands.Scripts.ScriptReplies.NestingMax + 100;
 
     /// <summary>The error in the place of a reply that does not fit into a frame.</summary>

@@ -2,11 +2,11 @@ namespace Toystore.Node.Jobs;
 
 /// <summary>
 /// The part that a job takes in the one order of commands. Its sender decides, and sends the decision along. So the sender and the leader
-/// agree on what a receipt covers, even while the cluster's level or settings change.
+/// agree on what a receipt covers, even while the cluster's settings change.
 /// </summary>
 internal enum JobOrder : byte
 {
-    /// <summary>Only atomic operations need a ballot, as below level 7.</summary>
+    /// <summary>Only atomic operations need a ballot: for a node's own jobs, and for writes that have to use a stand-in.</summary>
     None,
 
     /// <summary>The job runs under its slot's ballot, unless it is sent as a fallback.</summary>

@@ -19,7 +19,7 @@ internal static class LargeChange
     /// <summary>The reply that asks the sender for more time.</summary>
     public static readonly Reply NeedsTime = Errors.Of(ErrorCause.Busy, "The command changes too much for its timeout; nothing was done.");
 
-    /// <summary>True if a job that has just run has to come again with more time. Below level 7, its sender may not know how.</summary>
+    /// <summary>True if a job that has just run has to come again with more time.</summary>
     /// <param name="job">The job.</param>
     /// <param name="keys">The keys on which it has run.</param>
     /// <param name="firstChange">The index of its first change in the journal.</param>
@@ -30,10 +30,7 @@ internal static class LargeChange
         var records = RecordsOf(keys, firstChange);
 
         // A request that brings its elements along has got time for its length.
-        return records >= RecordsMin
-            && records > 2L * job.Commands.Sum(static request => request.Count)
-            && keys.Level >= ClusterLevel.OfDatabaseRights
-            && !HasTime(deadline, time);
+        return records >= RecordsMin && records > 2L * job.Commands.Sum(static request => request.Count) && !HasTime(deadline, time);
     }
 
     /// <summary>True if a deadline is far enough for a large change.</summary>

@@ -30,12 +30,12 @@ internal sealed record Receipt(Key Key, long Number)
 
     private DateTimeOffset SentAt => DateTimeOffset.UnixEpoch.AddTicks(Number * TimeSpan.TicksPerMicrosecond);
 
-    /// <summary>Returns the key of a sender's receipts in a slot. <paramref name="isOfHub"/>: true for its jobs across slots.</summary>
-    public static Key KeyOf(Slot slot, ulong sender, bool isOfHub)
+    /// <summary>Returns the key of a sender's receipts in a slot.</summary>
+    public static Key KeyOf(Slot slot, ulong sender)
     {
         Span<byte> name = stackalloc byte[NameBytes];
         BinaryPrimitives.WriteUInt64BigEndian(name, sender);
-        name[^1] = (byte)(isOfHub ? 1 : 0);
+        name[^1] = 0; // stored receipts, and those of 0.7.0, may have 1 here
         return ElementKeys.OfSlot(slot, name);
     }
 

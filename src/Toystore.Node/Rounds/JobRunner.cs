@@ -305,7 +305,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
         {
             // The whole batch goes on at the hub, so that the client's later jobs do not pass this one.
             var spansSlots = request.Batch.IsToFallback ? job.AlwaysSpansSlots : job.MaySpanSlots;
-            var isForHub = authority.Cluster.HasBallots && spansSlots && !job.Keys.IsEmpty;
+            var isForHub = spansSlots && !job.Keys.IsEmpty;
             return isForHub ? JobOutcome.Redirected(Redirect.ToHub) : JobOutcome.Replied(new Reply.Needs(foreign));
         }
 

@@ -74,12 +74,7 @@ internal sealed partial class CommandRouter : IFollowUp
             return jobs.RunAsync(job.OnlySlot ?? default, job, this);
         }
 
-        if (job.IsScriptOrTransaction && !HasHub)
-        {
-            return new(Errors.CrossSlot);
-        }
-
-        return job.MaySpanSlots && HasHub ? jobs.RunAsync(slot: null, job, this) : QueueStepsAsync(job);
+        return job.MaySpanSlots ? jobs.RunAsync(slot: null, job, this) : QueueStepsAsync(job);
     }
 
     private ValueTask<Reply> QueueStepsAsync(Job job) => jobs.RunInStepsAsync(job, () => RunInStepsAsync(job));
@@ -167,13 +162,13 @@ internal sealed partial class CommandRouter : IFollowUp
             {
                 foreign = [.. needed];
             }
-            else if (!hasSlot && !(HasHub && job.Commands.Any(MayListKeys)))
+            else if (!hasSlot && !job.Commands.Any(MayListKeys))
             {
                 (hasSlot, slot) = (true, Slot.Of(needed[0])); // a script that names no key runs where its first one is
             }
             else
             {
-                return HasHub ? await jobs.RunAsync(slot: null, job) : Errors.CrossSlot;
+                return await jobs.RunAsync(slot: null, job);
             }
         }
 
@@ -213,7 +208,7 @@ internal sealed partial class CommandRouter : IFollowUp
         return await new OrderedReads(keys.Length, index => steps.RunAsync(requests[index])).WholeAsync([]);
     }
 
-    // Runs the steps of a command that has been let in. Neither overload nor a client that leaves may stop a move halfway.
+    // Runs the steps of a command that has been let in. Neither overload nor a client that leaves may stop a write halfway.
     private sealed class Steps(CommandRouter commands, Job job) : ICommandRunner
     {
         // Null if they are not wanted. Steps begin one after the other, so the list needs no lock.
@@ -228,7 +223,7 @@ internal sealed partial class CommandRouter : IFollowUp
                     Order = job.Order,
                     IsStrict = job.IsStrict,
                     RefusesStale = !job.MayBeStale,
-                    IsAbandoned = job.AlwaysSpansSlots ? null : job.IsAbandoned,
+                    IsAbandoned = job.IsAbandoned,
                     Footprint = Footprints is null ? null : new Footprint(),
                 };
                 Footprints?.Add(step.Footprint!);

@@ -16,20 +16,8 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
     /// <summary>The gate that a leaving node closes to jobs that write.</summary>
     public LeaveGate Leaving { get; } = new(() => parts.Cluster.Now);
 
-    /// <summary>True if jobs may use keys of several slots.</summary>
-    public bool HasHub => parts.Cluster.Now.HasBallots;
-
-    /// <summary>The order that new jobs get.</summary>
-    public JobOrder Order =>
-        parts.Cluster.Now switch
-        {
-            { OrdersAllSlots: true } => JobOrder.All,
-            { HasOneOrder: true } => JobOrder.Slot,
-            _ => JobOrder.None,
-        };
-
-    /// <summary>The level of the cluster.</summary>
-    public int Level => parts.Cluster.Now.Topology.Level.Number;
+    /// <summary>The order that the jobs of clients get.</summary>
+    public JobOrder Order => parts.Cluster.Now.OrdersAllSlots ? JobOrder.All : JobOrder.Slot;
 
     /// <summary>The observer of this node's requests.</summary>
     public RequestObserver Observer => parts.Observer;
@@ -57,7 +45,7 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
     )
     {
         var request = isRequest ? Begin(job, name) : default;
-        if (Problem(job) is { } problem)
+        if (Problem() is { } problem)
         {
             return request.End(problem);
         }
@@ -109,7 +97,7 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
     public ValueTask<Reply> ReadForBackupAsync(Words request)
     {
         var job = new Job([request.Kept()]) { RefusesStale = true };
-        return Problem(job) is { } problem ? new(problem) : RouteToLeaderAsync(job);
+        return Problem() is { } problem ? new(problem) : RouteToLeaderAsync(job);
     }
 
     /// <summary>Has the leader of a slot run one of <see cref="Rounds.SnapshotJobs"/>.</summary>
@@ -118,14 +106,6 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
     /// <summary>Finds the node that runs a slot's atomic operations for this one, as a job would. Returns null if none answers.</summary>
     public async Task<SlotLeader?> FindLeaderAsync(Slot slot)
     {
-        if (!HasHub)
-        {
-            var choice = Leadership.Choose(parts.Cluster.Now, slot, OperationKind.Atomic, node =>
-                parts.Leaders.CanReach(node) ? CandidateState.Up : CandidateState.Down
-            );
-            return choice.Node is { } usual ? new SlotLeader(usual, IsHub: false) : null;
-        }
-
         var reply = await jobs.RunAsync(slot, new Job([Words.Of(NodeCommands.Leader).Kept()]) { IsStrict = true });
         return reply is Reply.Array([Reply.Integer(var node), Reply.Integer(var isHub)])
             ? new SlotLeader(new NodeId((ulong)node), isHub == 1)
@@ -135,15 +115,10 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
     /// <summary>
     /// True if a job would write a string as a single request does. Only the latter adds to a counter on the smaller side of a partition.
     /// </summary>
-    public bool WritesAlike(Key key) =>
-        parts.Cluster.Now.Topology is { Level.Number: >= ClusterLevel.OfCollections } topology
-        && topology.Policies.For(key) != ConflictPolicy.Counters;
+    public bool WritesAlike(Key key) => parts.Cluster.Now.Topology.Policies.For(key) != ConflictPolicy.Counters;
 
-    private Reply.Error? Problem(Job job) =>
-        Level < ClusterLevel.OfCollections ? Errors.NeedsLevel("collections, transactions and scripts", ClusterLevel.OfCollections, Level)
-        : Level < job.Level ? Errors.NeedsLevel("this command", job.Level, Level)
-        : parts.Doubt is { } doubt ? Errors.Of(ErrorCause.Transient, doubt)
-        : null;
+    // Returns null unless this node refuses all jobs for now.
+    private Reply.Error? Problem() => parts.Doubt is { } doubt ? Errors.Of(ErrorCause.Transient, doubt) : null;
 
     private RequestObserver.Request Begin(Job job, string? name)
     {

@@ -13,8 +13,8 @@ namespace Toystore.Node.Routing;
 /// <remarks>
 /// Jobs of one chain keep their order by themselves (<see cref="JobQueue"/>), and plain requests for different keys need none. All other
 /// requests wait for each other: in any case under <c>order all</c>, if they share a slot under <c>order slot</c>, and if they share a
-/// written key below level 7. So <c>SET a; GET b; INCR c; SET d; DEL e</c> is two runs under <c>order all</c>: two plain requests, and then
-/// three jobs. Two keys may count as the same, but no key as two.
+/// written key for a client with quorums of its own. So <c>SET a; GET b; INCR c; SET d; DEL e</c> is two runs under <c>order all</c>: two
+/// plain requests, and then three jobs. Two keys may count as the same, but no key as two.
 /// </remarks>
 internal sealed class ConnectionRuns(ClientState client)
 {
@@ -45,7 +45,7 @@ internal sealed class ConnectionRuns(ClientState client)
         Chains = SlotChain | HubChain,
     }
 
-    /// <summary>The order that the cluster asks for. A change ends the run.</summary>
+    /// <summary>The order that the cluster asks for; none at an endpoint without a node. A change ends the run.</summary>
     public JobOrder OrderOfCluster { get; set; }
 
     /// <summary>True if a request of the run may begin later, on another thread, and look at the session then.</summary>

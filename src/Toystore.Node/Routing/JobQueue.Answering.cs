@@ -49,7 +49,7 @@ internal sealed partial class JobQueue
 
         foreach (var slot in batch.Slots)
         {
-            var line = LinesOf(batch.Jobs[0])[slot];
+            var line = _lines[slot];
             line.Misses = replies.Count == 0 ? line.Misses + 1 : 0;
         }
 
@@ -127,7 +127,7 @@ internal sealed partial class JobQueue
     {
         foreach (var slot in batch.Slots)
         {
-            var line = LinesOf(batch.Jobs[0])[slot];
+            var line = _lines[slot];
             line.SucceededAt = now;
             line.JobsMax = batch.NextJobsMax(shareOfTime);
         }
@@ -171,8 +171,8 @@ internal sealed partial class JobQueue
         batch.Followers?.ForEach(Resume);
         foreach (var slot in batch.Slots)
         {
-            LinesOf(batch.Jobs[0])[slot].Batch = null;
-            WakeIfFirst(LinesOf(batch.Jobs[0]).NextOrClose(slot));
+            _lines[slot].Batch = null;
+            WakeIfFirst(_lines.NextOrClose(slot));
         }
     }
 

@@ -136,7 +136,7 @@ internal sealed partial class JobQueue
     private bool TryTake(PendingJob job, OutgoingBatch batch, long lateAt)
     {
         Visits++;
-        if (!LinesOf(job).IsFirst(job, batch))
+        if (!_lines.IsFirst(job, batch))
         {
             if (job.Stage == JobStage.Ready)
             {
@@ -174,10 +174,10 @@ internal sealed partial class JobQueue
 
     private void LeaveLines(PendingJob job)
     {
-        LinesOf(job).Leave(job);
+        _lines.Leave(job);
         foreach (var slot in job.Slots)
         {
-            if (LinesOf(job).NextOrClose(slot) is { } next)
+            if (_lines.NextOrClose(slot) is { } next)
             {
                 _candidates.Enqueue(next);
             }
@@ -190,7 +190,7 @@ internal sealed partial class JobQueue
         while (last.Next is { Stage: JobStage.Outside, Steps: null } next)
         {
             Visits++;
-            if (!LinesOf(next).AreFreeFor(next, batch) || PauseOf(next) is not null || RefusalOf(next) is not null || !TryAdd(next, batch))
+            if (!_lines.AreFreeFor(next, batch) || PauseOf(next) is not null || RefusalOf(next) is not null || !TryAdd(next, batch))
             {
                 break;
             }
@@ -203,7 +203,7 @@ internal sealed partial class JobQueue
 
     private bool TryAdd(PendingJob job, OutgoingBatch batch)
     {
-        var bringsSlots = !LinesOf(job).AreAllIn(job, batch);
+        var bringsSlots = !_lines.AreAllIn(job, batch);
         if (!batch.TryAdd(job, bringsSlots))
         {
             return false;
@@ -211,7 +211,7 @@ internal sealed partial class JobQueue
 
         if (bringsSlots)
         {
-            LinesOf(job).Occupy(job, batch);
+            _lines.Occupy(job, batch);
         }
 
         return true;

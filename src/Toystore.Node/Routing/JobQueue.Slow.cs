@@ -49,7 +49,7 @@ internal sealed partial class JobQueue
     {
         foreach (var slot in job.Slots)
         {
-            if (LinesOf(job)[slot].Batch is { } batch && (batch.IsLarge || (!job.HasSteppedAside && IsSlow(batch))))
+            if (_lines[slot].Batch is { } batch && (batch.IsLarge || (!job.HasSteppedAside && IsSlow(batch))))
             {
                 return batch;
             }

@@ -25,7 +25,6 @@ internal sealed partial class JobQueue(TimeSpan patience, TimeProvider time, Act
 {
     private readonly Lock _lock = new(); // guards the fields of all parts, and the jobs
     private readonly SlotLines _lines = new();
-    private readonly SlotLines _hubLines = new();
     private readonly Dictionary<(ClientState Client, int Chain), PendingJob> _lastOfChain = [];
     private readonly Dictionary<Route, ReadyJobs> _ready = []; // a few for each set of owners that the cluster has had
     private readonly Dictionary<Key, Pause> _pausedKeys = [];
@@ -77,8 +76,6 @@ internal sealed partial class JobQueue(TimeSpan patience, TimeProvider time, Act
         }
     }
 
-    private SlotLines LinesOf(PendingJob job) => job.HasHubLines ? _hubLines : _lines;
-
     // Goes on with a chain, from its first job that has no reply.
     private void Resume(PendingJob job)
     {
@@ -102,7 +99,7 @@ internal sealed partial class JobQueue(TimeSpan patience, TimeProvider time, Act
         }
         else
         {
-            LinesOf(job).Enter(job);
+            _lines.Enter(job);
             WakeIfFirst(job);
             WatchIfWide(job);
         }
@@ -110,7 +107,7 @@ internal sealed partial class JobQueue(TimeSpan patience, TimeProvider time, Act
 
     private void WakeIfFirst(PendingJob? job)
     {
-        if (job is { Stage: JobStage.InLine } && LinesOf(job).IsFirst(job, batch: null))
+        if (job is { Stage: JobStage.InLine } && _lines.IsFirst(job, batch: null))
         {
             job.Stage = JobStage.Ready;
             AddReady(RouteOfChain(job), job, time.GetTimestamp());

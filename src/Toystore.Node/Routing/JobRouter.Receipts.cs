@@ -1,5 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
@@ -15,8 +16,21 @@ internal sealed partial class JobRouter
     private ulong _sender; // random, since the clock of the next process may be behind; 0 before the first receipt
     private long _lastReceipt;
 
-    // The hub votes on every write. Below level 7, an owner may run one that merges without a vote, and then without a receipt.
-    private static bool IsCovered(Job job, LeaderRole role) => !job.IsWrite || job.IsOrdered || job.NeedsBallot || role != LeaderRole.Owner;
+    // The hub votes on every write. An owner may run one that has no order without a vote, and then without a receipt.
+    private static bool IsCovered(Job job, LeaderRole role) => !job.IsWrite || job.IsOrdered || role != LeaderRole.Owner;
+
+    private static bool HasCoveredWrite(Job[] jobs, LeaderRole role)
+    {
+        foreach (var job in jobs)
+        {
+            if (job.IsWrite && IsCovered(job, role))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     // True if no job's outcome stays unknown when the reply to its batch is lost.
     private static bool CanBeRepeated(JobBatch batch)
@@ -53,14 +67,9 @@ internal sealed partial class JobRouter
     }
 
     // Returns null if the jobs need none.
-    private Receipt? NewReceipt(Sending sending, LeaderChoice choice)
+    private Receipt? NewReceipt(Job[] jobs, Slot slot, LeaderChoice choice)
     {
-        var (jobs, slot) = sending;
-        var isAtHub = choice.Role != LeaderRole.Owner;
-        if (
-            choice.IsFallback
-            || !(isAtHub ? Array.Exists(jobs, static job => job.IsWrite) : Array.Exists(jobs, static job => job.WantsReceipt))
-        )
+        if (choice.IsFallback || !HasCoveredWrite(jobs, choice.Role))
         {
             return null;
         }
@@ -69,7 +78,7 @@ internal sealed partial class JobRouter
         {
             _sender = _sender == 0 ? _parts.Random.Next() | 1 : _sender;
             _lastReceipt = Math.Max(_lastReceipt + 1, Receipt.NumberOf(_parts.Time.GetUtcNow()));
-            return new Receipt(Receipt.KeyOf(slot, _sender, isOfHub: sending.HasHubLines), _lastReceipt);
+            return new Receipt(Receipt.KeyOf(slot, _sender), _lastReceipt);
         }
     }
 

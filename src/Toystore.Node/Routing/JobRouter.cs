@@ -136,9 +136,7 @@ internal sealed partial class JobRouter
 
     // Outside a socket loop, waiting for more jobs costs a change of threads. An idle node sends a job for another node at once.
     private bool IsWorthGathering(Route route, ClusterSnapshot cluster) =>
-        route.Kind is RouteKind.SameOwners or RouteKind.Hub
-        && cluster.HasOneOrder
-        && (!_parts.Window.IsIdle || route.Leader == cluster.Self);
+        route.Kind is RouteKind.SameOwners or RouteKind.Hub && (!_parts.Window.IsIdle || route.Leader == cluster.Self);
 
     // Sends a batch, and tells the window and the queue how it went.
     private async Unawaited SendBatchAsync(OutgoingBatch batch, WorkWindow.Place place)
@@ -178,7 +176,7 @@ internal sealed partial class JobRouter
         var search = new LeaderSearch(_parts, cluster, sending.IsForHub ? null : slot, KindOf(jobs[0]), deadline);
         while (search.Choice is { Node: { } node } choice && !(sending.Separable > 0 && (choice.IsFallback || choice.IsLastResort)))
         {
-            var receipt = sending.Asked ?? (node != cluster.Self && search.MayGiveUp ? NewReceipt(sending, choice) : null);
+            var receipt = sending.Asked ?? (node != cluster.Self && search.MayGiveUp ? NewReceipt(jobs, sending.Slot, choice) : null);
             var batch = BatchOf(jobs, choice, receipt, sending.IsShared);
             var attempt =
                 node != cluster.Self ? await CallAsync(cluster, slot, choice, batch, deadline, search.MayGiveUp && !sending.IsPoll)
@@ -208,7 +206,7 @@ internal sealed partial class JobRouter
             }
         }
 
-        return await RepliesWithoutLeaderAsync(sending, search.Refusal, cluster);
+        return await RepliesWithoutLeaderAsync(sending, search.Refusal);
     }
 
     // While the leader changes, the jobs without a reply try again as long as they have time.
@@ -218,20 +216,20 @@ internal sealed partial class JobRouter
         return [.. replies, .. Enumerable.Repeat(JobBatch.Again, jobs.Length - replies.Length)];
     }
 
-    private async Task<Reply[]> RepliesWithoutLeaderAsync(Sending sending, WriteOutcome.NotDone refusal, ClusterSnapshot cluster)
+    private async Task<Reply[]> RepliesWithoutLeaderAsync(Sending sending, WriteOutcome.NotDone refusal)
     {
         if (sending.Separable > 0)
         {
             return [.. Enumerable.Repeat(JobBatch.Alone, sending.Separable)];
         }
 
-        if ((refusal == Refusals.NoLeader || refusal == Refusals.SlowOwners) && cluster.HasOneOrder)
+        if (refusal == Refusals.NoLeader || refusal == Refusals.SlowOwners)
         {
             return await SendRestAgainAsync(sending.Jobs, replies: []);
         }
 
         // The hub may have refused for a slot that the later jobs do not use.
-        var refusals = sending.IsForHub && cluster.HasOneOrder ? 1 : FirstOfOneKind(sending.Jobs).Length;
+        var refusals = sending.IsForHub ? 1 : FirstOfOneKind(sending.Jobs).Length;
         return [.. Enumerable.Repeat(Errors.Of(refusal), refusals)];
     }
 
@@ -274,9 +272,9 @@ internal sealed partial class JobRouter
     )
     {
         var node = choice.Node!.Value;
-        batch = PrepareFootprints(batch, node);
+        Array.ForEach(batch.Jobs, static job => job.Footprint?.Clear()); // of earlier attempts
         var request = new PeerRequest.RunJobs(slot, JobCodec.Encode(batch)) { AcceptsStale = batch.AcceptsStale };
-        var epoch = cluster.EpochOf(slot, cluster.HasOneOrder ? ClusterLevel.OfOneOrder : ClusterLevel.OfCollections);
+        var epoch = cluster.EpochOf(slot);
 
         // The receipt of a change in several write sets has no replies, and a new leader could cut that change short.
         var canBeRepeated = CanBeRepeated(batch) && !(batch.Receipt is not null && LargeChange.HasTime(deadline, _parts.Time));
@@ -297,18 +295,6 @@ internal sealed partial class JobRouter
         }
     }
 
-    // Clears the footprints of earlier attempts. A node of an earlier release is asked for none, so they stay unknown.
-    private JobBatch PrepareFootprints(JobBatch batch, NodeId node)
-    {
-        Array.ForEach(batch.Jobs, static job => job.Footprint?.Clear());
-        return Footprint.AreWanted(batch.Jobs) && _parts.Peers.Health(node).Version < FrameFormat.VersionOfFootprints
-            ? batch with
-            {
-                Jobs = Array.ConvertAll(batch.Jobs, static job => job with { Footprint = null }),
-            }
-            : batch;
-    }
-
     // The jobs of a batch, and how they are sent. Slot: that of the receipt, whose leader is asked unless the batch is for the hub.
     private readonly record struct Sending(Job[] Jobs, Slot Slot)
     {
@@ -317,8 +303,6 @@ internal sealed partial class JobRouter
         public bool IsShared { get; init; }
 
         public bool IsPoll { get; init; }
-
-        public bool HasHubLines { get; init; }
 
         public int Separable { get; init; } // the first jobs, which go to their own slots if no leader takes the batch
 
@@ -351,7 +335,6 @@ internal sealed partial class JobRouter
             {
                 IsForHub = batch.IsForHub,
                 IsPoll = batch.IsPoll,
-                HasHubLines = batch.Jobs[0].HasHubLines,
                 Separable = batch.IsForHub && home is not null ? 1 : 0,
             };
         }

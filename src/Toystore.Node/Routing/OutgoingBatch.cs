@@ -63,14 +63,7 @@ internal sealed class OutgoingBatch(Route route, int places)
         if (Jobs.Count > 0)
         {
             var isFull = Jobs.Count >= JobsMax || Bytes + job.Bytes >= BytesMax || (bringsSlots && !TakesSlots);
-            if (
-                isFull
-                || IsPoll
-                || IsLarge
-                || job.IsLarge
-                || job.HasHubLines != Jobs[0].HasHubLines
-                || RouteWith(job, bringsSlots) is not { } common
-            )
+            if (isFull || IsPoll || IsLarge || job.IsLarge || RouteWith(job, bringsSlots) is not { } common)
             {
                 return false;
             }

@@ -33,12 +33,6 @@ internal sealed class PendingJob(Job job, Slot? home, Route route) : Completion<
     /// <summary>The chain of its client in which it waits: the index of a slot, or <see cref="AcrossSlots"/>.</summary>
     public int Chain { get; } = home is { } slot && job.Client is not { OrdersAllSlots: true } ? slot.Index : AcrossSlots;
 
-    /// <summary>
-    /// True for a job for the hub below level 7. It cannot share a batch with the jobs of one slot, so it has lines and receipts apart from
-    /// theirs. Otherwise the two kinds would take turns in tiny batches.
-    /// </summary>
-    public bool HasHubLines => Home is null && !Job.IsOrdered;
-
     /// <summary>The length of its requests and of the copies that it carries, in bytes.</summary>
     public long Bytes { get; } = job.Bytes + (job.Foreign.Count == 0 ? 0 : job.Foreign.Sum(static key => JobCodec.SizeBound(key.Dump)));
 

@@ -71,7 +71,7 @@ internal readonly record struct Route(RouteKind Kind, ulong Lane = 0, NodeId Lea
 
         var lane = WorkWindow.LaneOf(cluster, slot);
         var isKeyless = job is { Keys.IsEmpty: true, IsScriptOrTransaction: true, Purpose: SlotPurpose.None };
-        if (!cluster.HasOneOrder || !(isKeyless || JobBatch.MayShare(job)) || LeaderWithMajority(cluster, slot, leaders) is not { } leader)
+        if (!(isKeyless || JobBatch.MayShare(job)) || LeaderWithMajority(cluster, slot, leaders) is not { } leader)
         {
             return new Route(RouteKind.OneSlot, lane);
         }

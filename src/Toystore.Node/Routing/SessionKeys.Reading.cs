@@ -49,11 +49,7 @@ internal sealed partial class SessionKeys
     /// <remarks>If a second read of each key finds the same version, all keys had these versions between the two passes.</remarks>
     public async ValueTask<Reply> ReadTogetherAsync(Words request, Func<IKeys, Words, ValueTask<Reply>> read)
     {
-        if (
-            request.Count == 2
-            || client.R is not null
-            || findCommands(writes: false, out _)?.Order is not ({ } order and not JobOrder.None)
-        )
+        if (request.Count == 2 || client.R is not null || findCommands(writes: false, out _)?.Order is not { } order)
         {
             return await read(this, request);
         }

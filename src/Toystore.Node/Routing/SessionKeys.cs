@@ -54,7 +54,7 @@ internal sealed partial class SessionKeys(
     public int ValueBytesMax => valueBytesMax;
 
     /// <inheritdoc/>
-    public int Level => findCommands(writes: false, out _)?.Level ?? ClusterLevel.Newest;
+    public int Level => ClusterLevel.Newest;
 
     // True while the commands are the steps of a job, which holds the place among the client's requests.
     private bool RunsSteps { get; init; }
@@ -167,11 +167,19 @@ internal sealed partial class SessionKeys(
 
     /// <inheritdoc/>
     /// <remarks>
-    /// The two keys may have different owners, so a move takes two steps: the new key is written before the old one is deleted.
+    /// Only an endpoint without a node moves a key here, in two steps: the new key is written before the old one is deleted.
     /// </remarks>
-    public ValueTask<Reply> CopyAsync(Key from, Key to, bool replaces, bool moves) =>
-        findCommands(writes: false, out _)?.Leaving.RunSeriesAsync(() => CopyOrMoveAsync(from, to, replaces, moves))
-        ?? CopyOrMoveAsync(from, to, replaces, moves);
+    public async ValueTask<Reply> CopyAsync(Key from, Key to, bool replaces, bool moves)
+    {
+        var (value, problem) = await GetForWriteAsync(from);
+        if (problem == Errors.WrongType)
+        {
+            return await RunPartAsync(Words.Of(NodeCommands.Copy, from, to, replaces ? 1 : 0, moves ? 1 : 0));
+        }
+
+        var copied = value is { } there ? await WriteCopyAsync(there, to, replaces) : problem ?? Errors.NoSuchKey;
+        return moves && copied == Reply.One && await SetAsync(from, null) is Reply.Error failure ? HalfMoved(failure) : copied;
+    }
 
     /// <inheritdoc/>
     public async ValueTask<Reply[]> EachAsync(int count, Func<int, ValueTask<Reply>> run)
@@ -228,7 +236,7 @@ internal sealed partial class SessionKeys(
             return !command.IsPlainReadOrWrite(request); // the router of jobs refuses it
         }
 
-        if (command.IsAtomicAcrossSlots && commands is { HasHub: true })
+        if (command.IsAtomicAcrossSlots && commands is not null)
         {
             return true;
         }
@@ -244,14 +252,7 @@ internal sealed partial class SessionKeys(
             return followsJobs;
         }
 
-        var isOfOneKey = command.KeyLast == 1;
-        if ((isOfOneKey && !followsJobs && command.IsPlain(request)) || commands is null)
-        {
-            return false;
-        }
-
-        // Below level 7, DEL and MSET are plain writes.
-        if (!isOfOneKey && commands.Order == JobOrder.None && !(followsJobs && request.Count == 2))
+        if ((command.KeyLast == 1 && !followsJobs && command.IsPlain(request)) || commands is null)
         {
             return false;
         }
@@ -309,12 +310,12 @@ internal sealed partial class SessionKeys(
         }
 
         // The sibling may instead have been written since the first read. The leader orders the delete with such atomic operations.
-        if (Level >= ClusterLevel.OfDatabaseRights && client is { R: null, W: null } && !IsLocal(key))
+        if (client is { R: null, W: null } && !IsLocal(key))
         {
             return await RunPartAsync(Words.Of("del", key));
         }
 
-        // A leader of an earlier release would leave the sibling, and a local key has no leader.
+        // A job would not have the client's own quorums, and a local key has no leader.
         var (written, failure) = await GetForWriteAsync(key);
         return written is not null || failure == Errors.WrongType ? Reply.Zero : failure ?? await SetAsync(key, null) ?? Reply.Zero;
     }
@@ -340,59 +341,7 @@ internal sealed partial class SessionKeys(
         return await SetAsync(key, null) ?? Reply.Of(isFound);
     }
 
-    private async ValueTask<Reply> CopyOrMoveAsync(Key from, Key to, bool replaces, bool moves)
-    {
-        var (value, problem) = await GetForWriteAsync(from);
-        if (problem == Errors.WrongType && moves && Slot.Of(from) != Slot.Of(to))
-        {
-            return await MoveCollectionAsync(from, to, replaces);
-        }
-
-        if (problem == Errors.WrongType)
-        {
-            return await RunPartAsync(Words.Of(NodeCommands.Copy, from, to, replaces ? 1 : 0, moves ? 1 : 0));
-        }
-
-        var copied = value is { } there ? await CopyAsync(there, to, replaces) : problem ?? Errors.NoSuchKey;
-        return moves && copied == Reply.One && await SetAsync(from, null) is Reply.Error failure ? HalfMoved(failure) : copied;
-    }
-
-    // The collection is copied, and deleted if it is still the same. Otherwise it is taken atomically and written once more, so that a
-    // write which has come between is not lost.
-    private async ValueTask<Reply> MoveCollectionAsync(Key from, Key to, bool replaces)
-    {
-        var found = await RunPartAsync(Words.Of(NodeCommands.Version, from));
-        if (found is not Reply.Integer(var version))
-        {
-            return found;
-        }
-
-        if (await RunPartAsync(new Job([Copy(replaces)]) { IsStrict = true }) is var copied && copied != Reply.One)
-        {
-            return copied;
-        }
-
-        var delete = Words.Of("del", from).Kept();
-        var ended = await RunPartAsync(new Job([delete]) { IsTransaction = true, Watched = [(from, version)] });
-        if (ended is Reply.NullArray)
-        {
-            ended = await RunPartAsync(
-                new Job([Words.Of(NodeCommands.Dump, from).Kept(), delete]) { IsTransaction = true, IsStrict = true }
-            );
-            if (ended is Reply.Array([var dump, var deleted]) && deleted == Reply.One)
-            {
-                return await RunPartAsync(new Job([Copy(replaces: true)]) { Foreign = [(from, dump)] }) is Reply.Error(var text)
-                    ? Errors.MaybeDone($"The new key may lack the last writes of the old one: {text}")
-                    : copied;
-            }
-        }
-
-        return ended is Reply.Error failure ? HalfMoved(failure) : copied;
-
-        WordList Copy(bool replaces) => Words.Of(NodeCommands.Copy, from, to, replaces ? 1 : 0, 0).Kept();
-    }
-
-    private async ValueTask<Reply> CopyAsync(Value value, Key to, bool replaces)
+    private async ValueTask<Reply> WriteCopyAsync(Value value, Key to, bool replaces)
     {
         if (replaces)
         {

@@ -1,4 +1,3 @@
-using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
@@ -30,26 +29,11 @@ public sealed class LeaveGateTests
     }
 
     [Fact]
-    public async Task A_series_that_has_begun_runs_all_its_jobs_and_no_other_series_begins()
-    {
-        await _gate.RunSeriesAsync(async () =>
-        {
-            Assert.False(_gate.CloseIf(isEmptied: true));
-            Assert.Null(_gate.BeginJob());
-            _gate.EndJob();
-            Assert.IsType<Reply.Error>(await _gate.RunSeriesAsync(static () => new(Reply.Ok)));
-            return Reply.Ok;
-        });
-        Assert.True(_gate.CloseIf(isEmptied: true));
-    }
-
-    [Fact]
-    public async Task A_node_whose_leave_is_cancelled_refuses_nothing()
+    public void A_node_whose_leave_is_cancelled_refuses_nothing()
     {
         Assert.True(_gate.CloseIf(isEmptied: true));
         _now = Staying;
         Assert.Null(_gate.BeginJob());
-        Assert.Equal(Reply.Ok, await _gate.RunSeriesAsync(static () => new(Reply.Ok)));
     }
 
     private static Topology WithoutSlots()

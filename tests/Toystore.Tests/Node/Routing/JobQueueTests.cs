@@ -15,7 +15,6 @@ public sealed class JobQueueTests
     private readonly ClientState _ordered = new() { OrdersAllSlots = true };
     private readonly Queue<Route> _routes = [];
     private JobQueue _queue = null!;
-    private JobOrder _order = JobOrder.All;
 
     [Fact]
     public void Slots_with_the_same_owners_share_a_batch() =>
@@ -110,15 +109,6 @@ public sealed class JobQueueTests
         });
 
     [Fact]
-    public void Below_level_7_jobs_for_the_hub_do_not_take_turns_with_those_of_their_slots() =>
-        Run(() =>
-        {
-            _order = JobOrder.None;
-            Add(null, "a1+b1", "a1", "a1+b1", "a1");
-            Assert.Equal("a1+b1 a1+b1 | a1 a1", Show(TakeAll()));
-        });
-
-    [Fact]
     public void A_slow_failure_makes_the_jobs_of_its_slot_late_but_not_those_of_other_slots() =>
         Run(async cluster =>
         {
@@ -137,7 +127,7 @@ public sealed class JobQueueTests
         Run(async cluster =>
         {
             var followUp = new AfterRefusal();
-            var job = new Job([Asking.WordsOf("del a1 b1")]) { Client = _ordered, Order = _order };
+            var job = new Job([Asking.WordsOf("del a1 b1")]) { Client = _ordered, Order = JobOrder.All };
             var reply = _queue.RunAsync(new PendingJob(job, home: null, Route.ToHub) { FollowUp = followUp }).AsTask();
             Add(_ordered, "c1");
             Answer(Take("a1+b1 c1"), NoMajority);
@@ -244,7 +234,7 @@ public sealed class JobQueueTests
         [
             .. names.Select(name =>
             {
-                var job = new Job([Asking.WordsOf($"del {name.Replace('+', ' ')}")]) { Client = client, Order = _order };
+                var job = new Job([Asking.WordsOf($"del {name.Replace('+', ' ')}")]) { Client = client, Order = JobOrder.All };
                 var route = job.OnlySlot is null ? Route.ToHub : new Route(RouteKind.SameOwners, Lane: name.TrimStart('{')[0]);
                 return _queue.RunAsync(new PendingJob(job, job.OnlySlot, route)).AsTask();
             }),

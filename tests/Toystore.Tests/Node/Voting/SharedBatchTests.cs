@@ -261,7 +261,7 @@ public sealed class SharedBatchTests
 
     private async Task<string> SendAsync(int to, LeaderRole role, params Job[] jobs)
     {
-        var key = Receipt.KeyOf(jobs[0].OnlySlot!.Value, sender: 7, isOfHub: false);
+        var key = Receipt.KeyOf(jobs[0].OnlySlot!.Value, sender: 7);
         _receipt = new Receipt(key, Receipt.NumberOf(_cluster.Nodes[4].Clock.GetUtcNow()));
         return await CallAsync(to, role, new JobBatch(jobs, IsToFallback: false) { IsShared = true, Receipt = _receipt }) switch
         {
