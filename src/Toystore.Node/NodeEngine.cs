@@ -246,6 +246,9 @@ internal sealed class NodeEngine : IAsyncDisposable
     /// <summary>The holds and notices on the keys of this node.</summary>
     public HeldKeys Holds => _copies.Replica.Holds;
 
+    /// <summary>True if a member has stopped answering the jobs that this node sends it.</summary>
+    public bool IsSilentLeader(NodeId member) => _requests.Coordination.Leaders.IsSilent(member);
+
     /// <summary>Returns the number of healing's questions to a member that wait for an answer.</summary>
     public int HealingCallsTo(NodeId other) => _healing.Run.CallsTo(other);
 

@@ -393,7 +393,7 @@ public sealed partial class ToystoreNode
             await node.Up;
             if (node.Engine is { Snapshot: var snapshot } engine)
             {
-                _quorum = new QuorumMonitor(engine.Current, engine.Peers, _time);
+                _quorum = new QuorumMonitor(engine.Current, engine.Peers, _time) { IsSilentLeader = engine.IsSilentLeader };
                 var peer = hasPort
                     ? $"{snapshot.Ring.Member(snapshot.Self)!.PeerEndpoint}"
                     : "no port (others can join once it has a Peer address)";

@@ -15,6 +15,7 @@ namespace Toystore.Node.Membership;
 internal sealed class QuorumMonitor : IDisposable
 {
     private const int MissedPingsMax = 2; // one may be missed because this process was paused
+    private const int LooksPerInterval = 4; // so that the first pings follow the first doubt closely
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly CurrentCluster _cluster;
@@ -22,12 +23,16 @@ internal sealed class QuorumMonitor : IDisposable
     private readonly TimeProvider _time;
     private readonly ConcurrentDictionary<NodeId, int> _missedPings = new();
     private readonly ITimer _timer;
+    private int _looksSincePings = LooksPerInterval;
 
     public QuorumMonitor(CurrentCluster cluster, IPeers peers, TimeProvider time)
     {
         (_cluster, _peers, _time) = (cluster, peers, time);
-        _timer = time.CreateTimer(_ => PingIfInDoubt(), null, Interval, Interval);
+        _timer = time.CreateTimer(_ => PingIfInDoubt(), null, Interval / LooksPerInterval, Interval / LooksPerInterval);
     }
+
+    /// <summary>Returns true if a member has left a client's command unanswered. That is known seconds before it becomes suspect.</summary>
+    public Func<NodeId, bool> IsSilentLeader { get; init; } = static _ => false;
 
     /// <summary>The number of members that this node reaches, including itself.</summary>
     public int Reachable => 1 + Others().Count(IsReachable);
@@ -60,12 +65,16 @@ internal sealed class QuorumMonitor : IDisposable
     private bool IsReachable(NodeId member) => _peers.Health(member).IsCountedOn && _missedPings.GetValueOrDefault(member) < MissedPingsMax;
 
     private bool IsInDoubt(NodeId member) =>
-        _peers.Health(member).State is PeerState.Suspect or PeerState.Refusing || _missedPings.ContainsKey(member);
+        _peers.Health(member).State is PeerState.Suspect or PeerState.Refusing
+        || _missedPings.ContainsKey(member)
+        || IsSilentLeader(member);
 
     private void PingIfInDoubt()
     {
-        if (Others().Any(IsInDoubt))
+        _looksSincePings = Math.Min(_looksSincePings + 1, LooksPerInterval);
+        if (_looksSincePings == LooksPerInterval && Others().Any(IsInDoubt))
         {
+            _looksSincePings = 0;
             foreach (var member in Others())
             {
                 _ = PingAsync(member);

@@ -22,13 +22,13 @@ public sealed class QuorumMonitorTests
     [Theory]
     [InlineData(Passage.LoseRequest)]
     [InlineData(Passage.Refuse)]
-    public void A_node_that_is_cut_off_knows_it_three_seconds_after_its_first_doubt(Passage cut) =>
+    public void A_node_that_is_cut_off_knows_it_two_seconds_after_its_first_doubt(Passage cut) =>
         Run(
             async (cluster, monitor) =>
             {
                 cluster.Isolate(0, cut);
                 cluster.Link(0, 1).Believed = PeerState.Suspect;
-                await cluster.PassAsync(3100);
+                await cluster.PassAsync(2300);
                 Assert.StartsWith("This node reaches 1 of 5 members, and a write needs 2.", monitor.Problem, StringComparison.Ordinal);
 
                 cluster.Heal();
@@ -36,6 +36,17 @@ public sealed class QuorumMonitorTests
                 Assert.Null(monitor.Problem);
             }
         );
+
+    [Fact]
+    public void A_silent_leader_is_reason_enough_to_ping_the_members() =>
+        TestCluster.Run(new ClusterShape(Members: 5), static async cluster =>
+        {
+            var engine = cluster.Nodes[0].Engine;
+            using var monitor = new QuorumMonitor(engine.Current, engine.Peers, cluster.Time) { IsSilentLeader = static _ => true };
+            cluster.Isolate(0, Passage.LoseRequest);
+            await cluster.PassAsync(2300);
+            Assert.Equal(1, monitor.Reachable);
+        });
 
     [Fact]
     public void A_minority_of_W_members_can_write() =>
