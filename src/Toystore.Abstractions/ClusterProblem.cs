@@ -28,7 +28,7 @@ public sealed record ClusterProblem(string Kind, IReadOnlyList<string> Nodes, st
     /// <summary>The hub runs most of the commands that need a leader.</summary>
     public const string BusyHub = "busy-hub";
 
-    /// <summary>The cluster is below the newest level.</summary>
+    /// <summary>The cluster is below the newest level, and serves nothing until it is raised.</summary>
     public const string UnfinishedUpgrade = "unfinished-upgrade";
 
     /// <summary>Scheduled backups are not being completed.</summary>

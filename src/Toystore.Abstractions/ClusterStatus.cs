@@ -65,8 +65,8 @@ public sealed record ClusterStatus(
 public sealed record CacheStatus(int Database, string Prefix, long Bytes, long BytesMax, long Evicted);
 
 /// <summary>
-/// The next level of the cluster, and the members that are ready for it. Until <c>toystore cluster upgrade --finish</c> every member can go
-/// back to the previous release.
+/// The next level of the cluster, and the members that are ready for it. Until it is raised, nodes serve no requests, and every
+/// member can go back to its old release.
 /// </summary>
 /// <param name="Summary">A few sentences: the benefits of the level, the members that are ready, and the next step.</param>
 /// <param name="Level">The number of the next level.</param>

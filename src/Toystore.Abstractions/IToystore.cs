@@ -14,7 +14,7 @@ public interface IToystore
     JsonSerializerOptions? JsonOptions => null;
 
     /// <summary>
-    /// True if the generic calls write and read strings and bytes only as JSON, as the release of level 5 does. False, the default, stores
+    /// True if the generic calls write and read strings and bytes only as JSON, as releases before 0.6.0 do. False, the default, stores
     /// them raw. Elements and messages are not affected. Set it with <see cref="ToystoreExtensions.WithStringsAsJson"/>.
     /// </summary>
     bool StringsAsJson => false;
@@ -145,8 +145,7 @@ public readonly record struct Value(ReadOnlyMemory<byte> Bytes, string? ContentT
 {
     /// <summary>
     /// The encoding of the bytes, as HTTP's <c>Content-Encoding</c> names it (<c>gzip</c>): at most 64 printable ASCII characters; null if
-    /// they are not encoded. Toystore stores the name and never decodes anything. A cluster with members of older releases refuses it
-    /// (<see cref="WriteOutcome.Invalid.NeedsUpgrade"/>).
+    /// they are not encoded. Toystore stores the name and never decodes anything.
     /// </summary>
     public string? ContentEncoding { get; init; }
 

@@ -91,7 +91,7 @@ internal static class CommandCalls
             _ => throw new ToystoreException("The answer is not a number of subscribers: check the address.", mayBeDone: true),
         };
 
-    // The release of level 6 has /v1/commands, but only for one key, and without a database.
+    // Release 0.6.0 has /v1/commands, but only for one key, and without a database.
     private static bool IsFromOlderNode(Answer answer) =>
         answer.Problem.Name == "no-such-path"
         || answer.Detail.StartsWith("The JSON cannot be read. 'key' is missing.", StringComparison.Ordinal)

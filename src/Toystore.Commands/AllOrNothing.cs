@@ -134,12 +134,7 @@ internal static class AllOrNothing
         void Count(OpenKey key, long length) => (records, bytes) = (records + 1, bytes + key.Key.Length + length);
     }
 
-    private static StoreCommand ForNodes(StoreCommand command) =>
-        command with
-        {
-            Users = CommandUsers.Nodes,
-            Level = ClusterLevel.OfRollbacks,
-        };
+    private static StoreCommand ForNodes(StoreCommand command) => command with { Users = CommandUsers.Nodes };
 
     // Being atomic keeps the transaction from running as a pipeline in a partition.
     private static StoreCommand Marker(string name, int arity) =>

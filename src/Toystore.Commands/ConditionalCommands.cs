@@ -7,31 +7,26 @@ namespace Toystore.Commands;
 internal static class ConditionalCommands
 {
     public static IEnumerable<StoreCommand> All =>
-        (
-            (StoreCommand[])
-                [
-                    Atomic("delex", -2, Delete).Announces("del"),
-                    Atomic("delifeq", 3, static (keys, request) =>
-                            DeleteIf(keys, request.Key(1), new ValueCondition(WantsEqual: true, IsOfDigest: false, request[2]))
-                        )
-                        .Announces("del"),
-                    Reads("digest", 2, static (keys, request) =>
-                            keys.String(request.Key(1)) is { } value
-                                ? Reply.Of(ValueCondition.DigestOf(value.Bytes.Span))
-                                : Reply.Null.Instance
-                        )
-                        .Scans(),
-                    Atomic("msetex", -4, SetMany) with
-                    {
-                        Events = EventRule.Named("set"),
-                        MayGrow = true,
-                        KeyFirst = 0,
-                        KeyLast = 0,
-                        FindKeys = static request => Enumerable.Range(0, PairsOf(request) ?? 0).Select(static pair => 2 + (2 * pair)),
-                        IsAtomicAcrossSlots = true,
-                    },
-                ]
-        ).Select(static command => command with { Level = ClusterLevel.OfRedis8 });
+        [
+            Atomic("delex", -2, Delete).Announces("del"),
+            Atomic("delifeq", 3, static (keys, request) =>
+                    DeleteIf(keys, request.Key(1), new ValueCondition(WantsEqual: true, IsOfDigest: false, request[2]))
+                )
+                .Announces("del"),
+            Reads("digest", 2, static (keys, request) =>
+                    keys.String(request.Key(1)) is { } value ? Reply.Of(ValueCondition.DigestOf(value.Bytes.Span)) : Reply.Null.Instance
+                )
+                .Scans(),
+            Atomic("msetex", -4, SetMany) with
+            {
+                Events = EventRule.Named("set"),
+                MayGrow = true,
+                KeyFirst = 0,
+                KeyLast = 0,
+                FindKeys = static request => Enumerable.Range(0, PairsOf(request) ?? 0).Select(static pair => 2 + (2 * pair)),
+                IsAtomicAcrossSlots = true,
+            },
+        ];
 
     private static Reply Delete(Keyspace keys, Words request)
     {

@@ -35,7 +35,6 @@ internal static class ElementCommands
                     Merges(AddExpiring, -8, Add) with
                     {
                         Events = EventRule.AddsElements,
-                        Level = ClusterLevel.OfRedis8,
                     },
                     Merges("toy.remove", -3, Remove).Announces(EventRule.RemovesElements),
                 ]

@@ -39,15 +39,6 @@ internal static class Errors
     /// <summary>Returns the error for a command that needs global keys, and has one with a local prefix.</summary>
     public static Reply.Error LocalKey(string prefix) => new($"ERR {LocalKeyRefusal.For(prefix)}");
 
-    /// <summary>Returns the error for a feature of a later level.</summary>
-    public static Reply.Error NeedsLevel(string feature, int needed, int level) =>
-        new(
-            $"ERR The cluster is at level {level}, but level {needed} is needed for {feature}: finish its upgrade with `toystore cluster upgrade --finish`."
-        );
-
-    /// <summary>Returns the error for a command of <see cref="ClusterLevel.OfRedis8"/>.</summary>
-    public static Reply.Error NeedsRedis8(int level) => NeedsLevel("this command", ClusterLevel.OfRedis8, level);
-
     public static Reply Subcommand(string command, string subcommand) =>
         new Reply.Error($"ERR unknown subcommand '{Shown(subcommand)}'. Try {command} HELP.");
 

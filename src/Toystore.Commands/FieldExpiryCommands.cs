@@ -14,28 +14,25 @@ internal static class FieldExpiryCommands
     private static readonly Reply Deleted = Reply.Of(2);
 
     public static IEnumerable<StoreCommand> All =>
-        (
-            (StoreCommand[])
-                [
-                    Expires("hexpire", isSeconds: true, isFromNow: true).Announces(EventRule.FieldExpiry),
-                    Expires("hpexpire", isSeconds: false, isFromNow: true).Announces(EventRule.FieldExpiry),
-                    Expires("hexpireat", isSeconds: true, isFromNow: false).Announces(EventRule.FieldExpiry),
-                    Expires("hpexpireat", isSeconds: false, isFromNow: false).Announces(EventRule.FieldExpiry),
-                    Shows("httl", unitMs: 1000, isFromNow: true),
-                    Shows("hpttl", unitMs: 1, isFromNow: true),
-                    Shows("hexpiretime", unitMs: 1000, isFromNow: false),
-                    Shows("hpexpiretime", unitMs: 1, isFromNow: false),
-                    Atomic("hpersist", -5, static (keys, request) => ForEach(keys, request, Persist)),
-                    Atomic("hgetdel", -5, static (keys, request) => ForEach(keys, request, Take)).Announces("hdel"),
-                    Atomic("hgetex", -5, GetAndExpire).Announces(EventRule.FieldExpiry),
-                    Merges("hsetex", -6, Set) with
-                    {
-                        Events = EventRule.SetsFields,
-                        MayGrow = true,
-                        IsAtomic = FieldOptions.DependsOnFields,
-                    },
-                ]
-        ).Select(static command => command with { Level = ClusterLevel.OfRedis8 });
+        [
+            Expires("hexpire", isSeconds: true, isFromNow: true).Announces(EventRule.FieldExpiry),
+            Expires("hpexpire", isSeconds: false, isFromNow: true).Announces(EventRule.FieldExpiry),
+            Expires("hexpireat", isSeconds: true, isFromNow: false).Announces(EventRule.FieldExpiry),
+            Expires("hpexpireat", isSeconds: false, isFromNow: false).Announces(EventRule.FieldExpiry),
+            Shows("httl", unitMs: 1000, isFromNow: true),
+            Shows("hpttl", unitMs: 1, isFromNow: true),
+            Shows("hexpiretime", unitMs: 1000, isFromNow: false),
+            Shows("hpexpiretime", unitMs: 1, isFromNow: false),
+            Atomic("hpersist", -5, static (keys, request) => ForEach(keys, request, Persist)),
+            Atomic("hgetdel", -5, static (keys, request) => ForEach(keys, request, Take)).Announces("hdel"),
+            Atomic("hgetex", -5, GetAndExpire).Announces(EventRule.FieldExpiry),
+            Merges("hsetex", -6, Set) with
+            {
+                Events = EventRule.SetsFields,
+                MayGrow = true,
+                IsAtomic = FieldOptions.DependsOnFields,
+            },
+        ];
 
     private static Collection? Find(Keyspace keys, Words request) => keys.Find(request.Key(1), KeyType.Hash);
 

@@ -14,9 +14,6 @@ internal interface IKeys
     /// <summary>The length of the longest value, in bytes.</summary>
     int ValueBytesMax { get; }
 
-    /// <summary>The level of the cluster.</summary>
-    int Level { get; }
-
     /// <summary>Reads a string; null if there is none. <paramref name="hasRoom"/>: see <see cref="Words.HasReplyRoom"/>.</summary>
     ValueTask<(Value? Value, Reply? Problem)> GetAsync(Key key, bool hasRoom = false);
 

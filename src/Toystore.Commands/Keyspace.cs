@@ -29,9 +29,6 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     /// <summary>The moment at which all commands run.</summary>
     public DateTimeOffset Now { get; set; } = now;
 
-    /// <summary>The level of the cluster.</summary>
-    public int Level { get; set; } = ClusterLevel.Newest;
-
     /// <summary>The numbers of keys that the reads of the present job have found, and have not.</summary>
     public (int Hits, int Misses) Lookups { get; private set; }
 
@@ -146,7 +143,6 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
             {
                 null => Errors.Unknown(request),
                 var command when !command.Takes(request.Count) => Errors.Arity(command.Name),
-                var command when command.Level > Level => Errors.NeedsRedis8(Level),
                 var command => Run(command, request),
             };
         }

@@ -12,7 +12,7 @@ namespace Toystore.Commands;
 /// and Lua prints only 14 digits of one. All names that share a cursor are on one page. 0 is the beginning and the end.
 /// </summary>
 /// <remarks>
-/// The previous release gives out whole positions. A scan that has got such a <em>long</em> cursor goes on with long ones, which both
+/// Release 0.6.0 gives out whole positions. A scan that has got such a <em>long</em> cursor goes on with long ones, which both
 /// releases understand. The previous release takes a short cursor for the beginning, so a scan that moves there repeats names once, and
 /// misses none. With 53 bits the two forms could not be told apart.
 /// </remarks>

@@ -87,9 +87,6 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// <summary>The action that runs a single request on any node, without the leader; null if there is none.</summary>
     public Func<IKeys, Words, ValueTask<Reply>>? RunAnywhereAsync { get; init; }
 
-    /// <summary>The lowest level of a cluster whose members all know the command; 0 for any.</summary>
-    public int Level { get; init; }
-
     /// <summary>
     /// The function that says whether only a leader can run a request, despite <see cref="RunAnywhereAsync"/>; null if none.
     /// </summary>

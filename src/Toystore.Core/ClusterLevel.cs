@@ -2,8 +2,8 @@ namespace Toystore.Core;
 
 /// <summary>
 /// The newest storage and message formats that a cluster may use, as one number that its members agree on (docs/protocols/levels.md). A
-/// release knows all levels up to its newest. An operator raises a cluster to a level once every member knows it; from then on, older
-/// releases cannot take part.
+/// release knows all levels up to its newest. A cluster is raised to a level once every member knows it; from then on, older releases
+/// cannot take part. Nodes serve only at <see cref="Newest"/>, and the other constants date the formats that they still read.
 /// </summary>
 /// <param name="Number">The level, from <see cref="First"/> on.</param>
 /// <param name="Since">The number of the topology that raised the cluster to this level; 0 for <see cref="First"/>.</param>

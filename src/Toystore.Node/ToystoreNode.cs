@@ -198,9 +198,6 @@ public sealed partial class ToystoreNode
     /// <summary>The counters since the start; null before it.</summary>
     internal NodeCounters? Counters => _node?.Engine?.Counters;
 
-    /// <summary>The level of the cluster; null before the node knows it.</summary>
-    internal int? Level => _node?.Engine?.Snapshot.Topology.Level.Number;
-
     /// <summary>The quorums of the cluster, or of this node's region; null before the node knows them.</summary>
     internal Quorums? Quorums => _node?.Engine?.Snapshot.Local.Ring.QuorumsOf(default);
 

@@ -16,13 +16,7 @@ internal static class DumpCommands
 
     private static readonly Reply BadFormat = new Reply.Error("ERR Bad data format");
 
-    public static IEnumerable<StoreCommand> All =>
-        ((StoreCommand[])[Reads("dump", 2, Dump), Atomic("restore", -4, Restore).Grows()]).Select(static command =>
-            command with
-            {
-                Level = ClusterLevel.OfRedis8,
-            }
-        );
+    public static IEnumerable<StoreCommand> All => [Reads("dump", 2, Dump), Atomic("restore", -4, Restore).Grows()];
 
     private static Reply Dump(Keyspace keys, Words request)
     {

@@ -10,9 +10,7 @@ internal static class DeleteCommands
     private static readonly Reply StillReferenced = Reply.Of(2);
 
     public static IEnumerable<StoreCommand> All =>
-        (
-            (StoreCommand[])[Atomic("xdelex", -5, Delete).Announces("xdel"), Atomic("xackdel", -6, AcknowledgeAndDelete).Announces("xdel")]
-        ).Select(static command => command with { Level = ClusterLevel.OfRedis8 });
+        [Atomic("xdelex", -5, Delete).Announces("xdel"), Atomic("xackdel", -6, AcknowledgeAndDelete).Announces("xdel")];
 
     private static Reply Delete(Keyspace keys, Words request)
     {

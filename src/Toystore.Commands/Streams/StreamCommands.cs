@@ -68,7 +68,7 @@ internal static class StreamCommands
         }
 
         // A group never delivers an entry that is merged behind its position.
-        keys.HasTurnedAtomic |= keys.Level >= ClusterLevel.OfOneOrder && ConsumerGroup.ElementsOf(stream).Count > 0;
+        keys.HasTurnedAtomic |= ConsumerGroup.ElementsOf(stream).Count > 0;
 
         var last = stream.LastId;
         if (last >= most)

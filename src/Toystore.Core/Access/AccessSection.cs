@@ -63,7 +63,7 @@ internal sealed class AccessSection
     /// <summary>True if the secret of some user is slow to check.</summary>
     public bool HasPasswords { get; }
 
-    /// <summary>True if a user or a role is limited to some databases, which needs <see cref="ClusterLevel.OfDatabaseRights"/>.</summary>
+    /// <summary>True if a user or a role is limited to some databases.</summary>
     public bool LimitsDatabases => _entries.Values.Any(static user => user.Selectors.Exists(static selector => !selector.Databases.IsAll));
 
     /// <summary>The users, ascending by name.</summary>

@@ -45,7 +45,7 @@ public abstract record RoundsRequest
     /// <summary>Asks for the number of keys that show a value, slot by slot. Answered by <see cref="RoundsAnswer.Counted"/>.</summary>
     public sealed record CountKeys(SlotSet Slots) : RoundsRequest
     {
-        /// <summary>True to ask for <see cref="SlotCount.Databases"/>, from <see cref="ClusterLevel.OfDatabases"/> on.</summary>
+        /// <summary>True to ask for <see cref="SlotCount.Databases"/>.</summary>
         public bool ByDatabase { get; init; }
     }
 

@@ -1,7 +1,7 @@
 namespace Toystore.Core.Placement;
 
 /// <summary>
-/// The settings that the topology holds from <see cref="ClusterLevel.OfOneOrder"/> on. An operator can change them while the cluster runs.
+/// The settings that the topology holds. An operator can change them while the cluster runs.
 /// </summary>
 /// <param name="Order">The scope in which Redis commands are atomic and ordered.</param>
 /// <param name="WithoutMajority">The treatment of Redis commands whose keys have no reachable majority.</param>

@@ -11,13 +11,13 @@ public enum ConflictPolicy : byte
 
     /// <summary>
     /// A write without a context replaces every value that was acknowledged before it began. Writes on both sides of a broken network are
-    /// all kept, as with <see cref="Siblings"/>. Needs cluster level <see cref="ClusterLevel.OfReplacing"/>.
+    /// all kept, as with <see cref="Siblings"/>.
     /// </summary>
     Replace = 2,
 
     /// <summary>
     /// As <see cref="LastWriteWins"/>, but increments are also done without a strict quorum, and added up afterwards. For prefixes only,
-    /// not for single requests. Needs cluster level <see cref="ClusterLevel.OfCollections"/>.
+    /// not for single requests.
     /// </summary>
     Counters = 3,
 }

@@ -48,7 +48,7 @@ public sealed class Container
     /// <summary>The live elements of a small collection.</summary>
     internal PackedElements Packed { get; }
 
-    /// <summary>The cluster level that this container needs: below it, the container is neither stored nor sent.</summary>
+    /// <summary>The cluster level that introduced the newest format in this container.</summary>
     public int Level
     {
         get

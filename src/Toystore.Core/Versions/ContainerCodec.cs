@@ -13,9 +13,9 @@ namespace Toystore.Core.Versions;
 /// <code>
 /// u8 version = 1, or 2 if there is a floor: then u64 floor (not 0); 3 and 4 are the same with packed elements
 /// varint actors,   then each: u64 node, u64 generation, u64 reading seen of it (above the floor), ascending
-/// [varint length (not 0), the packed elements: see PackedElement; from cluster level 7 on]
+/// [varint length (not 0), the packed elements: see PackedElement]
 /// varint siblings, then each: varint actor, u64 reading (not 0), u8 kind,
-///                             u8 has (1 expiry, 2 content type, 4 request id, 8 content encoding: from cluster level 2 on),
+///                             u8 has (1 expiry, 2 content type, 4 request id, 8 content encoding),
 ///                             [i64 expiry, ms], [u8 length, UTF-8 content type], [16 bytes request id],
 ///                             [u8 length, ASCII content encoding], varint length, value bytes
 /// </code>

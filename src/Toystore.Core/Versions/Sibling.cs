@@ -13,13 +13,13 @@ public enum ValueKind : byte
     /// <summary>A delete: a write like any other, with a dot and no bytes, that reads as absence.</summary>
     Tombstone = 1,
 
-    /// <summary>The head of a collection, under the collection's key. Needs <see cref="ClusterLevel.OfCollections"/>.</summary>
+    /// <summary>The head of a collection, under the collection's key.</summary>
     Collection = 2,
 
-    /// <summary>An element of a collection, under a key that no client sees. Needs <see cref="ClusterLevel.OfCollections"/>.</summary>
+    /// <summary>An element of a collection, under a key that no client sees.</summary>
     Element = 3,
 
-    /// <summary>A number with what was added to it without a strict quorum. Needs <see cref="ClusterLevel.OfCollections"/>.</summary>
+    /// <summary>A number with what was added to it without a strict quorum.</summary>
     Counter = 4,
 }
 
@@ -74,7 +74,7 @@ public sealed class Sibling
 
     /// <summary>
     /// The encoding of the bytes, as HTTP names it (<c>gzip</c>): at most <see cref="ContentEncodingBytesMax"/> ASCII characters; null if
-    /// they are not encoded. Needs <see cref="ClusterLevel.OfContentEncodings"/>.
+    /// they are not encoded.
     /// </summary>
     public string? ContentEncoding
     {

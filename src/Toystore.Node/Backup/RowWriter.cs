@@ -259,7 +259,7 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
 
         private int _pauses;
 
-        /// <summary>True if the cluster's level has snapshots. Otherwise the keys of a slot are read one after the other.</summary>
+        /// <summary>False for a node of 0.7.0 whose upgrade is unfinished. Then the keys of a slot are read one after the other.</summary>
         public bool HasSnapshots { get; init; }
 
         /// <summary>True if a pack of an earlier backup is there.</summary>

@@ -135,25 +135,8 @@ internal sealed class ClusterSnapshot
     /// <summary>Returns an epoch that is no earlier than a given one, and that makes its receiver learn the cluster's level first.</summary>
     public Epoch AtLeastRaised(Epoch epoch) => new(Epoch.Lineage, Math.Max(epoch.Number, Topology.Level.Since));
 
-    /// <summary>
-    /// Returns the epoch to send with a value or container that needs a cluster level: that of the topology which raised the cluster to the
-    /// level, or of the one in which the slot last changed if that is later. The receiver thus learns the level before it stores anything
-    /// in a form of it. A member whose disk takes no writes cannot learn the level, but still answers everything else.
-    /// </summary>
-    public Epoch EpochOf(Slot slot, int level) => EpochFor(EpochOf(slot), level);
-
-    /// <summary>Returns an epoch that is no earlier than a given one, and that makes its receiver learn a cluster level first.</summary>
-    public Epoch EpochFor(Epoch epoch, int level) =>
-        new(Epoch.Lineage, level == ClusterLevel.First ? epoch.Number : Math.Max(epoch.Number, Topology.Level.Since));
-
     /// <summary>True while the cluster is at an old level. The node then serves nothing (docs/protocols/levels.md).</summary>
     public bool AwaitsRaise => Topology.Level.Number < ClusterLevel.Newest;
-
-    /// <summary>True if atomic operations are voted on.</summary>
-    public bool HasBallots => Topology.Level.Number >= ClusterLevel.OfBallots;
-
-    /// <summary>True if all Redis commands share one order while their keys have a majority.</summary>
-    public bool HasOneOrder => Topology.Level.Number >= ClusterLevel.OfOneOrder;
 
     /// <summary>True if plain requests in this view respect the holds of rounds. Only voters have holds.</summary>
     public bool UsesHolds => View == OwnerView.Voters;

@@ -21,7 +21,7 @@ internal sealed record PeerDirectory(Epoch Epoch, ulong Fingerprint, IReadOnlyDi
     /// </summary>
     public IReadOnlyDictionary<NodeId, EndPoint> Elsewhere { get; init; } = Nowhere;
 
-    /// <summary>The oldest version of the peer protocol that the cluster uses.</summary>
+    /// <summary>The oldest version of the peer protocol that the cluster uses. A later level raises it (levels.md).</summary>
     public ushort VersionMin { get; init; } = FrameFormat.VersionMin;
 
     /// <summary>The nodes that were members, and are none any more.</summary>

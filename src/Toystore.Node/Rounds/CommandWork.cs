@@ -116,7 +116,6 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
         _round.Deadline = Admit(round);
         _keys.Now = round.Now;
         _keys.Until = (_round.Deadline.Timestamp, Time);
-        _keys.Level = round.Cluster.Topology.Level.Number;
         _keys.NotesEvents = parts.Streams.AreEventsWanted;
 
         _round.Commit = new PendingCommit(Authority, _round.Deadline);

@@ -62,7 +62,7 @@ internal sealed partial class FeedKeys
             events.Enqueue(new WaitingEvent(default, time.GetTimestamp(), waiting));
         }
 
-        waiting.IsOfLastField |= expiry.IsOfLastField; // owners of earlier releases do not say so
+        waiting.IsOfLastField |= expiry.IsOfLastField;
         return waiting;
     }
 

@@ -80,8 +80,6 @@ internal abstract partial record PeerReply
 
         internal override long PayloadBound => 4 + (KnownBytes * Known.Count) + Records.PayloadBound;
 
-        internal override int Level => Records.Level;
-
         internal override void Write(FrameWriter to)
         {
             to.U32((uint)Known.Count);

@@ -5,7 +5,7 @@ using Toystore.Core.Versions;
 
 namespace Toystore.Node.Peers.Messages;
 
-/// <content>The requests about collections, for clusters from <see cref="ClusterLevel.OfCollections"/> on.</content>
+/// <content>The requests about collections.</content>
 internal abstract partial record PeerRequest
 {
     /// <summary>
@@ -19,8 +19,6 @@ internal abstract partial record PeerRequest
         internal override long PayloadBound => Each.Sum(static store => 16 + store.PayloadBound);
 
         internal override string SpanName => "replica.write";
-
-        internal override int Level => ClusterLevel.OfCollections;
 
         internal override void Write(FrameWriter to)
         {
@@ -56,8 +54,6 @@ internal abstract partial record PeerRequest
 
         internal override string SpanName => "replica.list";
 
-        internal override int Level => ListsRemovals ? ClusterLevel.OfOneOrder : ClusterLevel.OfCollections;
-
         internal override void Write(FrameWriter to)
         {
             to.Key(Key);
@@ -85,8 +81,6 @@ internal abstract partial record PeerRequest
         internal override long PayloadBound => Jobs.Length + 1;
 
         internal override string SpanName => "coordinate.commands";
-
-        internal override int Level => ClusterLevel.OfCollections;
 
         internal override void Write(FrameWriter to)
         {

@@ -64,12 +64,6 @@ internal abstract partial record PeerRequest
 
         internal override string SpanName => "coordinate.write";
 
-        internal override int Level =>
-            Options.Order != WriteOrder.Preferred ? ClusterLevel.OfOneOrder
-            : Value?.ContentEncoding is not null || Options.Update is Update.Swap { By.ContentEncoding: not null }
-                ? ClusterLevel.OfContentEncodings
-            : ClusterLevel.First;
-
         internal override void Write(FrameWriter to)
         {
             to.Key(Key);
@@ -114,11 +108,6 @@ internal abstract partial record PeerReply
 
         internal override long PayloadBound => OutcomeCodec.SizeBound(Outcome);
 
-        internal override int Level =>
-            Outcome is ReadOutcome.Found found && found.Values.Any(static value => value.ContentEncoding is not null)
-                ? ClusterLevel.OfContentEncodings
-                : ClusterLevel.First;
-
         internal override void Write(FrameWriter to) => OutcomeCodec.Write(to, Outcome);
 
         internal static PeerReply? Parse(ref ByteReader from) =>
@@ -131,9 +120,6 @@ internal abstract partial record PeerReply
         internal override FrameType Type => FrameType.Written;
 
         internal override long PayloadBound => OutcomeCodec.SizeBound(Outcome);
-
-        internal override int Level =>
-            Outcome is WriteOutcome.Done { Update.Value.ContentEncoding: not null } ? ClusterLevel.OfContentEncodings : ClusterLevel.First;
 
         internal override void Write(FrameWriter to) => OutcomeCodec.Write(to, Outcome);
 

@@ -44,51 +44,6 @@ internal static class FrameFormat
     /// <summary>The size in bytes above which a frame travels on the bulk lane.</summary>
     public const int BulkBytesMin = 64 * 1024;
 
-    /// <summary>The first version in which a request may name its span.</summary>
-    public const ushort VersionOfTraces = 2;
-
-    /// <summary>The first version in which a request says when it was sent (<see cref="FlagDated"/>).</summary>
-    public const ushort VersionOfMoments = 3;
-
-    /// <summary>The first version that has <see cref="PeerRequest.ReadLast"/>.</summary>
-    public const ushort VersionOfLastWrites = 3;
-
-    /// <summary>The first version in which values may have a content encoding (<see cref="ClusterLevel.OfContentEncodings"/>).</summary>
-    public const ushort VersionOfContentEncodings = 4;
-
-    /// <summary>The first version that has the policy `replace` (<see cref="ClusterLevel.OfReplacing"/>).</summary>
-    public const ushort VersionOfReplacing = 5;
-
-    /// <summary>The first version that is sent batches: <see cref="PeerRequest.Many"/>, and <see cref="PeerRequest.StorePlain"/>.</summary>
-    public const ushort VersionOfBatches = 6;
-
-    /// <summary>The first version that has collections (<see cref="ClusterLevel.OfCollections"/>).</summary>
-    public const ushort VersionOfCollections = 7;
-
-    /// <summary>The first version that has users and backups (<see cref="ClusterLevel.OfAccess"/>).</summary>
-    public const ushort VersionOfAccess = 8;
-
-    /// <summary>The first version that has <see cref="PeerRequest.RunJobs.AcceptsStale"/>.</summary>
-    public const ushort VersionOfStaleReads = 9;
-
-    /// <summary>The first version in which a <see cref="PeerRequest.Many"/> may have a <see cref="PeerRequest.StoreTogether"/>.</summary>
-    public const ushort VersionOfRounds = 10;
-
-    /// <summary>The first version that has ballots and votes (<see cref="ClusterLevel.OfBallots"/>).</summary>
-    public const ushort VersionOfBallots = 11;
-
-    /// <summary>The first version of the releases that support <see cref="ClusterLevel.OfDatabaseRights"/>.</summary>
-    public const ushort VersionOfDatabaseRights = 12;
-
-    /// <summary>The first version in which a job may ask for the keys that it has read and changed.</summary>
-    public const ushort VersionOfFootprints = 12;
-
-    /// <summary>The first version in which <see cref="PeerRequest.Many"/> may ask for containers.</summary>
-    public const ushort VersionOfManyContainers = 12;
-
-    /// <summary>The first version that has <see cref="PeerRequest.Insight"/> and <see cref="PeerReply.Ran.Times"/>.</summary>
-    public const ushort VersionOfInsight = 12;
-
     /// <summary>
     /// The flag bits that a receiver ignores if it does not know them. Any other unknown bit closes the connection.
     /// </summary>

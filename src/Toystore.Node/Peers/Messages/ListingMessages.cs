@@ -52,7 +52,7 @@ internal abstract partial record PeerRequest
     /// <summary>
     /// Asks for the keys with a prefix that the receiver holds and that show a value, in order of their bytes, from <paramref name="From"/>
     /// on. Of those that are the same up to the first delimiter after the prefix, only the first one is wanted. Answered by <see
-    /// cref="PeerReply.Keys"/>. Only for clusters in which all members know it, from <see cref="ClusterLevel.OfReplacing"/> on.
+    /// cref="PeerReply.Keys"/>.
     /// </summary>
     public sealed record ScanNames(ReadOnlyMemory<byte> Prefix, ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Delimiter, int Limit)
         : PeerRequest
@@ -104,8 +104,6 @@ internal abstract partial record PeerReply
                 return size;
             }
         }
-
-        internal override int Level => Page.Select(static held => held.Container.Level).DefaultIfEmpty(ClusterLevel.First).Max();
 
         internal override void Write(FrameWriter to)
         {

@@ -20,7 +20,7 @@ internal static class OutcomeCodec
     private const byte NotDone = 2;
     private const byte Unknown = 3;
     private const byte WriteInvalid = 4;
-    private const byte UnknownWithContext = 5; // from cluster level 3 on, and only for keys with the policy `replace`
+    private const byte UnknownWithContext = 5; // only for keys with the policy `replace`
 
     private const byte Absent = 0;
     private const byte Present = 1;

@@ -31,9 +31,6 @@ internal abstract partial record PeerReply
     /// <summary>An upper bound for the frame of the reply, in bytes.</summary>
     internal long SizeBound => FrameFormat.OverheadBytes + 16 + PayloadBound;
 
-    /// <summary>The cluster level that its values need (<see cref="ClusterLevel"/>).</summary>
-    internal virtual int Level => ClusterLevel.First;
-
     /// <summary>Writes the payload.</summary>
     internal abstract void Write(FrameWriter to);
 
@@ -72,8 +69,6 @@ internal abstract partial record PeerReply
                 return bound;
             }
         }
-
-        internal override int Level => Each.Max(static reply => reply.Level);
 
         internal override void Write(FrameWriter to)
         {

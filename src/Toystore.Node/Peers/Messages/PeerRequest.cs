@@ -25,9 +25,6 @@ internal abstract partial record PeerRequest
     /// <summary>The name of the span that follows it for a client; null for what nodes ask on their own account.</summary>
     internal virtual string? SpanName => null;
 
-    /// <summary>The cluster level that its values need (<see cref="ClusterLevel"/>).</summary>
-    internal virtual int Level => ClusterLevel.First;
-
     /// <summary>Writes the payload.</summary>
     internal virtual void Write(FrameWriter to) { }
 
@@ -66,8 +63,6 @@ internal abstract partial record PeerRequest
         }
 
         internal override string? SpanName => Each[0].SpanName;
-
-        internal override int Level => Each.Max(static request => request.Level);
 
         internal override void Write(FrameWriter to)
         {

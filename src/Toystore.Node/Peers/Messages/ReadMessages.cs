@@ -89,8 +89,6 @@ internal abstract partial record PeerRequest
 
         internal override string SpanName => "replica.read";
 
-        internal override int Level => ClusterLevel.OfOneOrder;
-
         internal override void Write(FrameWriter frame)
         {
             var to = new ByteWriter(frame);
@@ -118,7 +116,7 @@ internal abstract partial record PeerReply
     /// <summary>An answer about an owner's copy of a key.</summary>
     internal abstract record OfCopy : PeerReply
     {
-        /// <summary>The key's state among the owner's holds while the copy was read. Always free below level 7.</summary>
+        /// <summary>The key's state among the owner's holds while the copy was read.</summary>
         public HoldState Hold { get; init; }
 
         private protected void WriteWithHold(FrameWriter to, bool flag) => to.U8((byte)((flag ? 1 : 0) | ((int)Hold << 1)));
@@ -137,8 +135,6 @@ internal abstract partial record PeerReply
         internal override FrameType Type => FrameType.Held;
 
         internal override long PayloadBound => 1 + (long)ContainerCodec.SizeOf(Container);
-
-        internal override int Level => Container.Level;
 
         internal override void Write(FrameWriter to)
         {

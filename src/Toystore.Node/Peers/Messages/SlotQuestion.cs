@@ -25,7 +25,7 @@ internal enum VoteKind : byte
     /// <summary>Show the latest vote to an owner that is being refilled.</summary>
     Copy,
 
-    /// <summary>End the holds of rounds that can never be chosen. From <see cref="ClusterLevel.OfOneOrder"/> on.</summary>
+    /// <summary>End the holds of rounds that can never be chosen.</summary>
     Release,
 }
 
@@ -152,7 +152,7 @@ internal sealed record Redirect(LeaderRole Role, NodeId Leader = default, NodeId
     /// <summary>The redirect of a leader that has found the vote of a proposal for several slots.</summary>
     public static readonly Redirect ToHub = new(LeaderRole.Borrower);
 
-    /// <summary>The redirect of a node that reaches no majority, for a job that can do without one. From level 7 on.</summary>
+    /// <summary>The redirect of a node that reaches no majority, for a job that can do without one.</summary>
     public static readonly Redirect ToFallback = new(LeaderRole.Fallback);
 
     /// <summary>

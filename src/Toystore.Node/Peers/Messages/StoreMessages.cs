@@ -50,8 +50,6 @@ internal abstract partial record PeerRequest
 
         internal override string SpanName => For == default ? "replica.write" : "standin.write";
 
-        internal override int Level => Container.Level;
-
         internal override void Write(FrameWriter to)
         {
             to.Key(Key);

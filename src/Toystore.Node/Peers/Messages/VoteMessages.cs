@@ -6,7 +6,7 @@ using Toystore.Storage;
 
 namespace Toystore.Node.Peers.Messages;
 
-/// <content>The requests about ballots and votes, for clusters from <see cref="ClusterLevel.OfBallots"/> on.</content>
+/// <content>The requests about ballots and votes.</content>
 internal abstract partial record PeerRequest
 {
     /// <summary>Asks the same thing for many slots (docs/protocols/atomic.md). Answered by <see cref="PeerReply.Votes"/>.</summary>
@@ -38,8 +38,6 @@ internal abstract partial record PeerRequest
                 VoteKind.Store => "replica.write",
                 _ => null,
             };
-
-        internal override int Level => ClusterLevel.OfBallots;
 
         internal override void Write(FrameWriter frame)
         {
@@ -158,8 +156,6 @@ internal abstract partial record PeerRequest
 
         internal override string? SpanName => Request.SpanName;
 
-        internal override int Level => ClusterLevel.OfBallots;
-
         internal override void Write(FrameWriter to)
         {
             to.U64(Leader.Value);
@@ -211,8 +207,6 @@ internal abstract partial record PeerReply
             32
             + Each.Sum(static each => each.IsBare ? 1 : 48 + VoteParts.SizeBound(each.Vote))
             + PeerRequest.SlotListsBound(Each.Select(static each => each.Vote));
-
-        internal override int Level => ClusterLevel.OfBallots;
 
         internal override void Write(FrameWriter frame)
         {
