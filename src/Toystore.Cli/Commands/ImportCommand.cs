@@ -2,8 +2,6 @@ using System.CommandLine;
 using Toystore.Cli.Moving;
 using Toystore.Cli.Moving.Redis;
 using Toystore.Cli.Transfer;
-using Toystore.Client;
-using Toystore.Core;
 using Toystore.Core.Placement;
 
 namespace Toystore.Cli.Commands;
@@ -122,7 +120,7 @@ internal static class ImportCommand
 
             var retries = new Retries(new Backoff(options.RetryFor, Seeds.NewRandom()), TimeProvider.System, report.Tally);
             address = address is { Database: null } ? address with { Database = number } : address;
-            var choice = await ChooseAsync(client, address?.Database ?? number, parsed.GetValue(into), cancellationToken);
+            var choice = DatabaseChoice.Of(address?.Database ?? number, parsed.GetValue(into));
             await using var redis = address is null
                 ? null
                 : await RedisConnection.OpenAsync(address, parsed.GetValue(authority), client, cancellationToken);
@@ -140,30 +138,6 @@ internal static class ImportCommand
             return await MoveProgress.RunAsync(terminal, terminal.Output, json, keys, sink, report, cancellationToken);
         });
         return command;
-    }
-
-    private static async Task<DatabaseChoice> ChooseAsync(
-        ToystoreHttpClient cluster,
-        int? from,
-        int? into,
-        CancellationToken cancellationToken
-    )
-    {
-        if (from is not null || into is not null)
-        {
-            return new DatabaseChoice(from ?? 0, into ?? 0);
-        }
-
-        try
-        {
-            return (await cluster.StatusAsync(cancellationToken)).Level >= ClusterLevel.OfDatabases
-                ? DatabaseChoice.All
-                : DatabaseChoice.BeforeUpgrade;
-        }
-        catch (ClusterUnreachableException)
-        {
-            return DatabaseChoice.All; // this user may not ask for the status, or the cluster is away, which the move will say
-        }
     }
 
     private static async Task<int> ImportAsync(

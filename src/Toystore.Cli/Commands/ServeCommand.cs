@@ -62,13 +62,6 @@ internal static class ServeCommand
             {
                 sources.Insert(0, joined);
                 sources.Add(joined.Inherited);
-                if (joined.IsNew && sources.TrueForAll(static source => source.Find("redis-mode").Count == 0))
-                {
-                    await terminal.Error.WriteLineAsync(
-                        "Warning: this node cannot inherit the cluster's settings, because it joins through an earlier release. "
-                            + "Give it the other members' --redis-mode, --stale-reads and --sentinel-port."
-                    );
-                }
             }
 
             var (settings, problems) = new ServeSettingsReader(sources).Read(ClusterOf);

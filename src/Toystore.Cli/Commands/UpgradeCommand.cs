@@ -3,7 +3,8 @@ using System.CommandLine;
 namespace Toystore.Cli.Commands;
 
 /// <summary>
-/// <c>toystore cluster upgrade</c>: shows whether all members know the next level of the cluster, and raises the cluster to it.
+/// <c>toystore cluster upgrade</c>: shows whether all members support the newest level, and raises the cluster to it. Nodes of this
+/// release do that by themselves, so an operator needs it only to go on without a member, or for a cluster that still runs 0.7.0.
 /// </summary>
 internal static class UpgradeCommand
 {
@@ -13,20 +14,23 @@ internal static class UpgradeCommand
         {
             Description =
                 "Raise the cluster to the newest level that the contacted node supports. "
-                + "After that, no node can go back to an earlier release.",
+                + "After that, no node can go back to a release before 0.7.0.",
         };
         var cancel = new Option<bool>("--cancel")
         {
-            Description = "Make sure that the cluster stays at its level, after a --finish whose outcome is unknown.",
+            Description =
+                "Withdraw a --finish whose outcome is unknown, while all nodes run 0.7.0 or earlier. "
+                + "It does not keep a later release from raising the level.",
         };
         var without = new Option<string[]>("--without")
         {
-            Description = "Continue without this member; repeatable. It stays out of the cluster until it is upgraded.",
+            Description = "With --finish: do not wait for this member; repeatable. It can return once it runs 0.7.0 or later.",
             HelpName = "ID",
         };
         var command = new Command(
             "upgrade",
-            "Show whether the upgrade of the cluster can be finished, and finish it. Upgrade the nodes one by one first."
+            "Show the cluster's level, and whom its upgrade waits for. The nodes raise an old level by themselves once all members answer, "
+                + "and serve no clients until then. If a member is gone, use --finish --without ID."
         )
         {
             finish,

@@ -10,10 +10,8 @@ internal sealed record DatabaseChoice(int? Only, int Into = 0)
     /// <summary>All databases.</summary>
     public static readonly DatabaseChoice All = new(Only: null);
 
-    /// <summary>Database 0, for a cluster whose level has no others.</summary>
-    public static readonly DatabaseChoice BeforeUpgrade = new(Only: 0) { LacksDatabases = true };
-
-    private bool LacksDatabases { get; init; }
+    /// <summary>Returns the choice that <c>--db</c> and <c>--into</c> make. If only one of them is given, the other is 0.</summary>
+    public static DatabaseChoice Of(int? from, int? into) => from is null && into is null ? All : new(from ?? 0, into ?? 0);
 
     /// <summary>Returns the database that gets the keys of one of the source; null if they are left out.</summary>
     public int? TargetOf(long database) =>
@@ -23,9 +21,7 @@ internal sealed record DatabaseChoice(int? Only, int Into = 0)
 
     /// <summary>Returns the reason why the keys of a database are left out.</summary>
     public string ReasonFor(long database) =>
-        LacksDatabases
-            ? $"These keys are in database {database}, but the cluster has only database 0 until you run `toystore cluster upgrade --finish`."
-        : Only is null
+        Only is null
             ? $"Toystore has {Databases.Count} databases, and these keys are in database {database}. Import it with --db {database} --into NUMBER."
-        : $"These keys are in database {database}, but only database {Only} was chosen. Choose no database to import all.";
+            : $"These keys are in database {database}, but only database {Only} was chosen. Choose no database to import all.";
 }

@@ -34,9 +34,6 @@ internal sealed class ClusterToJoin : ISettingSource
     /// <summary>The addresses of the members that the node asks.</summary>
     public required Setting Join { get; init; }
 
-    /// <summary>True if the node has no store yet.</summary>
-    public bool IsNew { get; init; }
-
     /// <inheritdoc/>
     public IReadOnlyList<Setting> Find(string name) =>
         name switch
@@ -98,6 +95,7 @@ internal sealed class ClusterToJoin : ISettingSource
         {
             using var members = new ToystoreHttpClient(client with { Timeout = PatienceAtFirst });
             var status = await members.StatusAsync(cancellationToken);
+            CheckRelease(status);
             if (entry is null)
             {
                 CheckRegion(Said(SettingNames.Region), status);
@@ -116,7 +114,6 @@ internal sealed class ClusterToJoin : ISettingSource
         return new ClusterToJoin(cluster, id, new Setting(self, "this node"))
         {
             Join = join,
-            IsNew = isNew,
             Inherited = InheritedSettings.Read(directory),
         };
 
@@ -141,6 +138,14 @@ internal sealed class ClusterToJoin : ISettingSource
                         )
                 ),
         ];
+
+    private static void CheckRelease(ClusterStatus status)
+    {
+        if (status.Members.FirstOrDefault(static member => member.Node?.Level < ClusterLevel.OfOneOrder) is { } outdated)
+        {
+            throw new UsageException($"{outdated.Id} runs a release before 0.7.0, so this node cannot join. Upgrade the members first.");
+        }
+    }
 
     private static void CheckRegion(Setting? region, ClusterStatus status)
     {

@@ -77,7 +77,7 @@ public sealed class RdbReaderTests
         ("07 <'json'> 81 45e25238df912c03 0101 0202 03 00000000 04 0000000000000000 05 <'x'> 00", "json", "no type ReJSON-RL"),
         ("1c <'a'> 02 01 01 00 03 <'x'> 01 01 0c00000000000000", "a", "no type array"),
         ("f3 01 01020304 02 07 05 <'x'> 00 00 <'tagged'> <'v'>", "tagged", "modules attached"),
-        ("fe 03 02 <'other'> 01 <'a'> fe 00", "other", "cluster upgrade --finish"),
+        ("fe 03 02 <'other'> 01 <'a'> fe 00", "other", "only database 0 was chosen"),
     ];
 
     private static readonly byte[] Whole = FileOf(
@@ -104,7 +104,7 @@ public sealed class RdbReaderTests
         foreach (var (record, name, reason) in Lacking)
         {
             var (report, store) = (new MoveReport(), new InMemoryToystore());
-            var parts = new FileSource("dump", DatabaseChoice.BeforeUpgrade, report).ReadAsync(
+            var parts = new FileSource("dump", new DatabaseChoice(Only: 0), report).ReadAsync(
                 new MemoryStream(FileOf($"{record} 00 <'next'> <'v'>")),
                 Token
             );
