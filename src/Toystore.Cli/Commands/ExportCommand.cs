@@ -1,9 +1,9 @@
 using System.CommandLine;
 using Toystore.Cli.Moving;
+using Toystore.Cli.Moving.Directories;
 using Toystore.Cli.Moving.Lines;
 using Toystore.Cli.Moving.Rdb;
 using Toystore.Cli.Moving.Redis;
-using Toystore.Cli.Transfer;
 using Toystore.Client;
 
 namespace Toystore.Cli.Commands;
@@ -75,7 +75,7 @@ internal static class ExportCommand
             }
 
             using var client = new ToystoreHttpClient(shared.ClientOptions(parsed) with { Agent = "toystore-export" });
-            var options = new TransferOptions
+            var options = new MoveOptions
             {
                 Directory = Path.TrimEndingDirectorySeparator(folder?.FullName ?? ""),
                 Prefix = parsed.GetValue(prefix) ?? "",
@@ -90,18 +90,13 @@ internal static class ExportCommand
             var json = parsed.GetValue(shared.Json);
             if (place is null)
             {
-                return await ExportAsync(
-                    client.InDatabase(parsed.GetValue(database) ?? 0),
-                    options,
-                    reads,
-                    terminal,
-                    json,
-                    cancellationToken
-                );
+                var account = new DirectoryReport();
+                var exporter = new Exporter(client.InDatabase(parsed.GetValue(database) ?? 0), options, reads, account);
+                return await account.RunAsync(terminal, json, exporter.RunAsync, cancellationToken);
             }
 
             var report = new MoveReport();
-            var retries = new Retries(new Backoff(options.RetryFor, Seeds.NewRandom()), TimeProvider.System, report.Tally);
+            var retries = new Retries(options.RetryFor, report.Tally);
             var address = place.Contains("://", StringComparison.Ordinal) ? RedisAddress.Parse(place, terminal.Environment) : null;
             await using var redis = address is null
                 ? null
@@ -134,29 +129,4 @@ internal static class ExportCommand
             ".RDB" => new RedisForm(new RdbSink(new NewFile(place), report, isForValkey), report),
             _ => throw new UsageException("--to takes redis://HOST:PORT, FILE.rdb, FILE.jsonl, or -. To export to a directory, omit --to."),
         };
-
-    private static async Task<int> ExportAsync(
-        IToystore store,
-        TransferOptions options,
-        ReadOptions reads,
-        Terminal terminal,
-        bool json,
-        CancellationToken cancellationToken
-    )
-    {
-        var tally = new Tally();
-        var exporter = new Exporter(store, options, Seeds.NewRandom(), TimeProvider.System, tally) { Reads = reads };
-        var begun = TimeProvider.System.GetTimestamp();
-        var run = exporter.RunAsync(cancellationToken);
-        await TransferProgress.ShowAsync(terminal, run, tally, filesAll: null, cancellationToken);
-        var exitCode = await TransferProgress.ReportAsync(terminal, tally, TimeProvider.System.GetElapsedTime(begun), json);
-        if (await run is { } listing)
-        {
-            var (sentence, listingExitCode) = OutcomeSentences.Of(listing);
-            await terminal.Error.WriteLineAsync($"Not all keys could be listed. {sentence}");
-            return listingExitCode;
-        }
-
-        return exitCode;
-    }
 }

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Toystore.Cli.Moving;
+using Toystore.Cli.Moving.Directories;
 using Toystore.Cli.Moving.Redis;
-using Toystore.Cli.Transfer;
 using Toystore.Core.Placement;
 
 namespace Toystore.Cli.Commands;
@@ -61,7 +61,7 @@ internal static class ImportCommand
         {
             var from = parsed.GetRequiredValue(source);
             using var client = shared.Connect(parsed);
-            var options = new TransferOptions
+            var options = new MoveOptions
             {
                 Prefix = parsed.GetValue(prefix) ?? "",
                 Parallel = parsed.GetValue(parallel) ?? 16,
@@ -109,7 +109,10 @@ internal static class ImportCommand
                 }
 
                 options = options with { Directory = Path.GetFullPath(from) };
-                return await ImportAsync(client.InDatabase(parsed.GetValue(into) ?? 0), options, writes, terminal, json, cancellationToken);
+                var account = new DirectoryReport();
+                var importer = new Importer(client.InDatabase(parsed.GetValue(into) ?? 0), options, writes, account);
+                var files = importer.Find();
+                return await account.RunAsync(terminal, json, token => importer.RunAsync(files, token), cancellationToken);
             }
 
             var report = new MoveReport();
@@ -118,7 +121,7 @@ internal static class ImportCommand
                 report.Remark(later);
             }
 
-            var retries = new Retries(new Backoff(options.RetryFor, Seeds.NewRandom()), TimeProvider.System, report.Tally);
+            var retries = new Retries(options.RetryFor, report.Tally);
             address = address is { Database: null } ? address with { Database = number } : address;
             var choice = DatabaseChoice.Of(address?.Database ?? number, parsed.GetValue(into));
             await using var redis = address is null
@@ -138,22 +141,5 @@ internal static class ImportCommand
             return await MoveProgress.RunAsync(terminal, terminal.Output, json, keys, sink, report, cancellationToken);
         });
         return command;
-    }
-
-    private static async Task<int> ImportAsync(
-        IToystore store,
-        TransferOptions options,
-        WriteOptions writes,
-        Terminal terminal,
-        bool json,
-        CancellationToken cancellationToken
-    )
-    {
-        var tally = new Tally();
-        var importer = new Importer(store, options, writes, Seeds.NewRandom(), TimeProvider.System, tally);
-        var files = importer.Find();
-        var begun = TimeProvider.System.GetTimestamp();
-        await TransferProgress.ShowAsync(terminal, importer.RunAsync(files, cancellationToken), tally, files.Count, cancellationToken);
-        return await TransferProgress.ReportAsync(terminal, tally, TimeProvider.System.GetElapsedTime(begun), json);
     }
 }

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Toystore.Cli.Transfer;
 using Toystore.Commands.Streams;
 using Toystore.Core;
 using Toystore.Core.Placement;
@@ -11,7 +10,7 @@ namespace Toystore.Cli.Moving;
 /// Writes keys into a cluster, under a prefix. Every element gets a name that follows from its place in the source, so a page that is sent
 /// twice, by a retry or by a second run, changes nothing more.
 /// </summary>
-internal sealed class ClusterSink(IToystore store, TransferOptions options, WriteOptions writes, Retries retries, MoveReport report)
+internal sealed class ClusterSink(IToystore store, MoveOptions options, WriteOptions writes, Retries retries, MoveReport report)
     : ServerSink(options.Parallel, report)
 {
     private const ulong FirstPosition = 1UL << 63; // below all that RPUSH gives, and above all that LPUSH does

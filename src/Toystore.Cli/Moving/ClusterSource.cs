@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using System.Text;
-using Toystore.Cli.Transfer;
 using Toystore.Commands.Streams;
 using Toystore.Core;
 using Toystore.Core.Placement;
@@ -8,7 +7,7 @@ using Toystore.Core.Placement;
 namespace Toystore.Cli.Moving;
 
 /// <summary>Reads the keys of a cluster that have a prefix, and names them without it.</summary>
-internal sealed class ClusterSource(IToystore store, TransferOptions options, ReadOptions reads, Retries retries)
+internal sealed class ClusterSource(IToystore store, MoveOptions options, ReadOptions reads, Retries retries)
 {
     private const string NoContentType = "application/octet-stream"; // HTTP says this of a value that was written without one
 
@@ -24,38 +23,14 @@ internal sealed class ClusterSource(IToystore store, TransferOptions options, Re
         ReadAhead.Of(
             (Only is { } only ? [only] : Enumerable.Range(0, Databases.Count))
                 .ToAsyncEnumerable()
-                .SelectMany(database => KeysAsync(database, cancellationToken))
+                .SelectMany(database => retries.ListAsync(store, Databases.Join(database, _prefix), cancellationToken))
+                .SelectMany(static keys => keys)
                 .Select(key => PartsAsync(key, cancellationToken).Select(part => Placed(part, key))),
             options.Parallel
         );
 
     private KeyPart? Placed(KeyPart? part, Key key) =>
         part is null || Only is not null ? part : part with { Database = Databases.Of(key.Span) };
-
-    private async IAsyncEnumerable<Key> KeysAsync(int database, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        Key? after = null;
-        do
-        {
-            var outcome = await retries.ListAsync(
-                store,
-                new ListOptions { Prefix = Databases.Join(database, _prefix), After = after },
-                cancellationToken
-            );
-            if (outcome is not ListOutcome.Page page)
-            {
-                var (sentence, exitCode) = OutcomeSentences.Of(outcome);
-                throw new MoveStoppedException($"Not all keys could be listed. {sentence}", exitCode);
-            }
-
-            foreach (var key in page.Keys)
-            {
-                yield return key;
-            }
-
-            after = page.Next;
-        } while (after is not null);
-    }
 
     private async IAsyncEnumerable<KeyPart?> PartsAsync(Key key, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -111,15 +86,12 @@ internal sealed class ClusterSource(IToystore store, TransferOptions options, Re
         var (pager, last, stream) = (default(Pager), default(ElementReadOutcome.Page), new RawStream());
         do
         {
-            var outcome = await retries.GetRawPageAsync(store, key, last?.Next, cancellationToken);
-            if (outcome is not ElementReadOutcome.Page page || page.Type != (last ?? page).Type)
+            var outcome = await retries.NextPageAsync(store, key, last, cancellationToken);
+            if (outcome is not ElementReadOutcome.Page page)
             {
                 if (outcome is not ElementReadOutcome.NotFound || last is not null)
                 {
-                    yield return outcome
-                        is ElementReadOutcome.Page
-                            or ElementReadOutcome.NotFound
-                            or ElementReadOutcome.Invalid { IsWrongType: true }
+                    yield return outcome is ElementReadOutcome.NotFound or ElementReadOutcome.Invalid { IsWrongType: true }
                         ? new KeyPart.Broken(name, "The collection was deleted or replaced while it was read: export it again.")
                         : Failed(name, outcome.AsFailure());
                 }

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using Toystore.Cli.Moving.Lines;
 using Toystore.Cli.Moving.Rdb;
-using Toystore.Cli.Transfer;
 
 namespace Toystore.Cli.Moving;
 

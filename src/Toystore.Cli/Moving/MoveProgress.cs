@@ -1,5 +1,3 @@
-using Toystore.Cli.Transfer;
-
 namespace Toystore.Cli.Moving;
 
 /// <summary>Runs a move with its progress on the terminal, and prints its report.</summary>
@@ -27,7 +25,7 @@ internal static class MoveProgress
             await using (sink)
             {
                 var work = Mover.RunAsync(source, sink, report, time, cancellationToken);
-                await TransferProgress.ShowAsync(terminal, work, seconds => Describe(report, seconds), cancellationToken);
+                await ProgressBar.ShowAsync(terminal, work, seconds => Describe(report, seconds), cancellationToken);
             }
         }
         catch (IOException e)
@@ -40,7 +38,7 @@ internal static class MoveProgress
         {
             var document = new
             {
-                Keys = tally.Files,
+                Keys = tally.Moved,
                 tally.Bytes,
                 tally.Retries,
                 Expired = tally.Skipped,
@@ -61,11 +59,7 @@ internal static class MoveProgress
 
             var expired = tally.Skipped == 0 ? "" : $", {tally.Skipped} expired";
             var failed = leftOut.Count == 0 ? "" : $", {leftOut.Sum(static lost => lost.Count)} LEFT OUT (listed on standard error)";
-            await output.WriteLineAsync(
-                FormattableString.Invariant(
-                    $"{(stopped is null ? "" : "STOPPED after ")}{tally.Files} {Sizes.Plural(tally.Files, "key")}, {Sizes.Bytes(tally.Bytes)} in {Sizes.Time(seconds)} ({tally.Files / Math.Max(0.001, seconds):0} keys/s), {tally.Retries} retried{expired}{failed}"
-                )
-            );
+            await output.WriteLineAsync($"{(stopped is null ? "" : "STOPPED after ")}{tally.Summary(seconds)}{expired}{failed}");
         }
 
         return exitCode ?? (leftOut.Count == 0 ? ExitCode.Done : ExitCode.Failed);
@@ -87,10 +81,8 @@ internal static class MoveProgress
 
         var (tally, all, leftOut) = (report.Tally, report.KeysExpected, report.LeftOut.Sum(static lost => lost.Count));
         return (
-            (tally.Files + tally.Skipped) / (double?)(all is 0 ? 1 : all),
-            FormattableString.Invariant(
-                $"{tally.Files:N0}{(all is null ? "" : $" of {all:N0}")} {Sizes.Plural(all ?? tally.Files, "key")}, {Sizes.Bytes(tally.Bytes)}, {tally.Files / seconds:N0} keys/s, {Sizes.Bytes(tally.Bytes / seconds)}/s, {tally.Retries:N0} retried, {leftOut:N0} left out"
-            )
+            (tally.Moved + tally.Skipped) / (double?)(all is 0 ? 1 : all),
+            FormattableString.Invariant($"{tally.Progress(all, seconds)}, {leftOut:N0} left out")
         );
     }
 }

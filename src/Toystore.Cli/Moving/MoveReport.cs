@@ -1,4 +1,3 @@
-using Toystore.Cli.Transfer;
 using Toystore.Client;
 using Toystore.Core;
 
@@ -25,8 +24,8 @@ internal sealed class MoveReport
     private readonly List<Finding> _leftOut = [];
     private readonly List<Finding> _remarks = [];
 
-    /// <summary>The keys that arrived (as files), their bytes, the retries, and the keys that had expired (as skipped).</summary>
-    public Tally Tally { get; } = new();
+    /// <summary>The keys that arrived, their bytes, the retries, and the keys that were skipped because they had expired.</summary>
+    public Tally Tally { get; } = new("key");
 
     /// <summary>The number of keys that the source has; null if that is unknown.</summary>
     public long? KeysExpected { get; set; }

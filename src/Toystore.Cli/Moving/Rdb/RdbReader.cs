@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Toystore.Cli.Transfer;
 using Toystore.Commands.Rdb;
 using Toystore.Core;
 

@@ -1,5 +1,4 @@
 using System.Text;
-using Toystore.Cli.Transfer;
 using Toystore.Commands.Rdb;
 using Toystore.Commands.Streams;
 

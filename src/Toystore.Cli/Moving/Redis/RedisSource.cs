@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using StackExchange.Redis;
-using Toystore.Cli.Transfer;
 using Toystore.Core;
 
 namespace Toystore.Cli.Moving.Redis;

@@ -1,6 +1,4 @@
-using Toystore.Cli;
 using Toystore.Cli.Moving;
-using Toystore.Cli.Transfer;
 using Toystore.Core.Placement;
 using static Toystore.Tests.Cli.Moving.MovedKeys;
 
@@ -30,7 +28,7 @@ public sealed class ClusterSinkTests
         var pages = All(1001).OfType<KeyPart.Page>().Take(2).Select(page => page with { ExpiresAt = past });
         await MoveAsync([kept, .. pages, kept with { All = [new Value(default, null, past)] }], SinkOf(_store, _report), _report);
         Assert.Equal(Show([kept]), await ContentsAsync());
-        Assert.Equal((1, 2), (_report.Tally.Files, _report.Tally.Skipped));
+        Assert.Equal((1, 2), (_report.Tally.Moved, _report.Tally.Skipped));
     }
 
     [Fact]
@@ -38,7 +36,7 @@ public sealed class ClusterSinkTests
     {
         await MoveAsync([All(1001)[1], new KeyPart.Broken(Bytes("hash"), "Gone.")], SinkOf(_store, _report), _report);
         Assert.Equal("Gone. The key holds only a part of the collection.", Assert.Single(_report.LeftOut).Reason);
-        Assert.Equal(0, _report.Tally.Files);
+        Assert.Equal(0, _report.Tally.Moved);
     }
 
     [Fact]
@@ -54,14 +52,13 @@ public sealed class ClusterSinkTests
     }
 
     internal static ClusterSink SinkOf(IToystore store, MoveReport report) =>
-        new(store, new TransferOptions(), new WriteOptions { Policy = ConflictPolicy.LastWriteWins }, NoRetries(report), report);
+        new(store, new MoveOptions(), new WriteOptions { Policy = ConflictPolicy.LastWriteWins }, NoRetries(report), report);
 
-    private static Retries NoRetries(MoveReport report) =>
-        new(new Backoff(TimeSpan.Zero, Seeds.NewRandom()), TimeProvider.System, report.Tally);
+    private static Retries NoRetries(MoveReport report) => new(TimeSpan.Zero, report.Tally);
 
     private async Task<List<string>> ContentsAsync()
     {
-        var source = new ClusterSource(_store, new TransferOptions(), new ReadOptions(), NoRetries(_report));
+        var source = new ClusterSource(_store, new MoveOptions(), new ReadOptions(), NoRetries(_report));
         var parts = await source.ReadAsync(TestContext.Current.CancellationToken).ToListAsync(TestContext.Current.CancellationToken);
         return Show(parts.OrderBy(part => Text(part.Name), StringComparer.Ordinal));
     }

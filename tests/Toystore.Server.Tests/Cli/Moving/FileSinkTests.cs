@@ -28,7 +28,7 @@ public sealed class FileSinkTests : IDisposable
     public async Task An_exported_file_reads_back_the_same(string name, int size)
     {
         Assert.Equal(Show(All(size)), await ReadAsync(await WriteAsync(name, All(size)), name));
-        Assert.Equal(7, _report.Tally.Files);
+        Assert.Equal(7, _report.Tally.Moved);
     }
 
     [Theory]

@@ -4,65 +4,32 @@ using System.Text;
 using Toystore.Core;
 using Toystore.Storage;
 
-namespace Toystore.Cli.Transfer;
+namespace Toystore.Cli.Moving.Directories;
 
 /// <summary>
 /// Writes values and collections to files below a directory, and never outside it: names that would lead out are escaped, and links on the
-/// way are refused. A file appears under its name completely or not at all. At the end all files are synced to the disk.
+/// way are refused. A file appears under its name completely or not at all. All files are synced together at the end, which is why they are
+/// no <see cref="NewFile"/>s.
 /// </summary>
-internal sealed class Exporter(IToystore store, TransferOptions options, Random random, TimeProvider time, Tally tally)
+internal sealed class Exporter(IToystore store, MoveOptions options, ReadOptions reads, DirectoryReport report)
 {
-    private const int PageKeys = 1000;
-
-    private readonly Retries _retries = new(new Backoff(options.RetryFor, random), time, tally);
+    private readonly Retries _retries = new(options.RetryFor, report.Tally);
     private readonly ConcurrentDictionary<string, bool> _written = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, bool> _safe = new(StringComparer.Ordinal);
     private int _names;
 
-    /// <summary>The options of the reads, such as the policy for keys with several values.</summary>
-    public ReadOptions Reads { get; init; } = new();
-
-    /// <summary>
-    /// Exports all keys with the prefix. Values that cannot be exported are recorded in the tally. Returns null, or the outcome with which
-    /// the listing failed.
-    /// </summary>
-    public async Task<ListOutcome?> RunAsync(CancellationToken cancellationToken)
+    /// <summary>Exports all keys with the prefix. Values that cannot be exported are recorded in the report.</summary>
+    /// <exception cref="MoveStoppedException">The keys cannot be listed.</exception>
+    public async Task RunAsync(CancellationToken cancellationToken)
     {
         Directory.CreateDirectory(options.Directory);
         var prefix = Encoding.UTF8.GetBytes(options.Prefix);
-        Key? after = null;
-        do
+        await foreach (var keys in _retries.ListAsync(store, prefix, cancellationToken))
         {
-            var listing = new ListOptions
-            {
-                Prefix = prefix,
-                After = after,
-                Limit = PageKeys,
-            };
-            var outcome = await _retries.ListAsync(store, listing, cancellationToken);
-            if (outcome is not ListOutcome.Page page)
-            {
-                return outcome;
-            }
-
-            var waiting = new ConcurrentQueue<Key>(page.Keys);
-            await Task.WhenAll(
-                Enumerable
-                    .Range(0, options.Parallel)
-                    .Select(async _ =>
-                    {
-                        while (waiting.TryDequeue(out var key))
-                        {
-                            cancellationToken.ThrowIfCancellationRequested();
-                            await ExportAsync(key, prefix.Length, cancellationToken);
-                        }
-                    })
-            );
-            after = page.Next;
-        } while (after is not null);
+            await options.ForEachAsync(keys, key => ExportAsync(key, prefix.Length, cancellationToken), cancellationToken);
+        }
 
         DurableFile.SyncAll(options.Directory);
-        return null;
     }
 
     private async Task ExportAsync(Key key, int skip, CancellationToken cancellationToken)
@@ -71,11 +38,11 @@ internal sealed class Exporter(IToystore store, TransferOptions options, Random 
         var path = FileNames.PathOf(key, skip, out var escaped, out var reason);
         if (path is null)
         {
-            tally.Failed(shown, reason);
+            report.Failed(shown, reason);
             return;
         }
 
-        var outcome = await _retries.GetAsync(store, key, Reads, cancellationToken);
+        var outcome = await _retries.GetAsync(store, key, reads, cancellationToken);
         switch (outcome)
         {
             case ReadOutcome.Found { Values: [var value] }:
@@ -98,7 +65,7 @@ internal sealed class Exporter(IToystore store, TransferOptions options, Random 
                 );
                 break;
             case ReadOutcome.Found { Values.Count: var count }:
-                tally.Failed(
+                report.Failed(
                     shown,
                     $"it has {count} concurrent values: resolve them first (toystore get KEY --all), or export with --policy lww"
                 );
@@ -106,7 +73,7 @@ internal sealed class Exporter(IToystore store, TransferOptions options, Random 
             case ReadOutcome.NotFound:
                 break; // deleted since it was listed
             default:
-                tally.Failed(shown, OutcomeSentences.Of(outcome).Sentence);
+                report.Failed(shown, OutcomeSentences.Of(outcome).Sentence);
                 break;
         }
     }
@@ -118,19 +85,19 @@ internal sealed class Exporter(IToystore store, TransferOptions options, Random 
         ElementReadOutcome.Page? last = null;
         do
         {
-            var outcome = await _retries.GetRawPageAsync(store, key, last?.Next, cancellationToken);
+            var outcome = await _retries.NextPageAsync(store, key, last, cancellationToken);
             switch (outcome)
             {
-                case ElementReadOutcome.Page page when page.Type == (last ?? page).Type:
+                case ElementReadOutcome.Page page:
                     await CollectionFile.WriteAsync(file, ElementJson.Of(last = page), cancellationToken);
                     break;
                 case ElementReadOutcome.NotFound:
                     return false;
-                case ElementReadOutcome.Page or ElementReadOutcome.Invalid { IsWrongType: true }:
-                    tally.Failed(shown, "it was replaced by another type while it was read: export it again");
+                case ElementReadOutcome.Invalid { IsWrongType: true }:
+                    report.Failed(shown, "it was replaced by another type while it was read: export it again");
                     return false;
                 default:
-                    tally.Failed(shown, OutcomeSentences.Of(outcome.AsFailure()).Sentence);
+                    report.Failed(shown, OutcomeSentences.Of(outcome.AsFailure()).Sentence);
                     return false;
             }
         } while (last.Next is not null);
@@ -143,7 +110,7 @@ internal sealed class Exporter(IToystore store, TransferOptions options, Random 
     {
         if (!_written.TryAdd(path, true))
         {
-            tally.Failed(shown, $"another key already uses the file {path}");
+            report.Failed(shown, $"another key already uses the file {path}");
             return;
         }
 
@@ -157,7 +124,7 @@ internal sealed class Exporter(IToystore store, TransferOptions options, Random 
         {
             if (LinkOnTheWay(directory) is { } link)
             {
-                tally.Failed(shown, $"{link} is a link and may lead out of the directory: remove it, or export elsewhere");
+                report.Failed(shown, $"{link} is a link and may lead out of the directory: remove it, or export elsewhere");
                 return;
             }
 
@@ -175,15 +142,15 @@ internal sealed class Exporter(IToystore store, TransferOptions options, Random 
             }
 
             File.Move(temporary, target, overwrite: true);
-            tally.Done(bytes.Value);
+            report.Tally.Done(bytes.Value);
             if (escaped)
             {
-                tally.Renamed(shown, path);
+                report.Renamed(shown, path);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            tally.Failed(shown, e.Message);
+            report.Failed(shown, e.Message);
             Forget(temporary);
         }
         catch (OperationCanceledException)

@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Toystore.Core;
 
-namespace Toystore.Cli.Transfer;
+namespace Toystore.Cli.Moving.Directories;
 
 /// <summary>
 /// The file of an exported collection (docs/operations/cli.md): a header, and then one page of <see cref="ElementJson"/> a line. It is

@@ -1,13 +1,17 @@
+using System.Runtime.CompilerServices;
 using Toystore.Core;
 
-namespace Toystore.Cli.Transfer;
+namespace Toystore.Cli.Moving;
 
 /// <summary>
-/// Repeats a request that has failed for the moment, with the waits of a <see cref="Backoff"/>, and counts that in the tally.
+/// The requests that imports and exports send to the cluster. Repeats those that have failed for the moment, with the waits of a
+/// <see cref="Backoff"/>, and counts that in the tally.
 /// </summary>
-internal sealed class Retries(Backoff backoff, TimeProvider time, Tally tally)
+internal sealed class Retries(TimeSpan retryFor, Tally tally)
 {
     private const string NoQuorum = "Too few owners of the key can be reached, and their copies may be stale.";
+
+    private readonly Backoff _backoff = new(retryFor, Seeds.NewRandom());
 
     /// <summary>True if a write that ended like this may be done when it is sent again.</summary>
     public static bool MayHelp(WriteOutcome outcome) =>
@@ -46,13 +50,32 @@ internal sealed class Retries(Backoff backoff, TimeProvider time, Tally tally)
             cancellationToken
         );
 
-    /// <summary>Reads a page of keys.</summary>
-    public Task<ListOutcome> ListAsync(IToystore store, ListOptions options, CancellationToken cancellationToken) =>
-        RunAsync(
-            () => store.ListAsync(options, cancellationToken),
-            static outcome => outcome is ListOutcome.Unavailable or ListOutcome.Overloaded,
-            cancellationToken
-        );
+    /// <summary>Lists all keys with a prefix, page by page.</summary>
+    /// <exception cref="MoveStoppedException">A page cannot be read.</exception>
+    public async IAsyncEnumerable<IReadOnlyList<Key>> ListAsync(
+        IToystore store,
+        ReadOnlyMemory<byte> prefix,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        Key? after = null;
+        do
+        {
+            var outcome = await RunAsync(
+                () => store.ListAsync(new ListOptions { Prefix = prefix, After = after }, cancellationToken),
+                static outcome => outcome is ListOutcome.Unavailable or ListOutcome.Overloaded,
+                cancellationToken
+            );
+            if (outcome is not ListOutcome.Page page)
+            {
+                var (sentence, exitCode) = OutcomeSentences.Of(outcome);
+                throw new MoveStoppedException($"Not all keys could be listed. {sentence}", exitCode);
+            }
+
+            yield return page.Keys;
+            after = page.Next;
+        } while (after is not null);
+    }
 
     /// <summary>Reads the values of a key. An answer that may be stale counts as none.</summary>
     public Task<ReadOutcome> GetAsync(IToystore store, Key key, ReadOptions options, CancellationToken cancellationToken) =>
@@ -65,35 +88,45 @@ internal sealed class Retries(Backoff backoff, TimeProvider time, Tally tally)
             cancellationToken
         );
 
-    /// <summary>Reads a page of a collection as it is stored. <paramref name="after"/> is null for the first.</summary>
-    public Task<ElementReadOutcome> GetRawPageAsync(IToystore store, Key key, string? after, CancellationToken cancellationToken) =>
-        RunAsync(
+    /// <summary>
+    /// Reads the page of a collection that follows <paramref name="last"/>, as it is stored. If the key has changed its type since, the
+    /// outcome is invalid with <see cref="ElementReadOutcome.Invalid.IsWrongType"/>.
+    /// </summary>
+    public async Task<ElementReadOutcome> NextPageAsync(
+        IToystore store,
+        Key key,
+        ElementReadOutcome.Page? last,
+        CancellationToken cancellationToken
+    )
+    {
+        var options = new ElementReadOptions
+        {
+            After = last?.Next,
+            IsRaw = true,
+            IsNoTouch = true,
+        };
+        var next = await RunAsync(
             async () =>
-                await store.GetElementsAsync(
-                    key,
-                    new ElementReadOptions
-                    {
-                        After = after,
-                        IsRaw = true,
-                        IsNoTouch = true,
-                    },
-                    cancellationToken
-                )
-                    is { MayBeStale: false } outcome
+                await store.GetElementsAsync(key, options, cancellationToken) is { MayBeStale: false } outcome
                     ? outcome
                     : new ElementReadOutcome.Unavailable(NoQuorum),
             static outcome => outcome is ElementReadOutcome.Unavailable or ElementReadOutcome.Overloaded,
             cancellationToken
         );
+        return next is ElementReadOutcome.Page page && last is not null && page.Type != last.Type
+            ? new ElementReadOutcome.Invalid("The key has changed its type.") { IsWrongType = true }
+            : next;
+    }
 
     /// <summary>Returns the first outcome for which no retry may help, or the last one when the time is up.</summary>
-    public async Task<T> RunAsync<T>(Func<ValueTask<T>> request, Func<T, bool> mayHelp, CancellationToken cancellationToken)
+    private async Task<T> RunAsync<T>(Func<ValueTask<T>> request, Func<T, bool> mayHelp, CancellationToken cancellationToken)
     {
+        var time = TimeProvider.System;
         var begun = time.GetTimestamp();
         for (var tries = 1; ; tries++)
         {
             var outcome = await request();
-            if (!mayHelp(outcome) || backoff.Next(tries, time.GetElapsedTime(begun)) is not { } wait)
+            if (!mayHelp(outcome) || _backoff.Next(tries, time.GetElapsedTime(begun)) is not { } wait)
             {
                 return outcome;
             }

@@ -1,24 +1,23 @@
-using System.Collections.Concurrent;
 using Toystore.Core;
 
-namespace Toystore.Cli.Transfer;
+namespace Toystore.Cli.Moving.Directories;
 
 /// <summary>
 /// Writes the files below a directory into the store. A write that failed for the moment, or whose outcome is unknown, is retried under the
 /// same request id, so that it counts as one write however often it arrives. The file of a collection is written page by
 /// page. Its elements have names, so they too can be sent twice.
 /// </summary>
-internal sealed class Importer(IToystore store, TransferOptions options, WriteOptions writes, Random random, TimeProvider time, Tally tally)
+internal sealed class Importer(IToystore store, MoveOptions options, WriteOptions writes, DirectoryReport report)
 {
     /// <summary>The size above which only one value is in memory at a time, however many files are imported in parallel.</summary>
     private const int LargeFileBytes = 16 << 20;
 
-    private readonly Retries _retries = new(new Backoff(options.RetryFor, random), time, tally);
+    private readonly Retries _retries = new(options.RetryFor, report.Tally);
 
     /// <summary>
     /// Returns the files to import, as paths relative to the directory. Links are skipped, because they may lead anywhere, even in circles;
     /// so are pipes, sockets and devices. A file or directory that cannot be read, or whose name is not UTF-8, is recorded as a failure in
-    /// the tally, and the search continues.
+    /// the report, and the search continues.
     /// </summary>
     public List<string> Find()
     {
@@ -45,23 +44,12 @@ internal sealed class Importer(IToystore store, TransferOptions options, WriteOp
         return found;
     }
 
-    /// <summary>Imports all these files. Failures are recorded in the tally.</summary>
+    /// <summary>Imports all these files. Failures are recorded in the report.</summary>
     public async Task RunAsync(IReadOnlyList<string> files, CancellationToken cancellationToken)
     {
-        var waiting = new ConcurrentQueue<string>(files);
         using var large = new SemaphoreSlim(1);
-        await Task.WhenAll(
-            Enumerable
-                .Range(0, options.Parallel)
-                .Select(async _ =>
-                {
-                    while (waiting.TryDequeue(out var file))
-                    {
-                        cancellationToken.ThrowIfCancellationRequested();
-                        await ImportAsync(file, large, cancellationToken);
-                    }
-                })
-        );
+        report.FilesExpected = files.Count;
+        await options.ForEachAsync(files, file => ImportAsync(file, large, cancellationToken), cancellationToken);
     }
 
     private void Sort(FileSystemInfo entry, string path, HashSet<string> garbled, List<string> found, Stack<string> pending)
@@ -73,11 +61,11 @@ internal sealed class Importer(IToystore store, TransferOptions options, WriteOp
         {
             var rename =
                 $"its name is not UTF-8: rename the {(entry is DirectoryInfo ? "directory, since nothing in it was imported" : "file")} (convmv does that for many at once)";
-            tally.Failed(path, isGarbled ? rename : "it was removed during the import, or its path is longer than the system allows");
+            report.Failed(path, isGarbled ? rename : "it was removed during the import, or its path is longer than the system allows");
         }
         else if (entry.Attributes.HasFlag(FileAttributes.ReparsePoint))
         {
-            tally.Skip();
+            report.Tally.Skip();
         }
         else if (entry is DirectoryInfo)
         {
@@ -85,7 +73,7 @@ internal sealed class Importer(IToystore store, TransferOptions options, WriteOp
         }
         else if (((FileInfo)entry).Length == 0 && FileKind.IsSpecial(entry.FullName))
         {
-            tally.Skip(); // reading a pipe would wait for its writer
+            report.Tally.Skip(); // reading a pipe would wait for its writer
         }
         else
         {
@@ -101,7 +89,7 @@ internal sealed class Importer(IToystore store, TransferOptions options, WriteOp
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            tally.Failed(path.Length == 0 ? options.Directory : path, e.Message);
+            report.Failed(path.Length == 0 ? options.Directory : path, e.Message);
         }
     }
 
@@ -118,7 +106,7 @@ internal sealed class Importer(IToystore store, TransferOptions options, WriteOp
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            tally.Failed(file, e.Message);
+            report.Failed(file, e.Message);
         }
     }
 
@@ -126,9 +114,9 @@ internal sealed class Importer(IToystore store, TransferOptions options, WriteOp
     private async Task ImportCollectionAsync(string file, string path, CancellationToken cancellationToken)
     {
         var expiresAt = (await PagesAsync(file, path, cancellationToken).LastAsync(cancellationToken)).Page.ExpiresAt;
-        if (expiresAt <= time.GetUtcNow())
+        if (expiresAt <= TimeProvider.System.GetUtcNow())
         {
-            tally.Skip();
+            report.Tally.Skip();
             return; // writing it would only delete what the key holds
         }
 
@@ -145,14 +133,14 @@ internal sealed class Importer(IToystore store, TransferOptions options, WriteOp
             if (outcome is not ElementWriteOutcome.Done)
             {
                 var rest = isFirst ? "" : " The key holds only a part of the collection: import it again.";
-                tally.Failed(file, ReasonOf(outcome.AsFailure()) + rest);
+                report.Failed(file, ReasonOf(outcome.AsFailure()) + rest);
                 return;
             }
 
             isFirst = false;
         }
 
-        tally.Done(new FileInfo(path).Length);
+        report.Tally.Done(new FileInfo(path).Length);
     }
 
     // Stops the import if every further file would be one more failed login.
@@ -171,14 +159,14 @@ internal sealed class Importer(IToystore store, TransferOptions options, WriteOp
     {
         if (FileNames.KeyOf(options.Prefix, file) is not { } key)
         {
-            tally.Failed(file, $"with the prefix, its path is longer than the {Key.BytesMax} bytes that a key can have");
+            report.Failed(file, $"with the prefix, its path is longer than the {Key.BytesMax} bytes that a key can have");
             return;
         }
 
         var length = new FileInfo(path).Length;
         if (length > ReadLimits.ValueBytesMax)
         {
-            tally.Failed(file, ReadLimits.ValueTooLarge);
+            report.Failed(file, ReadLimits.ValueTooLarge);
             return;
         }
 
@@ -189,11 +177,11 @@ internal sealed class Importer(IToystore store, TransferOptions options, WriteOp
             var outcome = await _retries.PutAsync(store, key, new Value(bytes), writes, cancellationToken);
             if (outcome is WriteOutcome.Done)
             {
-                tally.Done(bytes.Length);
+                report.Tally.Done(bytes.Length);
             }
             else
             {
-                tally.Failed(file, ReasonOf(outcome));
+                report.Failed(file, ReasonOf(outcome));
             }
         }
         finally

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Toystore.Cli.Transfer;
+namespace Toystore.Cli.Moving.Directories;
 
 /// <summary>Tells regular files from pipes, sockets and devices. The runtime's own file attributes do not.</summary>
 internal static class FileKind

@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Unicode;
 using Toystore.Core;
 
-namespace Toystore.Cli.Transfer;
+namespace Toystore.Cli.Moving.Directories;
 
 /// <summary>
 /// Converts keys to paths below a directory, and back. A key's <c>/</c> separates directories. Parts that would lead out of the directory,

@@ -1,6 +1,6 @@
-using Toystore.Cli.Transfer;
+using Toystore.Cli.Moving;
 
-namespace Toystore.Tests.Cli.Transfer;
+namespace Toystore.Tests.Cli.Moving;
 
 public sealed class BackoffTests
 {

@@ -1,4 +1,4 @@
-namespace Toystore.Cli.Transfer;
+namespace Toystore.Cli.Moving;
 
 /// <summary>
 /// The wait before each retry: 50 ms at first, doubled each time up to 2 s, of which a random part between half and all is used. No wait

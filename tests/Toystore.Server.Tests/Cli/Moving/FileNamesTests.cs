@@ -1,9 +1,9 @@
 using System.Text;
 using CsCheck;
-using Toystore.Cli.Transfer;
+using Toystore.Cli.Moving.Directories;
 using Toystore.Core;
 
-namespace Toystore.Tests.Cli.Transfer;
+namespace Toystore.Tests.Cli.Moving;
 
 public sealed class FileNamesTests
 {

@@ -5,9 +5,9 @@ using Toystore.Cli;
 using Toystore.Client;
 using Toystore.Tests.Client;
 
-namespace Toystore.Tests.Cli.Transfer;
+namespace Toystore.Tests.Cli.Moving;
 
-public sealed class TransferTests : IDisposable
+public sealed class DirectoryTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("toystore-test-").FullName;
     private readonly ConcurrentDictionary<string, byte[]> _values = new();
@@ -226,6 +226,21 @@ public sealed class TransferTests : IDisposable
         Assert.Equal(ExitCode.Failed, await terminal.RunAsync(verb, _directory, "--json", "--parallel", "1", "--node", node.HostAndPort));
         using var report = System.Text.Json.JsonDocument.Parse(terminal.Output);
         Assert.Equal(verb == "export" ? "f/g" : "other", report.RootElement.GetProperty("failures")[0].GetProperty("file").GetString());
+    }
+
+    [Fact]
+    public async Task An_export_whose_listing_fails_prints_its_report_and_the_reason()
+    {
+        await using var node = await ScriptedNode.StartWithProblemAsync(503, "unavailable");
+        var terminal = new TestTerminal();
+        var exitCode = await terminal.RunAsync("export", _directory, "--json", "--retry-for", "1ms", "--node", node.HostAndPort);
+        Assert.Equal(ExitCode.Unavailable, exitCode);
+        Assert.StartsWith("Not all keys could be listed.", terminal.Error, StringComparison.Ordinal);
+        using var report = System.Text.Json.JsonDocument.Parse(terminal.Output);
+        Assert.Equal(
+            ["files", "bytes", "retries", "skipped", "seconds", "renames", "failures"],
+            report.RootElement.EnumerateObject().Select(static property => property.Name)
+        );
     }
 
     private string Deep(string name)

@@ -1,4 +1,4 @@
-namespace Toystore.Cli.Transfer;
+namespace Toystore.Cli.Moving;
 
 /// <summary>The bounds on what an import holds in memory. Each is checked before the memory is allocated.</summary>
 internal static class ReadLimits
