@@ -55,7 +55,7 @@ internal sealed class DevSupervisor(Terminal terminal, DevLayout layout, DevClus
 
     private async Task<bool> AllReadyAsync(CancellationToken cancellationToken)
     {
-        using var readiness = new Readiness();
+        using var readiness = new Readiness { Notices = terminal.Error };
         var answers = await Task.WhenAll(
             cluster.Members.Select(member => readiness.WaitAsync(member, _seen[member.Id]!, ReadyPatience, time, cancellationToken))
         );

@@ -5,12 +5,22 @@ namespace Toystore.Cli.Dev;
 /// <summary>Waits until a node takes requests.</summary>
 internal sealed class Readiness : IDisposable
 {
+    private const string UpgradeProblem = "The cluster is at level ";
+
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan UpgradeQuietFor = TimeSpan.FromSeconds(10);
 
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(1) })
     {
         Timeout = TimeSpan.FromSeconds(2),
     };
+
+    private int _upgradeNotices;
+
+    /// <summary>
+    /// The place where a stalled upgrade is reported, once. Its remedy is a command, which works only while the nodes still run.
+    /// </summary>
+    public TextWriter Notices { get; init; } = TextWriter.Null;
 
     /// <summary>
     /// Waits until <c>/health/ready</c> succeeds, and returns null. Otherwise returns the reason: the process has ended, the time is up, or
@@ -40,6 +50,12 @@ internal sealed class Readiness : IDisposable
                 if (response.StatusCode == HttpStatusCode.Gone)
                 {
                     return new Unready(last, IsGone: true);
+                }
+
+                var isStalled = last.StartsWith(UpgradeProblem, StringComparison.Ordinal) && time.GetElapsedTime(begun) >= UpgradeQuietFor;
+                if (isStalled && Interlocked.Increment(ref _upgradeNotices) == 1)
+                {
+                    await Notices.WriteLineAsync($"{member.Id} at {member.Http} is not ready yet. {last}");
                 }
             }
             catch (Exception e)
