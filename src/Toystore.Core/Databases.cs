@@ -11,6 +11,7 @@ namespace Toystore.Core;
 /// The CRC-16 of a whole prefix is 0, and no prefix has a brace. So a name is in the same <see cref="Slot"/> in every database, with or
 /// without a hash tag.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Databases
 {
     /// <summary>The number of databases.</summary>

@@ -6,6 +6,7 @@ namespace Toystore.Core;
 /// <summary>
 /// Checks of what cannot happen, in release builds too: a node that finds itself wrong stops rather than spread the error.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Invariant
 {
     /// <summary>Throws <see cref="InvariantException"/> unless <paramref name="condition"/> holds.</summary>
@@ -26,4 +27,5 @@ public static class Invariant
 /// <summary>
 /// The exception for something that the design rules out: a bug. The message names the claim that failed and its place in the source.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class InvariantException(string message) : Exception(message);

@@ -10,6 +10,7 @@ namespace Toystore.Core;
 /// Converts a <see cref="Key"/> to and from a JSON string, also as the key of a dictionary. A key that is not UTF-8, or that starts with
 /// <c>base64:</c>, is written as that prefix and its bytes in Base64. <c>default</c> is written as null.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KeyJsonConverter : JsonConverter<Key>
 {
     private const string BinaryPrefix = "base64:";

@@ -5,6 +5,7 @@ namespace Toystore.Core.Agreement;
 /// <summary>
 /// The answer of an acceptor, and the state that must be on its disk, synced, before the answer is sent; null if nothing changed.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct AcceptorAnswer(RegisterReply Reply, AcceptorState? Next);
 
 /// <summary>
@@ -14,6 +15,7 @@ public readonly record struct AcceptorAnswer(RegisterReply Reply, AcceptorState?
 /// <param name="self">The id of this node.</param>
 /// <param name="seeds">The seeds with which this node founds a cluster; null if it founds none, because it joins one or because its disk
 /// may not be its first.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Acceptor(NodeId self, SeedList? seeds)
 {
     /// <summary>Returns the answer to a request, and the state to write before sending it.</summary>

@@ -5,6 +5,7 @@ namespace Toystore.Core.Agreement;
 /// back to an older copy of itself, gets a new id: it has forgotten its promises, and must never be taken for the disk that made them. 0
 /// stands for any disk of a node; only a list of seeds may use it.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct DiskId(ulong Value)
 {
     /// <inheritdoc/>
@@ -12,6 +13,7 @@ public readonly record struct DiskId(ulong Value)
 }
 
 /// <summary>An acceptor: a node, and the disk that it had when it was named. With another disk it is another acceptor.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct AcceptorName(NodeId Node, DiskId Disk)
 {
     /// <inheritdoc/>

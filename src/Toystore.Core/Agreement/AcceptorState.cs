@@ -1,6 +1,7 @@
 namespace Toystore.Core.Agreement;
 
 /// <summary>The decree that an acceptor accepted, and the ballot at which it did.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Vote(Ballot Ballot, Decree Decree);
 
 /// <summary>
@@ -8,6 +9,7 @@ public sealed record Vote(Ballot Ballot, Decree Decree);
 /// <see cref="AcceptorStateCodec"/>. The promise and the vote belong to the instance after <see cref="Newest"/>; without one, to the
 /// founding.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AcceptorState
 {
     private AcceptorState() { }

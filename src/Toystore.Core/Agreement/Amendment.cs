@@ -15,6 +15,7 @@ namespace Toystore.Core.Agreement;
 /// before have accepted it, but the new decree may remove them, and they may then be switched off for good.
 /// </para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Amendment
 {
     /// <summary>

@@ -3,6 +3,7 @@ using Toystore.Core.Placement;
 namespace Toystore.Core.Agreement;
 
 /// <summary>A request to an acceptor or a learner (docs/decisions/0010), encoded by <see cref="RegisterCodec"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record RegisterRequest
 {
     private RegisterRequest() { }
@@ -32,6 +33,7 @@ public abstract record RegisterRequest
 
 /// <summary>The answer to a request. <see cref="Name"/> is the sender.</summary>
 /// <param name="Name">The node that answers, with its present disk.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record RegisterReply(AcceptorName Name)
 {
     /// <summary>The promise, with the vote that was given before; null if there was none.</summary>
@@ -66,6 +68,7 @@ public abstract record RegisterReply(AcceptorName Name)
 }
 
 /// <summary>The reason why an acceptor or a learner refuses.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum Refusal : byte
 {
     /// <summary>

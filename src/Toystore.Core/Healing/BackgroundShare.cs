@@ -18,6 +18,7 @@ namespace Toystore.Core.Healing;
 /// and the latency of the disk alone (clients also wait for the processor and the other owners).
 /// </para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BackgroundShare
 {
     /// <summary>The lowest share: background work always goes on, however busy clients are.</summary>

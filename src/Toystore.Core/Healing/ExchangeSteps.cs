@@ -6,6 +6,7 @@ namespace Toystore.Core.Healing;
 /// <summary>
 /// The next step of an exchange, which the node carries out. There is exactly one at a time; each names the method that takes its result.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record ExchangeStep
 {
     private ExchangeStep() { }
@@ -40,6 +41,7 @@ public abstract record ExchangeStep
 /// One leaf of a slot folded to 2^<paramref name="Depth"/> leaves: the records whose key hash is from <see cref="First"/> to
 /// <see cref="Last"/>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct LeafRange(Slot Slot, int Depth, int Leaf)
 {
     /// <summary>The lowest key hash of the leaf.</summary>
@@ -53,6 +55,7 @@ public readonly record struct LeafRange(Slot Slot, int Depth, int Leaf)
 /// A record as an exchange lists it: the hashes of its key and of its versions, the highest dot that it knows, and its approximate size on
 /// the wire in bytes. Records without versions are left out.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ListedRecord(KeyHash Key, VersionsHash Versions, Dot Highest, int Bytes)
 {
     /// <summary>Returns the entry of a record for the list.</summary>
@@ -68,6 +71,7 @@ public readonly record struct ListedRecord(KeyHash Key, VersionsHash Versions, D
 }
 
 /// <summary>The purpose of an exchange.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ExchangeManner : byte
 {
     /// <summary>
@@ -99,9 +103,11 @@ public enum ExchangeManner : byte
 /// <param name="MessageItems">The number of leaves listed, and of records sent, asked for or read, for one message: urgent requests wait
 /// behind them. Default 64.</param>
 /// <param name="ContainerBytes">The bytes of containers sent and received after which the exchange ends. Default 8 MiB.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ExchangeLimits(int SlotsMax = 1024, int MessageBytes = 64 << 10, int MessageItems = 64, long ContainerBytes = 8 << 20);
 
 /// <summary>The result of an exchange for one slot.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SlotVerdict : byte
 {
     /// <summary>Not compared to the end, so it may differ; left to another exchange.</summary>
@@ -128,9 +134,11 @@ public enum SlotVerdict : byte
 /// <param name="BytesSent">The number of bytes sent to the other node.</param>
 /// <param name="KeysReceived">The number of keys received from the other node.</param>
 /// <param name="BytesReceived">The number of bytes received from the other node.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SlotRepair(Slot Slot, bool IsPhantom, int KeysSent, long BytesSent, int KeysReceived, long BytesReceived);
 
 /// <summary>The result of an exchange.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ExchangeResult
 {
     private readonly SlotVerdicts _verdicts;

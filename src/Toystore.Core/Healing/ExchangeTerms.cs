@@ -13,6 +13,7 @@ namespace Toystore.Core.Healing;
 /// acknowledged.</param>
 /// <param name="Floors">The floors of this side.</param>
 /// <param name="Knowing">Those of the slots of which this side has lost nothing.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ExchangeTerms(
     ActorId Process,
     ProcessSet Processes,
@@ -45,4 +46,5 @@ public sealed record ExchangeTerms(
 /// The progress of an owner with all others: each of them holds all that this owner held up to the reading. Valid for the processes of the
 /// tickets that it rests on.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OwnerRow(ProcessSet Processes, SlotSet Slots, SlotReadings Readings);

@@ -11,6 +11,7 @@ namespace Toystore.Core.Healing;
 /// <param name="Clock">The reading of the member's clock.</param>
 /// <param name="Held">The slots of which the member holds undelivered copies.</param>
 /// <param name="Drops">The number of copies that this process has dropped undelivered.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MemberReport(ActorId Process, HybridTime Mark, HybridTime Clock, SlotSet Held, ulong Drops)
 {
     /// <summary>

@@ -6,6 +6,7 @@ namespace Toystore.Core.Healing;
 /// A summary of a record for scans, read from the bytes of its container without creating one: the hash of its versions, and the floor from
 /// which on something of it may be swept.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public ref struct RecordGlance : IContainerVisitor
 {
     private const int EntriesMax = 64;
@@ -88,6 +89,7 @@ public ref struct RecordGlance : IContainerVisitor
 }
 
 /// <summary>The condition under which something of a record may be swept, as far as a glance tells.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum GlanceSweep
 {
     /// <summary>Never, unless the record changes.</summary>

@@ -5,6 +5,7 @@ namespace Toystore.Core.Healing;
 /// <summary>
 /// A request from one member to another, for floors and moves (docs/protocols/anti-entropy.md), encoded by <see cref="RoundsCodec"/>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record RoundsRequest
 {
     private RoundsRequest() { }
@@ -61,6 +62,7 @@ public abstract record RoundsRequest
 }
 
 /// <summary>The answer to a request.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record RoundsAnswer
 {
     private RoundsAnswer() { }
@@ -112,6 +114,7 @@ public abstract record RoundsAnswer
 /// <summary>
 /// The root of a slot's tree, shortened to 32 bits, and the number of its keys that show a value. Owners with the same root count the same.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SlotCount(uint Root, int Keys)
 {
     /// <summary>
@@ -126,9 +129,11 @@ public readonly record struct SlotCount(uint Root, int Keys)
 /// <param name="Tide">A number on the disk that only grows: at every start, and now and then while the member writes. If another member
 /// remembers a higher one, the disk is an older copy of itself.</param>
 /// <param name="IsNew">True if the disk had noted no founding when this process started, and has never taken a write.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct DiskWord(ulong Life, ulong Tide, bool IsNew);
 
 /// <summary>A member's memory of another member's disk.</summary>
 /// <param name="HasMet">True if it has heard of an earlier process of that member which may have had another disk.</param>
 /// <param name="Tide">The highest tide that any earlier process told; 0 if there was none.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct DiskMemory(bool HasMet, ulong Tide);

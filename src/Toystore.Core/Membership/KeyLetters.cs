@@ -14,6 +14,7 @@ namespace Toystore.Core.Membership;
 /// <param name="By">The member that asks.</param>
 /// <param name="To">The member that is asked.</param>
 /// <param name="Question">The random id of this request.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record KeyOrder(KeyStep Step, NodeId By, NodeId To, Guid Question)
 {
     /// <summary>
@@ -83,6 +84,7 @@ public sealed record KeyOrder(KeyStep Step, NodeId By, NodeId To, Guid Question)
 }
 
 /// <summary>The result of a <see cref="KeyOrder"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum KeyEnd : byte
 {
     /// <summary>
@@ -102,6 +104,7 @@ public enum KeyEnd : byte
 /// <param name="End">The result.</param>
 /// <param name="By">The member that answers.</param>
 /// <param name="Question">The id of the request; empty if the request could not be opened.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record KeyAnswer(KeyEnd End, NodeId By, Guid Question)
 {
     /// <summary>The fingerprints of the member's keys, the one in use first.</summary>

@@ -29,6 +29,7 @@ namespace Toystore.Core.Membership;
 /// </para>
 /// <para>Not thread-safe: one thread at a time.</para>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PacketSeal
 {
     private const byte Version = 1;
@@ -216,6 +217,7 @@ public sealed class PacketSeal
 }
 
 /// <summary>The result of opening a packet.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SealVerdict
 {
     /// <summary>Opened: the body can be read.</summary>

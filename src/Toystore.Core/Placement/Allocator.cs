@@ -35,6 +35,7 @@ namespace Toystore.Core.Placement;
 /// need logarithms, which are not the same to the last bit on every platform.
 /// </para>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Allocator
 {
     // A chain of moves costs more than it evens out, so members may stay up to 1 % above their share. With four unequal zones, a run of 120

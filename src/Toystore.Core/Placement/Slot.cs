@@ -37,6 +37,7 @@ public readonly record struct Slot(ushort Index) : IComparable<Slot>
 }
 
 /// <summary>CRC-16/XMODEM: polynomial 0x1021, initial value 0, no reflection, check("123456789") = 0x31C3.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Crc16
 {
     // Four tables: the checksums of each byte, followed by none to three zeros. They take four bytes in one step.

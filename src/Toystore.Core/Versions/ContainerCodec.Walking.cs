@@ -232,6 +232,7 @@ internal readonly record struct PackedRange(int Start, int Length, int Count, ul
 }
 
 /// <summary>Computes <see cref="Container.Digest"/> from the bytes of a container.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public struct DigestOfBytes : IContainerVisitor
 {
     private ulong _digest;
@@ -260,6 +261,7 @@ public struct DigestOfBytes : IContainerVisitor
 /// <param name="Entry">The position of the actor among the context's entries; the number of entries if it has none.</param>
 /// <param name="Kind">The kind of value.</param>
 /// <param name="ExpiresAt">The moment of expiry; null for never.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct WalkedVersion(Dot Dot, int Entry, ValueKind Kind, UnixTime? ExpiresAt)
 {
     /// <summary>The length of the value, whose bytes come last of the version's.</summary>
@@ -279,6 +281,7 @@ public readonly record struct WalkedVersion(Dot Dot, int Entry, ValueKind Kind, 
 }
 
 /// <summary>Finds the last write (<see cref="Container.LastWrite"/>) in the bytes of a container, and computes its digest.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public struct LastWriteOfBytes : IContainerVisitor
 {
     private WalkedVersion _last;
@@ -315,6 +318,7 @@ public struct LastWriteOfBytes : IContainerVisitor
 }
 
 /// <summary>Receives the parts of a container, in the order of its bytes.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IContainerVisitor
 {
     /// <summary>Receives the floor of the context, and the numbers of entries and versions. Called first.</summary>

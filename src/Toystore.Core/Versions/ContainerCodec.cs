@@ -23,6 +23,7 @@ namespace Toystore.Core.Versions;
 /// node and u64 generation follow. Numbers are little-endian; a varint is LEB128 of at most 5 bytes. Reading trusts nothing: a count is
 /// checked against the remaining bytes before anything is allocated for it.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static partial class ContainerCodec
 {
     private const byte WithoutFloor = 1;
