@@ -19,8 +19,8 @@ internal static class UpgradeCommand
         var cancel = new Option<bool>("--cancel")
         {
             Description =
-                "Withdraw a --finish whose outcome is unknown, while all nodes run 0.7.0 or earlier. "
-                + "It does not keep a later release from raising the level.",
+                "Withdraw a --finish whose outcome is unknown. "
+                + "Nodes of this release still raise the level as soon as all members answer.",
         };
         var without = new Option<string[]>("--without")
         {
