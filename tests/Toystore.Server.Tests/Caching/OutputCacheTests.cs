@@ -170,23 +170,20 @@ public sealed class OutputCacheTests
 
     [Fact]
     public void A_node_that_is_cut_off_does_not_serve_an_evicted_entry() =>
-        TestCluster.Run(
-            new ClusterShape { Level = ClusterLevel.Newest, Set = static options => options.StaleReads = true },
-            static async cluster =>
-            {
-                var (alone, majority) = (CacheOf(new EngineStore(cluster, 0)), CacheOf(new EngineStore(cluster, 1)));
-                await alone.SetAsync("page", [1], ["prices"], TimeSpan.MaxValue, Cancel);
-                Assert.NotNull(await majority.GetAsync("page", Cancel));
+        TestCluster.Run(new ClusterShape { Set = static options => options.StaleReads = true }, static async cluster =>
+        {
+            var (alone, majority) = (CacheOf(new EngineStore(cluster, 0)), CacheOf(new EngineStore(cluster, 1)));
+            await alone.SetAsync("page", [1], ["prices"], TimeSpan.MaxValue, Cancel);
+            Assert.NotNull(await majority.GetAsync("page", Cancel));
 
-                cluster.Part(0);
-                await majority.EvictByTagAsync("prices", Cancel);
-                await Assert.ThrowsAsync<ToystoreCacheException>(() => alone.GetAsync("page", Cancel).AsTask());
-                await Assert.ThrowsAsync<ToystoreCacheException>(() => alone.EvictByTagAsync("prices", Cancel).AsTask());
+            cluster.Part(0);
+            await majority.EvictByTagAsync("prices", Cancel);
+            await Assert.ThrowsAsync<ToystoreCacheException>(() => alone.GetAsync("page", Cancel).AsTask());
+            await Assert.ThrowsAsync<ToystoreCacheException>(() => alone.EvictByTagAsync("prices", Cancel).AsTask());
 
-                cluster.Heal();
-                Assert.Null(await alone.GetAsync("page", Cancel));
-            }
-        );
+            cluster.Heal();
+            Assert.Null(await alone.GetAsync("page", Cancel));
+        });
 
     // The responses have no Content-Length, so they end only after the middleware has stored them.
     internal static Task<TestSite> StartSiteAsync(IToystore store, Func<Task<string>> render) =>

@@ -1,5 +1,4 @@
 using System.Threading.RateLimiting;
-using Toystore.Core;
 using Toystore.RateLimiting;
 using Toystore.Tests.Node.Worlds;
 
@@ -8,7 +7,7 @@ namespace Toystore.Tests.RateLimiting;
 public sealed class ToystoreRateLimiterTests
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
-    private static readonly ClusterShape ThreeNodes = new() { Level = ClusterLevel.Newest };
+    private static readonly ClusterShape ThreeNodes = new();
 
     private readonly FakeTimeProvider _time = new();
     private readonly InMemoryToystore _store;

@@ -52,7 +52,7 @@ public sealed class StoredDirectoryTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Levels))]
-    public async Task A_directory_opens_whole_and_goes_on_to_the_newest_level(int level)
+    public async Task A_directory_opens_whole_and_is_raised_to_the_newest_level(int level)
     {
         await using var cluster = await OpenAsync(level);
         var expected = JsonSerializer.Deserialize<List<StoredKey>>(
@@ -101,18 +101,10 @@ public sealed class StoredDirectoryTests : IDisposable
         foreach (var node in cluster.Nodes)
         {
             await RedisServer.UntilAsync("all nodes are well", async () => (await node.StatusAsync(Cancel)).Healthy);
-            Assert.Equal(level, (await node.StatusAsync(Cancel)).Level);
+            Assert.Equal(ClusterLevel.Newest, (await node.StatusAsync(Cancel)).Level);
         }
 
-        await cluster.WriteAsync("of its level", null);
         var byName = new ListOptions { Order = ListOrder.Name, Limit = ListOptions.LimitMax };
-        Assert.Equal(level < ClusterLevel.OfReplacing, await cluster.Nodes[0].ListAsync(byName, Cancel) is ListOutcome.Invalid);
-        if (level < ClusterLevel.Newest)
-        {
-            var raised = await cluster.Nodes[1].ChangeAsync(new ChangeOrder([new("level") { Level = ClusterLevel.Newest }]), Cancel);
-            Assert.True(raised.Done, raised.Summary);
-        }
-
         await cluster.WriteAsync("of the newest level", "gzip");
         await cluster.ShowAllAsync(expected, new ReadOptions { Timeout = TimeSpan.FromSeconds(30) });
         var inStoreOrder = Assert.IsType<ListOutcome.Page>(

@@ -7,7 +7,7 @@ namespace Toystore.Tests.Abstractions;
 /// <summary>The README's shopping cart on five nodes, of which the first two are cut off.</summary>
 public sealed class MergingUpdateTests
 {
-    private static readonly ClusterShape Five = new(Members: 5) { Level = ClusterLevel.Newest };
+    private static readonly ClusterShape Five = new(Members: 5);
 
     private static CancellationToken Cancel => CancellationToken.None; // a cluster of these tests has one thread
 

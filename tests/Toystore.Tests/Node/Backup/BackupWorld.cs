@@ -27,17 +27,11 @@ internal sealed class BackupWorld
     public PatientCluster Patient => new(Node, TimeSpan.FromSeconds(3), Cluster.Time);
 
     public static void Run(Func<BackupWorld, Task> scenario, int members = 1) =>
-        TestCluster.Run(
-            (members == 1 ? new ClusterShape(1, 1, 1, 1) : new ClusterShape(members)) with
-            {
-                Level = ClusterLevel.Newest,
-            },
-            async cluster =>
-            {
-                await cluster.PassAsync(100);
-                await scenario(new BackupWorld(cluster));
-            }
-        );
+        TestCluster.Run((members == 1 ? new ClusterShape(1, 1, 1, 1) : new ClusterShape(members)), async cluster =>
+        {
+            await cluster.PassAsync(100);
+            await scenario(new BackupWorld(cluster));
+        });
 
     /// <summary>Returns the entries of a backup as text, sorted; the elements of a collection are in one line.</summary>
     public static async Task<List<string>> LinesAsync(Archive archive, BackupManifest backup)

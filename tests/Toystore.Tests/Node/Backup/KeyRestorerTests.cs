@@ -15,7 +15,7 @@ public sealed class KeyRestorerTests
     private static readonly Guid Id = new("6f1d2c3b-4a59-4867-9504-132231405f6e");
     private static readonly Key Cart = "cart";
     private static readonly Key Last = "lww:cart";
-    private static readonly ClusterShape Three = new() { Level = ClusterLevel.Newest };
+    private static readonly ClusterShape Three = new();
 
     private static readonly ClusterShape Counting = Three with
     {
@@ -199,7 +199,7 @@ public sealed class KeyRestorerTests
 
     [Fact]
     public void An_only_node_whose_clock_was_set_back_restores_above_its_mark() =>
-        TestCluster.Run(new ClusterShape(1, 1, 1, 1) { Level = ClusterLevel.Newest }, async cluster =>
+        TestCluster.Run(new ClusterShape(1, 1, 1, 1), async cluster =>
         {
             await cluster.PassAsync(120_000);
             cluster.Nodes[0].Clock.Ahead = TimeSpan.FromMinutes(-10);

@@ -13,7 +13,7 @@ namespace Toystore.Tests.Node.Backup;
 public sealed class SurveyTests
 {
     private static readonly Key Cart = "cart";
-    private static readonly ClusterShape Three = new() { Level = ClusterLevel.Newest };
+    private static readonly ClusterShape Three = new();
     private static readonly ClusterShape Five = Three with { Members = 5 };
 
     [Fact]

@@ -13,7 +13,6 @@ public sealed partial class AfterFallbackTests
 {
     private static readonly ClusterShape Five = new(Members: 5)
     {
-        Level = ClusterLevel.Newest,
         Seams = static seams => seams with { CollectionCacheBytes = 1 }, // only the last collection stays
     };
 

@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Node;
 using Toystore.Node.Collections;
 using Toystore.Node.Peers.Messages;
@@ -11,11 +10,7 @@ namespace Toystore.Tests.Node.Collections;
 /// <summary>Collections whose records some disks refuse or delay, so that memory and disks differ.</summary>
 public sealed class FailingDiskTests
 {
-    private static readonly ClusterShape Uncached = new()
-    {
-        Level = ClusterLevel.Newest,
-        Seams = static seams => seams with { CollectionCacheBytes = 0 },
-    };
+    private static readonly ClusterShape Uncached = new() { Seams = static seams => seams with { CollectionCacheBytes = 0 } };
 
     [Fact]
     public void A_sole_owner_whose_reads_fail_now_and_then_answers_with_all_members_or_with_an_error() =>
@@ -102,14 +97,16 @@ public sealed class FailingDiskTests
         );
 
     [Fact]
-    public void A_write_of_several_elements_is_not_stored_in_part_by_disks_that_have_space_for_one() =>
-        RunAt(ClusterLevel.OfBallots, async (cluster, owners) =>
+    public void A_fallback_of_several_elements_is_not_stored_in_part_by_disks_that_have_space_for_one() =>
+        Unpacked.Run(new ClusterShape(Members: 5, N: 5), async cluster =>
         {
+            var owners = cluster.OwnersOf("{t}");
             await cluster.AskAsync(owners[0], "sadd {t} a");
-            await cluster.PassAsync(10);
+            await cluster.PassAsync(1000);
+            cluster.Part(owners[0], owners[1]);
             cluster.Nodes.ForEach(static node => node.Store.Rule = RefuseAdded);
             Assert.Equal("OOM", await cluster.AskAsync(owners[0], "sadd {t} b c"));
-            Assert.Equal((2, 2, 2), (await cluster.RecordsAsync(0), await cluster.RecordsAsync(1), await cluster.RecordsAsync(2)));
+            Assert.Equal((2, 2), (await cluster.RecordsAsync(owners[0]), await cluster.RecordsAsync(owners[1])));
         });
 
     [Fact]

@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Node.Routing;
 using Toystore.Tests.Node.Worlds;
 
@@ -7,7 +6,7 @@ namespace Toystore.Tests.Node.Collections;
 /// <summary>Five nodes, N = 3: without a majority, a reply counts only the keys and elements that were found.</summary>
 public sealed class FallbackCountTests
 {
-    private static readonly ClusterShape Five = new(Members: 5) { Level = ClusterLevel.Newest };
+    private static readonly ClusterShape Five = new(Members: 5);
 
     private static readonly string[] CountingRequests =
     [

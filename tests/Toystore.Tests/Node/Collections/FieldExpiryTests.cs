@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
 using static Toystore.Tests.Node.Collections.ThreeOwners;
@@ -59,7 +58,7 @@ public sealed class FieldExpiryTests
 
     [Fact]
     public void A_field_from_the_other_side_of_a_partition_keeps_the_hash() =>
-        TestCluster.Run(new ClusterShape(Members: 5) { Level = ClusterLevel.Newest }, async cluster =>
+        TestCluster.Run(new ClusterShape(Members: 5), async cluster =>
         {
             var owners = cluster.OwnersOf("{t}");
             await cluster.AskAsync(owners[0], "hset {t} a 1");
@@ -107,14 +106,4 @@ public sealed class FieldExpiryTests
                 Assert.Equal([null, later], page.Elements.Select(static field => field.ExpiresAt).Order());
             }
         );
-
-    [Fact]
-    public void No_field_expires_before_the_cluster_is_raised() => RunAt(ClusterLevel.OfRedis8 - 1, async (cluster, owners) =>
-        {
-            await cluster.AskAsync(owners[0], "hset {t} a 1");
-            Assert.Equal("ERR", await cluster.AskAsync(owners[0], "hexpire {t} 5 fields 1 a"));
-            await cluster.AskAsync(owners[0], "eval return(redis.call('hexpire',KEYS[1],5,'fields',1,'a')) 1 {t}");
-            await cluster.PassAsync(6000);
-            Assert.Equal("[a]", await cluster.AskAsync(owners[0], "hkeys {t}"));
-        });
 }

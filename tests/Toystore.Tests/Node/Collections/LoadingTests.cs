@@ -95,27 +95,27 @@ public sealed class LoadingTests
     [InlineData(false)]
     [InlineData(true)]
     public void A_rounds_own_write_is_read_again_only_if_a_load_began_before_the_disk_showed_it(bool isLoaded) =>
-        RunAt(ClusterLevel.OfBallots, async (cluster, owners) =>
-        {
-            await cluster.AskAsync(0, "sadd {t} a b");
-            await cluster.PassAsync(10);
-            cluster.Nodes[owners[0]].Store.HoldWrites();
-            Assert.Equal("1", await cluster.AskAsync(owners[0], "sadd {t} c"));
-            Assert.Equal("1", await cluster.AskAsync(owners[0], "srem {t} b"));
-            if (isLoaded)
+        Unpacked.Run(
+            async (cluster, owners) =>
             {
-                cluster.Nodes[owners[0]].Store.ReleaseWrites(count: 1);
-                cluster.Part(owners[0]); // alone it finds the head between the two writes, and begins a load
-                Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(owners[0], "scard {t}"));
-                cluster.Heal();
-            }
+                await cluster.AskAsync(0, "sadd {t} a b c");
+                await cluster.PassAsync(1000);
+                cluster.Nodes[owners[0]].Store.HoldWrites();
+                Assert.Equal("1", await cluster.AskAsync(owners[0], "srem {t} b"));
+                if (isLoaded)
+                {
+                    cluster.Part(owners[0]); // alone it finds the head from before the write, and begins a load
+                    Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(owners[0], "scard {t}"));
+                    cluster.Heal();
+                }
 
-            cluster.Fabric.Sent.Clear();
-            cluster.Nodes[owners[0]].Store.ReleaseWrites();
-            await cluster.PassAsync(2000);
-            Assert.Equal("[a c]", await cluster.AskAsync(owners[0], "smembers {t}"));
-            Assert.Equal(isLoaded, cluster.Fabric.Sent.Any(static sent => sent.Request.Digests().Contains(Added.Key)));
-        });
+                cluster.Fabric.Sent.Clear();
+                cluster.Nodes[owners[0]].Store.ReleaseWrites();
+                await cluster.PassAsync(2000);
+                Assert.Equal("[a c]", await cluster.AskAsync(owners[0], "smembers {t}"));
+                Assert.Equal(isLoaded, cluster.Fabric.Sent.Any(static sent => sent.Request.Digests().Contains(Added.Key)));
+            }
+        );
 
     // Each link takes one call for elements in 5 ms, as if other loads had filled it.
     [Fact]

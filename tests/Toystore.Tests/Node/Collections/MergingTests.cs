@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Node;
 using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
@@ -12,7 +11,7 @@ namespace Toystore.Tests.Node.Collections;
 /// </summary>
 public sealed class MergingTests
 {
-    private static readonly ClusterShape Five = new(Members: 5) { Level = ClusterLevel.Newest };
+    private static readonly ClusterShape Five = new(Members: 5);
 
     [Theory]
     [InlineData("sadd {t} a b", "sadd {t} c", "sadd {t} d", "smembers {t}", "[a b c d]")]

@@ -11,36 +11,51 @@ public sealed class OpeningTests
     private const int Count = 20;
 
     [Fact]
-    public void Rounds_that_begin_together_ask_one_other_owner_in_one_message() => RunAt(ClusterLevel.OfBallots, async (cluster, keys) =>
-        {
-            Assert.Equal(Enumerable.Repeat("1", Count), await CountsAsync(cluster, keys));
-            var asked = Assert.Single(cluster.Fabric.Sent, sent => sent.Request.Digests().Any()).Request;
-            Assert.Equal(keys, asked.Digests());
-        });
+    public void Rounds_that_begin_together_ask_each_other_owner_in_one_message() =>
+        Run(
+            async (cluster, keys) =>
+            {
+                Assert.Equal(Enumerable.Repeat("1", Count), await CountsAsync(cluster, keys));
+                var asked = cluster.Fabric.Sent.FindAll(static sent => sent.Request.Digests().Any());
+                Assert.Equal(
+                    [cluster.Nodes[1].Id, cluster.Nodes[2].Id],
+                    asked.Select(static sent => sent.To).OrderBy(static id => id.Value)
+                );
+                Assert.All(asked, sent => Assert.Equal(keys.Order(), sent.Request.Digests().Order()));
+            }
+        );
 
     [Fact]
     public void A_key_that_the_other_owners_have_changed_is_read_again_and_no_other_one() =>
-        RunAt(ClusterLevel.OfBallots, async (cluster, keys) =>
-        {
-            cluster.Link(1, 0).Rule = cluster.Link(2, 0).Rule = static _ => Passage.Refuse; // no hints either
-            Assert.Equal("1", await cluster.AskAsync(1, $"sadd {keys[3]} b"));
-            cluster.Fabric.Sent.Clear();
-            Assert.Equal(keys.Select(key => key == keys[3] ? "2" : "1"), await CountsAsync(cluster, keys));
-            var asked = cluster.Fabric.Sent.SelectMany(sent => sent.Request.Digests());
-            Assert.Equal([keys[3]], keys.Where(key => asked.Count(each => each == key) > 1));
-        });
+        Run(
+            async (cluster, keys) =>
+            {
+                cluster.Link(1, 0).Rule = cluster.Link(2, 0).Rule = static _ => Passage.Refuse; // no hints either
+                Assert.Equal("1", await cluster.AskAsync(1, $"sadd {keys[3]} b"));
+                cluster.Fabric.Sent.Clear();
+                Assert.Equal(keys.Select(key => key == keys[3] ? "2" : "1"), await CountsAsync(cluster, keys));
+                var asked = cluster.Fabric.Sent.SelectMany(static sent => sent.Request.Digests());
+                Assert.All(keys.Except([keys[3]]), key => Assert.Equal(2, asked.Count(each => each == key))); // once at each other owner
+            }
+        );
 
+    // Where three owners have to hold a key, a proposal cannot replace the read.
     [Theory]
     [InlineData(Passage.LoseRequest)]
     [InlineData(Passage.Overload)]
     [InlineData(Passage.BreakAfter)]
     public void Keys_are_read_one_by_one_if_their_message_gets_no_answer(Passage passage) =>
-        RunAt(ClusterLevel.OfBallots, async (cluster, keys) =>
+        Run(new ClusterShape(Members: 5, N: 5, R: 3, W: 3), async (cluster, keys) =>
         {
-            cluster.Link(0, 1).Rule = cluster.Link(0, 2).Rule = request => request is PeerRequest.Many ? passage : Passage.Deliver;
+            for (var owner = 1; owner < 5; owner++)
+            {
+                cluster.Link(0, owner).Rule = request => request is PeerRequest.Many ? passage : Passage.Deliver;
+            }
+
             var began = cluster.Time.GetTimestamp();
-            Assert.Equal(Enumerable.Repeat("1", Count), await CountsAsync(cluster, keys));
-            Assert.Equal(Count, cluster.Fabric.Sent.Count(sent => sent.Request is PeerRequest.ReadDigest));
+            Assert.Equal(Enumerable.Repeat("1", Count), await Task.WhenAll(keys.Select(key => cluster.AskAsync(0, $"sadd {key} b"))));
+            var alone = cluster.Fabric.Sent.Select(static sent => sent.Request).OfType<PeerRequest.HoldKey>();
+            Assert.Equal(keys.Order(), alone.Select(static hold => hold.Key).Distinct().Order());
             Assert.InRange(cluster.Time.GetElapsedTime(began).TotalMilliseconds, 0, 100);
         });
 
@@ -64,7 +79,7 @@ public sealed class OpeningTests
 
     [Fact]
     public void Two_owners_do_not_decide_where_three_are_a_quorum() =>
-        TestCluster.Run(new ClusterShape(Members: 5, N: 5, R: 3, W: 3) { Level = ClusterLevel.Newest }, async cluster =>
+        TestCluster.Run(new ClusterShape(Members: 5, N: 5, R: 3, W: 3), async cluster =>
         {
             var owners = cluster.OwnersOf("s");
             await cluster.AskAsync(owners[0], "sadd s a");
@@ -76,7 +91,7 @@ public sealed class OpeningTests
 
     [Fact]
     public void A_round_that_reads_a_key_in_a_moving_slot_writes_it_back_before_it_answers() =>
-        TestCluster.Run(new ClusterShape(Members: 5) { Level = ClusterLevel.Newest }, async cluster =>
+        TestCluster.Run(new ClusterShape(Members: 5), async cluster =>
         {
             var key = cluster.KeyWhere(static owners => owners is [< 3, >= 3, >= 3]);
             var stays = cluster.OwnersOf(key)[0];
@@ -88,10 +103,11 @@ public sealed class OpeningTests
             Assert.Contains(cluster.Fabric.Sent, sent => sent.Request is PeerRequest.Store store && store.Key == key);
         });
 
-    // The node may have dropped its copy since then, and the other owner may not have heard of the change.
+    // The node may have dropped its copy since then, and the other owner may not have heard of the change. With R = 3 each key
+    // is read when the script asks for it, and not checked by the proposal.
     [Fact]
     public void A_round_reads_no_further_key_once_its_slot_has_changed() =>
-        TestCluster.Run(new ClusterShape(Members: 4) { Level = ClusterLevel.OfAccess }, async cluster =>
+        TestCluster.Run(new ClusterShape(Members: 4, R: 3), async cluster =>
         {
             var key = cluster.KeyWhere(static owners => owners[0] == 0 && owners.Contains(3));
             var (unnamed, leaving) = ((Key)$"{{{key}}}unnamed", cluster.Leaving(3));
@@ -102,7 +118,7 @@ public sealed class OpeningTests
                 cluster.Link(0, 3).Rule =
                     request =>
                     {
-                        if (request.Digests().Contains(key) && cluster.Nodes[0].Engine.Snapshot.Epoch != leaving.Epoch)
+                        if (Reads(request, key) && cluster.Nodes[0].Engine.Snapshot.Epoch != leaving.Epoch)
                         {
                             cluster.Follow(leaving, [0]);
                         }
@@ -111,7 +127,7 @@ public sealed class OpeningTests
                     };
             var script = Words.Of("eval", $"return redis.call('exists', '{unnamed}')", 1, key);
             Assert.Equal(Reply.Of(0), await cluster.Nodes[0].Engine.Commands.RunAsync(script));
-            var asked = cluster.Fabric.Sent.Where(sent => sent.Request.Digests().Contains(unnamed));
+            var asked = cluster.Fabric.Sent.Where(sent => Reads(sent.Request, unnamed));
             Assert.Equal([leaving.Epoch], asked.Select(static sent => sent.Epoch).Distinct());
         });
 
@@ -130,14 +146,17 @@ public sealed class OpeningTests
             }
         );
 
+    private static bool Reads(PeerRequest request, Key key) =>
+        request.Digests().Contains(key)
+        || ((request as PeerRequest.Many)?.Each ?? [request]).Any(each => each is PeerRequest.HoldKey hold && hold.Key == key);
+
     private static Task<string[]> CountsAsync(TestCluster cluster, Key[] keys) =>
         Task.WhenAll(Array.ConvertAll(keys, key => cluster.AskAsync(0, $"scard {key}")));
 
     // The keys hold sets of one member, and node 0 is their leader.
-    private static void Run(Func<TestCluster, Key[], Task> scenario) => RunAt(ClusterLevel.Newest, scenario);
+    private static void Run(Func<TestCluster, Key[], Task> scenario) => Run(new ClusterShape(), scenario);
 
-    private static void RunAt(int level, Func<TestCluster, Key[], Task> scenario) =>
-        TestCluster.Run(new ClusterShape { Level = level }, async cluster =>
+    private static void Run(ClusterShape shape, Func<TestCluster, Key[], Task> scenario) => TestCluster.Run(shape, async cluster =>
         {
             var keys = Enumerable
                 .Range(0, Count)

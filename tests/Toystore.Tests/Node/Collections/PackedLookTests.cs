@@ -1,4 +1,4 @@
-using Toystore.Core;
+using Toystore.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Collections;
@@ -22,15 +22,12 @@ public sealed class PackedLookTests
     [InlineData("zadd k 3 a 1 b 2 c")]
     [InlineData("lpush k a b c")]
     public void A_packed_collection_has_the_size_the_encoding_and_the_pages_of_one_with_records(string write) =>
-        Assert.Equal(
-            LookAfter(write, ClusterLevel.OfPackedCollections - 1, records: 4),
-            LookAfter(write, ClusterLevel.OfPackedCollections, records: 1)
-        );
+        Assert.Equal(LookAfter(write, PackingLimits.None, records: 4), LookAfter(write, PackingLimits.Default, records: 1));
 
-    private static List<string> LookAfter(string write, int level, int records)
+    private static List<string> LookAfter(string write, PackingLimits limits, int records)
     {
         var answers = new List<string>();
-        TestCluster.Run(new ClusterShape { Level = level }, async cluster =>
+        Unpacked.Run(new ClusterShape(), limits, async cluster =>
         {
             await cluster.AskAsync(0, write);
             await cluster.PassAsync(100);

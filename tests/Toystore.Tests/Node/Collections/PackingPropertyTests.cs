@@ -1,5 +1,4 @@
 using CsCheck;
-using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Collections;
 using Toystore.Tests.Node.Worlds;
@@ -16,7 +15,7 @@ public sealed class PackingPropertyTests
     private const string PlainDelete = "plain delete";
     private const string Wait = "wait"; // until a short expiry has passed
 
-    private static readonly ClusterShape Five = new(Members: 5) { Level = ClusterLevel.Newest };
+    private static readonly ClusterShape Five = new(Members: 5);
 
     // NAME and NUMBER are drawn for each step.
     private static readonly Kind[] Kinds =

@@ -10,9 +10,9 @@ namespace Toystore.Tests.Node.Collections;
 /// <summary>Small collections in the record of their key. The rules are those of docs/protocols/packed.md.</summary>
 public sealed class PackingTests
 {
-    private static readonly ClusterShape One = new(Members: 1, N: 1, R: 1, W: 1) { Level = ClusterLevel.Newest };
-    private static readonly ClusterShape Three = new() { Level = ClusterLevel.Newest };
-    private static readonly ClusterShape Five = new(Members: 5) { Level = ClusterLevel.Newest };
+    private static readonly ClusterShape One = new(Members: 1, N: 1, R: 1, W: 1);
+    private static readonly ClusterShape Three = new();
+    private static readonly ClusterShape Five = new(Members: 5);
     private static readonly StoreKey Place = StoreKey.Data("{t}");
     private static readonly string Large = new('x', 2048);
 
@@ -85,16 +85,6 @@ public sealed class PackingTests
             return batches;
         }
     }
-
-    [Fact]
-    public void Nothing_is_packed_below_level_7() => TestCluster.Run(Three with { Level = ClusterLevel.OfBallots }, async cluster =>
-        {
-            await AskAllAsync(cluster, 0, "hset {t} a 1; hset {t} b 2");
-            await AssertRecordsAsync(cluster, 3);
-            var record = await HeadRecordAsync(cluster, 0);
-            Assert.Equal(ClusterLevel.OfCollections, record.Level);
-            Assert.True(record.Siblings is [{ ContentType: null, Value.Span: [1, 2, 1, ..] and { Length: 22 } }]);
-        });
 
     [Fact]
     public void A_collection_with_records_keeps_them_until_it_is_created_again()

@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using Toystore.Core;
 using Toystore.Tests.Node.Operators;
 using Toystore.Tests.Node.Worlds;
 
@@ -83,12 +82,7 @@ public sealed class ReloadTests
 
     private static void Run(Func<TestCluster, Task> scenario, Meter? meter = null) =>
         TestCluster.Run(
-            new ClusterShape(1, 1, 1, 1)
-            {
-                Level = ClusterLevel.Newest,
-                Meter = meter,
-                Seams = static seams => seams with { CollectionCacheBytes = 7_600_000 },
-            },
+            new ClusterShape(1, 1, 1, 1) { Meter = meter, Seams = static seams => seams with { CollectionCacheBytes = 7_600_000 } },
             async cluster =>
             {
                 var items = string.Join(' ', Enumerable.Repeat(new string('x', 250), Items));

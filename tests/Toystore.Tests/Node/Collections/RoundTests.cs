@@ -1,6 +1,7 @@
 using Toystore.Core;
 using Toystore.Core.Versions;
 using Toystore.Node;
+using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
 using static Toystore.Tests.Node.Collections.ThreeOwners;
@@ -12,18 +13,22 @@ public sealed class RoundTests
 {
     [Fact]
     public void An_add_writes_its_element_and_the_head_whatever_the_size_of_the_set() =>
-        RunAt(ClusterLevel.OfBallots, async (cluster, owners) =>
-        {
-            Assert.Equal("3000", await cluster.AskAsync(0, $"sadd {{t}} {Members(3000)}"));
-            await cluster.PassAsync(10);
-            cluster.Fabric.Sent.Clear();
-            Assert.Equal("1", await cluster.AskAsync(owners[0], "sadd {t} new"));
-            Assert.Equal(
-                [2, 2],
-                cluster.Fabric.Sent.Select(sent => sent.Request).OfType<PeerRequest.StoreTogether>().Select(store => store.Each.Length)
-            );
-            Assert.DoesNotContain(cluster.Fabric.Sent, sent => sent.Request is PeerRequest.ScanElements or PeerRequest.Store);
-        });
+        Run(
+            async (cluster, owners) =>
+            {
+                Assert.Equal("3000", await cluster.AskAsync(0, $"sadd {{t}} {Members(3000)}"));
+                await cluster.PassAsync(10);
+                cluster.Fabric.Sent.Clear();
+                Assert.Equal("1", await cluster.AskAsync(owners[0], "sadd {t} new"));
+                var proposed = cluster
+                    .Fabric.Sent.Select(static sent => sent.Request)
+                    .OfType<PeerRequest.Votes>()
+                    .Where(static votes => votes.Kind == VoteKind.Propose)
+                    .Select(static votes => Assert.Single(votes.Each).Vote.Open!.Records);
+                Assert.Equal([2, 2], proposed.Select(static records => records.Count(static record => !Receipt.IsKey(record.Key))));
+                Assert.DoesNotContain(cluster.Fabric.Sent, sent => sent.Request is PeerRequest.ScanElements or PeerRequest.Store);
+            }
+        );
 
     [Fact]
     public void Commands_that_come_while_a_round_runs_are_one_batch_in_their_order() =>
@@ -64,21 +69,21 @@ public sealed class RoundTests
             }
         );
 
-    [Theory]
-    [InlineData(ClusterLevel.OfBallots)]
-    [InlineData(ClusterLevel.OfOneOrder)] // the round runs again instead
-    public void An_element_of_a_new_collection_can_be_removed_after_its_dot_was_minted_again(int level) =>
-        Unpacked.RunAt(level, async (cluster, owners) =>
-        {
-            var ahead = HybridTime.At(UnixTime.From(cluster.Time.GetUtcNow()) + TimeSpan.FromMinutes(1));
-            await cluster.Nodes[owners[1]].Engine.Marks.RaiseAsync(ahead);
-            await cluster.Nodes[owners[2]].Engine.Marks.RaiseAsync(ahead);
-            Assert.Equal("2", await cluster.AskAsync(owners[0], "sadd {t} a b"));
-            Assert.Equal(level == ClusterLevel.OfBallots, cluster.Fabric.Sent.Exists(sent => sent.Request is PeerRequest.Store));
-            Assert.Equal("1", await cluster.AskAsync(owners[0], "srem {t} b"));
-            Assert.True(RecordFormat.TryDecode(Added, await RecordAsync(cluster, owners[0]), out var removed, out _));
-            Assert.False(removed.Has(ValueKind.Element));
-        });
+    [Fact]
+    public void An_element_of_a_new_collection_can_be_removed_after_its_dot_was_minted_again() =>
+        Unpacked.Run(
+            async (cluster, owners) =>
+            {
+                var ahead = HybridTime.At(UnixTime.From(cluster.Time.GetUtcNow()) + TimeSpan.FromMinutes(1));
+                await cluster.Nodes[owners[1]].Engine.Marks.RaiseAsync(ahead);
+                await cluster.Nodes[owners[2]].Engine.Marks.RaiseAsync(ahead);
+                Assert.Equal("2", await cluster.AskAsync(owners[0], "sadd {t} a b"));
+                Assert.DoesNotContain(cluster.Fabric.Sent, static sent => sent.Request is PeerRequest.Store); // the round runs again
+                Assert.Equal("1", await cluster.AskAsync(owners[0], "srem {t} b"));
+                Assert.True(RecordFormat.TryDecode(Added, await RecordAsync(cluster, owners[0]), out var removed, out _));
+                Assert.False(removed.Has(ValueKind.Element));
+            }
+        );
 
     [Theory]
     [InlineData(3, "{t}0")]

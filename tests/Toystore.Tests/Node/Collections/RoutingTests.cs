@@ -1,5 +1,4 @@
 using Toystore.Commands;
-using Toystore.Core;
 using Toystore.Node.Collections;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers;
@@ -53,20 +52,8 @@ public sealed class RoutingTests
         );
 
     [Fact]
-    public void Without_ballots_a_wait_for_an_empty_list_ends_with_an_error_if_its_leader_stays_silent_and_is_never_declared_dead() =>
-        RunAt(ClusterLevel.OfAccess, async (cluster, owners) =>
-        {
-            var waiting = WaitBehindSilenceAsync(cluster, owners);
-            await cluster.PassAsync(26_500);
-            Assert.False(waiting.IsCompleted);
-            await cluster.PassAsync(15_000);
-            Assert.True(waiting.IsCompleted);
-            Assert.StartsWith("UNKNOWN ", Assert.IsType<Reply.Error>(await waiting).Text, StringComparison.Ordinal);
-        });
-
-    [Fact]
     public void Nothing_is_popped_for_a_reply_that_does_not_pass_between_nodes() =>
-        TestCluster.Run(new ClusterShape(Members: 2, N: 1, R: 1, W: 1) { Level = ClusterLevel.Newest }, async cluster =>
+        TestCluster.Run(new ClusterShape(Members: 2, N: 1, R: 1, W: 1), async cluster =>
         {
             var other = cluster.Nodes[1 - cluster.OwnersOf("{t}")[0]].Engine.Commands;
             var item = new byte[15 << 20];
@@ -149,15 +136,6 @@ public sealed class RoutingTests
                 Assert.Equal("[a]", await cluster.AskAsync(0, "smembers {t}"));
             }
         );
-
-    [Fact]
-    public void A_cluster_whose_upgrade_is_not_finished_says_so() =>
-        TestCluster.Run(new ClusterShape { Level = ClusterLevel.OfReplacing }, async cluster =>
-        {
-            var refused = Assert.IsType<Reply.Error>(await cluster.Nodes[0].Engine.Commands.RunAsync(Asking.WordsOf("sadd s a")));
-            Assert.Contains("toystore cluster upgrade --finish", refused.Text, StringComparison.Ordinal);
-            Assert.Equal(0, await cluster.RecordsAsync(0));
-        });
 
     // Waits for an item at the second owner. The first one falls silent after 1.5 s.
     private static async Task<Reply> WaitBehindSilenceAsync(TestCluster cluster, int[] owners)

@@ -11,7 +11,7 @@ namespace Toystore.Tests.Node.Collections;
 /// <summary>Five nodes, N = 3: what becomes of expiries, and of the writes of stand-ins, when two sides of a partition meet.</summary>
 public sealed class SidesTests
 {
-    private static readonly ClusterShape Five = new(Members: 5) { Level = ClusterLevel.Newest };
+    private static readonly ClusterShape Five = new(Members: 5);
 
     [Fact]
     public void A_side_that_missed_a_longer_expiry_removes_nothing() => Unpacked.RunAlsoPacked(Five, async cluster =>

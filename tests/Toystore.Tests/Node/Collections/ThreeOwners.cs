@@ -1,5 +1,4 @@
 using Toystore.Commands;
-using Toystore.Core;
 using Toystore.Node.Collections;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
@@ -13,11 +12,8 @@ internal static class ThreeOwners
     public static readonly StoreKey Added = StoreKey.Data(new ElementRecords("{t}").KeyOf(Element.Of("b"u8, default)));
 
     /// <summary>Runs a scenario, which is given the owners of that slot in their order.</summary>
-    public static void Run(Func<TestCluster, int[], Task> scenario) => RunAt(ClusterLevel.Newest, scenario);
-
-    /// <summary>Runs a scenario in a cluster of a given level.</summary>
-    public static void RunAt(int level, Func<TestCluster, int[], Task> scenario) =>
-        TestCluster.Run(new ClusterShape { Level = level }, cluster => scenario(cluster, cluster.OwnersOf("{t}")));
+    public static void Run(Func<TestCluster, int[], Task> scenario) =>
+        TestCluster.Run(cluster => scenario(cluster, cluster.OwnersOf("{t}")));
 
     /// <summary>Returns the numbers below <paramref name="count"/>, as words of a request.</summary>
     public static string Members(int count) => string.Join(' ', Enumerable.Range(0, count));

@@ -39,7 +39,7 @@ public sealed class TidyingTests
     [InlineData("rpush KEY a b", 3)]
     [InlineData("set KEY x", 1)]
     public void A_cache_with_ever_new_keys_stops_growing_in_memory_and_on_disk(string write, int recordsOfEntry) =>
-        Unpacked.Run(new ClusterShape(Members: 1, N: 1, R: 1, W: 1) { Level = ClusterLevel.Newest }, async cluster =>
+        Unpacked.Run(new ClusterShape(Members: 1, N: 1, R: 1, W: 1), async cluster =>
         {
             const int EntriesMax = 130;
             var bytesOfEntry = 0L;
@@ -61,7 +61,7 @@ public sealed class TidyingTests
     [InlineData(200, "KEY", 0)]
     [InlineData(20, "{t}KEY", 1000)]
     public void Expired_collections_are_removed_in_few_writes(int entries, string key, int others) =>
-        Unpacked.Run(new ClusterShape(Members: 1, N: 1, R: 1, W: 1) { Level = ClusterLevel.Newest }, async cluster =>
+        Unpacked.Run(new ClusterShape(Members: 1, N: 1, R: 1, W: 1), async cluster =>
         {
             await cluster.AskAsync(0, others > 0 ? $"sadd {{t}} {Members(others - 1)}" : "exists {t}");
             for (var number = 0; number < entries; number++)
@@ -134,7 +134,7 @@ public sealed class TidyingTests
     [InlineData("expire {t} 5", "none")]
     [InlineData("set {t} v", "string")]
     public void Elements_are_purged_when_a_later_concurrent_write_ends_their_collection(string write, string type) =>
-        Unpacked.Run(new ClusterShape(R: 1, W: 1) { Level = ClusterLevel.Newest }, async cluster =>
+        Unpacked.Run(new ClusterShape(R: 1, W: 1), async cluster =>
         {
             await cluster.PassAsync(3000);
             await cluster.AskAsync(0, "sadd {t} a");

@@ -1,5 +1,4 @@
 using Toystore.Commands;
-using Toystore.Core;
 using Toystore.Node.Jobs;
 using Toystore.Tests.Node.Worlds;
 using static Toystore.Tests.Node.Collections.ThreeOwners;
@@ -11,7 +10,7 @@ public sealed class UnchangedKeyTests
 {
     private const string Group = "xadd {t} 1-1 f v; xgroup create {t} g $; xgroup createconsumer {t} g c";
 
-    private static readonly ClusterShape Five = new(Members: 5) { Level = ClusterLevel.Newest };
+    private static readonly ClusterShape Five = new(Members: 5);
 
     [Theory]
     [InlineData("sadd {t} a b", "sadd {t} b a", "sadd {t} a c")]

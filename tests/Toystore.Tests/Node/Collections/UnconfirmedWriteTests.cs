@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Node.Peers;
 using Toystore.Tests.Node.Worlds;
 
@@ -7,7 +6,7 @@ namespace Toystore.Tests.Node.Collections;
 /// <summary>Merging writes whose reply or result would rest on a key that fewer than R nodes have.</summary>
 public sealed class UnconfirmedWriteTests
 {
-    private static readonly ClusterShape Five = new(Members: 5) { Level = ClusterLevel.Newest };
+    private static readonly ClusterShape Five = new(Members: 5);
 
     [Theory]
     [InlineData("sadd {t} a", "sadd {t} b", "srem {t} b")]

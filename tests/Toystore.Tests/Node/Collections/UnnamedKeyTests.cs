@@ -1,6 +1,6 @@
 using Toystore.Commands;
-using Toystore.Core;
 using Toystore.Node.Jobs;
+using Toystore.Tests.Node.Worlds;
 using static Toystore.Tests.Node.Collections.ThreeOwners;
 
 namespace Toystore.Tests.Node.Collections;
@@ -49,10 +49,11 @@ public sealed class UnnamedKeyTests
 
     [Fact]
     public void A_script_that_finds_keys_for_ever_is_ended_in_time_for_the_next_command() =>
-        RunAt(
-            ClusterLevel.OfAccess, // where its reads take virtual time
-            async (cluster, owners) =>
+        TestCluster.Run(
+            new ClusterShape(R: 3), // so that each read asks the other owners, and takes virtual time
+            async cluster =>
             {
+                var owners = cluster.OwnersOf("{t}");
                 cluster.Link(owners[0], owners[1]).Delay = cluster.Link(owners[0], owners[2]).Delay = static () =>
                     TimeSpan.FromMilliseconds(50);
                 const string Source = "for i = 1, 1e9 do redis.call('get', '{t}' .. i) end";
@@ -74,15 +75,4 @@ public sealed class UnnamedKeyTests
                 Assert.Equal("[[a] 0]", await cluster.ExecAsync(0, "smembers {t}", "get other"));
             }
         );
-
-    [Fact]
-    public void Without_ballots_a_script_that_has_met_a_key_of_another_slot_does_not_run_again_after_later_commands() =>
-        RunAt(ClusterLevel.OfAccess, async (cluster, owners) =>
-        {
-            const string Source = "if redis.call('exists', KEYS[1]) == 0 then redis.call('get', 'other') end redis.call('del', KEYS[1])";
-            var script = cluster.Nodes[owners[0]].Engine.Commands.RunAsync(Words.Of("eval", Source, 1, "{t}"));
-            Assert.Equal("1", await cluster.AskAsync(owners[0], "sadd {t} a"));
-            Assert.Equal(Errors.CrossSlot, await script);
-            Assert.Equal("[a]", await cluster.AskAsync(0, "smembers {t}"));
-        });
 }

@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
@@ -8,11 +7,8 @@ namespace Toystore.Tests.Node.Collections;
 internal static class Unpacked
 {
     /// <summary>Runs a scenario with <see cref="ThreeOwners"/>.</summary>
-    public static void Run(Func<TestCluster, int[], Task> scenario) => RunAt(ClusterLevel.Newest, scenario);
-
-    /// <summary>Runs a scenario with <see cref="ThreeOwners"/> at a given level.</summary>
-    public static void RunAt(int level, Func<TestCluster, int[], Task> scenario) =>
-        Run(new ClusterShape { Level = level }, cluster => scenario(cluster, cluster.OwnersOf("{t}")));
+    public static void Run(Func<TestCluster, int[], Task> scenario) =>
+        Run(new ClusterShape(), cluster => scenario(cluster, cluster.OwnersOf("{t}")));
 
     /// <summary>Runs a scenario in a cluster of any shape.</summary>
     public static void Run(ClusterShape shape, Func<TestCluster, Task> scenario) => Run(shape, PackingLimits.None, scenario);

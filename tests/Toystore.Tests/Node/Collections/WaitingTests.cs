@@ -1,5 +1,4 @@
 using Toystore.Commands;
-using Toystore.Core;
 using Toystore.Node.Blocking;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers;
@@ -318,22 +317,6 @@ public sealed class WaitingTests
                 Assert.Equal("[{t} x]", Asking.Text(await client));
             }
         );
-
-    [Fact]
-    public void Without_ballots_an_item_that_is_pushed_while_the_leader_is_silent_is_popped_when_it_is_back() =>
-        RunAt(ClusterLevel.OfAccess, async (cluster, owners) =>
-        {
-            var client = await BlockAsync(cluster, owners[1], "blpop {t} 0");
-            var link = cluster.Link(owners[1], owners[0]);
-            (link.Rule, link.Believed) = (static _ => Passage.LoseRequest, PeerState.Suspect);
-            await cluster.AskAsync(owners[2], "rpush {t} x");
-            await cluster.PassAsync(10_000);
-            Assert.False(client.IsCompleted);
-            cluster.Heal();
-            await cluster.PassAsync(1500);
-            Assert.True(client.IsCompleted);
-            Assert.Equal("[{t} x]", Asking.Text(await client));
-        });
 
     [Fact]
     public void All_clients_of_a_node_that_loses_its_quorum_are_told() =>

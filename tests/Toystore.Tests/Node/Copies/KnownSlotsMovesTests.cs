@@ -14,7 +14,7 @@ namespace Toystore.Tests.Node.Copies;
 /// </summary>
 public sealed class KnownSlotsMovesTests
 {
-    private static readonly Topology Founded = Clusters.Topology(Clusters.Of(4));
+    private static readonly Topology Founded = Clusters.Topology(Clusters.Of(4)).FoundedAt(ClusterLevel.Newest);
     private static readonly Topology Without = GivenAway(Founded.After(new TopologyChange.Leave(Moving.Id(1))));
     private static readonly Topology Again = Without.After(new TopologyChange.Stay(Moving.Id(1)));
 

@@ -134,24 +134,21 @@ public sealed class KnownSlotsTests
 
     [Fact]
     public void A_restarted_refill_discards_running_exchanges_for_its_own_slots_only() =>
-        Run(
-            async known =>
-            {
-                var both = new SlotSet([Slot.Of(K), Slot.Of("other")]);
-                await known.LoseAsync(both, "a test");
-                var before = known.Restarts;
-                known.NoteChecked(OfK.Copy(), known.Missing, document: 1, refillAgain: OfK.Copy());
-                Assert.Equal([Slot.Of("other")], RefilledByExchangesFrom(before));
-                Assert.Equal([Slot.Of(K)], RefilledByExchangesFrom(known.Restarts));
+        Run(async known =>
+        {
+            var both = new SlotSet([Slot.Of(K), Slot.Of("other")]);
+            await known.LoseAsync(both, "a test");
+            var before = known.Restarts;
+            known.NoteChecked(OfK.Copy(), known.Missing, document: 1, refillAgain: OfK.Copy());
+            Assert.Equal([Slot.Of("other")], RefilledByExchangesFrom(before));
+            Assert.Equal([Slot.Of(K)], RefilledByExchangesFrom(known.Restarts));
 
-                Slot[] RefilledByExchangesFrom(int restarts)
-                {
-                    known.Merged(new NodeId(2), both, both, both, restarts: restarts);
-                    return known.Merged(new NodeId(3), both, both, both, restarts: restarts).Slots.ToArray();
-                }
-            },
-            ClusterLevel.Newest
-        );
+            Slot[] RefilledByExchangesFrom(int restarts)
+            {
+                known.Merged(new NodeId(2), both, both, both, restarts: restarts);
+                return known.Merged(new NodeId(3), both, both, both, restarts: restarts).Slots.ToArray();
+            }
+        });
 
     private static (SlotSet Slots, IReadOnlyList<Key> Damaged) Merge(KnownSlots known, ulong from) =>
         known.Merged(new NodeId(from), OfK, OfK, OfK);
@@ -162,7 +159,7 @@ public sealed class KnownSlotsTests
         return Merge(known, 3);
     }
 
-    private static void Run(Func<KnownSlots, Task> scenario, int level = ClusterLevel.First) =>
+    private static void Run(Func<KnownSlots, Task> scenario) =>
         Pump.Run(async loop =>
         {
             var members = Enumerable
@@ -172,7 +169,7 @@ public sealed class KnownSlotsTests
             var topology = Topology.Found(new ClusterId(new Guid(1, 2, 3, new byte[8])), members, new Quorums(3, 2, 2), []);
             var known = new KnownSlots(
                 new MemoryStore(),
-                new Ring(topology.FoundedAt(level)),
+                new Ring(topology.FoundedAt(ClusterLevel.Newest)),
                 new NodeId(1),
                 new NodeClock(loop),
                 new FakeLogger()

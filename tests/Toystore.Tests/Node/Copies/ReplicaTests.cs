@@ -522,7 +522,13 @@ public sealed class ReplicaTests
                 // One of three owners, with a new disk.
                 var members = Enumerable.Range(1, 3).Select(i => new Member(new NodeId((ulong)i), new Endpoint("127.0.0.1", 1000 + i)));
                 var topology = Topology.Found(new ClusterId(new Guid(1, 2, 3, new byte[8])), [.. members], new Quorums(3, 2, 2), []);
-                var known = new KnownSlots(new MemoryStore(), new Ring(topology), new NodeId(1), time, new FakeLogger());
+                var known = new KnownSlots(
+                    new MemoryStore(),
+                    new Ring(topology.FoundedAt(ClusterLevel.Newest)),
+                    new NodeId(1),
+                    time,
+                    new FakeLogger()
+                );
                 Assert.False(LastValue(await CreateAsync(store, mint, time, known), K).IsRead);
 
                 // A record that was written over a damaged one.

@@ -20,11 +20,7 @@ public sealed class EvictionTests
 
     private static readonly string Value = new('v', 1000);
     private static readonly CacheMark Mark = new(0, "c:", Size);
-    private static readonly ClusterShape Three = new()
-    {
-        Level = ClusterLevel.Newest,
-        Settings = new(CommandOrder.All, WithoutMajority.Merge),
-    };
+    private static readonly ClusterShape Three = new() { Settings = new(CommandOrder.All, WithoutMajority.Merge) };
 
     [Theory]
     [InlineData(1, "set c:# $", "get c:#")]

@@ -20,15 +20,14 @@ public sealed class DiskCheckTests
     private const int Intact = 1;
     private const int Behind = 2;
 
-    private static readonly ClusterShape Newest = new() { Level = ClusterLevel.Newest };
-
     [Theory]
     [InlineData(Damaged, Damaged)]
     [InlineData(Damaged, Behind)]
     [InlineData(Intact, Behind)]
     [InlineData(Behind, Damaged)]
     [InlineData(Behind, Behind)]
-    public void No_number_is_given_twice_after_a_short_rollback(int leader, int asked) => TestCluster.Run(Newest, async cluster =>
+    public void No_number_is_given_twice_after_a_short_rollback(int leader, int asked) =>
+        TestCluster.Run(async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners[0] == leader);
             Assert.Equal("1", await cluster.AskAsync(Intact, $"incr {key}"));
@@ -39,7 +38,8 @@ public sealed class DiskCheckTests
     [Theory]
     [InlineData(Damaged)]
     [InlineData(Behind)]
-    public void Reads_and_listings_show_the_lost_writes(int asked) => TestCluster.RunBothWays(Newest, async cluster =>
+    public void Reads_and_listings_show_the_lost_writes(int asked) =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await cluster.AskAsync(Intact, "set deleted v");
             await cluster.PassAsync(100);
@@ -62,7 +62,8 @@ public sealed class DiskCheckTests
     [Theory]
     [InlineData(Damaged)]
     [InlineData(Behind)]
-    public void A_write_replaces_the_lost_one(int asked) => TestCluster.RunBothWays(Newest, async cluster =>
+    public void A_write_replaces_the_lost_one(int asked) =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await LoseAsync(cluster, () => cluster.PutAsync(Intact, "new:key", "lost"));
             await cluster.PutAsync(asked, "new:key", "later");
@@ -71,7 +72,8 @@ public sealed class DiskCheckTests
 
     // The damaged disk keeps one of the two records, and loses the votes. The intact owner has only voted.
     [Fact]
-    public void A_transaction_is_completed_from_the_only_vote_that_is_left() => TestCluster.Run(Newest, async cluster =>
+    public void A_transaction_is_completed_from_the_only_vote_that_is_left() =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.ExecAsync(Damaged, "incr a", "incr b");
             await cluster.PassAsync(500);
@@ -90,7 +92,8 @@ public sealed class DiskCheckTests
         });
 
     [Fact]
-    public void A_verified_owner_has_the_lost_writes_and_votes_and_needs_no_third_answer() => TestCluster.Run(Newest, async cluster =>
+    public void A_verified_owner_has_the_lost_writes_and_votes_and_needs_no_third_answer() =>
+        TestCluster.Run(async cluster =>
         {
             var key = cluster.KeyWhere(static owners => owners[0] == Intact);
             await LoseAsync(cluster, () => cluster.AskAsync(Intact, $"incr {key}"));
@@ -108,7 +111,8 @@ public sealed class DiskCheckTests
         });
 
     [Fact]
-    public void An_owner_that_returns_later_is_waited_for_again() => TestCluster.Run(Newest, async cluster =>
+    public void An_owner_that_returns_later_is_waited_for_again() =>
+        TestCluster.Run(async cluster =>
         {
             await LoseAsync(cluster, async () =>
             {
@@ -126,7 +130,7 @@ public sealed class DiskCheckTests
     [InlineData("strlen", "0")]
     [InlineData("exists", "0")]
     public void A_hung_owner_holds_up_only_the_first_command_and_for_less_than_two_seconds(string command, string reply) =>
-        TestCluster.Run(Newest, async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await LoseAsync(cluster, static () => Task.CompletedTask);
             cluster.Isolate(Intact, Passage.LoseRequest);
@@ -141,7 +145,7 @@ public sealed class DiskCheckTests
 
     [Fact]
     public void A_move_copies_nothing_from_an_owner_that_has_yet_to_get_its_lost_writes_back() =>
-        TestCluster.Run(Newest with { Members = 4 }, async cluster =>
+        TestCluster.Run(new ClusterShape(Members: 4), async cluster =>
         {
             const int Gaining = 3;
             var key = cluster.KeyWhere(static owners => !owners.Contains(Gaining));
@@ -161,7 +165,7 @@ public sealed class DiskCheckTests
 
     [Fact]
     public void A_move_waits_for_the_lost_writes_however_long_their_owner_refuses_to_compare() =>
-        TestCluster.Run(Newest with { Members = 4 }, async cluster =>
+        TestCluster.Run(new ClusterShape(Members: 4), async cluster =>
         {
             const int Gaining = 3;
             var key = cluster.KeyWhere(static owners => !owners.Contains(Gaining));
@@ -182,7 +186,8 @@ public sealed class DiskCheckTests
 
     // The full disk has the only copy of one write, and lacks others in more slots than one exchange looks into.
     [Fact]
-    public void A_node_is_verified_although_another_owner_can_store_nothing() => TestCluster.Run(Newest, async cluster =>
+    public void A_node_is_verified_although_another_owner_can_store_nothing() =>
+        TestCluster.Run(async cluster =>
         {
             await LoseAsync(cluster, () => cluster.PutAsync(Intact, "key", "lost"));
             cluster.Nodes[Intact].Store.Rule = static _ => StoreWrite.Failed;
@@ -199,7 +204,8 @@ public sealed class DiskCheckTests
         });
 
     [Fact]
-    public void A_node_is_verified_while_it_still_delivers_hints() => TestCluster.Run(Newest, async cluster =>
+    public void A_node_is_verified_while_it_still_delivers_hints() =>
+        TestCluster.Run(async cluster =>
         {
             cluster.Crash(Behind);
             await cluster.PutAsync(Damaged, "key", "v");
@@ -215,7 +221,7 @@ public sealed class DiskCheckTests
         });
 
     [Fact]
-    public void A_vote_waits_for_no_owner_of_another_slot() => TestCluster.Run(Newest with { Members = 5 }, async cluster =>
+    public void A_vote_waits_for_no_owner_of_another_slot() => TestCluster.Run(new ClusterShape(Members: 5), async cluster =>
         {
             const int Slow = 4;
             var one = cluster.KeyWhere(static owners => owners.Order().SequenceEqual([Damaged, Intact, Behind]));
@@ -235,7 +241,8 @@ public sealed class DiskCheckTests
         });
 
     [Fact]
-    public void Floors_that_could_not_be_discarded_are_removed_before_the_counters_rise() => TestCluster.Run(Newest, async cluster =>
+    public void Floors_that_could_not_be_discarded_are_removed_before_the_counters_rise() =>
+        TestCluster.Run(async cluster =>
         {
             var (store, log) = (new FaultyStore(new MemoryStore()), new FakeLogger());
             var mint = new DotMint(new NodeId(1), cluster.Time, new NodeRandom(new Random(1)), TimeSpan.FromSeconds(10), log);
@@ -260,22 +267,32 @@ public sealed class DiskCheckTests
 
     [Fact]
     public void A_single_node_reports_a_shard_that_has_lost_writes() =>
-        TestCluster.Run(Newest with { Members = 1, N = 1, R = 1, W = 1 }, async cluster =>
-        {
-            cluster.Crash(Damaged);
-            var disk = await cluster.Nodes[Damaged].Store.CopyAsync();
-            Assert.True(await new ShardCounters(disk, cluster.Time).RaiseAsync());
-            await disk.DropSlotAsync(new StorePlace(StoreArea.System, new Slot(1)), CancellationToken.None);
-            await cluster.StartWithAsync(Damaged, disk);
-            await cluster.PassAsync(100);
-            Assert.Contains(cluster.Nodes[Damaged].Log.Records, static record => record.Id.Id == 1327);
-        });
+        TestCluster.Run(
+            new ClusterShape
+            {
+                Members = 1,
+                N = 1,
+                R = 1,
+                W = 1,
+            },
+            async cluster =>
+            {
+                cluster.Crash(Damaged);
+                var disk = await cluster.Nodes[Damaged].Store.CopyAsync();
+                Assert.True(await new ShardCounters(disk, cluster.Time).RaiseAsync());
+                await disk.DropSlotAsync(new StorePlace(StoreArea.System, new Slot(1)), CancellationToken.None);
+                await cluster.StartWithAsync(Damaged, disk);
+                await cluster.PassAsync(100);
+                Assert.Contains(cluster.Nodes[Damaged].Log.Records, static record => record.Id.Id == 1327);
+            }
+        );
 
     // Under its floor, the absent record would erase the value at the other owners.
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_shard_that_has_lost_writes_below_the_floors_is_refilled(bool isJustUpgraded) => TestCluster.Run(Newest, async cluster =>
+    public void A_shard_that_has_lost_writes_below_the_floors_is_refilled(bool isJustUpgraded) =>
+        TestCluster.Run(async cluster =>
         {
             var key = Enumerable
                 .Range(0, 100)

@@ -119,7 +119,7 @@ public sealed class ScrubberTests
         });
 
     [Fact]
-    public void An_element_in_an_unreadable_block_is_restored() => Unpacked.Run(Shape with { Level = ClusterLevel.Newest }, async cluster =>
+    public void An_element_in_an_unreadable_block_is_restored() => Unpacked.Run(Shape, async cluster =>
         {
             await cluster.AskAsync(0, "sadd {t} a b");
             await cluster.PassAsync(10 * Minute);

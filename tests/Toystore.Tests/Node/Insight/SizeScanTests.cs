@@ -10,7 +10,7 @@ namespace Toystore.Tests.Node.Insight;
 
 public sealed class SizeScanTests
 {
-    private static readonly ClusterShape Shape = new(Members: 5) { Level = ClusterLevel.Newest };
+    private static readonly ClusterShape Shape = new(Members: 5);
 
     [Fact]
     public void Live_keys_are_counted_once_by_prefix_type_and_database() => TestCluster.Run(Shape, async cluster =>
@@ -74,7 +74,7 @@ public sealed class SizeScanTests
 
     [Fact]
     public void A_scan_pauses_as_long_as_a_page_took_and_stops_when_cancelled() =>
-        TestCluster.Run(new ClusterShape(1, 1, 1, 1) { Level = ClusterLevel.Newest }, async cluster =>
+        TestCluster.Run(new ClusterShape(1, 1, 1, 1), async cluster =>
         {
             await cluster.AskAsync(0, $"MSET {string.Join(' ', Enumerable.Range(0, 200).Select(static number => $"k{number} v"))}");
             var readingMilliseconds = 0;

@@ -15,11 +15,7 @@ public sealed class SlowLogTests
     private readonly Dictionary<TimeProvider, ClientActivity> _activities = [];
 
     private ClusterShape Shape =>
-        new()
-        {
-            Level = ClusterLevel.Newest,
-            Seams = seams => seams with { Activity = _activities[seams.Time] = new ClientActivity(seams.Time) },
-        };
+        new() { Seams = seams => seams with { Activity = _activities[seams.Time] = new ClientActivity(seams.Time) } };
 
     [Fact]
     public void A_slow_link_to_the_leader_counts_as_leader() => TestCluster.Run(Shape, async cluster =>

@@ -1,6 +1,5 @@
 using Toystore.Commands;
 using Toystore.Node.Jobs;
-using Toystore.Node.Peers.Messages;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Voting;
 using Toystore.Tests.Node.Worlds;

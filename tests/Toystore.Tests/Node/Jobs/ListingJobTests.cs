@@ -1,5 +1,4 @@
 using Toystore.Commands;
-using Toystore.Core;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Tests.Node.Collections;
@@ -20,7 +19,7 @@ public sealed class ListingJobTests
         return deleted
         """;
 
-    private static readonly ClusterShape Shape = new() { Level = ClusterLevel.Newest };
+    private static readonly ClusterShape Shape = new();
 
     [Fact]
     public void A_loop_that_scans_and_deletes_lists_its_keys_in_a_few_steps() => TestCluster.Run(Shape, async cluster =>

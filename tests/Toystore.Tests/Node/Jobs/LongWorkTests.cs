@@ -1,5 +1,4 @@
 using Toystore.Commands;
-using Toystore.Core;
 using Toystore.Node.Jobs;
 using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
@@ -111,47 +110,38 @@ public sealed class LongWorkTests
 
     [Fact]
     public void A_transaction_whose_keys_do_not_fit_into_memory_is_refused_before_all_are_read() =>
-        TestCluster.Run(
-            new ClusterShape(1, 1, 1, 1) { Level = ClusterLevel.Newest, Seams = static seams => seams with { OpenBytesMax = 100_000 } },
-            async cluster =>
+        TestCluster.Run(new ClusterShape(1, 1, 1, 1) { Seams = static seams => seams with { OpenBytesMax = 100_000 } }, async cluster =>
+        {
+            var keys = Enumerable.Range(0, 40).Select(static index => $"{{t}}{index}").ToList();
+            foreach (var key in keys)
             {
-                var keys = Enumerable.Range(0, 40).Select(static index => $"{{t}}{index}").ToList();
-                foreach (var key in keys)
-                {
-                    await cluster.PutAsync(0, key, new string('x', 10_000));
-                }
-
-                Assert.Equal("OOM", await cluster.ExecAsync(0, [.. keys.Select(static key => $"strlen {key}")]));
-                Assert.Equal(
-                    Enumerable.Repeat("10001", 40),
-                    await Task.WhenAll(keys.Select(key => cluster.AskAsync(0, $"append {key} y")))
-                );
+                await cluster.PutAsync(0, key, new string('x', 10_000));
             }
-        );
+
+            Assert.Equal("OOM", await cluster.ExecAsync(0, [.. keys.Select(static key => $"strlen {key}")]));
+            Assert.Equal(Enumerable.Repeat("10001", 40), await Task.WhenAll(keys.Select(key => cluster.AskAsync(0, $"append {key} y"))));
+        });
 
     [Fact]
     public void Short_writes_into_large_strings_take_turns() =>
-        TestCluster.Run(
-            new ClusterShape(1, 1, 1, 1) { Level = ClusterLevel.Newest, Seams = static seams => seams with { LargeWritesMax = 1 } },
-            async cluster =>
+        TestCluster.Run(new ClusterShape(1, 1, 1, 1) { Seams = static seams => seams with { LargeWritesMax = 1 } }, async cluster =>
+        {
+            const int Bytes = 1 << 20;
+            var (store, keys) = (cluster.Nodes[0].Store, (string[])["a", "b", "c"]);
+            foreach (var key in keys)
             {
-                const int Bytes = 1 << 20;
-                var (store, keys) = (cluster.Nodes[0].Store, (string[])["a", "b", "c"]);
-                foreach (var key in keys)
-                {
-                    await cluster.PutAsync(0, key, new string('x', Bytes));
-                    await cluster.AskAsync(0, $"strlen {key}");
-                }
-
-                store.HoldWrites();
-                store.Asked.Clear();
-                var appends = keys.Select(key => cluster.AskAsync(0, $"append {key} y")).ToList();
-                await cluster.PassAsync(100);
-                Assert.Single(store.Asked, static asked => asked.Batch.Bytes > Bytes);
-                store.ReleaseWrites();
-                Assert.Equal(Enumerable.Repeat($"{Bytes + 1}", 3), await Task.WhenAll(appends));
+                await cluster.PutAsync(0, key, new string('x', Bytes));
+                await cluster.AskAsync(0, $"strlen {key}");
             }
-        );
+
+            store.HoldWrites();
+            store.Asked.Clear();
+            var appends = keys.Select(key => cluster.AskAsync(0, $"append {key} y")).ToList();
+            await cluster.PassAsync(100);
+            Assert.Single(store.Asked, static asked => asked.Batch.Bytes > Bytes);
+            store.ReleaseWrites();
+            Assert.Equal(Enumerable.Repeat($"{Bytes + 1}", 3), await Task.WhenAll(appends));
+        });
 
     [Fact]
     public void The_waiting_reads_of_a_client_that_has_left_do_not_run_and_its_writes_do() =>
@@ -177,10 +167,7 @@ public sealed class LongWorkTests
         Assert.Equal($"{Large}", await cluster.AskAsync(0, $"{command} {{t}} {ThreeOwners.Members(Large)}"));
 
     private void Run(Func<TestCluster, Task> scenario) =>
-        TestCluster.Run(
-            new ClusterShape(1, 1, 1, 1) { Level = ClusterLevel.Newest, Seams = seams => seams with { RunAside = RunAsideAsync } },
-            scenario
-        );
+        TestCluster.Run(new ClusterShape(1, 1, 1, 1) { Seams = seams => seams with { RunAside = RunAsideAsync } }, scenario);
 
     private async Task RunAsideAsync(Action action)
     {

@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Tests.Node.Collections;
@@ -10,7 +9,7 @@ namespace Toystore.Tests.Node.Jobs;
 /// <summary>Nodes that get more work than they can do within a timeout. Their disks take simulated time for each record.</summary>
 public sealed class OverloadTests
 {
-    private static readonly ClusterShape Three = new() { Level = ClusterLevel.Newest };
+    private static readonly ClusterShape Three = new();
 
     [Fact]
     [Slow]

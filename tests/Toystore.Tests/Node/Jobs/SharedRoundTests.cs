@@ -34,8 +34,10 @@ public sealed class SharedRoundTests
         );
 
     [Fact]
-    public void A_slot_whose_records_no_disk_takes_fails_alone() => RunAt(ClusterLevel.OfBallots, async (cluster, keys) =>
+    public void In_a_fallback_a_slot_whose_records_no_disk_takes_fails_alone() =>
+        Run(new ClusterShape(Members: 5, N: 5), async (cluster, keys) =>
         {
+            cluster.Part(0, 1);
             cluster.Nodes.ForEach(node =>
                 node.Store.Rule = batch =>
                     batch.Changes.ToArray().Any(change => change.Key.Key == keys[3]) ? StoreWrite.Full : StoreWrite.Done
@@ -123,18 +125,9 @@ public sealed class SharedRoundTests
             }
         );
 
-    // Returns the parts of each message that brings writes.
-    private static List<PeerRequest[]> Stores(TestCluster cluster) =>
-        [
-            .. cluster
-                .Fabric.Sent.Select(static sent => (sent.Request as PeerRequest.Many)?.Each ?? [sent.Request])
-                .Where(static parts => parts[0] is PeerRequest.Store or PeerRequest.StorePlain or PeerRequest.StoreTogether),
-        ];
+    private static void Run(Func<TestCluster, Key[], Task> scenario) => Run(new ClusterShape(), scenario);
 
-    private static void Run(Func<TestCluster, Key[], Task> scenario) => RunAt(ClusterLevel.Newest, scenario);
-
-    private static void RunAt(int level, Func<TestCluster, Key[], Task> scenario) =>
-        TestCluster.Run(new ClusterShape { Level = level }, cluster =>
+    private static void Run(ClusterShape shape, Func<TestCluster, Key[], Task> scenario) => TestCluster.Run(shape, cluster =>
         {
             cluster.Fabric.Sent.Clear();
             return scenario(

@@ -1,5 +1,4 @@
 using Toystore.Commands;
-using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Rounds;
 using Toystore.Tests.Node.Collections;
@@ -14,7 +13,7 @@ public sealed class SnapshotImageTests
     [InlineData(false)]
     [InlineData(true)]
     public void A_snapshot_shows_a_key_as_it_was_before_a_command_or_an_update(bool isUpdate) =>
-        TestCluster.Run(new ClusterShape { Level = ClusterLevel.Newest }, async cluster =>
+        TestCluster.Run(async cluster =>
         {
             var (commands, slot) = (cluster.Nodes[0].Engine.Commands, Slot.Of("n"));
             await cluster.AskAsync(0, "incr n");

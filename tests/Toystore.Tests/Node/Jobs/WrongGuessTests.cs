@@ -1,5 +1,4 @@
 using Toystore.Commands;
-using Toystore.Core;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
@@ -12,7 +11,7 @@ public sealed class WrongGuessTests
     [InlineData(true)]
     [InlineData(false)]
     public void A_needless_key_in_a_slot_without_a_quorum_does_not_fail_the_script(bool isBorrowed) =>
-        TestCluster.Run(new ClusterShape(Members: 5) { Level = ClusterLevel.Newest }, async cluster =>
+        TestCluster.Run(new ClusterShape(Members: 5), async cluster =>
         {
             const string Script =
                 "if redis.call('exists', ARGV[1]) == 0 then redis.call('get', ARGV[2]) end return redis.call('incr', KEYS[1])";

@@ -13,18 +13,16 @@ namespace Toystore.Tests.Node.Membership;
 /// <summary>Node 0 is the hub, and leads the slot of a lock that was just taken for 30 s.</summary>
 public sealed class WrongClockTests
 {
-    private static readonly ClusterShape Three = new() { Level = ClusterLevel.Newest };
+    private static readonly ClusterShape Three = new();
     private static readonly ClusterShape Regular = Three with
     {
         Seams = static seams => seams with { ClockInterval = ClockMonitor.UsualInterval },
     };
 
     [Theory]
-    [InlineData(60, ClusterLevel.Newest)]
-    [InlineData(-60, ClusterLevel.Newest)]
-    [InlineData(60, ClusterLevel.OfBallots)]
-    public void A_leader_whose_clock_jumps_gives_up_its_roles_until_the_clock_is_fixed(int seconds, int level) =>
-        Run(Three with { Level = level }, async (cluster, key) =>
+    [InlineData(60)]
+    [InlineData(-60)]
+    public void A_leader_whose_clock_jumps_gives_up_its_roles_until_the_clock_is_fixed(int seconds) => Run(Three, async (cluster, key) =>
         {
             SetClock(cluster, seconds, 0);
             Assert.NotEqual("OK", await TakeAsync(cluster, 0, key));

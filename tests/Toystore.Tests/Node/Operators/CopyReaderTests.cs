@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Operators;
@@ -25,7 +24,7 @@ public sealed class CopyReaderTests
 
     [Fact]
     public void A_head_shows_the_bytes_of_its_packed_elements_and_no_content_type() =>
-        TestCluster.Run(new ClusterShape { Level = ClusterLevel.Newest }, async cluster =>
+        TestCluster.Run(async cluster =>
         {
             await cluster.AskAsync(0, "hset k a 12 gone 3");
             await cluster.AskAsync(0, "hset k b 456");

@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Node.Backup;
 using Toystore.Tests.Node.Backup;
 using Toystore.Tests.Node.Collections;
@@ -11,7 +10,7 @@ public sealed class ProblemTests
 {
     private const int Minute = 60_000;
 
-    private static readonly ClusterShape Three = new() { Level = ClusterLevel.Newest };
+    private static readonly ClusterShape Three = new();
 
     [Theory]
     [InlineData(1, false)]
@@ -90,15 +89,6 @@ public sealed class ProblemTests
             }
 
             await AssertNoneAsync(cluster);
-        });
-
-    [Fact]
-    public void An_unfinished_upgrade_names_the_next_step() =>
-        TestCluster.Run(Three with { Level = ClusterLevel.Newest - 1 }, async cluster =>
-        {
-            Assert.True((await AssertOneAsync(cluster, ClusterProblem.UnfinishedUpgrade, "is available", "ready: run")).Healthy);
-            await cluster.StopAsync(2);
-            await AssertOneAsync(cluster, ClusterProblem.UnfinishedUpgrade, "is available", "Start n3, then run");
         });
 
     [Fact]

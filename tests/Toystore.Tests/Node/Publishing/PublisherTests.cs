@@ -1,6 +1,5 @@
 using System.Text;
 using Toystore.Commands;
-using Toystore.Core;
 using Toystore.Core.Bytes;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Publishing;
@@ -206,7 +205,7 @@ public sealed class PublisherTests
 
     // Each member has one listener that gets "news". The scenario is given that of the first member.
     private static void RunWithListeners(Func<TestCluster, Listener, Task> scenario) =>
-        TestCluster.Run(new ClusterShape { Level = ClusterLevel.Newest }, cluster =>
+        TestCluster.Run(cluster =>
         {
             var listener = new Listener();
             cluster.Nodes[0].Listeners.Add(ChannelKind.Channel, Bytes("news"), listener);

@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node;
 using Toystore.Node.Peers;
@@ -200,7 +199,7 @@ public sealed class RegionFallbackTests
     [InlineData(TwoVote)]
     [InlineData(ThreeVote)]
     public void A_node_that_reaches_one_voter_keeps_the_order_through_it_as_without_regions(string? voting) =>
-        TestCluster.Run(voting is null ? new ClusterShape(6) { Level = ClusterLevel.Newest } : ShapeOf(voting), async cluster =>
+        TestCluster.Run(voting is null ? new ClusterShape(6) : ShapeOf(voting), async cluster =>
         {
             await cluster.PassAsync(1000);
             var voters = cluster.OwnersOf("k");

@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Watching;
@@ -35,10 +34,10 @@ public sealed class AllocationTests
     [InlineData("hset hash absexp 1 sldexp 2 data 3", 27_000)]
     [InlineData("eval return(redis.call('incr',KEYS[1])) 1 counter", 43_000)]
     public void A_command_with_a_round_of_its_own_stays_within_its_budget(string request, int bytesMax) =>
-        Check(bytesMax, async cluster => Assert.True(long.TryParse(await cluster.AskAsync(0, request), out _)), ClusterLevel.Newest);
+        Check(bytesMax, async cluster => Assert.True(long.TryParse(await cluster.AskAsync(0, request), out _)));
 
-    private static void Check(long bytesMax, Func<TestCluster, Task> request, int level = ClusterLevel.First) =>
-        TestCluster.Run(new ClusterShape { Level = level }, async cluster =>
+    private static void Check(long bytesMax, Func<TestCluster, Task> request) =>
+        TestCluster.Run(async cluster =>
         {
             // A watcher that has left costs nothing.
             (await TestWatcher.StartAsync(cluster, 0)).Dispose();

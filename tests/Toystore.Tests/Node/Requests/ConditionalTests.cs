@@ -159,20 +159,6 @@ public sealed class ConditionalTests
         });
 
     [Fact]
-    public void Without_ballots_nobody_takes_over_from_a_leader_with_a_full_disk() =>
-        TestCluster.Run(new ClusterShape { Level = ClusterLevel.OfBallots - 1 }, async cluster =>
-        {
-            var key = cluster.KeyWhere(owners => owners[0] == 1);
-            cluster.Nodes[1].Store.Writable = StoreWrite.Full;
-            cluster.Nodes[1].Store.Rule = _ => StoreWrite.Full;
-            Assert.Equal(
-                NotDoneReason.DiskFull,
-                Assert.IsType<WriteOutcome.NotDone>(await cluster[0].PutAsync(key, TestCluster.Value("v"), IfAbsent)).Reason
-            );
-            Assert.IsType<ReadOutcome.NotFound>(await cluster[2].GetAsync(key));
-        });
-
-    [Fact]
     public void A_conditional_write_uses_a_majority_even_if_R_and_W_are_smaller() =>
         TestCluster.Run(new ClusterShape(3, 3, 1, 1), async cluster =>
         {

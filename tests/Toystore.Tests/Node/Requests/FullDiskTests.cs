@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
@@ -8,8 +7,6 @@ namespace Toystore.Tests.Node.Requests;
 
 public sealed class FullDiskTests
 {
-    private static readonly ClusterShape WithCollections = new() { Level = ClusterLevel.Newest };
-
     [Fact]
     public void A_cluster_whose_disks_are_full_can_be_emptied() =>
         TestCluster.RunBothWays(async cluster =>
@@ -29,8 +26,7 @@ public sealed class FullDiskTests
     [InlineData(1)]
     [InlineData(3)]
     [InlineData(5)]
-    public void Commands_that_only_remove_run_on_full_disks(int nodes) =>
-        TestCluster.RunBothWays(WithCollections with { Members = nodes }, async cluster =>
+    public void Commands_that_only_remove_run_on_full_disks(int nodes) => TestCluster.RunBothWays(new ClusterShape(nodes), async cluster =>
         {
             await AskAsync(cluster, "sadd {t}set a b c; rpush {t}list a b c; hset {t}hash a 1; set {t}string v");
             FillDisks(cluster);
@@ -49,7 +45,8 @@ public sealed class FullDiskTests
     [InlineData(-1)]
     [InlineData(0)]
     [InlineData(2)]
-    public void A_pop_is_not_failed_by_a_push_that_comes_with_it(int roomy) => TestCluster.RunBothWays(WithCollections, async cluster =>
+    public void A_pop_is_not_failed_by_a_push_that_comes_with_it(int roomy) =>
+        TestCluster.RunBothWays(async cluster =>
         {
             await AskAsync(cluster, "rpush {t} a b c d");
             FillDisks(cluster, but: roomy < 0 ? -1 : cluster.OwnersOf("{t}")[roomy]);
@@ -68,7 +65,7 @@ public sealed class FullDiskTests
     [InlineData(0)]
     [InlineData(2)]
     public void A_list_can_be_drained_while_one_owner_is_down_and_the_others_are_full(int position) =>
-        TestCluster.RunBothWays(WithCollections, async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             var owners = cluster.OwnersOf("{t}");
             await cluster.AskAsync(0, "rpush {t} a b");
@@ -84,7 +81,7 @@ public sealed class FullDiskTests
     [InlineData(1)]
     [InlineData(2)]
     public void A_write_that_only_one_owner_had_room_for_does_not_keep_its_key_from_being_read_and_deleted(int position) =>
-        TestCluster.RunBothWays(WithCollections, async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             var roomy = cluster.OwnersOf("k")[position];
             await cluster.PutAsync(0, "k", "old");
@@ -113,7 +110,7 @@ public sealed class FullDiskTests
     [Theory]
     [MemberData(nameof(Seeds))]
     public void A_list_can_be_drained_in_whatever_way_the_disks_of_its_owners_have_filled(int seed) =>
-        TestCluster.RunBothWays(WithCollections, async cluster =>
+        TestCluster.RunBothWays(async cluster =>
         {
             var (random, done, next) = (new Random(seed), new List<string>(), 0);
             for (var turn = 0; turn < 12; turn++)

@@ -16,7 +16,6 @@ public sealed class MergingCounterTests
 
     private static readonly ClusterShape Five = new(Members: 5)
     {
-        Level = ClusterLevel.Newest,
         Set = static options => options.Policies.Add(new PolicyOptions { Prefix = "hits", Policy = "counters" }),
     };
 

@@ -169,11 +169,8 @@ public sealed class MovingSlotTests
             }
         );
 
-    [Theory]
-    [InlineData(ClusterLevel.OfBallots - 1)]
-    [InlineData(ClusterLevel.Newest)]
-    public void Only_one_of_two_conditional_writes_under_different_topologies_wins(int level) =>
-        TestCluster.RunBothWays(Five with { Level = level }, async cluster =>
+    [Fact]
+    public void Only_one_of_two_conditional_writes_under_different_topologies_wins() => TestCluster.RunBothWays(Five, async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners[0] == 3 && owners.Contains(4));
             var (begun, absent) = (Begun(cluster), new WriteOptions { Precondition = new Precondition.Absent() });
@@ -202,10 +199,7 @@ public sealed class MovingSlotTests
             var won = await cluster[next].PutAsync(key, TestCluster.Value("new"), absent);
             cluster.Heal();
             Assert.IsType<WriteOutcome.Done>(won);
-            Assert.IsType(
-                level < ClusterLevel.OfBallots ? typeof(WriteOutcome.Unknown) : typeof(WriteOutcome.PreconditionFailed),
-                await old
-            );
+            Assert.IsType<WriteOutcome.PreconditionFailed>(await old);
         });
 
     // Between the update's read and its proposal, the other nodes learn a newer topology, with the same leader or a different one.
@@ -220,23 +214,6 @@ public sealed class MovingSlotTests
             var (outcome, sum) = await AddAcrossChangeAsync(cluster, documents, isSame, hasDecided);
             Assert.IsType<WriteOutcome.Done>(outcome);
             Assert.Equal(hasDecided ? 3 : 2, sum);
-        });
-
-    [Theory]
-    [InlineData(1, true, false, true)]
-    [InlineData(1, false, false, true)]
-    [InlineData(1, false, true, false)] // the new leader has decided already
-    [InlineData(2, true, false, false)] // and so may somebody have done in the document between
-    public void Without_ballots_an_update_survives_a_topology_change_unless_another_leader_may_have_written(
-        int documents,
-        bool isSame,
-        bool hasDecided,
-        bool isDone
-    ) => TestCluster.RunBothWays(Five with { Level = ClusterLevel.OfBallots - 1 }, async cluster =>
-        {
-            var (outcome, sum) = await AddAcrossChangeAsync(cluster, documents, isSame, hasDecided);
-            Assert.Equal((isDone, !isDone), (outcome is WriteOutcome.Done, outcome is WriteOutcome.Unknown));
-            Assert.InRange(sum, isDone || hasDecided ? 2 : 1, hasDecided ? 3 : 2);
         });
 
     [Fact]

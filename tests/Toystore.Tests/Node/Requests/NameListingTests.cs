@@ -1,13 +1,12 @@
 using System.Text;
 using CsCheck;
-using Toystore.Core;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Requests;
 
 public sealed class NameListingTests
 {
-    private static readonly ClusterShape Five = new(Members: 5) { Level = ClusterLevel.Newest };
+    private static readonly ClusterShape Five = new(Members: 5);
 
     // Covers writes and deletes through any node, including ones that an owner missed.
     [Fact]

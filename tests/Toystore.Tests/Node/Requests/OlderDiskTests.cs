@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
@@ -36,7 +35,7 @@ public sealed class OlderDiskTests
     [InlineData(1)]
     [InlineData(2)]
     public void An_owner_that_waits_for_its_refill_counts_as_down_and_not_as_overloaded(int leader) =>
-        TestCluster.Run(new ClusterShape { Level = ClusterLevel.Newest }, async cluster =>
+        TestCluster.Run(async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners[0] == leader);
             await cluster.AskAsync(2, $"incr {key}");

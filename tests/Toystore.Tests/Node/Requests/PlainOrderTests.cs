@@ -28,31 +28,19 @@ public sealed partial class PlainOrderTests
 
     [Theory]
     [MemberData(nameof(Paths))]
-    public void A_free_key_needs_no_leader_and_no_more_messages_or_disk_writes_than_below_level_7(int node, bool isBatched)
-    {
-        Assert.Equal(CostAt(ClusterLevel.OfBallots), CostAt(ClusterLevel.OfOneOrder));
-
-        (int Messages, int Writes) CostAt(int level)
-        {
-            var cost = default((int, int));
-            Run(
-                async (cluster, key) =>
-                {
-                    cluster.Nodes.ForEach(static each => each.Store.Asked.Clear());
-                    Assert.Equal("OK", await SetAsync(cluster, node, key, "5", isBatched));
-                    await cluster.PassAsync(10);
-                    Assert.Equal("5", await GetAsync(cluster, node, key, isBatched));
-                    Assert.DoesNotContain(cluster.Fabric.Sent, static sent => IsOfRound(sent.Request));
-                    cost = (cluster.Fabric.Sent.Count, cluster.Nodes.Sum(static each => each.Store.Asked.Count));
-                },
-                VotingWorld.Five with
-                {
-                    Level = level,
-                }
-            );
-            return cost;
-        }
-    }
+    public void A_free_key_needs_no_leader_and_one_disk_write_at_each_owner(int node, bool isBatched) =>
+        Run(
+            async (cluster, key) =>
+            {
+                cluster.Nodes.ForEach(static each => each.Store.Asked.Clear());
+                Assert.Equal("OK", await SetAsync(cluster, node, key, "5", isBatched));
+                await cluster.PassAsync(10);
+                Assert.Equal("5", await GetAsync(cluster, node, key, isBatched));
+                Assert.DoesNotContain(cluster.Fabric.Sent, static sent => IsOfRound(sent.Request));
+                var messages = node == 2 ? 4 : 6; // two for each owner that is another node
+                Assert.Equal((messages, 3), (cluster.Fabric.Sent.Count, cluster.Nodes.Sum(static each => each.Store.Asked.Count)));
+            }
+        );
 
     [Theory]
     [InlineData(false)]
@@ -78,20 +66,17 @@ public sealed partial class PlainOrderTests
     [InlineData(5, 3)]
     [InlineData(5, 5)]
     public void A_healthy_cluster_refuses_nothing_because_clients_contend_for_a_key(int members, int copies) =>
-        TestCluster.Run(
-            new ClusterShape(members, copies, (copies / 2) + 1, (copies / 2) + 1) { Level = ClusterLevel.Newest },
-            async cluster =>
+        TestCluster.Run(new ClusterShape(members, copies, (copies / 2) + 1, (copies / 2) + 1), async cluster =>
+        {
+            var random = new Random(1);
+            for (var link = 0; link < members * members; link++)
             {
-                var random = new Random(1);
-                for (var link = 0; link < members * members; link++)
-                {
-                    cluster.Link(link / members, link % members).Delay = () => TimeSpan.FromMilliseconds(random.NextDouble() * 3);
-                }
-
-                await Task.WhenAll(Enumerable.Range(0, 12).Select(client => ContendAsync(cluster, client % members, random)));
-                Assert.Equal(0, Fallbacks(cluster));
+                cluster.Link(link / members, link % members).Delay = () => TimeSpan.FromMilliseconds(random.NextDouble() * 3);
             }
-        );
+
+            await Task.WhenAll(Enumerable.Range(0, 12).Select(client => ContendAsync(cluster, client % members, random)));
+            Assert.Equal(0, Fallbacks(cluster));
+        });
 
     private static async Task ContendAsync(TestCluster cluster, int node, Random random)
     {

@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers;
@@ -13,11 +12,7 @@ namespace Toystore.Tests.Node.Requests;
 /// </summary>
 public sealed class SlowOwnerTests
 {
-    private static readonly ClusterShape Five = new(Members: 5)
-    {
-        Level = ClusterLevel.Newest,
-        Set = static options => options.StaleReads = true,
-    };
+    private static readonly ClusterShape Five = new(Members: 5) { Set = static options => options.StaleReads = true };
 
     public static TheoryData<Passage, bool> Failures =>
         new()

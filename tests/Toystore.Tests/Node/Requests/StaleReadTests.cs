@@ -1,7 +1,5 @@
 using System.Diagnostics.Metrics;
-using Toystore.Core;
 using Toystore.Node.Jobs;
-using Toystore.Node.Peers.Messages;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
@@ -10,11 +8,7 @@ namespace Toystore.Tests.Node.Requests;
 /// <summary>Five nodes, N = 3, R = 2, with stale reads. One owner of the slot <c>{t}</c> and one other node are cut off.</summary>
 public sealed class StaleReadTests
 {
-    private static readonly ClusterShape Five = new(Members: 5)
-    {
-        Level = ClusterLevel.Newest,
-        Set = static options => options.StaleReads = true,
-    };
+    private static readonly ClusterShape Five = new(Members: 5) { Set = static options => options.StaleReads = true };
 
     [Theory]
     [InlineData(0)]

@@ -27,7 +27,7 @@ public sealed class ConnectionRunsTests
     [Theory]
     [InlineData("set {a}x 1, incr a, incr a, *strlen a | get a, strlen a")]
     [InlineData("eval s 2 a b, eval s 2 b c | incr c")]
-    public void Below_level_7_only_requests_for_a_written_key_wait_for_each_other(string runs) => Check(JobOrder.None, runs);
+    public void Without_an_order_only_requests_for_a_written_key_wait_for_each_other(string runs) => Check(JobOrder.None, runs);
 
     [Fact]
     public void A_long_row_of_plain_requests_returns_to_the_plain_path()

@@ -131,11 +131,9 @@ public sealed class PackedReadsTests
             }
         );
 
-    [Theory]
-    [InlineData(ClusterLevel.OfOneOrder, 4)]
-    [InlineData(ClusterLevel.OfBallots, 2)]
-    public void Only_an_owner_at_level_7_takes_a_read(int level, int node) =>
-        Run(async (cluster, key) => Assert.Equal(NotTaken, await ReadAsync(cluster, $"hlen {key}", node)), level);
+    [Fact]
+    public void Only_an_owner_takes_a_read() =>
+        Run(async (cluster, key) => Assert.Equal(NotTaken, await ReadAsync(cluster, $"hlen {key}", 4)));
 
     [Fact]
     public void Reading_a_small_hash_allocates_little() =>
@@ -156,8 +154,8 @@ public sealed class PackedReadsTests
             }
         );
 
-    private static void Run(Func<TestCluster, Key, Task> scenario, int level = ClusterLevel.OfOneOrder) =>
-        TestCluster.Run(VotingWorld.Five with { Level = level }, cluster =>
+    private static void Run(Func<TestCluster, Key, Task> scenario) =>
+        TestCluster.Run(VotingWorld.Five, cluster =>
             scenario(cluster, cluster.KeyWhere(static owners => owners[0] == 0 && owners.Max() == 2))
         );
 

@@ -1,5 +1,4 @@
 using Toystore.Commands;
-using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
@@ -82,7 +81,7 @@ public sealed class PipelineOrderTests
     [InlineData(CommandOrder.Slot)]
     [InlineData(CommandOrder.All)]
     public void Pipelined_increments_of_random_keys_cost_at_most_a_fifth_of_a_call_each(CommandOrder order) =>
-        TestCluster.Run(new ClusterShape { Level = ClusterLevel.Newest, Settings = OrderAll with { Order = order } }, async cluster =>
+        TestCluster.Run(new ClusterShape { Settings = OrderAll with { Order = order } }, async cluster =>
         {
             const int Clients = 10;
             const int Keys = 10 * 16;

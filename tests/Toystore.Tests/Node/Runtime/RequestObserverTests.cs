@@ -18,7 +18,7 @@ public sealed class RequestObserverTests : IDisposable
 
     public RequestObserverTests() => _measured = new(meter => meter == _meter);
 
-    private ClusterShape Shape => new() { Level = ClusterLevel.OfCollections, Meter = _meter };
+    private ClusterShape Shape => new() { Meter = _meter };
 
     public void Dispose()
     {
@@ -111,7 +111,7 @@ public sealed class RequestObserverTests : IDisposable
     [Fact]
     public void A_sampled_command_has_a_span_with_its_slot_and_its_error() => TestCluster.Run(Shape, async cluster =>
         {
-            cluster.Isolate(0);
+            cluster.Part(0);
             using var recorder = new Recorder();
             await RunAsync(cluster, "hincrby h n 1");
             var span = Assert.Single(recorder.Ended, static span => span.OperationName == "hincrby");

@@ -45,16 +45,8 @@ public sealed class AllOrNothingTests
         );
 
     [Fact]
-    public void A_cluster_with_older_members_asks_for_its_upgrade() =>
-        TestCluster.Run(new ClusterShape { Level = ClusterLevel.OfRollbacks - 1 }, async cluster =>
-        {
-            var refusal = Assert.IsType<CommandOutcome.Invalid>(await CommitAsync(cluster, ToystoreCommand.Of("INCR", "n")));
-            Assert.Contains("level 7 is needed", refusal.Problem, StringComparison.Ordinal);
-        });
-
-    [Fact]
     public void A_transaction_and_a_concurrent_write_that_exceed_one_write_set_both_succeed() =>
-        TestCluster.Run(new ClusterShape { Level = ClusterLevel.Newest }, async cluster =>
+        TestCluster.Run(async cluster =>
         {
             var members = string.Join(' ', Enumerable.Range(0, 10_100));
             var first = cluster.ExecAsync(2, "incr {t}first"); // the next two queue up behind it
@@ -71,7 +63,7 @@ public sealed class AllOrNothingTests
 
     [Fact]
     public void A_transaction_whose_overhead_exceeds_one_write_set_writes_nothing() =>
-        TestCluster.Run(new ClusterShape { Level = ClusterLevel.Newest }, async cluster =>
+        TestCluster.Run(async cluster =>
         {
             var strings = Enumerable.Range(0, 32).Select(static n => ToystoreCommand.Of("SETRANGE", $"{{t}}{n}", (1 << 20) - 200, "x"));
             var members = Enumerable.Range(0, 700).Select(static n => ToystoreCommand.Of("SADD", "{t}s", n));
@@ -88,7 +80,7 @@ public sealed class AllOrNothingTests
     }
 
     private static void Run(Func<TestCluster, Key, Key, Task> scenario) =>
-        TestCluster.Run(VotingWorld.Five with { Members = 7, Level = ClusterLevel.Newest }, cluster =>
+        TestCluster.Run(VotingWorld.Five with { Members = 7 }, cluster =>
             scenario(cluster, cluster.KeyOf(1, 2, 3), cluster.KeyOf(4, 5, 6))
         );
 }

@@ -130,34 +130,25 @@ public sealed class FallbackTests
         );
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)] // membership suspects the other side too
-    public void Until_silent_owners_are_declared_dead_a_write_ends_as_below_level_7_and_no_later(bool isNoticed)
-    {
-        Assert.InRange(MillisecondsAt(ClusterLevel.OfOneOrder), 0, MillisecondsAt(ClusterLevel.OfBallots) + 50);
-
-        double MillisecondsAt(int level)
+    [InlineData(false, 2050)]
+    [InlineData(true, 3400)] // membership suspects the other side too
+    public void Until_silent_owners_are_declared_dead_a_write_ends_as_unknown_in_time(bool isNoticed, int millisecondsMax) =>
+        TestCluster.Run(VotingWorld.Five, async cluster =>
         {
-            var taken = TimeSpan.Zero;
-            TestCluster.Run(VotingWorld.Five with { Level = level }, async cluster =>
+            var key = cluster.KeyOf(1, 2, 3);
+            await cluster.CallAsync(1, $"sadd {key} a");
+            await cluster.PassAsync(1000);
+            foreach (var owner in (int[])[2, 3])
             {
-                var key = cluster.KeyOf(1, 2, 3);
-                await cluster.CallAsync(1, $"sadd {key} a");
-                await cluster.PassAsync(1000);
-                foreach (var owner in (int[])[2, 3])
-                {
-                    cluster.Cut(1, owner, Passage.LoseRequest);
-                    cluster.Link(1, owner).Believed = Toystore.Node.Peers.PeerState.Suspect;
-                    cluster.Link(1, owner).IsSilent = isNoticed;
-                }
+                cluster.Cut(1, owner, Passage.LoseRequest);
+                cluster.Link(1, owner).Believed = Toystore.Node.Peers.PeerState.Suspect;
+                cluster.Link(1, owner).IsSilent = isNoticed;
+            }
 
-                var began = cluster.Time.GetTimestamp();
-                Assert.Equal((level, "UNKNOWN"), (level, await cluster.CallAsync(1, $"sadd {key} b")));
-                taken = cluster.Time.GetElapsedTime(began);
-            });
-            return taken.TotalMilliseconds;
-        }
-    }
+            var began = cluster.Time.GetTimestamp();
+            Assert.Equal("UNKNOWN", await cluster.CallAsync(1, $"sadd {key} b"));
+            Assert.InRange(cluster.Time.GetElapsedTime(began).TotalMilliseconds, 0, millisecondsMax);
+        });
 
     [Theory]
     [InlineData(1)]

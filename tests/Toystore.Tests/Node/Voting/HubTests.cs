@@ -179,7 +179,7 @@ public sealed class HubTests
     [InlineData(false)] // it was just paused
     [InlineData(true)]
     public void A_node_that_refuses_writes_for_a_moment_runs_no_command_of_several_keys_in_steps(bool isStarting) =>
-        TestCluster.Run(new ClusterShape { Level = ClusterLevel.Newest }, cluster =>
+        TestCluster.Run(cluster =>
         {
             var keys = new SessionKeys(new ClientState(), cluster[1], Find, int.MaxValue, cluster.Time);
             string[] requests = ["rename a b", "renamenx a b", "msetnx a 1 b 2", "mset a 1 b 2", "copy a b", "del a"];
@@ -231,8 +231,7 @@ public sealed class HubTests
         );
 
     [Fact]
-    public void A_transaction_outlasts_a_hub_that_gets_no_ballot_at_its_first_try() =>
-        TestCluster.Run(VotingWorld.Five with { Level = ClusterLevel.Newest }, async cluster =>
+    public void A_transaction_outlasts_a_hub_that_gets_no_ballot_at_its_first_try() => TestCluster.Run(VotingWorld.Five, async cluster =>
         {
             foreach (var owner in (int[])[2, 3])
             {

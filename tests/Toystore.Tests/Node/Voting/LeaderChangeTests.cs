@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Voting;
 using Toystore.Node.Peers.Messages;
@@ -208,19 +207,11 @@ public sealed class LeaderChangeTests
         );
 
     [Fact]
-    public void A_sole_owner_needs_no_vote_and_below_level_7_nor_does_a_write_that_merges()
-    {
-        TestCluster.Run(new ClusterShape(1, 1, 1, 1) { Level = ClusterLevel.Newest }, cluster => AssertNoVoteAsync(cluster, "incr {t}"));
-        RunAt(ClusterLevel.OfBallots, static (cluster, _) => AssertNoVoteAsync(cluster, "hset {t} a 1"));
-
-        static async Task AssertNoVoteAsync(TestCluster cluster, string request)
+    public void A_sole_owner_needs_no_vote() => TestCluster.Run(new ClusterShape(1, 1, 1, 1), async cluster =>
         {
-            Assert.Equal("1", await cluster.AskAsync(0, request));
-            Assert.DoesNotContain(cluster.Nodes.SelectMany(static node => node.Store.Asked), static write =>
-                write.Batch.Changes[0].Key.Area == StoreArea.Votes
-            );
-        }
-    }
+            Assert.Equal("1", await cluster.AskAsync(0, "incr {t}"));
+            Assert.DoesNotContain(cluster.Nodes[0].Store.Asked, static write => write.Batch.Changes[0].Key.Area == StoreArea.Votes);
+        });
 
     [Fact]
     public void Conditional_writes_of_one_slot_share_a_proposal() =>

@@ -1,5 +1,4 @@
 using Toystore.Commands;
-using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
@@ -240,7 +239,7 @@ public sealed class ManySlotsTests
             Assert.Equal(["new"], (await Task.WhenAll(keys.Select(key => cluster.ReadAsync(1, key)))).Distinct());
         });
 
-    private static ClusterShape Three => new() { Level = ClusterLevel.Newest };
+    private static ClusterShape Three => new();
 
     private static void Run(Func<TestCluster, Task> scenario) => TestCluster.Run(Three, async cluster =>
         {

@@ -77,30 +77,6 @@ public sealed class ReceiptTests
             }
         );
 
-    [Theory]
-    [InlineData("rpush LIST d")] // it merges, and may have run without a vote
-    [InlineData("incr {LIST}n")]
-    public void Below_level_7_other_writes_have_an_unknown_outcome(string request) => RunAt(ClusterLevel.OfBallots, async (cluster, list) =>
-        {
-            FailOnce(cluster.Link(4, 1), Passage.BreakAfter);
-            Assert.Equal("UNKNOWN", await cluster.AskAsync(4, request.Replace("LIST", $"{list}", StringComparison.Ordinal)));
-        });
-
-    [Fact]
-    public void Below_level_7_a_pop_is_not_sent_again_behind_a_push_of_its_client() =>
-        RunAt(ClusterLevel.OfBallots, async (cluster, list) =>
-        {
-            var client = new ClientState();
-            var blocked = cluster.AskAsync(4, $"llen {list}"); // so that the next three are one batch
-            FailOnce(cluster.Link(4, 1), Passage.BreakBefore);
-            var replies = await Task.WhenAll(AskAsync($"lpop {list}"), AskAsync($"rpush {list} d"), AskAsync($"lpop {list}"));
-            Assert.Equal(["TRYAGAIN", "UNKNOWN", "a"], replies);
-            await blocked;
-
-            async Task<string> AskAsync(string request) =>
-                Asking.Text(await cluster.Nodes[4].Engine.Commands.RunAsync(new Job([Asking.WordsOf(request)]) { Client = client }));
-        });
-
     [Fact]
     public void A_change_that_is_too_large_for_one_proposal_is_not_run_again() =>
         Run(
@@ -145,10 +121,7 @@ public sealed class ReceiptTests
             request is PeerRequest.RunJobs jobs && JobCodec.DecodeJobs(jobs.Jobs)!.IsWrite && batches++ == 0 ? passage : Passage.Deliver;
     }
 
-    private static void Run(Func<TestCluster, Key, Task> scenario) => RunAt(ClusterLevel.Newest, scenario);
-
-    private static void RunAt(int level, Func<TestCluster, Key, Task> scenario) =>
-        TestCluster.Run(VotingWorld.Five with { Level = level }, async cluster =>
+    private static void Run(Func<TestCluster, Key, Task> scenario) => TestCluster.Run(VotingWorld.Five, async cluster =>
         {
             var list = cluster.KeyOf(1, 2, 3);
             await cluster.AskAsync(1, $"rpush {list} first a b c");

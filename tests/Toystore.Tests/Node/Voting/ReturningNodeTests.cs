@@ -9,7 +9,7 @@ namespace Toystore.Tests.Node.Voting;
 /// <summary>Node 0 is the hub and the usual leader of a queue. It returns after many items have passed through that queue.</summary>
 public sealed class ReturningNodeTests
 {
-    private static readonly ClusterShape Three = new() { Level = ClusterLevel.Newest };
+    private static readonly ClusterShape Three = new();
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(2);
 
     [Theory]

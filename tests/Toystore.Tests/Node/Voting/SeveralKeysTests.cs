@@ -133,11 +133,7 @@ public sealed class SeveralKeysTests
         });
 
     private static ClusterShape ShapeOf(bool ordersAll) =>
-        new()
-        {
-            Level = ClusterLevel.Newest,
-            Settings = new ClusterSettings(ordersAll ? CommandOrder.All : CommandOrder.Slot, WithoutMajority.Merge),
-        };
+        new() { Settings = new ClusterSettings(ordersAll ? CommandOrder.All : CommandOrder.Slot, WithoutMajority.Merge) };
 
     private sealed class SlowKey(IToystore store, Key slow, Task delay) : DelegatingToystore(store)
     {

@@ -8,11 +8,11 @@ using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Voting;
 
-/// <summary>Clusters with ballots, in which a test decides which messages about votes arrive.</summary>
+/// <summary>Clusters in which a test decides which messages about votes arrive.</summary>
 internal static class VotingWorld
 {
     /// <summary>Five members, N = 3. Node 0 is the hub.</summary>
-    public static readonly ClusterShape Five = new(Members: 5) { Level = ClusterLevel.Newest };
+    public static readonly ClusterShape Five = new(Members: 5);
 
     /// <summary>Returns a key whose owners are these, with the first as its leader.</summary>
     public static Key KeyOf(this TestCluster cluster, params int[] owners) =>

@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
@@ -7,7 +6,7 @@ namespace Toystore.Tests.Node.Watching;
 /// <summary>Watches of collections whose elements are in the record of their key.</summary>
 public sealed class PackedWatchTests
 {
-    private static readonly ClusterShape Five = new(5) { Level = ClusterLevel.Newest };
+    private static readonly ClusterShape Five = new(5);
 
     [Fact]
     public void Each_change_of_a_hash_is_one_event_whether_its_fields_are_packed_or_not() => TestCluster.Run(Five, async cluster =>

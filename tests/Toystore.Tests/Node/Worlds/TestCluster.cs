@@ -20,9 +20,6 @@ namespace Toystore.Tests.Node.Worlds;
 /// <summary>How a cluster of a test is set up.</summary>
 internal sealed record ClusterShape(int Members = 3, int N = 3, int R = 2, int W = 2)
 {
-    /// <summary>The level that the cluster is founded at.</summary>
-    public int Level { get; init; } = ClusterLevel.Newest;
-
     /// <summary>The settings that the cluster is founded with; null for the defaults.</summary>
     public ClusterSettings? Settings { get; init; }
 
@@ -119,12 +116,12 @@ internal sealed class TestCluster
 
         shape.Set?.Invoke(_options);
         var policies = string.Join(',', _options.Policies.Select(static each => $"{each.Prefix}={each.Policy}"));
-        var name = $"{shape.Members} {shape.N} {shape.R} {shape.W} {shape.Level} {shape.Settings} {policies} {shape.Regions}";
+        var name = $"{shape.Members} {shape.N} {shape.R} {shape.W} {shape.Settings} {policies} {shape.Regions}";
         _topology = Topologies.GetOrAdd(name, _ =>
         {
             var setup = OptionsReader.Read(_options, out var problems);
             Assert.Empty(problems);
-            var founded = (shape.Regions?.Spread(setup!) ?? setup!).Topology.FoundedAt(shape.Level);
+            var founded = (shape.Regions?.Spread(setup!) ?? setup!).Topology.FoundedAt(ClusterLevel.Newest);
             return shape.Settings is { } settings ? founded.With(settings) : founded;
         });
         for (var i = 0; i < shape.Members; i++)
