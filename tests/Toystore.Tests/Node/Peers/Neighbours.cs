@@ -155,7 +155,9 @@ internal sealed class Neighbours : IAsyncDisposable
     public async Task<NetworkStream> GreetAsync(PeerLane lane = PeerLane.Data)
     {
         var stream = await ConnectAsync();
-        await stream.WriteAsync(Frames.Of(new Hello(1, 1, Cluster, Asker, Answerer, Epoch, 99, lane, 1234)));
+        await stream.WriteAsync(
+            Frames.Of(new Hello(FrameFormat.VersionMin, FrameFormat.VersionMax, Cluster, Asker, Answerer, Epoch, 99, lane, 1234))
+        );
         await RawPeer.ReadFrameAsync(stream);
         return stream;
     }

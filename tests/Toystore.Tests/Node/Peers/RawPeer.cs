@@ -20,7 +20,17 @@ internal sealed class RawPeer : IDisposable
     public IPEndPoint Endpoint => (IPEndPoint)_listener.LocalEndPoint!;
 
     public static Hello Hello =>
-        new(1, 1, Neighbours.Cluster, Neighbours.Answerer, Neighbours.Asker, Neighbours.Epoch, 99, PeerLane.Data, 0);
+        new(
+            FrameFormat.VersionMin,
+            FrameFormat.VersionMax,
+            Neighbours.Cluster,
+            Neighbours.Answerer,
+            Neighbours.Asker,
+            Neighbours.Epoch,
+            99,
+            PeerLane.Data,
+            0
+        );
 
     public async Task<Socket> AcceptAsync() => await _listener.AcceptAsync();
 
