@@ -11,6 +11,9 @@ internal static class Copies
     private const int Together = 64; // requests that arrive together cost the nodes less
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(15);
 
+    // The first requests of a new process on a busy machine take longer than a node waits by default.
+    private static readonly WriteOptions Patient = new() { Timeout = TimeSpan.FromSeconds(60) };
+
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     /// <summary>Writes so many keys with values of up to so many characters, and deletes every third.</summary>
@@ -25,14 +28,12 @@ internal static class Copies
             {
                 var (key, value) = ($"before/{i}", $"{i}:{new string('x', i % longest)}");
                 history.Begin(key, value, []);
-                var written = Expect.Done(
-                    await client.PutAsync(key, new Value(Encoding.UTF8.GetBytes(value)), cancellationToken: cancellationToken)
-                );
+                var written = Expect.Done(await client.PutAsync(key, new Value(Encoding.UTF8.GetBytes(value)), Patient, cancellationToken));
                 history.Acknowledge(key, value);
                 if (i % DeletedOfThem == 0)
                 {
                     history.BeginDelete(key, $"delete {i}", [value]);
-                    Expect.Done(await client.DeleteAsync(key, new WriteOptions { Context = written.Context }, cancellationToken));
+                    Expect.Done(await client.DeleteAsync(key, Patient with { Context = written.Context }, cancellationToken));
                     history.Acknowledge(key, $"delete {i}");
                 }
             }

@@ -5,7 +5,7 @@ using Toystore.EndToEnd.Redis;
 
 namespace Toystore.EndToEnd;
 
-/// <summary>Ballots and loans between this build and the release of level 6. The hub is n1, or n2 while that is away.</summary>
+/// <summary>Ballots and loans between this build and the last release. The hub is n1, or n2 while that is away.</summary>
 [Collection(nameof(EarlierBuild))]
 public sealed class MixedLeaderTests : RealProcessTests
 {
@@ -14,14 +14,7 @@ public sealed class MixedLeaderTests : RealProcessTests
     [Fact]
     public async Task Transfers_stay_atomic_while_hubs_of_both_releases_take_turns()
     {
-        var cluster = NewCluster(new ClusterShape(3));
-        var earlier = await EarlierBuild.ToystoreDllAsync("f0b1760", Cancel);
-        foreach (var node in cluster.Nodes)
-        {
-            node.Program = earlier;
-        }
-
-        await cluster.StartAsync(Cancel);
+        var cluster = await StartEarlierAsync(EarlierBuild.LastRelease, new ClusterShape(3));
         using var bank = new BankLoad(token: null, Cancel);
         foreach (var node in cluster.Nodes)
         {

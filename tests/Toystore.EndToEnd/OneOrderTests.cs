@@ -54,34 +54,16 @@ public sealed class OneOrderTests : RealProcessTests
     }
 
     [Fact]
-    public async Task Atomic_operations_stay_linearizable_during_an_upgrade_and_all_commands_are_once_it_is_finished()
+    public async Task Atomic_operations_stay_linearizable_while_the_level_is_raised_and_all_commands_are_from_then_on()
     {
-        var earlier = await EarlierBuild.ToystoreDllAsync("f0b1760", Cancel);
-        var cluster = NewCluster(new ClusterShape(3));
-        foreach (var node in cluster.Nodes)
-        {
-            node.Program = earlier;
-        }
-
-        await cluster.StartAsync(Cancel);
+        var cluster = await StartEarlierAsync("f0b1760", new ClusterShape(3));
+        await RestartWithLastReleaseAsync(cluster);
         using var atomic = new OrderLoad(cluster, "atomic", Mix with { Scope = OrderScope.Key, IsAtomicOnly = true });
         using var unordered = new OrderLoad(cluster, "before", Mix); // level 6 only has to answer these
-        foreach (var node in cluster.Nodes)
-        {
-            await node.StopAsync(Cancel);
-            node.Program = Dotnet.ToystoreDll;
-            await node.StartAsync(Cancel);
-            await Task.WhenAll(
-                atomic.UntilProgressAsync($"after {node.Id} is upgraded"),
-                unordered.UntilProgressAsync($"after {node.Id} is upgraded")
-            );
-        }
+        await Task.WhenAll(atomic.UntilProgressAsync("at level 6"), unordered.UntilProgressAsync("at level 6"));
 
-        await Patience.UntilAsync(
-            "the upgrade is finished",
-            async () => (await cluster[1].RunAsync("cluster", "upgrade", "--finish")).ExitCode == 0,
-            Cancel
-        );
+        await UpgradeAsync(cluster[1]);
+        await Task.WhenAll(atomic.UntilProgressAsync("after n1 is upgraded"), unordered.UntilProgressAsync("after n1 is upgraded"));
         foreach (var node in cluster.Nodes)
         {
             await RealCluster.UntilStatusAsync(node, "the order is slot", static status => status.Settings?["order"] == "slot", Cancel);
@@ -90,7 +72,16 @@ public sealed class OneOrderTests : RealProcessTests
         using var ordered = new OrderLoad(cluster, "after", Mix with { Scope = OrderScope.Slot });
         await Task.WhenAll(unordered.EndAsync(), atomic.CheckAsync());
         await ordered.UntilProgressAsync("at level 7");
+        await UpgradeAsync(cluster[2]);
+        await ordered.UntilProgressAsync("after n2 is upgraded");
         await ordered.CheckAsync();
+    }
+
+    private static async Task UpgradeAsync(RealNode node)
+    {
+        await node.StopAsync(Cancel);
+        node.Program = Dotnet.ToystoreDll;
+        await node.StartAsync(Cancel);
     }
 
     private static async Task RestartInTurnAsync(RealCluster cluster)

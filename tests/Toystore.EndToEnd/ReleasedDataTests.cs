@@ -11,7 +11,7 @@ namespace Toystore.EndToEnd;
 
 /// <summary>
 /// The data directories and the backup that a release wrote, in <c>tests/Released</c>. Each cluster had three nodes; n3 was killed and
-/// missed the keys under <c>missed/</c>.
+/// missed the keys under <c>missed/</c>. The first release had no backups.
 /// </summary>
 public sealed class ReleasedDataTests : RealProcessTests
 {
@@ -34,7 +34,16 @@ public sealed class ReleasedDataTests : RealProcessTests
     // Requests, and the words of their replies.
     private static readonly (string Request, string Reply)[] Replies =
     [
-        ("EXISTS deleted c:gone", "0"),
+        ("EXISTS deleted", "0"),
+        ("EXPIRE redis:ttl 100 GT", "0"),
+        ("EXISTS redis:ttl", "1"),
+        ("INCRBY redis:counter 0", "42"),
+    ];
+
+    // The release of level 5 added collections and users.
+    private static readonly (string Request, string Reply)[] RepliesFromLevel5 =
+    [
+        ("EXISTS c:gone", "0"),
         ("HGET c:hash a", "1"),
         ("HLEN c:hash", "2"),
         ("SMISMEMBER c:set x y z", "1 0 1"),
@@ -42,8 +51,6 @@ public sealed class ReleasedDataTests : RealProcessTests
         ("LRANGE c:list 0 -1", "b c between d"),
         ("SCARD c:expires", "1"),
         ("EXPIRE c:expires 100 NX", "0"),
-        ("EXPIRE redis:ttl 100 GT", "0"),
-        ("EXISTS redis:ttl", "1"),
         ("GET c:was-set", "string"),
         ("PFCOUNT c:hll", "3"),
         ("BITPOS c:bits 1", "100"),
@@ -72,13 +79,13 @@ public sealed class ReleasedDataTests : RealProcessTests
     ];
 
     [Theory]
+    [InlineData("5999143", 1, "f4c129578b54677b5b9a80d78380fa0ac2e3bc4c97bcbaca791e45749ef26a2b")]
     [InlineData("056d2e3", 5, "5d723c7d48a7043cbfee55f1e914905fbccceec782406ec4062c34b8a66d728c")]
     [InlineData("f0b1760", 6, "36ba69a2252d7a869d4b038dbd22d139c3e503089e1fee2bfacecba677091b26")]
     [InlineData("cecd115", 7, "f24035c76d697bdb23191e84aeade920918078f0751e1dc0ce7a8eecdb990896")]
     public async Task Data_of_a_release_opens_whole_and_its_backup_restores(string release, int level, string bigSha256)
     {
         await ExtractAsync(release, "data.tgz");
-        await ExtractAsync(release, "backup.tgz");
         var dev = Keep(RunningProcess.Toystore("dev", "--data", Path.Combine(Root, "data"), "--port-offset", $"{PortOffset}"));
         await Patience.UntilAsync(
             "the nodes have started",
@@ -88,9 +95,22 @@ public sealed class ReleasedDataTests : RealProcessTests
         Assert.True(dev.IsRunning, dev.Text);
         foreach (var node in Enumerable.Range(1, 3))
         {
+            Assert.Equal(ClusterLevel.Newest, RealNode.LevelOf(Path.Combine(Root, "data", $"n{node}")));
             await ExpectAllAsync(node, level, bigSha256);
         }
 
+        if (level >= 5)
+        {
+            await DeleteAndRestoreAsync(release, level);
+            await ExpectAllAsync(2, level, bigSha256);
+        }
+
+        dev.Interrupt();
+        (await dev.EndAsync(Cancel)).Expect(0);
+    }
+
+    private async Task DeleteAndRestoreAsync(string release, int level)
+    {
         using var redis = await RawRedis.ConnectAsync(7101 + PortOffset, Cancel);
         Assert.Equal(":6\r\n", redis.Ask("DEL", "plain/1", "big", "siblings", "c:list", "c:stream", "c:large"));
         if (level >= 6)
@@ -100,11 +120,8 @@ public sealed class ReleasedDataTests : RealProcessTests
             Assert.Equal(":2\r\n", redis.Ask("DEL", "d:string", "d:hash"));
         }
 
+        await ExtractAsync(release, "backup.tgz");
         (await ToystoreAsync("restore", Path.Combine(Root, "backup"), "--node", $"127.0.0.1:{8101 + PortOffset}")).Expect(0);
-        await ExpectAllAsync(2, level, bigSha256);
-
-        dev.Interrupt();
-        (await dev.EndAsync(Cancel)).Expect(0);
     }
 
     private static async Task ExpectAllAsync(int node, int level, string bigSha256)
@@ -126,17 +143,19 @@ public sealed class ReleasedDataTests : RealProcessTests
         Assert.Equal(bigSha256, Convert.ToHexStringLower(SHA256.HashData(Assert.Single(await ReadAsync(client, "big")))));
 
         using var redis = await RawRedis.ConnectAsync(7100 + PortOffset + node, Cancel);
-        var replies = level >= 6 ? RepliesFromLevel6.Concat(Replies) : Replies;
-        Assert.All(replies, each => Assert.Equal(each.Reply, Words(redis.Ask(each.Request.Split(' ')))));
+        (string Request, string Reply)[] replies =
+        [
+            .. Replies,
+            .. level >= 6 ? RepliesFromLevel6 : [],
+            .. level >= 5 ? RepliesFromLevel5 : [],
+        ];
+        Assert.All(replies, each => Assert.Equal(each.Reply, RawRedis.Words(redis.Ask(each.Request.Split(' ')))));
     }
 
     private static async Task<IEnumerable<byte[]>> ReadAsync(ToystoreHttpClient client, Key key) =>
         Assert
             .IsType<ReadOutcome.Found>(await client.GetAsync(key, cancellationToken: Cancel))
             .Values.Select(value => value.Bytes.ToArray());
-
-    private static string Words(string reply) =>
-        string.Join(' ', reply.Split("\r\n")[..^1].Where(line => line[0] is not ('*' or '$')).Select(line => line.TrimStart(':', '+')));
 
     private async Task ExtractAsync(string release, string archive)
     {

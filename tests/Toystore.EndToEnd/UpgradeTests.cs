@@ -9,7 +9,7 @@ using Toystore.EndToEnd.Redis;
 namespace Toystore.EndToEnd;
 
 /// <summary>
-/// Two releases in one cluster. Nodes are replaced one by one by another release, without a word to their clients. What these were told is
+/// The last release and this build in one cluster. Nodes are replaced one by one, without a word to their clients. What these were told is
 /// the judge: nothing acknowledged is lost, and a request that failed is answered when it is sent again.
 /// </summary>
 [Collection(nameof(EarlierBuild))]
@@ -23,22 +23,13 @@ public sealed class UpgradeTests : RealProcessTests
     private readonly WriteHistory _lastWrites = new(); // of Redis clients
     private readonly DateTimeOffset _later = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds()).AddDays(1);
 
-    // Each commit is a release, with the newest cluster level that it knows.
+    // The last release runs a cluster that it has founded, or one of an older level. Four nodes have stand-ins.
     [Theory]
-    [InlineData("cecd115", 7)]
-    [InlineData("f0b1760", 6)]
-    [InlineData("056d2e3", 5)]
-    [InlineData("5999143", 1)]
-    public async Task Nodes_are_replaced_by_the_present_release_and_back_and_again_and_nothing_is_lost(string commit, int level)
+    [InlineData(EarlierBuild.LastRelease, 7, 4)]
+    [InlineData("f0b1760", 6, 3)]
+    public async Task A_cluster_is_upgraded_and_rolled_back_under_load_and_nothing_is_lost(string founder, int level, int nodes)
     {
-        var earlier = await EarlierBuild.ToystoreDllAsync(commit, Cancel);
-        var cluster = NewCluster(new ClusterShape(4) { HasManyProcessors = level == ClusterLevel.Newest });
-        foreach (var node in cluster.Nodes)
-        {
-            node.Program = earlier;
-        }
-
-        await cluster.StartAsync(Cancel);
+        var cluster = await StartEarlierAsync(founder, new ClusterShape(nodes) { HasManyProcessors = level == ClusterLevel.Newest });
         await Copies.WriteAsync(cluster[1], _history, KeysBefore, longest: 500);
         foreach (var node in cluster.Nodes)
         {
@@ -46,32 +37,19 @@ public sealed class UpgradeTests : RealProcessTests
             await WriteAsync(client, _history, "siblings", new Value(Encoding.UTF8.GetBytes(node.Id)));
         }
 
-        await UseAsync(cluster, "there", () => ReplaceAsync(cluster, cluster.Nodes, Dotnet.ToystoreDll));
-        await UseAsync(cluster, "back", () => ReplaceAsync(cluster, cluster.Nodes, earlier));
+        if (founder != EarlierBuild.LastRelease)
+        {
+            await RestartWithLastReleaseAsync(cluster);
+        }
 
-        // A member that is away meanwhile comes back with the program that it had. Keys with two owners away could not be read.
-        var away = cluster[4];
-        await UseAsync(
-            cluster,
-            "again",
-            async () =>
-            {
-                await away.StopAsync(Cancel);
-                await ReplaceAsync(cluster, cluster.Nodes.Where(node => node != away), Dotnet.ToystoreDll);
-                await away.StartAsync(Cancel);
-                await Copies.UntilNoHintsAsync(cluster[1], away.Id);
-            },
-            mayFail: true
-        );
-
-        // A release of the newest level has no upgrade to finish, and is never refused.
-        await UseAsync(cluster, "finished", () =>
-            level < ClusterLevel.Newest ? FinishAsync(cluster, away, earlier) : ReplaceAsync(cluster, [away], Dotnet.ToystoreDll)
-        );
+        var earlier = cluster[1].Program;
+        Assert.All(cluster.Nodes, node => Assert.Equal(level, node.Level));
+        await UseAsync(cluster, "there", () => ReplaceAsync(cluster, Dotnet.ToystoreDll));
         await ExpectAllNamesAsync(cluster);
+        await UseAsync(cluster, "back", () => ReplaceAsync(cluster, earlier));
     }
 
-    // The earlier release has written keys without their names in between.
+    // An earlier release may have written keys without their names.
     private static async Task ExpectAllNamesAsync(RealCluster cluster)
     {
         using var client = cluster[1].Connect();
@@ -101,49 +79,10 @@ public sealed class UpgradeTests : RealProcessTests
         }
     }
 
-    // From then on there is no way back: neither on a directory that was there, nor on that of a member that was away.
-    private static async Task FinishAsync(RealCluster cluster, RealNode away, string earlier)
-    {
-        var (present, node) = (cluster[1].Program, cluster[1]);
-        await away.StopAsync(Cancel);
-        (await node.RunAsync("cluster", "upgrade", "--finish", "--without", away.Id)).Expect(0);
-        away.Start();
-        var others = cluster.Nodes.Where(other => other != away).ToList();
-        await Patience.UntilAsync(
-            $"{away.Id} is refused by all others",
-            () =>
-                others.TrueForAll(other =>
-                    away.Process.Text.Contains($"{other.Id} refuses: {away.Id} runs an older release", StringComparison.Ordinal)
-                ),
-            Cancel
-        );
-        await away.KillAsync();
-        away.Program = present;
-        await away.StartAsync(Cancel);
-        await Copies.UntilNoHintsAsync(node, away.Id);
-
-        await node.StopAsync(Cancel);
-        var before = FilesOf(node);
-        node.Program = earlier;
-        node.Start();
-        Assert.Contains("was written by a newer Toystore", (await node.Process.EndAsync(Cancel)).Expect(1).Error, StringComparison.Ordinal);
-        Assert.Equal(before, FilesOf(node));
-        node.Program = present;
-        await node.StartAsync(Cancel);
-    }
-
-    private static IEnumerable<string> FilesOf(RealNode node) =>
-        [
-            .. new DirectoryInfo(node.DataDirectory)
-                .EnumerateFiles("*", SearchOption.AllDirectories)
-                .Select(file => $"{file.FullName} {file.Length} {file.LastWriteTimeUtc:O}")
-                .Order(),
-        ];
-
     // As a supervisor does it: stopped, and started again at once. What the others keep for it meanwhile is given to the other release.
-    private static async Task ReplaceAsync(RealCluster cluster, IEnumerable<RealNode> nodes, string program)
+    private static async Task ReplaceAsync(RealCluster cluster, string program)
     {
-        foreach (var node in nodes)
+        foreach (var node in cluster.Nodes)
         {
             var other = cluster.Nodes.First(other => other != node);
             using var client = other.Connect();
@@ -155,12 +94,13 @@ public sealed class UpgradeTests : RealProcessTests
             );
             node.Program = program;
             await node.StartAsync(Cancel);
+            Assert.Equal(ClusterLevel.Newest, node.Level); // the first node of this build raises it
             await Copies.UntilNoHintsAsync(other, node.Id);
         }
     }
 
     // Has clients of both kinds write, read and delete while something happens, and reads all that was ever written through every node.
-    private async Task UseAsync(RealCluster cluster, string stage, Func<Task> happens, bool mayFail = false)
+    private async Task UseAsync(RealCluster cluster, string stage, Func<Task> happens)
     {
         using var http = new ToystoreHttpClient(new ToystoreHttpOptions { Nodes = [.. cluster.Nodes.Select(node => node.Http)] });
         await using var connection = await ConnectionMultiplexer.ConnectAsync(
@@ -186,7 +126,7 @@ public sealed class UpgradeTests : RealProcessTests
         redisLoad.End();
         await clients;
         string[] failures = [.. httpLoad.Failures, .. redisLoad.Failures];
-        Assert.True(mayFail || failures.Length == 0, string.Join('\n', failures));
+        Assert.True(failures.Length == 0, string.Join('\n', failures));
         foreach (var node in cluster.Nodes)
         {
             await Copies.CheckAsync(node, _history, r: null);
@@ -215,7 +155,7 @@ public sealed class UpgradeTests : RealProcessTests
     {
         var text = Encoding.UTF8.GetString(value.Bytes.Span);
         history.Begin(key, text, []);
-        Expect.Done(await client.PutAsync(key, value, cancellationToken: Cancel));
+        Expect.Done(await client.PutAsync(key, value, new WriteOptions { Timeout = TimeSpan.FromSeconds(60) }, Cancel));
         history.Acknowledge(key, text);
     }
 }

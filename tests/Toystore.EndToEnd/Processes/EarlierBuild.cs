@@ -9,11 +9,24 @@ namespace Toystore.EndToEnd.Processes;
 /// </summary>
 internal static class EarlierBuild
 {
+    /// <summary>The commit of the last release, the only one that runs in a cluster with this build.</summary>
+    public const string LastRelease = "cecd115";
+
     // Two cores build for other tests at the same time.
     private static readonly TimeSpan BuildPatience = TimeSpan.FromMinutes(10);
 
     // Tests that run at the same time share one build.
     private static readonly ConcurrentDictionary<string, Lazy<Task<string>>> Builds = new();
+
+    /// <summary>The commit of each release, and the level at which it founds a cluster.</summary>
+    public static TheoryData<string, int> Releases =>
+        new()
+        {
+            { "5999143", 1 },
+            { "056d2e3", 5 },
+            { "f0b1760", 6 },
+            { LastRelease, 7 },
+        };
 
     /// <summary>The path of its toystore.dll.</summary>
     public static Task<string> ToystoreDllAsync(string commit, CancellationToken cancellationToken) =>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Toystore.Client;
 
 namespace Toystore.EndToEnd.Processes;
@@ -40,6 +41,9 @@ internal sealed class RealNode(string id, NodePlace place, IReadOnlyList<int> po
 
     public string DataDirectory => Path.Combine(directory, id);
 
+    /// <summary>The level that its directory is marked with.</summary>
+    public int Level => LevelOf(DataDirectory);
+
     /// <summary>The file it starts with.</summary>
     public string ConfigFile { get; set; } = Path.Combine(directory, "cluster.json");
 
@@ -66,6 +70,10 @@ internal sealed class RealNode(string id, NodePlace place, IReadOnlyList<int> po
 
     /// <summary>All that its processes have printed.</summary>
     public string Text => string.Join($"\n--- {id} is started again ---\n", _runs.Select(run => run.Text));
+
+    /// <summary>Returns the level that a data directory is marked with. Releases that do not know it refuse the directory.</summary>
+    public static int LevelOf(string dataDirectory) =>
+        int.Parse(File.ReadLines(Path.Combine(dataDirectory, "STORE")).First()["toystore store ".Length..], CultureInfo.InvariantCulture);
 
     /// <summary>Starts it; ready some time later.</summary>
     public void Start() =>
@@ -146,7 +154,8 @@ internal sealed class RealNode(string id, NodePlace place, IReadOnlyList<int> po
         _http.Dispose();
     }
 
-    private async ValueTask<bool> IsReadyAsync(CancellationToken cancellationToken)
+    /// <summary>True if it takes requests.</summary>
+    public async ValueTask<bool> IsReadyAsync(CancellationToken cancellationToken)
     {
         Assert.True(Process.IsRunning, $"The process of {id} has ended.");
         try

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Toystore.EndToEnd.Processes;
 
 namespace Toystore.EndToEnd.Redis;
 
@@ -36,6 +37,32 @@ internal sealed class RawRedis : IDisposable
         Send(Request(words));
         return Reply();
     }
+
+    /// <summary>Sends a request until its reply is no error. It must be safe to repeat.</summary>
+    public async Task<string> AskUntilAnsweredAsync(IReadOnlyList<string> words, CancellationToken cancellationToken)
+    {
+        var reply = "";
+        try
+        {
+            await Patience.UntilAsync(
+                $"{string.Join(' ', words)} is answered",
+                () => (reply = Ask(words)) is not ['-', ..],
+                cancellationToken
+            );
+        }
+        catch (Xunit.Sdk.TrueException)
+        {
+            TestContext.Current.TestOutputHelper?.WriteLine($"The last reply: {reply}");
+            throw;
+        }
+
+        Assert.NotEmpty(reply);
+        return reply;
+    }
+
+    /// <summary>Returns the strings and numbers of a reply, with spaces between them.</summary>
+    public static string Words(string reply) =>
+        string.Join(' ', reply.Split("\r\n")[..^1].Where(line => line[0] is not ('*' or '$')).Select(line => line.TrimStart(':', '+')));
 
     /// <summary>A request as bytes: a character for each.</summary>
     public static string Request(IReadOnlyList<string> words) =>
