@@ -19,6 +19,9 @@ internal readonly struct JobOutcome
     /// <summary>The outcome of a job that takes too long for a thread that serves sockets.</summary>
     public static JobOutcome NeedsThread => new(JobOutcomeKind.NeedsThread, null);
 
+    /// <summary>The outcome of a step after which nothing keeps the job from running.</summary>
+    public static JobOutcome Runnable => new(JobOutcomeKind.Runnable, null);
+
     /// <summary>The kind of result.</summary>
     public JobOutcomeKind Kind { get; }
 
@@ -60,7 +63,7 @@ internal readonly struct JobOutcome
         };
 }
 
-/// <summary>The kinds of <see cref="JobOutcome"/>. <see cref="JobRunner"/> deals with the last three itself.</summary>
+/// <summary>The kinds of <see cref="JobOutcome"/>. <see cref="JobRunner"/> deals with the last four itself.</summary>
 internal enum JobOutcomeKind : byte
 {
     /// <summary>The job has a reply, which may be an error.</summary>
@@ -80,4 +83,7 @@ internal enum JobOutcomeKind : byte
 
     /// <summary>The job can run again on a thread for long work.</summary>
     NeedsThread,
+
+    /// <summary>The job can run now.</summary>
+    Runnable,
 }

@@ -44,6 +44,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
         "The node that runs the script does not know its user, who is new or was removed; nothing was done."
     );
 
+    private Attempts _attempts; // of the job that is running
     private KeyScout? _scout; // null until a job has missed keys
     private bool _hasKeptOpenKeys;
 
@@ -100,109 +101,154 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
             return JobOutcome.Replied(UnknownUser);
         }
 
-        var needed = CertaintyNeededBy(request, job);
         var kept = request.KeptQueries;
-        var attempts = new Attempts { Seed = kept?.Seed ?? Parts.Coordination.Random.Next(), Results = kept?.Results };
-        while (true)
+        _attempts = new Attempts { Seed = kept?.Seed ?? Parts.Coordination.Random.Next(), Results = kept?.Results };
+        JobOutcome outcome;
+        do
         {
-            if (Parts.Coordination.Clock.State == ClockState.Checking)
+            outcome = CheckClock();
+            if (outcome.Kind != JobOutcomeKind.Runnable)
             {
-                return JobOutcome.Replied(Errors.Of(ErrorCause.Transient, ClusterClock.Checking));
+                break;
             }
 
-            if (opened.ClockShifts != Parts.Coordination.Clock.Shifts)
+            var reads = ReadsOf(request, job);
+            outcome = CheckQuorum(request, job, reads);
+            if (outcome.Kind != JobOutcomeKind.Runnable)
             {
-                return JobOutcome.NextRound; // the round's time was wrong
-            }
-
-            var canBeVoted = opened.Certainty == Certainty.Strict && authority.MayRunAtomic;
-            if (!canBeVoted && Fallbacks.MustBeVoted(request, job))
-            {
-                return OutcomeWithoutVote(job);
-            }
-
-            // A stale read must not fail because this node lacks the key of another job.
-            var certainty = needed == Certainty.Stale && opened.Certainty < Certainty.Sloppy ? opened.CertaintyOf(job) : opened.Certainty;
-            if (certainty < needed || !authority.MayRun(job))
-            {
-                return JobOutcome.Replied(NoQuorum);
-            }
-
-            // A proposal has only what was read with a strict quorum. The job runs in a later round, without a vote.
-            if (opened.Certainty < Certainty.Strict && authority.NeedsOwners)
-            {
-                authority.DistrustOwnCopies();
-                return JobOutcome.NextRound;
+                break;
             }
 
             var before = Keys.Journal.Count;
-            var run = attempts.IsLong
-                ? await RunAsideAsync(job, attempts)
-                : Execution.Run(job, attempts.Seed, isBrief: true, attempts.Results);
-            if (request.Batch.IsShared && run.Kind is JobOutcomeKind.NeedsThread or JobOutcomeKind.NeedsQuery)
+            var run = _attempts.IsLong ? await RunAsideAsync(job) : Execution.Run(job, _attempts.Seed, isBrief: true, _attempts.Results);
+            outcome = run.Kind switch
             {
-                _ = Keys.TakeRefusals();
-                return JobOutcome.NextRound; // it would hold up all slots of the batch
-            }
+                // It would hold up all slots of the batch.
+                JobOutcomeKind.NeedsThread or JobOutcomeKind.NeedsQuery when request.IsShared => Discard(JobOutcome.NextRound),
+                JobOutcomeKind.NeedsThread => MoveAside(),
+                _ when Keys.HasTurnedAtomic && !reads.CanBeVoted => UndoAtomic(job, before),
+                JobOutcomeKind.Replied when reads.IsBlindWrite && !await MayMergeAsync(request, job, before) => UndoBlindWrite(before),
+                JobOutcomeKind.Replied => Accept(job, run, reads),
+                JobOutcomeKind.NeedsQuery => await RunQueryAsync(request, job, Discard(run).Needed),
+                JobOutcomeKind.NeedsKeys => await OpenMissingAsync(request, job, Discard(run).Missing),
+                _ => Discard(run),
+            };
+        } while (outcome.Kind == JobOutcomeKind.Runnable);
 
-            if (run.Kind == JobOutcomeKind.NeedsThread)
-            {
-                attempts.IsLong = true;
-                continue;
-            }
+        return outcome;
+    }
 
-            if (Keys.HasTurnedAtomic && !canBeVoted)
-            {
-                Keys.UndoTo(before);
-                return !job.IsOrdered && authority.TryAskForBallot() ? JobOutcome.NextRound : JobOutcome.Replied(NoQuorum);
-            }
-
-            if (run.HasReplied)
-            {
-                if (needed == Certainty.Alone && certainty < Certainty.Sloppy && !await MayMergeAsync(request, job, before))
-                {
-                    Keys.UndoTo(before);
-                    return JobOutcome.Replied(NoQuorum);
-                }
-
-                if (job.IsOrdered && !canBeVoted)
-                {
-                    Parts.Coordination.Counters.CountFallback();
-                }
-
-                Report(job);
-                return needed == Certainty.Stale && certainty < Certainty.Sloppy ? JobOutcome.Replied(new Reply.Stale(run.Reply)) : run;
-            }
-
-            _ = Keys.TakeRefusals(); // the run that replies reports them
-            if (run.Kind == JobOutcomeKind.NeedsQuery)
-            {
-                attempts.Results = run.Needed.Results;
-                attempts.Queries ??= NewQueries(request, job, kept ?? new QueryState(attempts.Results, attempts.Seed));
-                if (await attempts.Queries.RunAsync(run.Needed.Query) is { } failure)
-                {
-                    return JobOutcome.Replied(failure);
-                }
-
-                attempts.OpenUntil = null; // the query must not use up the time for opening keys
-                continue;
-            }
-
-            var outcome = run.Kind == JobOutcomeKind.NeedsKeys ? CheckMissing(request, job, run.Missing) : run;
-            if (outcome.Kind != JobOutcomeKind.NeedsKeys)
-            {
-                return outcome;
-            }
-
-            // Half of the time is left for the other jobs, and for the commit. Loaded collections stay, so the next round gets further.
-            attempts.Misses++;
-            attempts.OpenUntil ??= Deadline.After(deadline.Remaining(Time) / 2, Time);
-            if (!await TryOpenAsync(job, outcome.Missing, attempts))
-            {
-                KeepCollections(request, job, outcome.Missing);
-                return opened.HasLoaded ? JobOutcome.NextRound : JobOutcome.Replied(TooManyKeys);
-            }
+    private JobOutcome CheckClock()
+    {
+        var clock = Parts.Coordination.Clock;
+        if (clock.State == ClockState.Checking)
+        {
+            return JobOutcome.Replied(Errors.Of(ErrorCause.Transient, ClusterClock.Checking));
         }
+
+        return opened.ClockShifts == clock.Shifts ? JobOutcome.Runnable : JobOutcome.NextRound; // after a shift, the round's time is wrong
+    }
+
+    private Reads ReadsOf(JobRequest request, Job job)
+    {
+        var needed = CertaintyNeededBy(request, job);
+
+        // A stale read must not fail because this node lacks the key of another job.
+        var reached = needed == Certainty.Stale && opened.Certainty < Certainty.Sloppy ? opened.CertaintyOf(job) : opened.Certainty;
+        return new Reads(needed, reached, CanBeVoted: opened.Certainty == Certainty.Strict && authority.MayRunAtomic);
+    }
+
+    private JobOutcome CheckQuorum(JobRequest request, Job job, Reads reads)
+    {
+        if (!reads.CanBeVoted && Fallbacks.MustBeVoted(request, job))
+        {
+            return OutcomeWithoutVote(job);
+        }
+
+        if (reads.Reached < reads.Needed || !authority.MayRun(job))
+        {
+            return JobOutcome.Replied(NoQuorum);
+        }
+
+        // A proposal has only what was read with a strict quorum. The job runs in a later round, without a vote.
+        if (opened.Certainty < Certainty.Strict && authority.NeedsOwners)
+        {
+            authority.DistrustOwnCopies();
+            return JobOutcome.NextRound;
+        }
+
+        return JobOutcome.Runnable;
+    }
+
+    // Ends a run that has no reply. The run that replies reports the commands that were refused.
+    private JobOutcome Discard(JobOutcome outcome)
+    {
+        _ = Keys.TakeRefusals();
+        return outcome;
+    }
+
+    private JobOutcome MoveAside()
+    {
+        _attempts.IsLong = true;
+        return JobOutcome.Runnable;
+    }
+
+    // Ends a job that has turned out to be an atomic operation, in a round that cannot be voted on.
+    private JobOutcome UndoAtomic(Job job, int firstChange)
+    {
+        Keys.UndoTo(firstChange);
+        return !job.IsOrdered && authority.TryAskForBallot() ? JobOutcome.NextRound : JobOutcome.Replied(NoQuorum);
+    }
+
+    private JobOutcome UndoBlindWrite(int firstChange)
+    {
+        Keys.UndoTo(firstChange);
+        return JobOutcome.Replied(NoQuorum);
+    }
+
+    private JobOutcome Accept(Job job, JobOutcome run, Reads reads)
+    {
+        if (job.IsOrdered && !reads.CanBeVoted)
+        {
+            Parts.Coordination.Counters.CountFallback();
+        }
+
+        Report(job);
+        return reads.AreStale ? JobOutcome.Replied(new Reply.Stale(run.Reply)) : run;
+    }
+
+    private async Task<JobOutcome> RunQueryAsync(JobRequest request, Job job, QueryNeededException needed)
+    {
+        _attempts.Results = needed.Results;
+        _attempts.Queries ??= NewQueries(request, job, request.KeptQueries ?? new QueryState(needed.Results, _attempts.Seed));
+        if (await _attempts.Queries.RunAsync(needed.Query) is { } failure)
+        {
+            return JobOutcome.Replied(failure);
+        }
+
+        _attempts.OpenUntil = null; // the query must not use up the time for opening keys
+        return JobOutcome.Runnable;
+    }
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<JobOutcome> OpenMissingAsync(JobRequest request, Job job, IReadOnlyList<Key> missing)
+    {
+        var outcome = CheckMissing(request, job, missing);
+        if (outcome.Kind != JobOutcomeKind.NeedsKeys)
+        {
+            return outcome;
+        }
+
+        // Half of the time is left for the other jobs, and for the commit. Loaded collections stay, so the next round gets further.
+        _attempts.Misses++;
+        _attempts.OpenUntil ??= Deadline.After(deadline.Remaining(Time) / 2, Time);
+        if (await TryOpenAsync(job, missing, _attempts.OpenUntil.Value))
+        {
+            return JobOutcome.Runnable;
+        }
+
+        KeepCollections(request, job, missing);
+        return opened.HasLoaded ? JobOutcome.NextRound : JobOutcome.Replied(TooManyKeys);
     }
 
     private JobOutcome OutcomeWithoutVote(Job job)
@@ -236,11 +282,11 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
         return new JobQueries(Parts, job, Deadline.After(deadline.Remaining(Time) * 3 / 4, Time), state);
     }
 
-    private async Task<JobOutcome> RunAsideAsync(Job job, Attempts attempts)
+    private async Task<JobOutcome> RunAsideAsync(Job job)
     {
         var run = JobOutcome.Replied(NoThread);
         var beginBy = Deadline.After(deadline.Remaining(Time) / 2, Time);
-        await Parts.LongWork.TryRunAsync(() => run = Execution.Run(job, attempts.Seed, isBrief: false, attempts.Results), beginBy);
+        await Parts.LongWork.TryRunAsync(() => run = Execution.Run(job, _attempts.Seed, isBrief: false, _attempts.Results), beginBy);
         return run;
     }
 
@@ -332,15 +378,14 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
     }
 
     // Opens the keys that a job has missed, with those that later jobs are likely to miss. Returns false if the time is up.
-    private async ValueTask<bool> TryOpenAsync(Job job, IReadOnlyList<Key> missing, Attempts attempts)
+    private async ValueTask<bool> TryOpenAsync(Job job, IReadOnlyList<Key> missing, Deadline until)
     {
-        var until = attempts.OpenUntil!.Value;
-        if (attempts.Misses > RunsInAnyCase && until.HasPassed(Time))
+        if (_attempts.Misses > RunsInAnyCase && until.HasPassed(Time))
         {
             return false;
         }
 
-        var scouted = attempts.IsLong ? [] : (_scout ??= NewScout()).KeysFrom(job, attempts.Seed);
+        var scouted = _attempts.IsLong ? [] : (_scout ??= NewScout()).KeysFrom(job, _attempts.Seed);
         var wanted = missing.Concat(scouted).ToList();
         wanted.ForEach(Parts.Coordination.NoteCacheUse);
         var isInTime = await opened.TryOpenAsync(wanted, until);
@@ -405,6 +450,14 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
         {
             return wrong.Reply;
         }
+    }
+
+    // The certainty that a job needs of its keys, and the one with which they were read.
+    private readonly record struct Reads(Certainty Needed, Certainty Reached, bool CanBeVoted)
+    {
+        public bool IsBlindWrite => Needed == Certainty.Alone && Reached < Certainty.Sloppy; // it has run without a read quorum
+
+        public bool AreStale => Needed == Certainty.Stale && Reached < Certainty.Sloppy;
     }
 
     // The state that the runs of one job share.

@@ -12,8 +12,8 @@ internal static class OrderMutations
             "RENAME and MSETNX run key by key, although the cluster has a hub.",
             new Edit(
                 "src/Toystore.Node/Routing/SessionKeys.cs",
-                "{ HasHub: true }) { return true;",
-                "{ HasHub: true }) { return !IsPlanted;"
+                "commands is not null) { return true;",
+                "commands is not null) { return !IsPlanted;"
             )
         )
         {
