@@ -1,5 +1,4 @@
 using Toystore.Commands;
-using Toystore.Core;
 
 namespace Toystore.Node.Jobs;
 

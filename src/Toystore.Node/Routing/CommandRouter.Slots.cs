@@ -57,26 +57,6 @@ internal sealed partial class CommandRouter : IFollowUp
     private static bool MayListKeys(WordList request) =>
         Job.CommandOf(request) is { ListsKeys: true } || (Job.CommandOf(request).IsScript && EvalCommands.MayList(request[1], request));
 
-    private ValueTask<Reply> RouteAsync(Job job) =>
-        parts.Cluster.Now.Topology.Regions.LocalPrefixAmong(job.Keys) is { } prefix
-            ? RouteWithLocalKeysAsync(job, prefix)
-            : RouteToLeaderAsync(job);
-
-    private ValueTask<Reply> RouteToLeaderAsync(Job job)
-    {
-        if (KeyParts.MustSplit(job))
-        {
-            return QueueStepsAsync(job);
-        }
-
-        if (job.OnlySlot is not null || job.Keys.IsEmpty)
-        {
-            return jobs.RunAsync(job.OnlySlot ?? default, job, this);
-        }
-
-        return job.MaySpanSlots ? jobs.RunAsync(slot: null, job, this) : QueueStepsAsync(job);
-    }
-
     private ValueTask<Reply> QueueStepsAsync(Job job) => jobs.RunInStepsAsync(job, () => RunInStepsAsync(job));
 
     // The hub's refusal alone is no reason: the hub may be changing, or be the only node that is cut off. So each slot is asked.

@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Node.Cluster;
 using Toystore.Node.Jobs;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
@@ -44,6 +43,7 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
         bool isSingle = false
     )
     {
+        // Step 1 of an INCR ends: the node admits and measures the job, and routes it to the leader of its slot.
         var request = isRequest ? Begin(job, name) : default;
         if (Problem() is { } problem)
         {
@@ -116,6 +116,26 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
     /// True if a job would write a string as a single request does. Only the latter adds to a counter on the smaller side of a partition.
     /// </summary>
     public bool WritesAlike(Key key) => parts.Cluster.Now.Topology.Policies.For(key) != ConflictPolicy.Counters;
+
+    private ValueTask<Reply> RouteAsync(Job job) =>
+        parts.Cluster.Now.Topology.Regions.LocalPrefixAmong(job.Keys) is { } prefix
+            ? RouteWithLocalKeysAsync(job, prefix)
+            : RouteToLeaderAsync(job);
+
+    private ValueTask<Reply> RouteToLeaderAsync(Job job)
+    {
+        if (KeyParts.MustSplit(job))
+        {
+            return QueueStepsAsync(job);
+        }
+
+        if (job.OnlySlot is not null || job.Keys.IsEmpty)
+        {
+            return jobs.RunAsync(job.OnlySlot ?? default, job, this);
+        }
+
+        return job.MaySpanSlots ? jobs.RunAsync(slot: null, job, this) : QueueStepsAsync(job);
+    }
 
     // Returns null unless this node refuses all jobs for now.
     private Reply.Error? Problem() => parts.Doubt is { } doubt ? Errors.Of(ErrorCause.Transient, doubt) : null;

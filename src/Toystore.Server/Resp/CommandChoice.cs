@@ -70,13 +70,13 @@ internal sealed class CommandChoice(RespSession session, CommandTable commands, 
     // Returns the form of a command that takes the request's path.
     private Command FormOf(Command command, StoreCommand store, RespRequest request)
     {
-        var path = session.Keys.PathOf(store, request);
+        var path = session.Keys.Paths.PathOf(store, request);
         if (
             path == CommandPath.AnyOwner
             && (order.NeedsOwnRound(command) ? command.Writes : order.ShouldFollowJobs(command.InRun(request), request))
         )
         {
-            path = session.Keys.PathOf(store, request, followsJobs: true);
+            path = session.Keys.Paths.PathOf(store, request, followsJobs: true);
             order.Runs.NotePlainAsJob();
         }
 

@@ -120,7 +120,7 @@ internal sealed class ToyCommands(IToystore store, Func<CommandTable> commands)
             return refusal;
         }
 
-        var isJob = command.Store is { } row && (row.NeedsLeader?.Invoke(inner) == true || session.Keys.MisusesLocalKey(row, inner));
+        var isJob = command.Store is { } row && (row.NeedsLeader?.Invoke(inner) == true || session.Keys.Paths.MisusesLocalKey(row, inner));
         command = isJob ? command.Queued ?? command : command;
         session.NoteCopies(command.Writes ? w : null);
         var before = (session.R, session.W);

@@ -11,9 +11,9 @@ internal static class OrderMutations
             "rename-in-steps",
             "RENAME and MSETNX run key by key, although the cluster has a hub.",
             new Edit(
-                "src/Toystore.Node/Routing/SessionKeys.cs",
-                "commands is not null) { return true;",
-                "commands is not null) { return !IsPlanted;"
+                "src/Toystore.Node/Routing/PathChooser.cs",
+                "return command.IsAtomicAcrossSlots ||",
+                "return IsPlanted && command.IsAtomicAcrossSlots ? CommandPath.AnyOwner : command.IsAtomicAcrossSlots ||"
             )
         )
         {
@@ -35,7 +35,7 @@ internal static class OrderMutations
             "mset-in-parts",
             "MSET and DEL run slot by slot, although the cluster orders all slots.",
             new Edit(
-                "src/Toystore.Node/Routing/CommandRouter.Slots.cs",
+                "src/Toystore.Node/Routing/CommandRouter.cs",
                 "if (KeyParts.MustSplit(job))",
                 "if (KeyParts.MustSplit(job) || (IsPlanted && KeyParts.CanSplit(job) && job.OnlySlot is null))"
             )

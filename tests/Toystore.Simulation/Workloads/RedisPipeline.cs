@@ -9,7 +9,7 @@ namespace Toystore.Simulation.Workloads;
 
 /// <summary>
 /// Requests that a Redis client has sent together, served as the endpoint does it. <c>GET</c> and plain <c>SET</c> try a batch, and
-/// <see cref="SessionKeys"/> chooses the path of all else. <see cref="ConnectionRuns"/> says when a request waits for the earlier ones.
+/// <see cref="PathChooser"/> chooses the path of all else. <see cref="ConnectionRuns"/> says when a request waits for the earlier ones.
 /// </summary>
 /// <remarks>
 /// <see cref="PackedReads"/> try a batch whenever no job is under way. These pipelines are too short for <see cref="PackedReadChoice"/>.
@@ -99,13 +99,16 @@ internal sealed class RedisPipeline(NodeEngine engine, SessionKeys keys)
         }
 
         var words = job.Commands[0];
-        if (keys.PathOf(words.Command!, words) != CommandPath.AnyOwner)
+        if (keys.Paths.PathOf(words.Command!, words) != CommandPath.AnyOwner)
         {
             return words.Command!.IsScript ? RunKind.Script : RunKind.Job;
         }
 
         var plain = suitsBatch ? RunKind.Batched : RunKind.Direct;
-        if (!_runs.ShouldFollowJobs(InRun(words, plain)) || keys.PathOf(words.Command!, words, followsJobs: true) == CommandPath.AnyOwner)
+        if (
+            !_runs.ShouldFollowJobs(InRun(words, plain))
+            || keys.Paths.PathOf(words.Command!, words, followsJobs: true) == CommandPath.AnyOwner
+        )
         {
             return plain;
         }

@@ -15,7 +15,7 @@ internal sealed class RedisSession(IClusterUnderTest cluster, int node) : TimePr
     public ValueTask<Reply> RunAsync(NodeEngine engine, Job job)
     {
         var (keys, request) = (KeysOf(engine), job.Commands[0]);
-        return job.IsTransaction || keys.PathOf(request.Command!, request) != CommandPath.AnyOwner
+        return job.IsTransaction || keys.Paths.PathOf(request.Command!, request) != CommandPath.AnyOwner
             ? engine.Commands.RunAsync(job, marksStale: true)
             : request.Command!.RunAnywhereAsync!(keys, request);
     }

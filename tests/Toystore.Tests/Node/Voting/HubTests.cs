@@ -184,7 +184,7 @@ public sealed class HubTests
             var keys = new SessionKeys(new ClientState(), cluster[1], Find, int.MaxValue, cluster.Time);
             string[] requests = ["rename a b", "renamenx a b", "msetnx a 1 b 2", "mset a 1 b 2", "copy a b", "del a"];
             Assert.All(requests.Select(static request => Asking.WordsOf(request)), request =>
-                Assert.Equal(CommandPath.Leader, keys.PathOf(Job.CommandOf(request), request))
+                Assert.Equal(CommandPath.Leader, keys.Paths.PathOf(Job.CommandOf(request), request))
             );
             return Task.CompletedTask;
 
