@@ -2,8 +2,6 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Core.Placement;
-using Toystore.Node.Jobs;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Routing;
@@ -12,7 +10,7 @@ namespace Toystore.Node.Routing;
 internal sealed partial class SessionKeys
 {
     // The reads of a request that will be read again; null for any other.
-    private ConcurrentQueue<Sighting>? Sightings { get; init; }
+    private ConcurrentQueue<(Key Key, Sighting First)>? Sightings { get; init; }
 
     /// <inheritdoc/>
     /// <remarks>The value of a held key lacks its expiry, which <see cref="LookAsync"/> tells.</remarks>
@@ -46,10 +44,10 @@ internal sealed partial class SessionKeys
     }
 
     /// <inheritdoc/>
-    /// <remarks>If a second read of each key finds the same version, all keys had these versions between the two passes.</remarks>
+    /// <remarks><see cref="SecondRead"/> has the rule.</remarks>
     public async ValueTask<Reply> ReadTogetherAsync(Words request, Func<IKeys, Words, ValueTask<Reply>> read)
     {
-        if (request.Count == 2 || client.R is not null || findCommands(writes: false, out _)?.Order is not { } order)
+        if (!SecondRead.AppliesTo(request) || client.R is not null || findCommands(writes: false, out _)?.Order is not { } order)
         {
             return await read(this, request);
         }
@@ -61,13 +59,7 @@ internal sealed partial class SessionKeys
             return reply;
         }
 
-        // Keys need no second read if nothing has to agree with them, or if they were read without a majority.
-        var seen = firstPass
-            .Sightings.GroupBy(each => order == JobOrder.All ? default : Slot.Of(each.Key))
-            .Select(static together => together.Where(static each => !each.IsFallback).ToList())
-            .Where(static together => together.Count > 1)
-            .SelectMany(static together => together)
-            .ToList();
+        var seen = SecondRead.NeededBy(firstPass.Sightings, order);
         return await AreUnchangedAsync(seen) ? reply : await RunPartAsync(request);
     }
 
@@ -88,7 +80,7 @@ internal sealed partial class SessionKeys
     {
         if (Sightings is not null && !IsLocal(key))
         {
-            Sightings.Enqueue(Sighting.Of(key, outcome));
+            Sightings.Enqueue((key, Sighting.Of(outcome)));
         }
 
         if (outcome is ReadOutcome.NotFound || Exists(outcome))
@@ -97,26 +89,15 @@ internal sealed partial class SessionKeys
         }
     }
 
-    private async Task<bool> AreUnchangedAsync(List<Sighting> seen)
+    private async Task<bool> AreUnchangedAsync(List<(Key Key, Sighting First)> seen)
     {
-        return seen.TrueForAll(static each => each.Version is not null) && !(await EachAsync(seen.Count, IsSameAsync)).Contains(Reply.Zero);
+        var hasFailed = seen.Exists(static read => read.First.Kind == SightingKind.Failed);
+        return !hasFailed && !(await EachAsync(seen.Count, IsSameAsync)).Contains(Reply.Zero);
 
         async ValueTask<Reply> IsSameAsync(int index)
         {
-            var key = seen[index].Key;
-            return Reply.Of(Sighting.Of(key, await store.GetAsync(key, RepeatedRead)) == seen[index]);
+            var (key, first) = seen[index];
+            return Reply.Of(SecondRead.Confirms(first, Sighting.Of(await store.GetAsync(key, RepeatedRead))));
         }
-    }
-
-    // The result of one read, without its value. A key that expires keeps its version. One that could not be read has none.
-    private readonly record struct Sighting(Key Key, ulong? Version, bool IsFound, bool IsFallback)
-    {
-        public static Sighting Of(Key key, ReadOutcome outcome) =>
-            new(
-                key,
-                outcome is ReadOutcome.NotFound || Exists(outcome) ? outcome.Version : null,
-                Exists(outcome),
-                outcome.MayBeStale || outcome.StandIns > 0
-            );
     }
 }

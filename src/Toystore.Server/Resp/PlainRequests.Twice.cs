@@ -1,17 +1,18 @@
 using System.Runtime.CompilerServices;
 using Toystore.Commands;
 using Toystore.Node.Requests;
+using Toystore.Node.Routing;
 using Toystore.Storage;
 
 namespace Toystore.Server.Resp;
 
-/// <content>
-/// The second read of a request with several keys. If no key has changed, all had their values at one moment between the two reads.
-/// </content>
+/// <content>Reads the keys of a request again, in a second batch (<see cref="SecondRead"/>).</content>
 internal sealed partial class PlainRequests
 {
     private readonly List<(int First, Entry Second)> _secondReads = [];
     private DoorBatches? _secondReadsIn; // null unless a request has to read twice
+
+    private static Sighting SightingOf(in Entry entry) => Sighting.Of(entry.Batch!, entry.Number, entry.HasValue);
 
     private async Task ReadAgainAsync(DoorBatches batches)
     {
@@ -19,13 +20,8 @@ internal sealed partial class PlainRequests
         await EndBatchesAsync();
         foreach (var (index, second) in _secondReads)
         {
-            // A value that has expired meanwhile has kept its version.
             var first = _entries[index];
-            var isSame =
-                second.IsConfirmed
-                && second.Batch!.VersionOf(second.Number) == first.Batch!.VersionOf(first.Number)
-                && second.HasValue == first.HasValue;
-            _entries[index] = first with { MayHaveChanged = !isSame };
+            _entries[index] = first with { MayHaveChanged = !SecondRead.Confirms(SightingOf(first), SightingOf(second)) };
         }
 
         _secondReads.Clear();
@@ -38,7 +34,7 @@ internal sealed partial class PlainRequests
         for (var index = 0; index < _entries.Count; index++)
         {
             var entry = _entries[index];
-            if (entry.Writes || entry.IsPacked || entry.Request.Count == 2 || entry.Batch!.IsLocal)
+            if (entry.Writes || entry.IsPacked || !SecondRead.AppliesTo(entry.Request) || entry.Batch!.IsLocal)
             {
                 continue;
             }

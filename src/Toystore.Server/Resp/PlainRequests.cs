@@ -322,7 +322,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
 
         if (word == request.Count)
         {
-            if (request.Count > 2 && _entries.FindIndex(entries, static entry => !entry.Batch!.IsLocal) >= 0)
+            if (SecondRead.AppliesTo(request) && _entries.FindIndex(entries, static entry => !entry.Batch!.IsLocal) >= 0)
             {
                 _secondReadsIn = batches;
             }
