@@ -89,6 +89,22 @@ internal abstract record Reply
     /// <summary>A marker, for the node that has sent a command, that this has not run: it needs keys of other slots.</summary>
     public sealed record Needs(IReadOnlyList<Key> Keys) : Reply;
 
+    /// <summary>A marker, for the node that has sent a command, that this has not run and has to be sent again.</summary>
+    public abstract record Skipped : Reply;
+
+    /// <summary>The command was skipped through no fault of its own.</summary>
+    /// <param name="Obstacle">The cause, for the client if the time runs out; null for other commands. Only the sender knows it.</param>
+    public sealed record SendAgain(string? Obstacle) : Skipped
+    {
+        public static readonly SendAgain Instance = new(Obstacle: null);
+    }
+
+    /// <summary>The command would hold up those of other slots, so its next batch must not have any.</summary>
+    public sealed record SendAlone : Skipped
+    {
+        public static readonly SendAlone Instance = new();
+    }
+
     /// <summary>A marker, for the node that has sent a read, that one owner has answered it without a quorum.</summary>
     public sealed record Stale(Reply Answer) : Reply;
 

@@ -77,7 +77,10 @@ internal sealed class JobParts
         };
         requests.Router.Leader = Leader = new Leader(leader, Voting);
         var reads = new PackedReads(new SharedBatches(requests.BatchAfter, seams.Time), parts.Counters);
-        Commands = new CommandRouter(parts, requests.Router, new JobRouter(parts, Leader), reads) { Reader = coordinator.Reader };
+        Commands = new CommandRouter(parts, requests.Router, new JobRouter(parts, Leader, seams.Log), reads)
+        {
+            Reader = coordinator.Reader,
+        };
         VoteUpkeep = new VoteUpkeep(Voting, Commands.RecoverAsync);
         VoteRefill = new VoteRefill(Voting, isReady);
         copies.Replica.Applied += Follow;

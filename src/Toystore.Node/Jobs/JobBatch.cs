@@ -11,12 +11,6 @@ internal sealed record JobBatch(Job[] Jobs, bool IsToFallback)
     /// <summary>The most slots that a sender puts into a shared batch.</summary>
     public const int SlotsMax = 256;
 
-    /// <summary>The reply of a job that has not run, through no fault of its own. It is sent again.</summary>
-    public static readonly Reply Again = Errors.Of(ErrorCause.Busy, "The leader did not get to this request; nothing was done.");
-
-    /// <summary>The reply of a job that would hold up a shared batch. It is sent again in one that is not shared.</summary>
-    public static readonly Reply Alone = Errors.Of(ErrorCause.Busy, "The request has to wait for its slot; nothing was done.");
-
     /// <summary>
     /// True if jobs of many slots share one proposal and one receipt (docs/protocols/rounds.md). The leader skips those that would wait.
     /// </summary>
@@ -45,8 +39,5 @@ internal sealed record JobBatch(Job[] Jobs, bool IsToFallback)
 
     /// <summary>Returns the reply of a job that its leader refuses. An ordered job outlasts a change of leader.</summary>
     public static Reply RefusalOf(Job job, WriteOutcome.NotDone reason) =>
-        job.IsOrdered && reason == Refusals.NoLeader ? Again : Errors.Of(reason);
-
-    /// <summary>True for <see cref="Again"/> and <see cref="Alone"/>. A script's error with the same text is neither.</summary>
-    public static bool IsSkipped(Reply reply) => ReferenceEquals(reply, Again) || ReferenceEquals(reply, Alone);
+        job.IsOrdered && reason == Refusals.NoLeader ? Reply.SendAgain.Instance : Errors.Of(reason);
 }

@@ -63,7 +63,7 @@ internal static class JobCodec
         Either,
         Needs,
         Stale, // only in answer to a node that has asked for it
-        Again, // this and the next only in answer to a shared batch
+        Again,
         Alone,
     }
 
@@ -325,8 +325,8 @@ internal static class JobCodec
             Reply.Double => Tag.Double,
             Reply.Boolean => Tag.Boolean,
             Reply.Simple => Tag.Simple,
-            Reply.Error when ReferenceEquals(reply, JobBatch.Again) => Tag.Again,
-            Reply.Error when ReferenceEquals(reply, JobBatch.Alone) => Tag.Alone,
+            Reply.SendAgain => Tag.Again,
+            Reply.SendAlone => Tag.Alone,
             Reply.Error => Tag.Error,
             Reply.Verbatim => Tag.Verbatim,
             Reply.Array => Tag.Array,
@@ -356,7 +356,7 @@ internal static class JobCodec
             case Reply.Boolean(var isTrue):
                 to.Bool(isTrue);
                 break;
-            case Reply.Simple or Reply.Error or Reply.Verbatim when !JobBatch.IsSkipped(reply):
+            case Reply.Simple or Reply.Error or Reply.Verbatim:
                 Write(
                     to,
                     Encoding.UTF8.GetBytes((reply as Reply.Simple)?.Text ?? (reply as Reply.Error)?.Text ?? ((Reply.Verbatim)reply).Text)
@@ -407,8 +407,8 @@ internal static class JobCodec
             Tag.Simple => new Reply.Simple(Encoding.UTF8.GetString(ReadBytes(ref from).Span)),
             Tag.Error => new Reply.Error(Encoding.UTF8.GetString(ReadBytes(ref from).Span)),
             Tag.Verbatim => new Reply.Verbatim(Encoding.UTF8.GetString(ReadBytes(ref from).Span)),
-            Tag.Again => JobBatch.Again,
-            Tag.Alone => JobBatch.Alone,
+            Tag.Again => Reply.SendAgain.Instance,
+            Tag.Alone => Reply.SendAlone.Instance,
             var tag => Joined(tag, ReadReplies(ref from, depth)) ?? Fail(ref from),
         };
 

@@ -50,4 +50,7 @@ internal sealed record Receipt(Key Key, long Number)
 
     /// <summary>True if the record that would stop the batch may have expired.</summary>
     public bool IsTooOld(DateTimeOffset now) => now - SentAt > ValidFor;
+
+    /// <summary>True for <see cref="TooOld"/>, which tells the sender that its clock is far behind.</summary>
+    public bool IsRefusedAsTooOld(Reply reply) => reply is Reply.Needs([var key]) && key == Key;
 }

@@ -22,9 +22,9 @@ internal sealed partial class CommandWork
             request.Replies.AddRange(request.Jobs.Select(job => ReplyOfSkipped(request, job)));
 
             // The receipt may be in a slot of a job that spans slots. Some job has to go alone, or the same batch would come back.
-            if (!request.Replies.Contains(JobBatch.Alone))
+            if (!request.Replies.Contains(Reply.SendAlone.Instance))
             {
-                request.Replies[0] = JobBatch.Alone;
+                request.Replies[0] = Reply.SendAlone.Instance;
             }
 
             return false;
@@ -42,7 +42,8 @@ internal sealed partial class CommandWork
     private bool IsAdmitted(JobRequest request, Job job) => AdmissionOf(request, job) is Admission.Admitted;
 
     // A job that could not have run anyway is told so at once, which saves it a try.
-    private Reply ReplyOfSkipped(JobRequest request, Job job) => IsAdmitted(request, job) ? JobBatch.Again : JobBatch.Alone;
+    private Reply.Skipped ReplyOfSkipped(JobRequest request, Job job) =>
+        IsAdmitted(request, job) ? Reply.SendAgain.Instance : Reply.SendAlone.Instance;
 
     // Decides for a job that has changed nothing.
     private bool HasToGoAlone(JobRequest request, Job job, JobOutcome outcome)

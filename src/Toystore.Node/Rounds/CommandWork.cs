@@ -177,7 +177,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
 
                 if (request.IsShared && !isFull && _keys.Journal.Count == before && HasToGoAlone(request, job, outcome))
                 {
-                    Skip(request, job, JobBatch.Alone, ref skipped);
+                    Skip(request, job, Reply.SendAlone.Instance, ref skipped);
                     continue;
                 }
 
@@ -261,7 +261,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
         reply is Reply.Needs ? !job.Keys.IsEmpty || job.Order == JobOrder.All
         : JobRunner.IsTooLarge(reply) ? !job.IsScriptOrTransaction && (job.Keys.Length > 1 || job.MayUseOtherKeys)
         : Errors.IsUnavailable(reply) ? Authority.SpansSlots && !(job.IsScriptOrTransaction && job.NeedsBallot)
-        : JobBatch.IsSkipped(reply);
+        : reply is Reply.Skipped;
 
     // Decides which requests run, and returns the deadline of the most urgent. One that is nearly out of time would fail the others.
     private Deadline Admit(RoundStart round)

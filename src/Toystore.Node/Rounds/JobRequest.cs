@@ -152,7 +152,7 @@ internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadlin
     {
         for (var index = 0; index < Replies.Count; index++)
         {
-            Jobs[index].Footprint?.IsKnown = Replies[index] is not (Reply.Needs or Reply.Error { Cause: not null });
+            Jobs[index].Footprint?.IsKnown = Replies[index] is not (Reply.Needs or Reply.Skipped or Reply.Error { Cause: not null });
         }
 
         if (problem is null)

@@ -267,7 +267,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
         }
 
         return refusal != Refusals.NoLeader ? JobOutcome.Replied(NoQuorum)
-            : job.NeedsBallot ? JobOutcome.Replied(JobBatch.Again)
+            : job.NeedsBallot ? JobOutcome.Replied(Reply.SendAgain.Instance)
             : JobOutcome.NextRound;
     }
 

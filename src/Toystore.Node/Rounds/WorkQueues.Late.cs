@@ -1,3 +1,4 @@
+using Toystore.Commands;
 using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
 
@@ -57,8 +58,10 @@ internal sealed partial class WorkQueues
     // If no job names a stuck slot, then the first one has found it in an earlier round.
     private static JobResult Skipping(JobRequest request, HashSet<Slot> stuck)
     {
-        var replies = Array.ConvertAll(request.Batch.Jobs, job => SkippedJobs.NamesKeyIn(job, stuck) ? JobBatch.Alone : JobBatch.Again);
-        return new JobResult(replies.Contains(JobBatch.Alone) ? replies : [JobBatch.Alone]);
+        var replies = Array.ConvertAll<Job, Reply>(request.Batch.Jobs, job =>
+            SkippedJobs.NamesKeyIn(job, stuck) ? Reply.SendAlone.Instance : Reply.SendAgain.Instance
+        );
+        return new JobResult(replies.Contains(Reply.SendAlone.Instance) ? replies : [Reply.SendAlone.Instance]);
     }
 
     private bool IsLate(JobRequest request) => !request.HasTimeToRun(parts, Time.GetTimestamp());

@@ -1,4 +1,5 @@
 using Toystore.Commands;
+using Toystore.Core;
 using Toystore.Node.Jobs;
 using Toystore.Tasks;
 
@@ -20,6 +21,7 @@ internal sealed partial class JobQueue
     /// <param name="hasSucceeded">True if a leader has carried it out in time.</param>
     public void Answer(OutgoingBatch batch, IReadOnlyList<Reply> replies, double shareOfTime, bool hasSucceeded)
     {
+        Invariant.Require(replies.Count <= batch.Jobs.Count, "a batch has no more replies than jobs");
         var now = time.GetTimestamp();
         var firstRefused = batch.IsForHub ? FirstOfRefusedTail(batch, replies) : replies.Count;
         using var change = BeginChange();
@@ -81,7 +83,7 @@ internal sealed partial class JobQueue
         for (var index = replies.Count - 1; index >= 0; index--)
         {
             var isScript = batch.Jobs[index].Job is { IsScriptOrTransaction: true, IsTransaction: false };
-            if (!JobBatch.IsSkipped(replies[index]) && (isScript || !Errors.IsUnavailable(replies[index])))
+            if (replies[index] is not Reply.Skipped && (isScript || !Errors.IsUnavailable(replies[index])))
             {
                 return index + 1;
             }
@@ -92,13 +94,15 @@ internal sealed partial class JobQueue
 
     private void Answer(PendingJob job, Reply reply, bool isRefusedByHub, long now)
     {
+        job.Obstacle = (reply as Reply.SendAgain)?.Obstacle;
+
         // The hub may have lacked the majority of another slot, and it runs no fallbacks.
-        if (ReferenceEquals(reply, JobBatch.Alone) || (isRefusedByHub && job.Home is not null && Errors.IsUnavailable(reply)))
+        if (reply is Reply.SendAlone || (isRefusedByHub && job.Home is not null && Errors.IsUnavailable(reply)))
         {
             job.GoAlone();
             job.ExcuseUntil(now);
         }
-        else if (ReferenceEquals(reply, JobBatch.Again))
+        else if (reply is Reply.SendAgain)
         {
             // Only once, since the job itself may be what makes leaders fail.
             if (!job.IsRenewed)
@@ -171,7 +175,7 @@ internal sealed partial class JobQueue
         batch.Followers?.ForEach(Resume);
         foreach (var slot in batch.Slots)
         {
-            _lines[slot].Batch = null;
+            _lines.Free(slot, batch);
             WakeIfFirst(_lines.NextOrClose(slot));
         }
     }

@@ -99,12 +99,14 @@ internal sealed partial class JobQueue
         : job.Job.IsAbandoned?.Invoke() == true ? Reply.NullArray.Instance
         : null;
 
+    private static Reply TimeoutOf(PendingJob job) => job.Obstacle is { } obstacle ? Errors.Of(ErrorCause.Busy, obstacle) : Late;
+
     private Reply? RefusalIfLate(PendingJob job, long at)
     {
         var isLate = time.GetElapsedTime(job.WaitsSince, at) >= patience;
         if (job.UnansweredAt is not { } unanswered)
         {
-            return isLate ? Late : null;
+            return isLate ? TimeoutOf(job) : null;
         }
 
         // The success of other jobs gives no more time to one that its leader keeps turning down.

@@ -127,6 +127,7 @@ internal sealed partial class JobQueue(TimeSpan patience, TimeProvider time, Act
 
     private void End(PendingJob job, Reply? reply, Exception? problem = null)
     {
+        Invariant.Require(job.Stage == JobStage.Outside, "a job ends once, and after it has left its lines");
         if (Waits is not null)
         {
             JobTimes.Note(job, Waits);

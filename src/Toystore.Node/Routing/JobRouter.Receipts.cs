@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
@@ -53,14 +54,21 @@ internal sealed partial class JobRouter
     // The replies of a batch that is void. A job is not sent again if a later one of its client may have run.
     private static Reply[] RepliesOfVoid(JobBatch batch, string problem)
     {
-        var (replies, uncertain) = (new Reply[batch.Jobs.Length], new HashSet<ClientState?>());
+        var replies = new Reply[batch.Jobs.Length];
+        var uncertain = new HashSet<ClientState?>();
+        var obstacle = $"{problem}; nothing was done.";
         foreach (var (index, job) in batch.Jobs.Index().Reverse())
         {
-            replies[index] =
-                !IsCovered(job, batch.Role) ? Errors.MaybeDone(problem)
-                : job.Client is not null && uncertain.Contains(job.Client) ? Errors.Of(ErrorCause.Busy, $"{problem}; nothing was done.")
-                : JobBatch.Again;
-            _ = !IsCovered(job, batch.Role) && uncertain.Add(job.Client);
+            if (!IsCovered(job, batch.Role))
+            {
+                replies[index] = Errors.MaybeDone(problem);
+                uncertain.Add(job.Client);
+            }
+            else
+            {
+                var isOvertaken = job.Client is not null && uncertain.Contains(job.Client);
+                replies[index] = isOvertaken ? Errors.Of(ErrorCause.Busy, obstacle) : new Reply.SendAgain(obstacle);
+            }
         }
 
         return replies;
@@ -82,43 +90,63 @@ internal sealed partial class JobRouter
         }
     }
 
-    private async Task<Reply[]> RepliesOfLostAsync(JobBatch batch, string problem) =>
-        await RepliesByReceiptAsync(batch, problem)
-        ?? [.. batch.Jobs.Select(job => job.IsWrite ? Errors.MaybeDone(problem) : Errors.Of(ErrorCause.Busy, problem))];
+    private Task<Reply[]> RepliesOfLostAsync(JobBatch batch, string problem) =>
+        RepliesByReceiptAsync(
+            batch,
+            problem,
+            ifUnknown: [.. batch.Jobs.Select(job => job.IsWrite ? Errors.MaybeDone(problem) : Errors.Of(ErrorCause.Busy, problem))]
+        );
 
-    private async Task<Reply[]> RepliesOfUnknownAsync(JobBatch batch, NodeId leader, Reply[] replies)
+    private Task<Reply[]> RepliesOfUnknownAsync(JobBatch batch, NodeId leader, Reply[] replies)
     {
         Array.ForEach(batch.Jobs, static job => job.Footprint?.Clear());
-        return await RepliesByReceiptAsync(batch, $"{leader} could not finish it") ?? replies;
+        return RepliesByReceiptAsync(batch, $"{leader} could not finish it", ifUnknown: replies);
     }
 
-    // Returns null if the batch has no receipt, or if that does not tell.
-    private async Task<Reply[]?> RepliesByReceiptAsync(JobBatch batch, string problem) =>
-        (batch.Receipt is { } receipt ? await AskForAsync(receipt) : null) switch
-        {
-            [] => RepliesOfVoid(batch, problem),
-            { } replies when replies.Length <= batch.Jobs.Length => replies,
-            _ => null,
-        };
-
-    // Returns the replies of the batch; none if it has not run, and never will; null if that cannot be found out now.
-    private async Task<Reply[]?> AskForAsync(Receipt receipt)
+    private async Task<Reply[]> RepliesByReceiptAsync(JobBatch batch, string problem, Reply[] ifUnknown)
     {
-        for (var until = Deadline.After(_parts.Limits.Timeout, _parts.Time); !until.HasPassed(_parts.Time); )
+        var (fate, replies) = await AskForFateAsync(batch);
+        _log.LostOutcome(batch.Jobs.Length, problem, fate);
+        return fate switch
+        {
+            BatchFate.Done => replies,
+            BatchFate.Void => RepliesOfVoid(batch, problem),
+            BatchFate.Unknown => ifUnknown,
+            _ => throw new UnreachableException(),
+        };
+    }
+
+    private async Task<(BatchFate Fate, Reply[] Replies)> AskForFateAsync(JobBatch batch)
+    {
+        var until = Deadline.After(_parts.Limits.Timeout, _parts.Time);
+        while (batch.Receipt is { } receipt && !until.HasPassed(_parts.Time))
         {
             var deadline = Deadline.After(_parts.Limits.Timeout, _parts.Time);
             switch (await SendAsync(new Sending([Receipt.ToAsk()], receipt.Slot) { Asked = receipt }, deadline))
             {
-                case [Reply.Bulk(var bytes)]:
-                    return JobCodec.DecodeReplies(bytes);
-                case [] or [Reply.Error { Cause: ErrorCause.Busy or ErrorCause.Transient or ErrorCause.Unknown }]:
+                case [Reply.Bulk(var bytes)] when JobCodec.DecodeReplies(bytes) is { } replies && replies.Length <= batch.Jobs.Length:
+                    return (replies.Length == 0 ? BatchFate.Void : BatchFate.Done, replies);
+                case [] or [Reply.Skipped or Reply.Error { Cause: ErrorCause.Busy or ErrorCause.Transient or ErrorCause.Unknown }]:
                     await Task.Delay(BetweenQuestions, _parts.Time);
                     break;
                 default:
-                    return null;
+                    return (BatchFate.Unknown, []);
             }
         }
 
-        return null;
+        return (BatchFate.Unknown, []);
     }
+}
+
+/// <summary>The things that a receipt can tell about its batch.</summary>
+internal enum BatchFate
+{
+    /// <summary>The batch has no receipt, or no leader can read it now.</summary>
+    Unknown,
+
+    /// <summary>The batch has run, and the receipt has its replies.</summary>
+    Done,
+
+    /// <summary>The batch has not run, and never will.</summary>
+    Void,
 }

@@ -1,5 +1,7 @@
 using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Logging;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
@@ -18,17 +20,24 @@ namespace Toystore.Node.Routing;
 /// Brings jobs to the node that <see cref="Leadership"/> chooses for their slot, in the batches that <see cref="JobQueue"/> makes of them.
 /// The callers bound the number of jobs. Safe to call from any thread.
 /// </summary>
+/// <remarks>
+/// The queue decides which jobs may go, and this class sends them. Once a route has jobs that are ready, the queue has
+/// <see cref="SendAllAsync"/> take its batches. <see cref="SendAsync"/> finds the leader of each, and the queue gets the replies. A job
+/// without a reply, or with a <see cref="Reply.Skipped"/>, lines up again.
+/// </remarks>
 internal sealed partial class JobRouter
 {
     private readonly CoordinationParts _parts;
     private readonly Leader _leader;
+    private readonly ILogger _log;
     private readonly JobQueue _queue;
     private readonly SynchronizationContext? _home = SynchronizationContext.Current;
 
-    public JobRouter(CoordinationParts parts, Leader leader)
+    public JobRouter(CoordinationParts parts, Leader leader, ILogger log)
     {
         _parts = parts;
         _leader = leader;
+        _log = log;
         var patience = 2 * parts.Limits.Timeout; // a job is a read and then a write
         _queue = new JobQueue(patience, parts.Time, BeginSending) { Waits = parts.Waits };
     }
@@ -78,7 +87,7 @@ internal sealed partial class JobRouter
     {
         for (var index = 0; index < replies.Count; index++)
         {
-            if (!JobBatch.IsSkipped(replies[index]))
+            if (replies[index] is not Reply.Skipped)
             {
                 return replies[index] is not Reply.Error { Cause: not (null or ErrorCause.WrongType) };
             }
@@ -119,6 +128,7 @@ internal sealed partial class JobRouter
             await Task.Yield();
         }
 
+        // Step 2 of an INCR goes on: the jobs that are ready for this route become batches.
         do
         {
             // A turn in the window is for several places, whether one batch takes them or many.
@@ -171,6 +181,7 @@ internal sealed partial class JobRouter
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<IReadOnlyList<Reply>> SendAsync(Sending sending, Deadline deadline)
     {
+        // Step 2 of an INCR ends: the batch goes to Leader.RunAsync, here or through the PeerService of another node.
         var (cluster, jobs) = (_parts.Cluster.Now, sending.Jobs);
         var slot = sending.IsForHub ? default : sending.Slot;
         var search = new LeaderSearch(_parts, cluster, sending.IsForHub ? null : slot, KindOf(jobs[0]), deadline);
@@ -187,14 +198,15 @@ internal sealed partial class JobRouter
                 JobTimes.Add(pending, times, _parts.Time.GetTimestamp());
             }
 
-            if (attempt.Instead is not { } reply)
+            if (attempt.IsTaken)
             {
                 NoteLeader(sending, choice, attempt.Replies);
-                var isLeaderChanging =
-                    !sending.IsShared && jobs[0].IsOrdered && attempt.Replies is [.., var last] && JobBatch.IsSkipped(last);
-                return isLeaderChanging ? await SendRestAgainAsync(jobs, [.. attempt.Replies]) : attempt.Replies;
+                var isLeaderChanging = !sending.IsShared && jobs[0].IsOrdered && attempt.Replies is [.., Reply.Skipped];
+                return isLeaderChanging ? await SendRestAgainAsync(jobs, [.. attempt.Replies], Refusals.NoLeader) : attempt.Replies;
             }
 
+            var reply = attempt.Refusal;
+            _log.BatchNotTaken(node, jobs.Length, slot.Index, reply);
             if (sending is { IsForHub: true, Separable: > 0 } && reply is PeerReply.Redirected({ Role: not LeaderRole.Borrower }))
             {
                 break;
@@ -209,23 +221,29 @@ internal sealed partial class JobRouter
         return await RepliesWithoutLeaderAsync(sending, search.Refusal);
     }
 
-    // While the leader changes, the jobs without a reply try again as long as they have time.
-    private async Task<Reply[]> SendRestAgainAsync(Job[] jobs, Reply[] replies)
+    // While the leader changes or the owners are slow, the jobs that have not run try again as long as they have time.
+    private async Task<Reply[]> SendRestAgainAsync(Job[] jobs, Reply[] replies, WriteOutcome.NotDone obstacle)
     {
         await Task.Delay(BetweenQuestions, _parts.Time);
-        return [.. replies, .. Enumerable.Repeat(JobBatch.Again, jobs.Length - replies.Length)];
+        var again = new Reply.SendAgain(obstacle.Detail);
+        return
+        [
+            .. replies.Select(reply => reply is Reply.SendAgain { Obstacle: null } ? again : reply),
+            .. Enumerable.Repeat(again, jobs.Length - replies.Length),
+        ];
     }
 
     private async Task<Reply[]> RepliesWithoutLeaderAsync(Sending sending, WriteOutcome.NotDone refusal)
     {
+        _log.FoundNoLeader(sending.Jobs.Length, sending.Slot.Index, refusal.Detail);
         if (sending.Separable > 0)
         {
-            return [.. Enumerable.Repeat(JobBatch.Alone, sending.Separable)];
+            return [.. Enumerable.Repeat(Reply.SendAlone.Instance, sending.Separable)];
         }
 
         if (refusal == Refusals.NoLeader || refusal == Refusals.SlowOwners)
         {
-            return await SendRestAgainAsync(sending.Jobs, replies: []);
+            return await SendRestAgainAsync(sending.Jobs, replies: [], refusal);
         }
 
         // The hub may have refused for a slot that the later jobs do not use.
@@ -239,7 +257,7 @@ internal sealed partial class JobRouter
         var hub = choice.Role == LeaderRole.Owner ? default : choice.Node!.Value;
         for (var index = 0; sending.IsShared && index < replies.Count; index++)
         {
-            if (!JobBatch.IsSkipped(replies[index]))
+            if (replies[index] is not Reply.Skipped)
             {
                 _parts.Leaders.NoteHub(sending.Jobs[index].OnlySlot!.Value, hub);
             }
@@ -283,11 +301,16 @@ internal sealed partial class JobRouter
         {
             case PeerReply.Ran(var bytes) { Times: var times }
                 when Footprint.Extract(batch.Jobs, JobCodec.DecodeReplies(bytes)) is { } replies && replies.Length <= batch.Jobs.Length:
-                return batch is { IsWrite: true, Receipt: { } receipt } && replies is [Reply.Needs([var key])] && key == receipt.Key
-                    ? await CallAsync(cluster, slot, choice, batch with { Receipt = null }, deadline, givesUp) // this clock is far behind
-                    : Attempt.Answered(MayLearnMore(batch, replies) ? await RepliesOfUnknownAsync(batch, node, replies) : replies, times);
+                if (batch is { IsWrite: true, Receipt: { } receipt } && replies is [var only] && receipt.IsRefusedAsTooOld(only))
+                {
+                    _log.ReceiptTooOld(node);
+                    return await CallAsync(cluster, slot, choice, batch with { Receipt = null }, deadline, givesUp);
+                }
+
+                return Attempt.Answered(MayLearnMore(batch, replies) ? await RepliesOfUnknownAsync(batch, node, replies) : replies, times);
             case PeerReply.StaleEpoch(var theirs) when Newer.Of(cluster, node, theirs) is { IsThere: true } newer:
-                return await _parts.LearnAsync(newer, deadline) is null ? Attempt.NotRun(reply) : Attempt.Answered([]);
+                var hasLearned = await _parts.LearnAsync(newer, deadline) is not null;
+                return hasLearned ? Attempt.Postponed : Attempt.NotRun(reply);
             case PeerReply.Redirected or PeerReply.StaleEpoch or PeerReply.Refused or PeerReply.Overloaded or PeerReply.Unreachable:
                 return Attempt.NotRun(reply);
             default:
@@ -340,12 +363,25 @@ internal sealed partial class JobRouter
         }
     }
 
-    // The answer of one node: the replies of the first jobs, or the reply that came instead, in which case nothing was changed.
-    private readonly record struct Attempt(IReadOnlyList<Reply> Replies, PeerReply? Instead, BatchTimes? Times = null)
+    // The result of asking one node. Unless it has taken the batch, nothing was changed, and the search for a leader goes on.
+    private readonly struct Attempt
     {
-        public static Attempt Answered(IReadOnlyList<Reply> replies, BatchTimes? times = null) => new(replies, null, times);
+        // The jobs line up again, and are routed by the topology that this node has just learned.
+        public static Attempt Postponed => Answered([]);
 
-        public static Attempt NotRun(PeerReply reply) => new([], reply);
+        [MemberNotNullWhen(false, nameof(Refusal))]
+        public bool IsTaken => Refusal is null;
+
+        public IReadOnlyList<Reply> Replies { get; private init; } // of the first jobs
+
+        public BatchTimes? Times { get; private init; }
+
+        public PeerReply? Refusal { get; private init; }
+
+        public static Attempt Answered(IReadOnlyList<Reply> replies, BatchTimes? times = null) =>
+            new() { Replies = replies, Times = times };
+
+        public static Attempt NotRun(PeerReply refusal) => new() { Replies = [], Refusal = refusal };
 
         public static Attempt Of(JobResult result) =>
             result.Redirect is { } to ? NotRun(new PeerReply.Redirected(to)) : Answered(result.Replies, result.Times);

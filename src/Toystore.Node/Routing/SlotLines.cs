@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Toystore.Core;
 using Toystore.Core.Placement;
 
 namespace Toystore.Node.Routing;
@@ -21,6 +22,7 @@ internal sealed class SlotLines
     /// <summary>Puts a job into the lines of its slots.</summary>
     public void Enter(PendingJob job)
     {
+        Invariant.Require(job.Stage == JobStage.Outside, "a job that lines up is in no line yet, and has no reply");
         job.Stage = JobStage.InLine;
         foreach (var slot in job.Slots)
         {
@@ -94,11 +96,20 @@ internal sealed class SlotLines
             var line = Open(slot);
             if (line.Batch != batch)
             {
+                Invariant.Require(line.Batch is null, "a slot is in one batch at a time");
                 line.Batch = batch;
                 batch.Slots.Add(slot);
                 batch.JobsMax = Math.Min(batch.JobsMax, line.JobsAllowed);
             }
         }
+    }
+
+    /// <summary>Takes a slot back from its batch.</summary>
+    public void Free(Slot slot, OutgoingBatch batch)
+    {
+        var line = _lines[slot];
+        Invariant.Require(line.Batch == batch, "a batch keeps its slots until it ends");
+        line.Batch = null;
     }
 
     /// <summary>Returns the first job that waits for a slot. If there is none and the slot is free, forgets the slot.</summary>

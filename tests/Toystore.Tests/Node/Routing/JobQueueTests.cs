@@ -58,7 +58,7 @@ public sealed class JobQueueTests
             Add(_ordered, "a1", "a2", "a3", "a4");
             var batch = Take("a1 a2 a3 a4");
             Add(null, "{a2}other");
-            Answer(batch, Reply.Ok, JobBatch.Alone, JobBatch.Again);
+            Answer(batch, Reply.Ok, Reply.SendAlone.Instance, Reply.SendAgain.Instance);
             Succeed(Take("a2 {a2}other"));
             Take("a3 a4");
         });
@@ -120,6 +120,21 @@ public sealed class JobQueueTests
             Answer(batch, NoMajority);
             Take("b1");
             Assert.Equal("TRYAGAIN", Asking.Text(await behind));
+        });
+
+    [Theory]
+    [InlineData(null, "The command timed out behind other commands of its slot.")]
+    [InlineData("The owners are slow.", "The owners are slow.")]
+    public void A_job_that_runs_out_of_time_names_the_obstacle_of_its_last_attempt(string? obstacle, string expected) =>
+        Run(async cluster =>
+        {
+            var reply = Add(null, "a1")[0];
+            Answer(Take("a1"), new Reply.SendAgain("The leader is changing."));
+            var last = Take("a1");
+            await cluster.PassAsync(4000);
+            Answer(last, new Reply.SendAgain(obstacle));
+            Assert.Empty(TakeAll());
+            Assert.Equal(Errors.Of(ErrorCause.Busy, expected), await reply);
         });
 
     [Fact]
@@ -205,7 +220,7 @@ public sealed class JobQueueTests
                 {
                     var batch = underway[random.Next(underway.Count)];
                     var done = batch.Jobs.Take(random.Next(3 * batch.Jobs.Count)).ToList();
-                    Reply[] next = random.Next(2) == 0 ? [] : [random.Next(2) == 0 ? JobBatch.Again : JobBatch.Alone];
+                    Reply[] next = random.Next(2) == 0 ? [] : [random.Next(2) == 0 ? Reply.SendAgain.Instance : Reply.SendAlone.Instance];
                     ran.AddRange(done);
                     underway.Remove(batch);
                     Answer(batch, [.. done.Select(static _ => Reply.Ok).Concat(next).Take(batch.Jobs.Count)]);

@@ -269,7 +269,10 @@ public sealed class HubTests
         Run(
             async (cluster, a, b) =>
             {
-                foreach (var error in (Reply.Error[])[(Reply.Error)Errors.Of(Refusals.NoLeader), (Reply.Error)JobBatch.Again])
+                foreach (
+                    var error in (Reply.Error[])
+                        [(Reply.Error)Errors.Of(Refusals.NoLeader), Errors.Of(ErrorCause.Busy, Refusals.SlowOwners.Detail)]
+                )
                 {
                     var script = Words.Of("eval", "redis.call('incr', KEYS[1]) return redis.error_reply(ARGV[1])", 2, a, b, error.Text);
                     Assert.Equal("TRYAGAIN", Asking.Text(await cluster.Nodes[4].Engine.Commands.RunAsync(script)));

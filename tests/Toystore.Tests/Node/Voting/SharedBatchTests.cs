@@ -214,8 +214,10 @@ public sealed class SharedBatchTests
         Assert.Equal(
             [true, false],
             JobCodec
-                .DecodeReplies(JobCodec.Encode([JobBatch.Again, new Reply.Error(((Reply.Error)JobBatch.Again).Text)]))!
-                .Select(JobBatch.IsSkipped)
+                .DecodeReplies(
+                    JobCodec.Encode([Reply.SendAgain.Instance, new Reply.Error("TRYAGAIN The leader did not get to this request.")])
+                )!
+                .Select(static reply => reply is Reply.Skipped)
         );
 
     private static Job JobOf(string request) => new([Asking.WordsOf(request)]);
@@ -232,8 +234,8 @@ public sealed class SharedBatchTests
             JobCodec
                 .DecodeReplies(replies)!
                 .Select(static reply =>
-                    reply == JobBatch.Again ? "again"
-                    : reply == JobBatch.Alone ? "alone"
+                    reply is Reply.SendAgain ? "again"
+                    : reply is Reply.SendAlone ? "alone"
                     : Asking.Text(reply)
                 )
         );
