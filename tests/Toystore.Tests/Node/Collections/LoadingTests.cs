@@ -105,7 +105,7 @@ public sealed class LoadingTests
                 if (isLoaded)
                 {
                     cluster.Part(owners[0]); // alone it finds the head from before the write, and begins a load
-                    Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(owners[0], "scard {t}"));
+                    Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(owners[0], "sadd {t} d"));
                     cluster.Heal();
                 }
 

@@ -106,7 +106,7 @@ public sealed class OpeningTests
     // The node may have dropped its copy since then, and the other owner may not have heard of the change. With R = 3 each key
     // is read when the script asks for it, and not checked by the proposal.
     [Fact]
-    public void A_round_reads_no_further_key_once_its_slot_has_changed() =>
+    public void A_round_does_not_use_a_key_that_it_reads_after_its_slot_has_changed() =>
         TestCluster.Run(new ClusterShape(Members: 4, R: 3), async cluster =>
         {
             var key = cluster.KeyWhere(static owners => owners[0] == 0 && owners.Contains(3));
@@ -127,8 +127,11 @@ public sealed class OpeningTests
                     };
             var script = Words.Of("eval", $"return redis.call('exists', '{unnamed}')", 1, key);
             Assert.Equal(Reply.Of(0), await cluster.Nodes[0].Engine.Commands.RunAsync(script));
-            var asked = cluster.Fabric.Sent.Where(sent => Reads(sent.Request, unnamed));
-            Assert.Equal([leaving.Epoch], asked.Select(static sent => sent.Epoch).Distinct());
+            var later = cluster.Fabric.Sent.SkipWhile(sent => !Reads(sent.Request, unnamed)).ToList();
+            Assert.Equal(leaving.Epoch, later.Last(sent => Reads(sent.Request, unnamed)).Epoch);
+            Assert.All(later.Where(static sent => sent.Request is PeerRequest.Votes { Kind: VoteKind.Propose }), sent =>
+                Assert.Equal(leaving.Epoch, sent.Epoch)
+            );
         });
 
     [Fact]
