@@ -35,13 +35,13 @@ internal sealed record HealthSummary(Weight Weight, string Sentence, IReadOnlyLi
             return new HealthSummary(Weight.Bad, status.Summary, []); // this node is not, or not yet, a member of the cluster, and has asked no other node
         }
 
-        // The node's problem says whom the upgrade waits for, and what to do. Other findings would claim that clients are served.
-        if (status.Upgrade is not null && ProblemOfAsked(status) is { } waiting)
+        // Other findings would claim that clients are served.
+        if (status.Upgrade is { } upgrade)
         {
             return new HealthSummary(
                 Weight.Bad,
                 $"{status.Asked} serves no clients until the upgrade of the cluster is finished.",
-                [new Finding(Weight.Bad, waiting, "nodes")]
+                [new Finding(Weight.Bad, upgrade.Summary, "nodes")]
             );
         }
 
@@ -154,9 +154,6 @@ internal sealed record HealthSummary(Weight Weight, string Sentence, IReadOnlyLi
         };
         return new HealthSummary(weight, sentence, findings);
     }
-
-    private static string? ProblemOfAsked(ClusterStatus status) =>
-        status.Members.FirstOrDefault(member => member.Id == status.Asked)?.Problem;
 
     private static string PageOf(ClusterProblem problem) =>
         problem switch

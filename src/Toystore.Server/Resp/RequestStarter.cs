@@ -34,7 +34,7 @@ internal sealed class RequestStarter(
     {
         order.EndRunIfIdle();
 
-        // The way of an INCR (ARCHITECTURE.md) from the socket: it waits here for its place in the order, and then runs as a job.
+        // Step 1 of an INCR (ARCHITECTURE.md) begins here: the request gets its form, waits for its place in the order, and runs.
         var (command, problem) = choice.Find(request);
         var isPostponed = false; // true if the request runs only when its reply is next
         var isAlone =
