@@ -11,14 +11,16 @@ namespace Toystore.Server.Resp;
 /// <param name="notifications">The keyspace notifications, which a subscription turns on.</param>
 /// <param name="publisher">Returns what publishes to all members; null while the node takes no requests.</param>
 /// <param name="gone">Returns the error of a node that has left the cluster, or was removed; null for any other.</param>
-internal sealed class MessageCommands(Listeners listeners, Notifications notifications, Func<Publisher?> publisher, Func<Reply?> gone)
+/// <param name="whyNotReady">Returns the reason why the node takes no requests.</param>
+internal sealed class MessageCommands(
+    Listeners listeners,
+    Notifications notifications,
+    Func<Publisher?> publisher,
+    Func<Reply?> gone,
+    Func<string?> whyNotReady
+)
 {
     private static readonly byte[] Every = "*"u8.ToArray();
-
-    private static readonly Reply NotReady = Errors.Of(
-        ErrorCause.Transient,
-        "The node is starting and cannot reach other nodes yet. Nothing was sent."
-    );
 
     private static readonly Reply TooManyPatterns = new Reply.Error(
         "ERR Matching this node's patterns with each message would take too long; nothing was subscribed. Use SUBSCRIBE, fewer patterns, or patterns with less text after the first *."
@@ -54,7 +56,9 @@ internal sealed class MessageCommands(Listeners listeners, Notifications notific
     private Command Publish(string name, ChannelKind kind) => new(name, 3, async (_, request) => IsTooLong(request, 1, 2)
                 ? Errors.LongChannel
             : publisher() is { } ready ? new Reply.Integer(await ready.PublishAsync(kind, request[1].ToArray(), request.Take(2)))
-            : gone() ?? NotReady) { FollowsWrites = true };
+            : NotReady()) { FollowsWrites = true };
+
+    private Reply.Error NotReady() => Errors.Of(ErrorCause.Transient, whyNotReady() ?? "The node is starting.");
 
     private Command WithExec(Command command) =>
         command with
@@ -141,7 +145,7 @@ internal sealed class MessageCommands(Listeners listeners, Notifications notific
 
         if (publisher() is not { } ready)
         {
-            return gone() ?? NotReady;
+            return NotReady();
         }
 
         switch (request.Text(1).ToUpperInvariant())

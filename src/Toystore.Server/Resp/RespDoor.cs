@@ -70,7 +70,7 @@ internal sealed class RespDoor : ConnectionHandler
         var listeners = node?.Listeners ?? new Listeners();
         var alone = node is null ? new Publisher(listeners, static _ => new MemberReplies([], [])) : null;
         var notifications = new Notifications(listeners, () => node?.Feed);
-        var messages = new MessageCommands(listeners, notifications, () => alone ?? node!.Publisher, gone);
+        var messages = new MessageCommands(listeners, notifications, () => alone ?? node!.Publisher, gone, () => node?.Problem);
         var role = new ServerRole(options, node, cluster);
         if (options.SentinelName is { } name)
         {

@@ -143,7 +143,14 @@ public sealed class HealthSummaryTests
                 Node = null,
             }
         );
-        var summary = HealthSummary.Of(status with { Level = 6, Upgrade = new UpgradeStatus(Problem, 7, "", ["n1", "n2"], [], ["n3"]) }, null);
+        var summary = HealthSummary.Of(
+            status with
+            {
+                Level = 6,
+                Upgrade = new UpgradeStatus(Problem, 7, "", ["n1", "n2"], [], ["n3"]),
+            },
+            null
+        );
         Assert.Equal(
             (Weight.Bad, "n1 serves no clients until the upgrade of the cluster is finished."),
             (summary.Weight, summary.Sentence)
