@@ -1,4 +1,5 @@
 using Toystore.Core;
+using Toystore.Core.Agreement;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Node;
@@ -91,6 +92,9 @@ internal interface IClusterUnderTest
 
     /// <summary>The highest cluster level whose forms a node's disk may hold: a program that does not know it refuses the disk.</summary>
     int LevelOfDisk(int node) => ClusterLevel.Newest;
+
+    /// <summary>The cluster level of the topology in a decree.</summary>
+    int LevelOf(Decree decree) => ClusterLevel.Newest;
 
     /// <summary>True if a running node has a membership loop; false for a scripted cluster.</summary>
     bool RunsMembership(int node) => false;

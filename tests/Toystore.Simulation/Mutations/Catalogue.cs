@@ -23,6 +23,7 @@ internal static class Catalogue
             FloorMutations.All,
             MoveMutations.All,
             ChangeMutations.All,
+            LevelMutations.All,
             ReplaceMutations.All,
             PlainMutations.All,
             BatchMutations.All,

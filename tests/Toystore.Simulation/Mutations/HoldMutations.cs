@@ -97,7 +97,7 @@ internal static class HoldMutations
             new(
                 "refill-misses-holds",
                 "A new or refilled owner takes all keys for free.",
-                new Edit(Refill, "if (cluster.HasOneOrder)", "if (!IsPlanted && cluster.HasOneOrder)")
+                new Edit(Refill, "parts.Holds.HoldSlots(votes.Select(", "parts.Holds.HoldSlots(votes.Where(static _ => !IsPlanted).Select(")
             )
             {
                 MayEscape = "a refill and a SET have to come between a vote and its recovery; HoldTests has the case",

@@ -24,7 +24,8 @@ internal sealed class OracleSet
         History = new History(cluster);
         _bounds = new Bounds(cluster, History.Ledger);
         _packed = new PackedRecords(cluster, History.Commands);
-        _decrees = new Decrees(cluster) { Followed = Follow };
+        Levels = new Levels(cluster);
+        _decrees = new Decrees(cluster) { Followed = Follow, Kept = Levels.Kept };
         var (commands, items) = (History.Commands, new ItemExpectations(cluster, History, History.Commands));
         (Carts, Bank) = (new CartsKeepItems(cluster), new BankBalances(cluster));
         (Backups, Restores) = (new Backups(cluster, History, items, new BankBackups(Bank)), new Restores(cluster, History));
@@ -66,6 +67,7 @@ internal sealed class OracleSet
             new Membership(cluster),
             new RolledBackDisks(cluster),
             new Refilled(cluster, History),
+            Levels,
             _decrees,
         ];
     }
@@ -85,6 +87,9 @@ internal sealed class OracleSet
     /// <summary>What restores write, and what they must leave.</summary>
     public Restores Restores { get; }
 
+    /// <summary>When a cluster may be raised, and what its nodes may do before.</summary>
+    public Levels Levels { get; }
+
     /// <summary>
     /// A batch became visible on a node's disk; or, with <paramref name="synced"/>, reached the platter, at once or after it had been
     /// visible.
@@ -95,6 +100,7 @@ internal sealed class OracleSet
         History.Commands.Written(node, batch);
         History.Counters.Written(node, batch);
         _packed.Written(batch);
+        Levels.Written(node, batch);
         _decrees.Written(node, batch);
     }
 

@@ -3,7 +3,6 @@ using Toystore.Core.Placement;
 using Toystore.Node.Peers.Messages;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Histories;
-using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Workloads;
 

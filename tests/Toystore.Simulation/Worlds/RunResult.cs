@@ -56,9 +56,7 @@ internal enum FailureKind
     /// <summary>Two nodes have different topologies of one number, or a change of the topology that was made is not in it.</summary>
     Agreement,
 
-    /// <summary>
-    /// A program of the release before is given what it cannot read, or an operator was told that it can come back, and it cannot.
-    /// </summary>
+    /// <summary>A node has served or stored before its disk was marked with the newest level, or the level was raised too early.</summary>
     Level,
 
     /// <summary>A side of a partition refuses a request that it is promised to serve.</summary>

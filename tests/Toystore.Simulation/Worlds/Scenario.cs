@@ -14,6 +14,7 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
     private static readonly TimeSpan Introductions = TimeSpan.FromSeconds(3); // of distant nodes, which have just founded the cluster
 
     private readonly FaultDriver _faults = new(world);
+    private readonly Upgrade? _upgrade = world.Shape.Upgrade is { } upgrade ? new(world, upgrade, world.For("upgrades")) : null;
     private readonly OrderClients? _ordered = world.Shape.Order is { } order ? new(world, order) : null;
     private bool _isOver;
 
@@ -56,7 +57,7 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
 
     public async Task RunAsync()
     {
-        await world.StartAllAsync();
+        await (_upgrade?.BeginAsync() ?? world.StartAllAsync());
         if (world.Regions is not null)
         {
             await world.Loop.PassAsync(Introductions);
@@ -77,7 +78,8 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
             SampleAsync(),
             new Operator(world, world.For("operator")).RunAsync(() => _isOver),
             new Proposals(world, world.For("proposals")).RunAsync(() => _isOver),
-            reshaping.RunAsync(() => _isOver)
+            reshaping.RunAsync(() => _isOver),
+            _upgrade?.RunAsync(() => _isOver) ?? Task.CompletedTask
         );
         _faults.Schedule(faults);
         var workload = new Workload(world, world.Oracles.History, world.Shape.Work);
@@ -106,6 +108,7 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
         await (cutting ?? Task.CompletedTask);
         await watching;
         await backingUp;
+        await (_upgrade?.EndAsync() ?? Task.CompletedTask);
 
         // Let delayed frames arrive after the floors have risen.
         for (var until = world.Loop.Now + StragglersMax.Ticks; world.Network.Stragglers > 0 && world.Loop.Now < until; )

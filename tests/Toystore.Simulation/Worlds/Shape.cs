@@ -210,6 +210,9 @@ internal sealed record Shape
     /// <summary>True if owners change in this run.</summary>
     public bool IsElastic => Reshaping.Count > 0;
 
+    /// <summary>How the cluster is raised; null if it is founded at the newest level.</summary>
+    public UpgradePlan? Upgrade { get; init; }
+
     /// <summary>Copies of a key, as configured: 1..5. A smaller cluster keeps fewer.</summary>
     public int N { get; init; } = 3;
 
@@ -463,7 +466,8 @@ internal sealed record Shape
 
         if (seed >= FirstRaised)
         {
-            return Themes.Apply(shape, Chance.For(seed, "theme"), Chance.For(seed, "rare theme"));
+            var themed = Themes.Apply(shape, Chance.For(seed, "theme"), Chance.For(seed, "rare theme"));
+            return Themes.Raise(themed, Chance.For(seed, "raise"), seed);
         }
 
         shape =
@@ -489,7 +493,7 @@ internal sealed record Shape
     public override string ToString() =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"{Members} nodes{(Zones > 1 ? $" in {Zones} zones" : "")}{(IsElastic ? $" and {Joiners} more ({string.Join(" ", Reshaping.Select(each => each.Kind))} every {ReshapePause.TotalSeconds:0.0} s)" : "")}, N={N} R={R} W={W}, order {Settings.Order}, {Settings.WithoutMajority} without a majority, {Work.Clients} clients on {Work.Keys}+{Work.LastWriteKeys} keys{(Replaces ? " (replaced)" : "")} for {Duration.TotalSeconds:0.0} s, patience {Work.Patience.TotalMilliseconds:0} ms, wire {WireDelay.TotalMilliseconds:0.00} ms, sync {SyncDelay.TotalMilliseconds:0.00} ms, {Durability.ToString().ToLowerInvariant()}, skew {SkewMax.TotalSeconds:0.0} s, drift {DriftMax:0.000}, {(Shuffles ? "any order" : "in order")}{(BatchesSingleWrites ? ", single writes in batches" : "")}{(LosesDisk ? ", loses a disk" : "")}{(HintBytesMax == 1 ? ", no hints" : "")}{(Healing.Margin < TimeSpan.FromSeconds(10) ? $", marks {Healing.Margin.TotalSeconds:0.00} s behind" : "")}{(Regions is null ? "" : $"; {Regions}")}{(Collections is null ? "" : $"; {Collections}")}{(Counters is null ? "" : $"; {Counters}")}{(Bank is null ? "" : $"; {Bank}")}{(Order is null ? "" : $"; {Order}")}{(Carts is null ? "" : $"; {Carts}")}{(AllowsStaleReads ? "; stale reads" : "")}{(Backups is null ? "" : $"; {Backups}")}; faults{(FaultReach == FaultReach.Anywhere ? "" : $" at n{Victim + 1}")}: {string.Join(" ", FaultKinds)}"
+            $"{Members} nodes{(Zones > 1 ? $" in {Zones} zones" : "")}{(IsElastic ? $" and {Joiners} more ({string.Join(" ", Reshaping.Select(each => each.Kind))} every {ReshapePause.TotalSeconds:0.0} s)" : "")}, N={N} R={R} W={W}, order {Settings.Order}, {Settings.WithoutMajority} without a majority, {Work.Clients} clients on {Work.Keys}+{Work.LastWriteKeys} keys{(Replaces ? " (replaced)" : "")} for {Duration.TotalSeconds:0.0} s, patience {Work.Patience.TotalMilliseconds:0} ms, wire {WireDelay.TotalMilliseconds:0.00} ms, sync {SyncDelay.TotalMilliseconds:0.00} ms, {Durability.ToString().ToLowerInvariant()}, skew {SkewMax.TotalSeconds:0.0} s, drift {DriftMax:0.000}, {(Shuffles ? "any order" : "in order")}{(BatchesSingleWrites ? ", single writes in batches" : "")}{(LosesDisk ? ", loses a disk" : "")}{(Upgrade is null ? "" : $", {Upgrade}")}{(HintBytesMax == 1 ? ", no hints" : "")}{(Healing.Margin < TimeSpan.FromSeconds(10) ? $", marks {Healing.Margin.TotalSeconds:0.00} s behind" : "")}{(Regions is null ? "" : $"; {Regions}")}{(Collections is null ? "" : $"; {Collections}")}{(Counters is null ? "" : $"; {Counters}")}{(Bank is null ? "" : $"; {Bank}")}{(Order is null ? "" : $"; {Order}")}{(Carts is null ? "" : $"; {Carts}")}{(AllowsStaleReads ? "; stale reads" : "")}{(Backups is null ? "" : $"; {Backups}")}; faults{(FaultReach == FaultReach.Anywhere ? "" : $" at n{Victim + 1}")}: {string.Join(" ", FaultKinds)}"
         );
 
     private static List<FaultKind> FaultKindsOf(Chance chance, bool losesDisk)

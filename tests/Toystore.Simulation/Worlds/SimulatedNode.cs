@@ -118,6 +118,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                     var running = Running = new NodeLifetime(
                         setup with
                         {
+                            LevelToFound = world.Shape.Upgrade?.From ?? ClusterLevel.Newest,
                             SettingsToFound = world.Shape.Settings,
                             Swim = world.Options.Membership.Over(world.Options.Network),
                         },
@@ -141,7 +142,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                         }
                     );
                     await running.StartAsync(CancellationToken.None);
-                    if (world.IsElastic)
+                    if (world.IsElastic || world.Shape.Upgrade is not null)
                     {
                         _ = RiseAsync(life, running);
                         return false;
@@ -162,7 +163,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
         }
     }
 
-    // A joining node waits until it is admitted, and a removed one forever.
+    // A joining node waits until it is admitted, a removed one forever, and one of an old cluster until that is raised.
     private async Task RiseAsync(Life life, NodeLifetime running)
     {
         try
@@ -189,7 +190,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
             return _stopping ?? Task.CompletedTask;
         }
 
-        if (Running is { } running && IsUp)
+        if (Running is { } running && (IsUp || Engine is { Snapshot.AwaitsRaise: true }))
         {
             return _stopping = StopAsync(life, running);
         }

@@ -44,6 +44,11 @@ internal sealed class World : IClusterUnderTest
             Options.RemoveAfter = Options.HintAgeMax = LongCut.Day;
         }
 
+        if (shape.Upgrade is { Holdup: Holdup.LeftOutByOption })
+        {
+            Options.UpgradeWithout.Add(Setup.Topology.Members[shape.Victim].Id.ToString());
+        }
+
         PeerOptions = new PeerOptions
         {
             Cluster = Setup.Topology.ClusterId,
@@ -181,6 +186,9 @@ internal sealed class World : IClusterUnderTest
     public bool IsUp(int node) => Nodes[node].IsUp;
 
     public int LevelOfDisk(int node) => Nodes[node].Disk.Level;
+
+    public int LevelOf(Decree decree) =>
+        Read(decree, () => Edition.Of(decree, Setup.Topology, Setup.Document.Value))!.Topology.Level.Number;
 
     public bool RunsMembership(int node) => IsUp(node);
 
