@@ -36,7 +36,8 @@ internal sealed class AutomaticRaise(LevelChange level, IReadOnlyList<string> wi
     {
         _problem = PendingRaise.Opening(from);
         Ended = ProposeAsync(mayVote, cancellationToken);
-        await _raised.Task.WaitAsync(cancellationToken);
+        using var stop = cancellationToken.Register(() => _raised.TrySetCanceled(cancellationToken));
+        await _raised.Task; // WaitAsync would continue on the thread pool, outside a simulation
         logger.Raised(from, ClusterLevel.Newest);
     }
 
