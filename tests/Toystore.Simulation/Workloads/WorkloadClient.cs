@@ -104,10 +104,7 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
         };
         var payload = isDelete ? null : History.Payload(name, PickSize());
         var expires = payload is null ? null : PickExpiry(node);
-        var encoding =
-            payload is not null && Plan.Encoded > 0 && chance.Hits(Plan.Encoded)
-                ? "br"
-                : null;
+        var encoding = payload is not null && Plan.Encoded > 0 && chance.Hits(Plan.Encoded) ? "br" : null;
         var write = History.BeginWrite(number, node, key, name, payload, options, seen, expires, encoding);
         for (var attempt = 1; ; attempt++)
         {

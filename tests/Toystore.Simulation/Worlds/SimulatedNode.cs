@@ -107,7 +107,10 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                     Trees = store.Trees;
                     var transport = _transport = world.Network.Join(Id, life);
                     var network = new PeerNetwork(
-                        world.PeerOptions with { Self = Id },
+                        world.PeerOptions with
+                        {
+                            Self = Id,
+                        },
                         setup.Topology,
                         listen: null,
                         transport,
