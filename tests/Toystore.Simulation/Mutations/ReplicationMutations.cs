@@ -97,7 +97,10 @@ internal static class ReplicationMutations
             "retried-last-write-not-minted-anew",
             "A last write that is sent again and is there is acknowledged as it is, although another one outdoes it.",
             new Edit(Rules, "(write.Covers != Coverage.All || (", "(IsPlanted || write.Covers != Coverage.All || (")
-        ),
+        )
+        {
+            MayEscape = "a retry has to be overtaken on a path that few writes take; ReplicaTests has the case",
+        },
         new(
             "repeat-not-synced",
             "A write that changes nothing is acknowledged as synced, although what it repeats is not.",

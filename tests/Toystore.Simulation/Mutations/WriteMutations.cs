@@ -63,7 +63,10 @@ internal static class WriteMutations
             "A last write is minted again above a higher dot that an owner has got since, although somebody may have read it.",
             new Edit(Coordinator, "MayBeOutdone = !last.IsCovering", "MayBeOutdone = IsPlanted || !last.IsCovering"),
             new Edit(Service, "&& !IsReplaced(write.Newest, local.Result);", "&& (IsPlanted || !IsReplaced(write.Newest, local.Result));")
-        ),
+        )
+        {
+            MayEscape = "only writes outside the one order, such as those of local keys, reach the line",
+        },
         new(
             "delete-reads-nothing",
             "A delete without a context deletes what its coordinator holds, not what a quorum does.",

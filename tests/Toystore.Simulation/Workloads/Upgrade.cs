@@ -117,6 +117,11 @@ internal sealed class Upgrade(World world, UpgradePlan plan, Chance chance)
 
     private async Task OperateAsync(Func<bool> isOver)
     {
+        if (plan.Holdup != Holdup.LeftOutByOperator && chance.Hits(0.5))
+        {
+            return; // an operator who finishes would hide nodes that do not raise by themselves
+        }
+
         await world.Loop.PassAsync(chance.Between(TimeSpan.Zero, world.Shape.Duration / 3));
         while (!isOver())
         {
