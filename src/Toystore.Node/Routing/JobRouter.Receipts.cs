@@ -48,8 +48,8 @@ internal sealed partial class JobRouter
     }
 
     // A leader that was deposed in the middle of a proposal does not know its outcome, but its successor does.
-    private static bool MayLearnMore(JobBatch batch, Reply[] replies) =>
-        batch is { Receipt: not null, Jobs: [{ IsOrdered: true }, ..] } && Array.Exists(replies, Errors.IsUnknown);
+    private static bool MayLearnMore(JobBatch batch, IReadOnlyList<Reply> replies) =>
+        batch is { Receipt: not null, Jobs: [{ IsOrdered: true }, ..] } && replies.Any(Errors.IsUnknown);
 
     // The replies of a batch that is void. A job is not sent again if a later one of its client may have run.
     private static Reply[] RepliesOfVoid(JobBatch batch, string problem)
@@ -73,6 +73,9 @@ internal sealed partial class JobRouter
 
         return replies;
     }
+
+    // A call to another node may be lost. This node's own rounds can be deposed unasked, but only by an owner that it cannot reach.
+    private bool MayLoseOutcome(NodeId leader, Slot slot) => leader != _parts.Cluster.Now.Self || !_parts.Leaders.AreOwnersUp(slot);
 
     // Returns null if the jobs need none.
     private Receipt? NewReceipt(Job[] jobs, Slot slot, LeaderChoice choice)

@@ -187,12 +187,13 @@ internal sealed partial class JobRouter
         var search = new LeaderSearch(_parts, cluster, sending.IsForHub ? null : slot, KindOf(jobs[0]), deadline);
         while (search.Choice is { Node: { } node } choice && !(sending.Separable > 0 && (choice.IsFallback || choice.IsLastResort)))
         {
-            var receipt = sending.Asked ?? (node != cluster.Self && search.MayGiveUp ? NewReceipt(jobs, sending.Slot, choice) : null);
+            var receipt = sending.Asked
+                ?? (MayLoseOutcome(node, sending.Slot) && search.MayGiveUp ? NewReceipt(jobs, sending.Slot, choice) : null);
             var batch = BatchOf(jobs, choice, receipt, sending.IsShared);
             var attempt =
-                node != cluster.Self ? await CallAsync(cluster, slot, choice, batch, deadline, search.MayGiveUp && !sending.IsPoll)
-                : _leader.RefusalOf(slot, batch) is { } refused ? Attempt.NotRun(refused)
-                : Attempt.Of(await _leader.RunAsync(slot, batch, cluster.Topology.SinceOf(slot), deadline));
+                node == cluster.Self
+                    ? await RunHereAsync(cluster, slot, batch, deadline)
+                    : await CallAsync(cluster, slot, choice, batch, deadline, search.MayGiveUp && !sending.IsPoll);
             if (attempt.Times is { } times && sending.Pending is { } pending)
             {
                 JobTimes.Add(pending, times, _parts.Time.GetTimestamp());
@@ -278,6 +279,20 @@ internal sealed partial class JobRouter
             IsLastResort = choice.IsLastResort,
             AcceptsStale = _parts.Limits.StaleReads && !Array.Exists(jobs, static job => job.RefusesStale),
         };
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<Attempt> RunHereAsync(ClusterSnapshot cluster, Slot slot, JobBatch batch, Deadline deadline)
+    {
+        if (_leader.RefusalOf(slot, batch) is { } refused)
+        {
+            return Attempt.NotRun(refused);
+        }
+
+        var attempt = Attempt.Of(await _leader.RunAsync(slot, batch, cluster.Topology.SinceOf(slot), deadline));
+        return attempt.IsTaken && MayLearnMore(batch, attempt.Replies)
+            ? Attempt.Answered(await RepliesOfUnknownAsync(batch, cluster.Self, [.. attempt.Replies]))
+            : attempt;
+    }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<Attempt> CallAsync(

@@ -1,4 +1,6 @@
 using Toystore.Core.Placement;
+using Toystore.Node;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
@@ -30,6 +32,27 @@ public sealed class CutLinkTests
             Assert.Equal("2", await WithinAsync(cluster, seconds: 2, node: 2, $"rpush {queue} b"));
             await cluster.PassAsync(1000);
             Assert.Equal("a", await WithinAsync(cluster, seconds: 0.5, node: 0, $"lpop {queue}"));
+        });
+
+    [Fact]
+    public void A_leader_that_was_deposed_across_the_link_learns_the_outcome_of_its_own_clients_command() =>
+        TestCluster.Run(static async cluster =>
+        {
+            var key = cluster.KeyWhere(static owners => owners is [0, 2, 1]);
+            await cluster.AskAsync(0, $"incr {key}");
+            cluster.Cut(0, 2, Passage.LoseRequest);
+            cluster.Link(0, 2).Believed = PeerState.Suspect;
+            cluster.Link(1, 0).Rule = static request => request is PeerRequest.ToLeader ? Passage.LoseRequest : Passage.Deliver;
+            Assert.Equal("2", await cluster.AskAsync(2, $"incr {key}"));
+
+            // The recovery of the deposed leader's proposal fails at first, as it does in a duel with the new leader.
+            var until = Deadline.After(TimeSpan.FromMilliseconds(1900), cluster.Time);
+            cluster.Link(0, 1).Rule = request =>
+                request is PeerRequest.Votes { Kind: VoteKind.Promise } && !until.HasPassed(cluster.Time)
+                    ? Passage.LoseRequest
+                    : Passage.Deliver;
+            Assert.Equal("3", await cluster.AskAsync(0, $"incr {key}"));
+            Assert.Equal("3", await cluster.AskAsync(1, $"get {key}"));
         });
 
     [Fact]
