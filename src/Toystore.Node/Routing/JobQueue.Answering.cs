@@ -36,6 +36,7 @@ internal sealed partial class JobQueue
             else
             {
                 job.UnansweredAt ??= now;
+                job.Obstacle = null;
             }
 
             // A slot that fails must not make a client's jobs for other slots late. A process that was paused gets no such excuse.

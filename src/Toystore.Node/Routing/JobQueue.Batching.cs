@@ -99,18 +99,19 @@ internal sealed partial class JobQueue
         : job.Job.IsAbandoned?.Invoke() == true ? Reply.NullArray.Instance
         : null;
 
-    private static Reply TimeoutOf(PendingJob job) => job.Obstacle is { } obstacle ? Errors.Of(ErrorCause.Busy, obstacle) : Late;
+    private static Reply TimeoutOf(PendingJob job, Reply usual) =>
+        job.Obstacle is { } obstacle ? Errors.Of(ErrorCause.Busy, obstacle) : usual;
 
     private Reply? RefusalIfLate(PendingJob job, long at)
     {
         var isLate = time.GetElapsedTime(job.WaitsSince, at) >= patience;
         if (job.UnansweredAt is not { } unanswered)
         {
-            return isLate ? TimeoutOf(job) : null;
+            return isLate ? TimeoutOf(job, Late) : null;
         }
 
         // The success of other jobs gives no more time to one that its leader keeps turning down.
-        return (isLate || job.Misses > 0) && time.GetElapsedTime(unanswered, at) >= LoadingMax ? Loading : null;
+        return (isLate || job.Misses > 0) && time.GetElapsedTime(unanswered, at) >= LoadingMax ? TimeoutOf(job, Loading) : null;
     }
 
     // Takes a job, and then those that wait behind it for the same slots. Returns false if the job does not fit.

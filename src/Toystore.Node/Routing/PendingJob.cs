@@ -72,7 +72,7 @@ internal sealed class PendingJob(Job job, Slot? home, Route route) : Completion<
     /// <summary>The timestamp at which a leader first left it unanswered; null if none has. It then has the time of a load.</summary>
     public long? UnansweredAt { get; set; }
 
-    /// <summary>The reason why its last attempt has not run; null if it has only waited for other jobs.</summary>
+    /// <summary>The reason why its last attempt has not run; null if it has only waited for other jobs, or for a load.</summary>
     public string? Obstacle { get; set; }
 
     /// <summary>The number of times that it was first in a batch without any reply.</summary>
