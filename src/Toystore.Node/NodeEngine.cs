@@ -109,6 +109,9 @@ internal sealed class NodeEngine : IAsyncDisposable
     /// <inheritdoc cref="ClusterClock"/>
     public ClusterClock Clock { get; }
 
+    /// <summary>The parts that requests work with.</summary>
+    public CoordinationParts Coordination => _requests.Coordination;
+
     /// <summary>The applications' interface to the cluster.</summary>
     public IToystore Store { get; }
 

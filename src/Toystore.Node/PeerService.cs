@@ -124,7 +124,7 @@ internal sealed partial class PeerService(
             );
         }
 
-        if (IsForLeader(snapshot, call.Request) && requests.Coordination.Leaders.IsCutOffFrom(call.From))
+        if (IsForLeader(snapshot, call.Request) && requests.Coordination.IsCutOffFrom(call.From))
         {
             return new ValueTask<PeerReply>(PeerReply.Overloaded.Instance);
         }

@@ -100,7 +100,7 @@ internal sealed class ReplacedElements(CoordinationParts parts, Coordinator coor
     private bool LacksOwner(Slot slot)
     {
         var cluster = parts.Cluster.Now.Whole;
-        return cluster.Ring.AllOwners(slot).ToArray().Any(owner => !parts.Reaches(cluster, owner));
+        return cluster.Ring.AllOwners(slot).ToArray().Any(owner => !parts.IsUp(cluster, owner, Up.Likely));
     }
 
     private async Task<bool> TryRemoveAsync(Replaced replaced, CancellationToken cancellationToken)

@@ -102,10 +102,8 @@ internal readonly record struct PeerHealth(PeerState State, TimeSpan Latency, in
     /// <summary>True if the link has heard from a peer since it was declared dead or has left. Membership is about to learn that.</summary>
     public bool IsBack { get; init; }
 
-    /// <summary>True if the peer is not just slow: it refuses calls, was declared dead, has left, or ignores pings.</summary>
-    public bool IsOutOfReach => (State == PeerState.Refusing && !IsBack) || IgnoresPings || HasLostDisk;
 
-    /// <summary>True if a write may count on the peer.</summary>
+    /// <summary>True if a write may count on the peer. Requests have further meanings of "up" (<c>Requests/Reach.cs</c>).</summary>
     public bool IsCountedOn => State != PeerState.Refusing && !IsSilent && !IgnoresPings;
 }
 

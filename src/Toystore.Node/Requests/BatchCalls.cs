@@ -4,7 +4,6 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
 using Toystore.Node.Cluster;
-using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Tasks;
@@ -41,8 +40,6 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
     /// <summary>Returns a request, by the number that <see cref="Add"/> returned.</summary>
     public ref readonly Call this[int number] => ref CollectionsMarshal.AsSpan(_calls)[number];
 
-    /// <summary>True if a node is connected, and answers.</summary>
-    public static bool CanReach(PeerHealth node) => node.State == PeerState.Up;
 
     /// <summary>
     /// Picks an owner that is likely to answer and is not in <paramref name="asked"/>, and adds it to that set. Prefers one that
@@ -54,7 +51,7 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
         if (position < 0)
         {
             position = parts.Choice.Pick(owners, asked);
-            if (position < 0 || !CanReach(parts.Peers.Health(owners[position])))
+            if (position < 0 || !parts.Peers.Health(owners[position]).Is(Up.Connected))
             {
                 node = default;
                 return false;

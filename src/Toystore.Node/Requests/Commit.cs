@@ -61,7 +61,7 @@ internal sealed partial class Commit(CoordinationParts parts, Coordinator coordi
         try
         {
             var set = entry.Set;
-            if (coordinator.TooFew(cluster, set.Slot, entry.Needed, sloppy: !set.IsAtomic) is { } refused)
+            if (parts.TooFew(cluster, set.Slot, entry.Needed, sloppy: !set.IsAtomic) is { } refused)
             {
                 entry.End(refused);
                 return false;
@@ -209,7 +209,7 @@ internal sealed partial class Commit(CoordinationParts parts, Coordinator coordi
     {
         foreach (var owner in cluster.Ring.AllOwners(slot))
         {
-            if (owner != cluster.Self && !(cluster.IsMember(owner) && BatchCalls.CanReach(parts.Peers.Health(owner))))
+            if (!parts.IsUp(cluster, owner, Up.Connected))
             {
                 return false;
             }

@@ -5,7 +5,6 @@ using Toystore.Core.Quorum;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
-using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
@@ -367,7 +366,7 @@ internal sealed partial class Coordinator
                 continue;
             }
 
-            if (parts.Peers.Health(owners[owner]).State != PeerState.Up)
+            if (!parts.Peers.Health(owners[owner]).Is(Up.Connected))
             {
                 return owner;
             }

@@ -25,10 +25,6 @@ internal sealed partial class Coordinator(CoordinationParts parts)
     /// <summary>The reader of keys by quorums.</summary>
     public QuorumReader Reader => _reader;
 
-    /// <summary>True if enough owners of a slot for a strict read can be reached, as far as is known.</summary>
-    public bool CanReadStrictly(ClusterSnapshot cluster, Slot slot) =>
-        OwnersNeeded.Any(cluster.Ring.Owners(slot).Length, cluster.Ring.QuorumsOf(slot).Strict.Reads).Missing(cluster, slot, IsCountedOn)
-        == 0;
 
     /// <summary>Reads a key. If its slot changes meanwhile, the read starts again under the newer topology.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
@@ -208,7 +204,7 @@ internal sealed partial class Coordinator(CoordinationParts parts)
             ?? (options.Precondition is Precondition.Unchanged unchanged ? ReadToken(cluster, slot, unchanged.Since, out since) : null);
         return problem is not null
             ? new WriteOutcome.Invalid(problem)
-            : TooFew(cluster, slot, OwnersNeeded.Of(cluster, slot, options.W), sloppy: IsSloppy(options) && !options.DependsOnValue);
+            : parts.TooFew(cluster, slot, OwnersNeeded.Of(cluster, slot, options.W), sloppy: IsSloppy(options) && !options.DependsOnValue);
     }
 
     // Reads the current versions, then writes once. An owner's reply must not widen what the write replaces, since others may have read it
@@ -315,40 +311,6 @@ internal sealed partial class Coordinator(CoordinationParts parts)
         };
     }
 
-    /// <summary>Returns the outcome of a write for which too few members can be reached; null if there are enough.</summary>
-    public WriteOutcome.NotDone? TooFew(ClusterSnapshot cluster, Slot slot, OwnersNeeded needed, bool sloppy) =>
-        needed.Missing(cluster, slot, IsCountedOn) is > 0 and var missing
-        && (sloppy ? CountStandIns(cluster, slot, missing) : 0) is var found
-        && found < missing
-            ? new WriteOutcome.NotDone(
-                NotDoneReason.Unavailable,
-                $"W = {needed.Most} {(sloppy ? "members" : "owners")} have to store it, and {needed.Most - missing + found} can be reached. Try again when more nodes are up, or write with a smaller W."
-            )
-            : null;
-
-    private Func<NodeId, bool> IsCountedOn => field ??= node => parts.Peers.Health(node).IsCountedOn;
-
-    // Counts the members that can stand in, including this node if it is no owner, up to the number needed.
-    private int CountStandIns(ClusterSnapshot cluster, Slot slot, int needed)
-    {
-        // A hint needs an owner to go to. After the loss of a region, a slot may have none until it has begun to move.
-        if (cluster.RemovedOf(slot).Count == cluster.Ring.AllOwners(slot).Length)
-        {
-            return 0;
-        }
-
-        var count = 0;
-        foreach (var member in cluster.Ring.PreferenceList(slot).StandIns)
-        {
-            count += member == cluster.Self || IsCountedOn(member) ? 1 : 0;
-            if (count == needed)
-            {
-                break;
-            }
-        }
-
-        return count;
-    }
 
     private static string? Quorum(int asked, string name, Quorums quorums, ClusterSnapshot cluster)
     {

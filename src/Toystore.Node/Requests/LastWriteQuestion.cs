@@ -245,14 +245,8 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
             return _answers >= Covering && !mayBeHeld && Write!.IsPrompt ? NoticeState.Left : NoticeState.Held;
         }
 
-        var owners = cluster.Ring.Owners(_slot);
-        var able = 0;
-        for (var position = 0; position < owners.Length; position++)
-        {
-            able += _knowing.Has(position) || (!_unable.Has(position) && !parts.IsOutOfReach(cluster, owners[position])) ? 1 : 0;
-        }
-
-        return able < Covering ? NoticeState.NoMajority
+        var able = _knowing | (parts.UpAmong(cluster, cluster.Ring.Owners(_slot), Up.Possible) - _unable);
+return able.Count < Covering ? NoticeState.NoMajority
             : _isOverloaded ? NoticeState.Overloaded
             : NoticeState.Unanswered;
     }

@@ -78,26 +78,8 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
     /// <summary>True if a member is likely to answer.</summary>
     public bool CanReach(NodeId node) =>
         cluster.Now.Ring.Member(node) is not null
-        && (node == cluster.Now.Self || (!IsSilent(node) && peers.Health(node).State is not (PeerState.Suspect or PeerState.Refusing)));
+        && (node == cluster.Now.Self || (!IsSilent(node) && peers.Health(node).Is(Up.Unsuspected)));
 
-    /// <summary>
-    /// True if this node can reach neither a node that has reached it, nor a majority of the voters. It must not lead for that node then:
-    /// it could only refuse, and since it answers pings, nobody would pass over it.
-    /// </summary>
-    public bool IsCutOffFrom(NodeId sender)
-    {
-        if (CanReach(sender))
-        {
-            return false;
-        }
-
-        // All voting regions have the same number of a slot's voters. A cluster without regions counts as one region.
-        var regions = VotingMembers().GroupBy(static member => member.Region).ToList();
-        return 2 * regions.Count(region => 2 * region.Count(member => CanReach(member.Id)) > region.Count()) <= regions.Count;
-    }
-
-    /// <summary>True if all members that may vote are likely to answer.</summary>
-    public bool ReachesAllVoters() => VotingMembers().All(member => member.Id == cluster.Now.Self || CanReach(member.Id));
 
     /// <summary>True if a ping to a node has gone unanswered for a moment. The node may only be slow.</summary>
     public bool IsQuiet(NodeId node) => WatchOf(node).IsPingLate;
@@ -164,7 +146,6 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
         };
     }
 
-    private IEnumerable<Member> VotingMembers() => cluster.Now.Topology.Members.ToArray().Where(cluster.Now.MayVote);
 
     private bool CanReachOwners(Slot slot)
     {

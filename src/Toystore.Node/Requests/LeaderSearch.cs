@@ -153,7 +153,7 @@ internal struct LeaderSearch
         }
 
         // If this node reaches all voters, only the hub is cut off, and it is about to give up its role.
-        if (asked.Role != LeaderRole.Owner && _parts.Leaders.ReachesAllVoters())
+        if (asked.Role != LeaderRole.Owner && _parts.ReachesAllVoters())
         {
             _refusal = Refusals.NoLeader;
             Choice = default;
@@ -265,17 +265,7 @@ internal struct LeaderSearch
         return MayHaveMajority(slot) ? default : ChooseFallback(slot);
     }
 
-    // True unless there is evidence against most owners. The others may only be slow, overloaded or on another topology.
-    private readonly bool MayHaveMajority(Slot slot)
-    {
-        var able = 0;
-        foreach (var owner in _cluster.Ring.Owners(slot))
-        {
-            able += _unable.Contains(owner) || _parts.IsOutOfReach(_cluster, owner) ? 0 : 1;
-        }
-
-        return able > _cluster.Ring.Owners(slot).Length / 2;
-    }
+    private readonly bool MayHaveMajority(Slot slot) => _parts.MayHaveMajority(_cluster, slot, _unable);
 
     private readonly LeaderChoice ChooseFallback(Slot slot)
     {

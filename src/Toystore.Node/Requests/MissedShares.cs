@@ -195,7 +195,7 @@ internal sealed class MissedShares(
             if (
                 standIn == cluster.Self
                 || !cluster.IsNear(standIn)
-                || peers.Health(standIn).State is PeerState.Refusing or PeerState.Suspect
+                || !peers.Health(standIn).Is(Up.Unsuspected)
             )
             {
                 continue;

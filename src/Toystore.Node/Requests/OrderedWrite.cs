@@ -46,7 +46,7 @@ internal sealed class OrderedWrite(CoordinationParts parts, ClusterSnapshot clus
 
     /// <summary>Returns the number of copies that have to count.</summary>
     public int WitnessesUnder(ClusterSnapshot current) =>
-        Math.Min(PlainOrder.Witnesses(current.Ring.QuorumsOf(place.Slot)), W ?? Quorums.CopiesMax);
+        Math.Min(OwnersNeeded.Witnesses(current.Ring.QuorumsOf(place.Slot)), W ?? Quorums.CopiesMax);
 
     /// <summary>Returns the notice to send with the write to an owner.</summary>
     public ulong NoticeAt(NodeId owner)

@@ -41,6 +41,26 @@ internal readonly record struct OwnersNeeded(OwnerSet Old, int OfOld, OwnerSet N
     /// </summary>
     public static OwnersNeeded Any(int owners, int needed) => new(OwnerSet.First(owners), needed, default, 0);
 
+    /// <summary>Returns the readable owners of a slot whose promises are a quorum.</summary>
+    public static OwnersNeeded Promises(ClusterSnapshot cluster, Slot slot)
+    {
+        var owners = cluster.Ring.Owners(slot).Length;
+        return Any(owners, Math.Max((owners / 2) + 1, cluster.Ring.QuorumsOf(slot).Strict.Reads));
+    }
+
+    /// <summary>Returns the owners that are a quorum for votes and stores: a majority, and the strict W, of each set of owners.</summary>
+    public static OwnersNeeded Votes(ClusterSnapshot cluster, Slot slot, int? w = null)
+    {
+        var (needed, usual) = (Of(cluster, slot, w, isStrict: true), Of(cluster, slot, null, isStrict: true));
+        return needed with { OfOld = Among(needed.Old, needed.OfOld, usual.OfOld), OfNew = Among(needed.New, needed.OfNew, usual.OfNew) };
+
+        static int Among(OwnerSet owners, int asked, int usual) =>
+            owners.Count == 0 ? 0 : Math.Max((owners.Count / 2) + 1, Math.Max(asked, usual));
+    }
+
+    /// <summary>Returns the number of owners needed to overlap with any quorum at which a round holds its keys.</summary>
+    public static int Witnesses(Quorums quorums) => Math.Min(quorums.Covering, quorums.Fencing);
+
     /// <summary>The W reported to clients: the larger of the two sets' quorums.</summary>
     public int Most => Math.Max(OfOld, OfNew);
 
@@ -57,24 +77,6 @@ internal readonly record struct OwnersNeeded(OwnerSet Old, int OfOld, OwnerSet N
         return ofOld + ofNew - inBoth;
     }
 
-    /// <summary>
-    /// Returns the number of members needed besides the owners of a slot that are up; 0 if those are enough. This node is always up, and a
-    /// former member never is.
-    /// </summary>
-    public int Missing(ClusterSnapshot cluster, Slot slot, Func<NodeId, bool> isUp)
-    {
-        var up = default(OwnerSet);
-        var owners = cluster.Ring.AllOwners(slot);
-        for (var position = 0; position < owners.Length && Missing(up) > 0; position++)
-        {
-            if (owners[position] == cluster.Self || (cluster.IsMember(owners[position]) && isUp(owners[position])))
-            {
-                up.Add(position);
-            }
-        }
-
-        return Missing(up);
-    }
 
     private static int Writes(Quorums quorums, int? asked, bool isStrict)
     {

@@ -29,8 +29,6 @@ internal static class PlainOrder
     public static bool AppliesTo(ClusterSnapshot cluster, Slot slot, Key key) =>
         AppliesTo(cluster, slot) && cluster.Topology.Policies.For(key) != ConflictPolicy.Counters;
 
-    /// <summary>Returns the number of owners needed to overlap with any quorum at which a round holds its keys.</summary>
-    public static int Witnesses(Quorums quorums) => Math.Min(quorums.Covering, quorums.Fencing);
 
     /// <summary>True if a request can go to the leader without asking other owners, because a round holds its key here.</summary>
     public static bool IsHeldHere(this CoordinationParts parts, ClusterSnapshot cluster, in StoreKey place) =>

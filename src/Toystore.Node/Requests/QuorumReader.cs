@@ -422,7 +422,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
                 Newer = written.Newer,
                 Transient =
                     written is { State: WriteState.NotDone, Refusal: StoreWrite.Overloaded } ? Refusals.OwnersOverloaded
-                    : written.Refusal is StoreWrite.Full or StoreWrite.ReadOnly || parts.Lacks(cluster, slot, holders) ? null
+                    : written.Refusal is StoreWrite.Full or StoreWrite.ReadOnly || parts.LacksWriters(cluster, slot) ? null
                     : Refusals.SlowOwners,
                 Refused = !written.Newer.IsThere && written.Refusal is (StoreWrite.Full or StoreWrite.ReadOnly) ? read.Merged : null,
             };

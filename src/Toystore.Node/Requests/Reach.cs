@@ -1,62 +1,374 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Core.Quorum;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers;
 
 namespace Toystore.Node.Requests;
 
-/// <summary>This node's reach to the owners of a slot. An owner is likely to answer, in doubt, or out of reach.</summary>
+/// <summary>
+/// Decides which nodes are up, and whether enough owners of a slot are: when a request is refused, falls back, reads stale or uses its
+/// region (docs/protocols/fallback.md). It asks nobody, and reads only what the links and membership know.
+/// </summary>
 /// <remarks>
-/// A guess is enough to choose whom to ask. A fallback or a stale read gives up the one order, so it needs evidence: owners that are out of
-/// reach, or that have said that they cannot help (docs/protocols/fallback.md). A timeout only puts an owner in doubt.
+/// The meaning of <see cref="Up"/> depends on what a wrong answer costs. A guess is enough to take a faster path. A fallback or a stale
+/// read gives up the one order, so it needs evidence, and a timeout is none.
+/// <code>
+/// A request                   Up           Decided by
+/// joins a batch               Connected    OfBatch
+/// goes to the leader early    Likely       ReachesMajority
+/// shares a leader's batch     Unsuspected  LeaderWithMajority
+/// is left to another leader   Unsuspected  IsCutOffFrom, ReachesAllVoters
+/// is refused at once          CountedOn    TooFew, CanReadStrictly, CanVote
+/// falls back                  Possible     LacksMajority (a plain request), MayHaveMajority (a job)
+/// reads stale                 Possible     MayFallBack, AcceptsStale
+/// uses its region             Possible     SkipsVoters, GivesUpVoters
+/// </code>
+/// A request that has asked the owners also leaves out those that have said that they cannot help.
 /// </remarks>
 internal static class Reach
 {
-    /// <summary>True if an owner is likely to answer this node.</summary>
-    public static bool Reaches(this CoordinationParts parts, ClusterSnapshot cluster, NodeId owner) =>
-        owner == cluster.Self
-        || (cluster.IsMember(owner) && parts.Peers.Health(owner) is { IsCountedOn: true, State: not PeerState.Suspect });
-
-    /// <summary>
-    /// True if there is evidence that an owner cannot be reached (<see cref="PeerHealth.IsOutOfReach"/>). This node counts as such while
-    /// its own disk is lost.
-    /// </summary>
-    public static bool IsOutOfReach(this CoordinationParts parts, ClusterSnapshot cluster, NodeId owner) =>
-        owner == cluster.Self ? parts.IsInDoubt() : !cluster.IsMember(owner) || parts.Peers.Health(owner).IsOutOfReach;
-
-    /// <summary>True if a majority of a slot's owners, and enough for a read and a write, are likely to answer this node.</summary>
-    public static bool ReachesMajority(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot)
-    {
-        var doubted = 0;
-        foreach (var owner in cluster.Ring.Owners(slot))
+    /// <summary>True if a peer is up, judging by its link.</summary>
+    public static bool Is(this in PeerHealth peer, Up meaning) =>
+        meaning switch
         {
-            doubted += parts.Reaches(cluster, owner) ? 0 : 1;
+            Up.Connected => peer.State == PeerState.Up,
+            Up.Likely => peer is { IsCountedOn: true, State: not PeerState.Suspect },
+            Up.Unsuspected => peer.State is not (PeerState.Suspect or PeerState.Refusing),
+            Up.CountedOn => peer.IsCountedOn,
+            Up.Possible => (peer.State != PeerState.Refusing || peer.IsBack) && !peer.IgnoresPings && !peer.HasLostDisk,
+            _ => throw new ArgumentOutOfRangeException(nameof(meaning), meaning, "unknown meaning"),
+        };
+
+    /// <summary>True if a node is up. A former member never is. This node always is, but a lost disk is evidence against it too.</summary>
+    public static bool IsUp(this CoordinationParts parts, ClusterSnapshot cluster, NodeId node, Up meaning) =>
+        node == cluster.Self
+            ? meaning != Up.Possible || !parts.IsInDoubt()
+            : cluster.IsMember(node) && parts.Peers.Health(node).Is(meaning);
+
+    /// <summary>True if there is evidence that a node cannot be reached.</summary>
+    public static bool IsOutOfReach(this CoordinationParts parts, ClusterSnapshot cluster, NodeId node) =>
+        !parts.IsUp(cluster, node, Up.Possible);
+
+    /// <summary>Returns the positions of those of a slot's owners that are up.</summary>
+    public static OwnerSet UpAmong(this CoordinationParts parts, ClusterSnapshot cluster, ReadOnlySpan<NodeId> owners, Up meaning)
+    {
+        var up = default(OwnerSet);
+        for (var position = 0; position < owners.Length; position++)
+        {
+            if (parts.IsUp(cluster, owners[position], meaning))
+            {
+                up.Add(position);
+            }
         }
 
-        return doubted < PlainOrder.Witnesses(cluster.Ring.QuorumsOf(slot));
+        return up;
     }
 
-    /// <summary>True if so many owners of a slot are out of reach that a plain request cannot be ordered.</summary>
+    /// <summary>Returns the number of owners that answer a slot's reads, and are out of reach.</summary>
+    public static int CountOutOfReach(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot) =>
+        parts.CountDown(cluster, slot, Up.Possible);
+
+    /// <summary>True if a majority of a slot's owners, and enough for a read and a write, are likely to answer this node.</summary>
+    public static bool ReachesMajority(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot) =>
+        parts.CountDown(cluster, slot, Up.Likely) < OwnersNeeded.Witnesses(cluster.Ring.QuorumsOf(slot));
+
+    /// <summary>Returns the first owner of a slot that is reached directly or through a relay; null unless most owners are.</summary>
+    public static NodeId? LeaderWithMajority(this LeaderCalls leaders, ClusterSnapshot cluster, Slot slot)
+    {
+        var owners = cluster.Ring.Owners(slot);
+        NodeId? first = null;
+        var reached = 0;
+        foreach (var owner in owners)
+        {
+            if (leaders.CanReach(owner) || leaders.RelayTo(owner) is not null)
+            {
+                first ??= owner;
+                reached++;
+            }
+
+            if (2 * reached > owners.Length)
+            {
+                return first;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>
+    /// True if this node can reach neither a node that has reached it, nor a majority of the voters. It must not lead for that node then:
+    /// it could only refuse, and since it answers pings, nobody would pass over it.
+    /// </summary>
+    public static bool IsCutOffFrom(this CoordinationParts parts, NodeId sender) =>
+        !parts.Leaders.CanReach(sender) && !ReachesMostVoters(parts.Leaders, parts.Cluster.Now);
+
+    /// <summary>True if all members that may vote are likely to answer.</summary>
+    public static bool ReachesAllVoters(this CoordinationParts parts) =>
+        VotingMembers(parts.Cluster.Now).Select(static member => member.Id).All(parts.Leaders.CanReach);
+
+    /// <summary>Returns the outcome of a write for which too few members can be counted on; null if there are enough.</summary>
+    public static WriteOutcome.NotDone? TooFew(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot, OwnersNeeded needed, bool sloppy)
+    {
+        var missing = parts.Missing(cluster, slot, needed, Up.CountedOn);
+        if (missing > 0 && sloppy)
+        {
+            missing -= parts.CountStandIns(cluster, slot, missing);
+        }
+
+        return missing == 0
+            ? null
+            : new WriteOutcome.NotDone(
+                NotDoneReason.Unavailable,
+                $"W = {needed.Most} {(sloppy ? "members" : "owners")} have to store it, and {needed.Most - missing} can be reached. Try again when more nodes are up, or write with a smaller W."
+            );
+    }
+
+    /// <summary>True if enough owners of a slot for a strict read can be counted on.</summary>
+    public static bool CanReadStrictly(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot)
+    {
+        var needed = OwnersNeeded.Any(cluster.Ring.Owners(slot).Length, cluster.Ring.QuorumsOf(slot).Strict.Reads);
+        return parts.Missing(cluster, slot, needed, Up.CountedOn) == 0;
+    }
+
+    /// <summary>True if enough owners of a slot for both its promises and its votes can be counted on.</summary>
+    public static bool CanVote(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot)
+    {
+        var (promises, votes) = (OwnersNeeded.Promises(cluster, slot), OwnersNeeded.Votes(cluster, slot));
+        return parts.Missing(cluster, slot, votes, Up.CountedOn) == 0
+            && (promises == votes || parts.Missing(cluster, slot, promises, Up.CountedOn) == 0);
+    }
+
+    /// <summary>True if the owners at some positions are a quorum for both the promises and the votes of a slot.</summary>
+    public static bool CanVote(ClusterSnapshot cluster, Slot slot, OwnerSet owners) =>
+        OwnersNeeded.Votes(cluster, slot).Missing(owners) == 0 && OwnersNeeded.Promises(cluster, slot).Missing(owners) == 0;
+
+    /// <summary>True if the members would still have a slot voted on without some of them.</summary>
+    public static bool CanVoteWithout(ClusterSnapshot cluster, Slot slot, List<NodeId> missing)
+    {
+        var others = default(OwnerSet);
+        var owners = cluster.Ring.AllOwners(slot);
+        for (var position = 0; position < owners.Length; position++)
+        {
+            if (cluster.IsMember(owners[position]) && !missing.Contains(owners[position]))
+            {
+                others.Add(position);
+            }
+        }
+
+        return CanVote(cluster, slot, others);
+    }
+
+    /// <summary>True if so many owners of a slot are out of reach that a plain request cannot be ordered, and falls back.</summary>
     public static bool LacksMajority(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot) =>
-        parts.CountOutOfReach(cluster, slot) >= PlainOrder.Witnesses(cluster.Ring.QuorumsOf(slot));
+        parts.CountOutOfReach(cluster, slot) >= OwnersNeeded.Witnesses(cluster.Ring.QuorumsOf(slot));
+
+    /// <summary>
+    /// True unless there is evidence against most owners, without which no job falls back. <paramref name="unable"/>: the owners that have
+    /// said that they cannot help. The others may only be slow, overloaded or on another topology.
+    /// </summary>
+    public static bool MayHaveMajority(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot, NodeId[] unable)
+    {
+        var able = 0;
+        foreach (var owner in cluster.Ring.Owners(slot))
+        {
+            able += unable.Contains(owner) || parts.IsOutOfReach(cluster, owner) ? 0 : 1;
+        }
+
+        return able > cluster.Ring.Owners(slot).Length / 2;
+    }
 
     /// <summary>True if fewer than <paramref name="needed"/> of the owners that answer a slot's reads may be within reach.</summary>
     public static bool LacksReaders(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot, int needed) =>
         cluster.Ring.Owners(slot).Length - parts.CountOutOfReach(cluster, slot) < needed;
 
-    /// <summary>True if some of the owners that a write needs are out of reach.</summary>
-    public static bool Lacks(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot, OwnersNeeded needed) =>
-        needed.Missing(cluster, slot, owner => !parts.IsOutOfReach(cluster, owner)) > 0;
+    /// <summary>True if so many owners of a slot are out of reach that the others are fewer than W.</summary>
+    public static bool LacksWriters(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot) =>
+        parts.Missing(cluster, slot, OwnersNeeded.Of(cluster, slot), Up.Possible) > 0;
 
-    /// <summary>Returns the number of owners that answer a slot's reads, and are out of reach.</summary>
-    public static int CountOutOfReach(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot)
+    /// <summary>True if a read has failed for lack of owners, and not because they are busy or slow.</summary>
+    public static bool MayFallBack(this CoordinationParts parts, Key key, ReadOutcome outcome) =>
+        outcome is ReadOutcome.Unavailable { IsHeld: false } failure
+        && (!failure.IsTransient || parts.LacksReaders(parts.Cluster.Now.For(key), Slot.Of(key), failure.Needed));
+
+    /// <summary>True if a read that <see cref="MayFallBack"/> is answered without a quorum.</summary>
+    public static bool AcceptsStale(this CoordinationParts parts, ReadOptions options) =>
+        parts.Limits.StaleReads && options is { Sloppy: not false, R: null, RefusesStale: false };
+
+    /// <summary>
+    /// True if too few voters are up even for a read, so that a sloppy request for a global key tries only <see cref="RelayVoters"/> before
+    /// the owners in its client's region (regions.md, rule 3). Only the client's node decides that.
+    /// </summary>
+    public static bool SkipsVoters(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot) =>
+        cluster.Region is not null && parts.LacksReaders(cluster, slot, cluster.Ring.QuorumsOf(slot).Reads) && HasOwnGroup(cluster, slot);
+
+    /// <summary>Returns the voters that may have a majority although this node has none. A voter asks no other.</summary>
+    public static IEnumerable<NodeId> RelayVoters(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot) =>
+        cluster.Ring.Owners(slot).Contains(cluster.Self)
+            ? []
+            : cluster.Ring.Owners(slot).ToArray().Where(voter => parts.IsUp(cluster, voter, Up.Likely));
+
+    /// <summary>True if a request that has failed at the voters goes on in the region. A moving slot needs its future voters too.</summary>
+    public static bool GivesUpVoters(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot) =>
+        HasOwnGroup(cluster, slot) && parts.LacksWriters(cluster, slot);
+
+    // A region whose owners are the voters falls back on stand-ins, as a cluster without regions does.
+    private static bool HasOwnGroup(ClusterSnapshot cluster, Slot slot) =>
+        cluster.View == OwnerView.Voters
+        && !AreNear(cluster, cluster.Ring.AllOwners(slot))
+        && AreNear(cluster, cluster.Fallback.Ring.AllOwners(slot));
+
+    private static bool AreNear(ClusterSnapshot cluster, ReadOnlySpan<NodeId> owners)
     {
-        var count = 0;
-        foreach (var owner in cluster.Ring.Owners(slot))
+        foreach (var owner in owners)
         {
-            count += parts.IsOutOfReach(cluster, owner) ? 1 : 0;
+            if (!cluster.IsNear(owner))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    private static int CountDown(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot, Up meaning) =>
+        cluster.Ring.Owners(slot).Length - parts.UpAmong(cluster, cluster.Ring.Owners(slot), meaning).Count;
+
+    // Returns the number of members needed besides the owners that are up. It looks at no more links than it has to.
+    private static int Missing(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot, OwnersNeeded needed, Up meaning)
+    {
+        var up = default(OwnerSet);
+        var owners = cluster.Ring.AllOwners(slot);
+        for (var position = 0; position < owners.Length && needed.Missing(up) > 0; position++)
+        {
+            if (parts.IsUp(cluster, owners[position], meaning))
+            {
+                up.Add(position);
+            }
+        }
+
+        return needed.Missing(up);
+    }
+
+    // Counts the members that can stand in, including this node if it is no owner, up to the number needed.
+    private static int CountStandIns(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot, int needed)
+    {
+        // A hint needs an owner to go to. After the loss of a region, a slot may have none until it has begun to move.
+        if (cluster.RemovedOf(slot).Count == cluster.Ring.AllOwners(slot).Length)
+        {
+            return 0;
+        }
+
+        var count = 0;
+        foreach (var member in cluster.Ring.PreferenceList(slot).StandIns)
+        {
+            count += parts.IsUp(cluster, member, Up.CountedOn) ? 1 : 0;
+            if (count == needed)
+            {
+                break;
+            }
         }
 
         return count;
     }
+
+    // All voting regions have the same number of a slot's voters. A cluster without regions counts as one region.
+    private static bool ReachesMostVoters(LeaderCalls leaders, ClusterSnapshot cluster)
+    {
+        var regions = VotingMembers(cluster).GroupBy(static member => member.Region).ToList();
+        return 2 * regions.Count(region => 2 * region.Count(member => leaders.CanReach(member.Id)) > region.Count()) > regions.Count;
+    }
+
+    private static IEnumerable<Member> VotingMembers(ClusterSnapshot cluster) => cluster.Topology.Members.ToArray().Where(cluster.MayVote);
+
+    /// <summary>The reach of one batch of plain requests, which looks at each link only once. Not thread-safe.</summary>
+    internal sealed class OfBatch(IPeers peers)
+    {
+        private readonly List<(NodeId Node, Standing Standing)> _known = [];
+
+        private enum Standing : byte
+        {
+            Connected,
+            Away, // it gets hints
+            Undecided, // a single write waits for its connection, or finds a stand-in
+        }
+
+        /// <summary>Forgets the states of the links, for the next batch.</summary>
+        public void Clear() => _known.Clear();
+
+        /// <summary>True if W owners of a slot are connected.</summary>
+        public bool HasWriters(ClusterSnapshot cluster, Slot slot) =>
+            OwnersNeeded.Of(cluster, slot).Missing(Survey(cluster, slot, out _)) == 0;
+
+        /// <summary>True if W owners of a slot are connected, and all others refuse connections or leave their calls unanswered.</summary>
+        public bool CanReplicate(ClusterSnapshot cluster, Slot slot)
+        {
+            var connected = Survey(cluster, slot, out var isUndecided);
+            return !isUndecided
+                && (connected.Count == cluster.Ring.AllOwners(slot).Length || OwnersNeeded.Of(cluster, slot).Missing(connected) == 0);
+        }
+
+        // Returns the positions of the connected owners.
+        private OwnerSet Survey(ClusterSnapshot cluster, Slot slot, out bool isAnyUndecided)
+        {
+            isAnyUndecided = false;
+            var connected = default(OwnerSet);
+            var owners = cluster.Ring.AllOwners(slot);
+            for (var position = 0; position < owners.Length; position++)
+            {
+                var standing =
+                    owners[position] == cluster.Self ? Standing.Connected
+                    : cluster.IsMember(owners[position]) ? StandingOf(owners[position])
+                    : Standing.Undecided;
+                isAnyUndecided |= standing == Standing.Undecided;
+                if (standing == Standing.Connected)
+                {
+                    connected.Add(position);
+                }
+            }
+
+            return connected;
+        }
+
+        private Standing StandingOf(NodeId node)
+        {
+            foreach (var known in _known)
+            {
+                if (known.Node == node)
+                {
+                    return known.Standing;
+                }
+            }
+
+            var peer = peers.Health(node);
+            var standing =
+                peer.Is(Up.Connected) ? Standing.Connected
+                : peer is { State: PeerState.Refusing } or { State: PeerState.Suspect, IsConnected: true } ? Standing.Away
+                : Standing.Undecided;
+            _known.Add((node, standing));
+            return standing;
+        }
+    }
+}
+
+/// <summary>The meanings of "a peer is up", from the one that takes least to rule a peer out to the one that takes most.</summary>
+internal enum Up : byte
+{
+    /// <summary>The peer has a connection, and answers. A batch takes no chances, since it would hold up all its requests.</summary>
+    Connected,
+
+    /// <summary>Nothing speaks against the peer, although it may not have been asked yet.</summary>
+    Likely,
+
+    /// <summary>The peer is neither suspect nor refusing. <see cref="LeaderCalls.CanReach"/> adds its own watch for silence.</summary>
+    Unsuspected,
+
+    /// <summary>The peer is worth a request's timeout. A suspect is, unless both its link and membership find it silent.</summary>
+    CountedOn,
+
+    /// <summary>
+    /// The peer may only be slow. Otherwise it is <em>out of reach</em>: it refuses calls, was declared dead, has left, ignores pings, or
+    /// has lost its disk.
+    /// </summary>
+    Possible,
 }

@@ -220,16 +220,7 @@ internal sealed partial class ReadGathering : Gathering
     }
 
     /// <summary>True if enough owners might have answered, given more time. Only for a read that is decided.</summary>
-    public bool MayHaveSlowQuorum()
-    {
-        var able = 0;
-        for (var owner = 0; owner < _owners; owner++)
-        {
-            able += _unable.Has(owner) || _fold.IsUnknowing(owner) || _parts.IsOutOfReach(_cluster, MemberAt(owner)) ? 0 : 1;
-        }
-
-        return able >= _needed;
-    }
+    public bool MayHaveSlowQuorum() => (_parts.UpAmong(_cluster, _cluster.Ring.Owners(_slot), Up.Possible) - _unable - Unknowing()).Count >= _needed;
 
     /// <summary>The topology under which the read has to start again; none if it need not.</summary>
     public Newer Newer

@@ -5,7 +5,6 @@ using Toystore.Core.Quorum;
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
-using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
@@ -40,7 +39,7 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
     private readonly BatchedWrites _writes = new(parts, coordinator, durability ?? parts.Limits.Durability);
     private BatchCalls? _questions; // null if no other owner has to be asked first
     private BatchCalls? _forwarded; // writes to keys of which this node has no copy
-    private readonly List<(NodeId Node, bool IsUp, bool IsDown)> _peers = []; // as they were when the batch began
+    private readonly Reach.OfBatch _reach = new(parts.Peers);
     private ClusterSnapshot? _cluster; // null before the first request
     private WriteOutcome? _refusal; // of all writes, if the batch was too late to begin
     private UnixTime _now;
@@ -364,7 +363,7 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
             return false;
         }
 
-        if (order == WriteOrder.Preferred && _usesHolds && OwnersNeeded.Of(_cluster, slot).Missing(_cluster, slot, IsUp) == 0)
+        if (order == WriteOrder.Preferred && _usesHolds && _reach.HasWriters(_cluster, slot))
         {
             order = WriteOrder.Expected;
         }
@@ -379,45 +378,7 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
     private bool TryPick(Slot slot, ref OwnerSet asked, BatchCalls? calls, out NodeId node) =>
         BatchCalls.TryPick(parts, calls, _cluster!.Ring.Owners(slot), ref asked, out node);
 
-    // True if enough owners are up, and all others are down or suspect. Those get hints.
-    private bool CanReplicate(Slot slot)
-    {
-        var areAllUp = true;
-        foreach (var owner in _cluster!.Ring.AllOwners(slot))
-        {
-            var (isUp, isDown) =
-                owner == _cluster.Self ? (true, false)
-                : _cluster.IsMember(owner) ? StateOf(owner)
-                : default;
-            if (!isUp && !isDown)
-            {
-                return false;
-            }
-
-            areAllUp &= isUp;
-        }
-
-        return _cluster.PositionToRead(slot) >= 0 && (areAllUp || OwnersNeeded.Of(_cluster, slot).Missing(_cluster, slot, IsUp) == 0);
-    }
-
-    private Func<NodeId, bool> IsUp => field ??= node => StateOf(node).IsUp;
-
-    private (bool IsUp, bool IsDown) StateOf(NodeId node)
-    {
-        foreach (var (known, wasUp, wasDown) in _peers)
-        {
-            if (known == node)
-            {
-                return (wasUp, wasDown);
-            }
-        }
-
-        var health = parts.Peers.Health(node);
-        var isUp = BatchCalls.CanReach(health);
-        var isDown = health is { State: PeerState.Refusing } or { State: PeerState.Suspect, IsConnected: true };
-        _peers.Add((node, isUp, isDown));
-        return (isUp, isDown);
-    }
+    private bool CanReplicate(Slot slot) => _reach.CanReplicate(_cluster!, slot) && _cluster!.PositionToRead(slot) >= 0;
 
     // A batched read. Question is the index of the request that confirms it, or NoQuestion.
     private readonly record struct PlainRead(int Question, ulong Digest)
@@ -445,7 +406,7 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
             _cluster = parts.Cluster.Now.For(key);
             _usesHolds = _cluster.UsesHolds;
             IsLocal = _cluster.View == OwnerView.Local;
-            _peers.Clear();
+            _reach.Clear();
             Began = parts.Time.GetTimestamp();
             _now = UnixTime.From(parts.Time.GetUtcNow());
         }

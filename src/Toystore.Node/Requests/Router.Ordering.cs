@@ -41,7 +41,7 @@ internal sealed partial class Router
                 parts.Counters.CountFallback();
             }
 
-            if (!mayForward || !MayFallBack(key, outcome) || deadline.HasPassed(parts.Time))
+            if (!mayForward || !parts.MayFallBack(key, outcome) || deadline.HasPassed(parts.Time))
             {
                 return outcome;
             }
@@ -51,10 +51,6 @@ internal sealed partial class Router
         return await ForwardReadAsync(snapshot, key, options with { IsOrdered = false }, deadline, cancellationToken);
     }
 
-    // True if a read has failed for lack of owners, and not because they are busy or slow.
-    private bool MayFallBack(Key key, ReadOutcome outcome) =>
-        outcome is ReadOutcome.Unavailable { IsHeld: false } failure
-        && (!failure.IsTransient || parts.LacksReaders(parts.Cluster.Now.For(key), Slot.Of(key), failure.Needed));
 
     private async ValueTask<WriteOutcome?> ForwardInOrderAsync(
         ClusterSnapshot snapshot,

@@ -5,7 +5,7 @@ using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Requests;
 
-/// <summary>Serves global keys in this node's region while their voters are out of reach (<see cref="RegionFallback"/>).</summary>
+/// <summary>Serves global keys in this node's region while their voters are out of reach (<see cref="Reach.GivesUpVoters"/>).</summary>
 internal sealed partial class Router
 {
     private static ReadOutcome.Unavailable NoVoters(ClusterSnapshot snapshot, Key key) =>
@@ -52,7 +52,7 @@ internal sealed partial class Router
     {
         if (
             options is { Sloppy: not false, RefusesStale: false }
-            && (AcceptsStale(options) || options.R == 1)
+            && (parts.AcceptsStale(options) || options.R == 1)
             && parts.GivesUpVoters(snapshot, Slot.Of(key))
         )
         {
@@ -66,7 +66,7 @@ internal sealed partial class Router
             }
         }
 
-        return AcceptsStale(options) ? await coordinator.ReadStaleAsync(snapshot, key, options, deadline, cancellationToken) : null;
+        return parts.AcceptsStale(options) ? await coordinator.ReadStaleAsync(snapshot, key, options, deadline, cancellationToken) : null;
     }
 
     // A voter without a majority must refuse: reads in this region would not find the write at its stand-ins.

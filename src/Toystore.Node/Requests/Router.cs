@@ -58,7 +58,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             options = options.IsOrdered ? OptionsOfRedis(snapshot, key, options) : options;
             var began = parts.Time.GetTimestamp();
             var timeout = options.Timeout ?? parts.Limits.TimeoutOf(parts.Replica.Large.BytesOf(key));
-            var acceptsStale = AcceptsStale(options);
+            var acceptsStale = parts.AcceptsStale(options);
             var deadline = Deadline.After(acceptsStale ? timeout * QuorumShare : timeout, parts.Time);
             var outcome =
                 parts.Doubt is { } doubt
@@ -67,7 +67,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
                     ? await ReadThroughVoterAsync(snapshot, key, options, deadline, cancellationToken)
                 : options.IsOrdered ? await ReadInOrderAsync(snapshot, key, options, deadline, cancellationToken)
                 : await ReadAsync(snapshot, key, options, deadline, cancellationToken);
-            if (parts.Doubt is null && MayFallBack(key, outcome))
+            if (parts.Doubt is null && parts.MayFallBack(key, outcome))
             {
                 var end = Deadline.After(timeout - parts.Time.GetElapsedTime(began), parts.Time);
                 snapshot = snapshot.ContinueIn(parts.Cluster.Now, key);
@@ -245,8 +245,6 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
         }
     }
 
-    private bool AcceptsStale(ReadOptions options) =>
-        parts.Limits.StaleReads && options is { Sloppy: not false, R: null, RefusesStale: false };
 
     /// <summary>Counts a request as under way until <see cref="Leave"/>. False if too many are.</summary>
     public bool TryEnter(bool isLocal = false)

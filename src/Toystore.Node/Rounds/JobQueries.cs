@@ -105,7 +105,7 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until, Que
             || !cluster.Topology.Regions.IsEmpty
             || cluster.Ring.StageOf(slot) != MoveStage.Settled
             || members.Length * (query.Elements.Count + 1) > ReadsOfQueryMax
-            || !members.All(member => parts.Coordination.Reaches(cluster, member))
+            || !members.All(member => parts.Coordination.IsUp(cluster, member, Up.Likely))
         )
         {
             return false;

@@ -147,7 +147,7 @@ internal sealed class KeyOpener(
     /// <summary>True if a slot's majority is known to be out of reach, and W members, including this node, answer a ping.</summary>
     public async Task<bool> IsOnWritableSideAsync(ClusterSnapshot cluster, Slot slot, Deadline deadline)
     {
-        if (coordinator.CanReadStrictly(cluster, slot))
+        if (parts.CanReadStrictly(cluster, slot))
         {
             return false;
         }
@@ -278,7 +278,7 @@ internal sealed class KeyOpener(
     {
         var slot = Slot.Of(key);
         var (quorums, transient) = (cluster.Ring.QuorumsOf(slot), default(WriteOutcome.NotDone));
-        for (var attempt = coordinator.CanReadStrictly(cluster, slot) ? 0 : 1; attempt < 2; attempt++)
+        for (var attempt = parts.CanReadStrictly(cluster, slot) ? 0 : 1; attempt < 2; attempt++)
         {
             var isSloppy = attempt > 0;
             var third = Deadline.After(deadline.Remaining(parts.Time) / 3, parts.Time);

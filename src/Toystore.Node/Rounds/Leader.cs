@@ -150,7 +150,7 @@ internal sealed partial class Leader : ILeader
 
     /// <inheritdoc/>
     public ValueTask<WriteOutcome?> AddToShareAsync(ClusterSnapshot cluster, Key key, WriteOptions options, Deadline deadline) =>
-        _coordinator.TooFew(cluster, Slot.Of(key), OwnersNeeded.Of(cluster, Slot.Of(key), options.W), sloppy: true) is { } refused
+        _coordination.TooFew(cluster, Slot.Of(key), OwnersNeeded.Of(cluster, Slot.Of(key), options.W), sloppy: true) is { } refused
             ? new(refused)
             : new ShareWork(_parts, _shares, cluster, key, options, deadline).RunInAsync(_queues, toHub: false);
 

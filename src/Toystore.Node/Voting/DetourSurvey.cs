@@ -95,9 +95,8 @@ internal sealed class DetourSurvey(CoordinationParts parts, ILogger logger) : IB
 
         // Requests avoid these links from now on, so nothing else may find that they work again.
         missing.ForEach(Leaders.Ping);
-        var cutOff = new SlotSet(
-            slots.Where(slot => VotingParts.HasQuorum(cluster, slot, node => !missing.Contains(node) || relays.ContainsKey(node)))
-        );
+        var stillMissing = missing.FindAll(node => !relays.ContainsKey(node));
+var cutOff = new SlotSet(slots.Where(slot => Reach.CanVoteWithout(cluster, slot, stillMissing)));
         return cutOff.Count > 0 ? new Detours(relays, cutOff) : null;
     }
 
@@ -106,7 +105,7 @@ internal sealed class DetourSurvey(CoordinationParts parts, ILogger logger) : IB
         if (!ReferenceEquals(cluster, _withoutQuorum.Cluster) || !missing.SequenceEqual(_withoutQuorum.Missing))
         {
             var slots = Array.FindAll(SlotSet.All().ToArray(), slot =>
-                !VotingParts.HasQuorum(cluster, slot, node => !missing.Contains(node))
+                !Reach.CanVoteWithout(cluster, slot, missing)
             );
             _withoutQuorum = (cluster, missing, slots);
         }

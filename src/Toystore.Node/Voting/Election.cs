@@ -182,7 +182,7 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
     private bool IsDecided(SlotCalls calls, Candidate slot)
     {
         var owners = cluster.Ring.Owners(slot.Slot);
-        var needed = VotingParts.PromisesNeeded(cluster, slot.Slot);
+        var needed = OwnersNeeded.Promises(cluster, slot.Slot).Most;
         var (agreed, awaited) = calls.Tally(slot.FirstCall, owners.Length);
         for (var position = 0; position < owners.Length; position++)
         {
@@ -203,7 +203,7 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
     {
         var owners = cluster.Ring.Owners(slot.Slot);
         var (found, promises) = (default(SlotVote), 0);
-        var tally = new SlotTally(VotingParts.VotesNeeded(cluster, slot.Slot).Begin());
+        var tally = new SlotTally(OwnersNeeded.Votes(cluster, slot.Slot).Begin());
         for (var position = 0; position < owners.Length; position++)
         {
             tally.Add(position, calls[slot.FirstCall + position]?.Verdict);
@@ -221,7 +221,7 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
             }
         }
 
-        if (promises >= VotingParts.PromisesNeeded(cluster, slot.Slot))
+        if (promises >= OwnersNeeded.Promises(cluster, slot.Slot).Most)
         {
             slot.Claim = new SlotLead(slot.Slot, slot.Ballot, parts.Log.DropIfFinished(slot.Slot, found));
             parts.Log.NoteLeader(slot.Slot, leader);

@@ -40,7 +40,7 @@ internal sealed class HoldingRead(CoordinationParts parts, Coordinator coordinat
     /// <summary>Holds and reads the key. Each step gets a third of the time that is left.</summary>
     public async Task<QuorumReading> RunAsync(Deadline deadline)
     {
-        if (coordinator.TooFew(cluster, Slot, VotingParts.VotesNeeded(cluster, Slot), sloppy: false) is not null)
+        if (parts.TooFew(cluster, Slot, OwnersNeeded.Votes(cluster, Slot), sloppy: false) is not null)
         {
             return Failure();
         }
@@ -113,7 +113,7 @@ internal sealed class HoldingRead(CoordinationParts parts, Coordinator coordinat
             : default;
 
     private bool IsQuorum(OwnerSet owners) =>
-        VotingParts.VotesNeeded(cluster, Slot).Missing(owners) == 0 && (owners & Readable).Count >= ReadsNeeded;
+        OwnersNeeded.Votes(cluster, Slot).Missing(owners) == 0 && (owners & Readable).Count >= ReadsNeeded;
 
     private OwnerSet Holders() => OwnersWith(static reply => reply is PeerReply.HeldDigest);
 

@@ -95,7 +95,7 @@ internal sealed partial class Proposer(
         foreach (var part in proposal.Parts)
         {
             part.Owners = cluster.Ring.AllOwners(part.Slot).Length;
-            part.Quorum = VotingParts.VotesNeeded(cluster, part.Slot).Begin();
+            part.Quorum = OwnersNeeded.Votes(cluster, part.Slot).Begin();
         }
 
         ProposedSlot[] slots = proposal is { Parts.Count: > 1, HasRecords: true }
@@ -279,7 +279,7 @@ internal sealed partial class Proposer(
 
     private SlotTally TallyOf(SlotCalls calls, ProposalPart part, int? w = null)
     {
-        var tally = new SlotTally(w is null ? part.Quorum : VotingParts.VotesNeeded(cluster, part.Slot, w).Begin());
+        var tally = new SlotTally(w is null ? part.Quorum : OwnersNeeded.Votes(cluster, part.Slot, w).Begin());
         for (var owner = 0; owner < part.Owners; owner++)
         {
             tally.Add(owner, calls[part.FirstCall + owner]?.Verdict);
@@ -393,8 +393,8 @@ internal sealed partial class Proposer(
         try
         {
             var (usual, asked) = (
-                VotingParts.VotesNeeded(cluster, proposal.Parts[0].Slot),
-                VotingParts.VotesNeeded(cluster, proposal.Parts[0].Slot, proposal.W)
+                OwnersNeeded.Votes(cluster, proposal.Parts[0].Slot),
+                OwnersNeeded.Votes(cluster, proposal.Parts[0].Slot, proposal.W)
             );
             var fate = await settle(proposal);
             proposal.Prospect = fate == ProposalFate.NeverChosen ? Prospect.NeverChosen : Prospect.MayBeChosen;

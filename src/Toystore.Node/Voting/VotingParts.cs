@@ -1,6 +1,5 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Core.Quorum;
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
@@ -33,34 +32,9 @@ internal sealed record VotingParts(CoordinationParts Coordination, Coordinator C
     /// <summary>True if a quorum has confirmed a ballot so recently that a rival is unlikely to have replaced it.</summary>
     public bool IsConfirmedLately(SlotLead lead) => lead.WasConfirmed && Time.GetElapsedTime(lead.LastConfirmed) < Voter.HeardLately;
 
-    /// <summary>Returns the number of a slot's readable owners whose promises are a quorum.</summary>
-    public static int PromisesNeeded(ClusterSnapshot cluster, Slot slot) =>
-        Math.Max((cluster.Ring.Owners(slot).Length / 2) + 1, cluster.Ring.QuorumsOf(slot).Strict.Reads);
-
-    /// <summary>Returns the owners that are a quorum for votes and stores: a majority, and the strict W, of each set of owners.</summary>
-    public static OwnersNeeded VotesNeeded(ClusterSnapshot cluster, Slot slot, int? w = null)
-    {
-        var (needed, usual) = (OwnersNeeded.Of(cluster, slot, w, isStrict: true), OwnersNeeded.Of(cluster, slot, null, isStrict: true));
-        return needed with { OfOld = Of(needed.Old, needed.OfOld, usual.OfOld), OfNew = Of(needed.New, needed.OfNew, usual.OfNew) };
-
-        static int Of(OwnerSet owners, int asked, int usual) =>
-            owners.Count == 0 ? 0 : Math.Max((owners.Count / 2) + 1, Math.Max(asked, usual));
-    }
 
     /// <summary>Returns the refusal of an atomic operation if too few owners of its slot can be reached; null if enough can.</summary>
-    public WriteOutcome.NotDone? TooFew(ClusterSnapshot cluster, Slot slot)
-    {
-        var readable = OwnersNeeded.Any(cluster.Ring.Owners(slot).Length, PromisesNeeded(cluster, slot));
-        var voting = VotesNeeded(cluster, slot);
-        return AreUp(voting) && (readable == voting || AreUp(readable)) ? null : RefusalOf(cluster, slot, VoteVerdict.Unreachable);
-
-        bool AreUp(OwnersNeeded needed) => Coordinator.TooFew(cluster, slot, needed, sloppy: false) is null;
-    }
-
-    /// <summary>True if some owners are a quorum for both the promises and the votes of a slot.</summary>
-    public static bool HasQuorum(ClusterSnapshot cluster, Slot slot, Func<NodeId, bool> isUp) =>
-        VotesNeeded(cluster, slot).Missing(cluster, slot, isUp) == 0
-        && OwnersNeeded.Any(cluster.Ring.Owners(slot).Length, PromisesNeeded(cluster, slot)).Missing(cluster, slot, isUp) == 0;
+    public WriteOutcome.NotDone? TooFew(ClusterSnapshot cluster, Slot slot) => Coordination.CanVote(cluster, slot) ? null : RefusalOf(cluster, slot, VoteVerdict.Unreachable);
 
     /// <summary>
     /// Returns the refusal for a missed quorum in a slot. Owners that have not answered may only be slow. <paramref name="verdictAt"/>: the
@@ -81,18 +55,17 @@ internal sealed record VotingParts(CoordinationParts Coordination, Coordinator C
         }
 
         // This node may be among the owners that cannot help.
-        var maybeSlow = default(OwnerSet);
         var owners = cluster.Ring.AllOwners(slot);
+        var maybeSlow = Coordination.UpAmong(cluster, owners, Up.Possible);
         for (var position = 0; position < owners.Length; position++)
         {
-            if (!Coordination.IsOutOfReach(cluster, owners[position]) && verdictAt?.Invoke(position) != VoteVerdict.Refilling)
+            if (verdictAt?.Invoke(position) == VoteVerdict.Refilling)
             {
-                maybeSlow.Add(position);
+                maybeSlow.Remove(position);
             }
         }
 
-        var promises = OwnersNeeded.Any(cluster.Ring.Owners(slot).Length, PromisesNeeded(cluster, slot));
-        return VotesNeeded(cluster, slot).Missing(maybeSlow) == 0 && promises.Missing(maybeSlow) == 0 ? Refusals.SlowOwners : refusal;
+        return Reach.CanVote(cluster, slot, maybeSlow) ? Refusals.SlowOwners : refusal;
     }
 
     /// <summary>

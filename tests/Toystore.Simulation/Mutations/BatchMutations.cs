@@ -249,7 +249,7 @@ internal static class BatchMutations
                     "var quorum = write.Needed.Begin();",
                     "var quorum = (IsPlanted ? write.Needed with { OfOld = 1 } : write.Needed).Begin();"
                 ),
-                new Edit(Replication, "PlainOrder.Witnesses(quorums)", "(IsPlanted ? 1 : PlainOrder.Witnesses(quorums))")
+                new Edit(Replication, "OwnersNeeded.Witnesses(quorums)", "(IsPlanted ? 1 : OwnersNeeded.Witnesses(quorums))")
             ),
             new(
                 "batch-reuses-what-is-missed",

@@ -76,8 +76,7 @@ internal static class OrderMutations
             "stale-read-after-timeout",
             "A read that has timed out is answered without a quorum, although its owners are only slow.",
             new Edit(
-                "src/Toystore.Node/Requests/Router.Ordering.cs",
-                "&& (!failure.IsTransient ||",
+                "src/Toystore.Node/Requests/Reach.cs", "&& (!failure.IsTransient ||",
                 "&& (IsPlanted || !failure.IsTransient ||"
             )
         )

@@ -6,7 +6,7 @@ namespace Toystore.Simulation.Mutations;
 internal static class PartitionMutations
 {
     private const string Update = "src/Toystore.Abstractions/ObjectUpdate.cs";
-    private const string Router = "src/Toystore.Node/Requests/Router.cs";
+    private const string Reach = "src/Toystore.Node/Requests/Reach.cs";
     private const string Stale = "src/Toystore.Node/Requests/Coordinator.Stale.cs";
     private const string Opener = "src/Toystore.Node/Rounds/KeyOpener.cs";
 
@@ -31,8 +31,7 @@ internal static class PartitionMutations
             new(
                 "strict-read-is-stale",
                 "A strict read is answered without a quorum.",
-                new Edit(
-                    Router,
+                new Edit(Reach,
                     "options is { Sloppy: not false, R: null, RefusesStale: false }",
                     "(IsPlanted || options is { Sloppy: not false, R: null, RefusesStale: false })"
                 )

@@ -15,7 +15,7 @@ internal static class VotingMutations
     private const string VoterStoring = "src/Toystore.Node/Voting/Voter.Storing.cs";
     private const string Proposer = "src/Toystore.Node/Voting/Proposer.cs";
     private const string Storing = "src/Toystore.Node/Voting/Proposer.Storing.cs";
-    private const string Parts = "src/Toystore.Node/Voting/VotingParts.cs";
+    private const string Needed = "src/Toystore.Node/Requests/OwnersNeeded.cs";
     private const string Yielding = "src/Toystore.Node/Voting/Leads.Yielding.cs";
     private const string Ahead = "src/Toystore.Node/Voting/Leads.Ahead.cs";
     private const string Refill = "src/Toystore.Node/Voting/VoteRefill.cs";
@@ -215,8 +215,7 @@ internal static class VotingMutations
             new(
                 "old-owners-only",
                 "While a slot moves, only its old owners have to vote and store.",
-                new Edit(
-                    Parts,
+                new Edit(Needed,
                     "var (needed, usual) =",
                     "if (IsPlanted) { var old = cluster.Ring.Owners(slot).Length; return new OwnersNeeded(Toystore.Core.Quorum.OwnerSet.First(old), (old / 2) + 1, Toystore.Core.Quorum.OwnerSet.First(cluster.Ring.AllOwners(slot).Length), 1); } var (needed, usual) ="
                 )

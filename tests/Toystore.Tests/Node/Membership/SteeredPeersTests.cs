@@ -1,3 +1,4 @@
+using Toystore.Node.Requests;
 using Toystore.Core;
 using Toystore.Core.Membership;
 using Toystore.Core.Placement;
@@ -67,7 +68,7 @@ public sealed class SteeredPeersTests
     {
         _links.LastHeard = lastHeard;
         _verdict = Held(MemberState.Left, since: 100);
-        Assert.Equal((isOutOfReach, false), (Peers.Health(Other).IsOutOfReach, Peers.Health(Other).IsCountedOn));
+        Assert.Equal((isOutOfReach, false), (!Peers.Health(Other).Is(Up.Possible), Peers.Health(Other).IsCountedOn));
     }
 
     [Fact]

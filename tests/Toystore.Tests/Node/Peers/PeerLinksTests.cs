@@ -1,3 +1,4 @@
+using Toystore.Node.Requests;
 using System.Net;
 using System.Net.Sockets;
 using Toystore.Core;
@@ -281,14 +282,14 @@ public sealed class PeerLinksTests
         await call;
         time.Skip(TimeSpan.FromSeconds(isPaused ? 5 : 0));
         time.Advance(TimeSpan.FromSeconds(2));
-        Assert.False(both.Peers.Health(Neighbours.Answerer).IsOutOfReach);
+        Assert.True(both.Peers.Health(Neighbours.Answerer).Is(Up.Possible));
 
         time.Advance(TimeSpan.FromSeconds(1));
-        Assert.True(both.Peers.Health(Neighbours.Answerer).IsOutOfReach);
+        Assert.False(both.Peers.Health(Neighbours.Answerer).Is(Up.Possible));
         Assert.IsType<PeerReply.Unreachable>(await both.AskAsync(Neighbours.Digest('b')));
 
         await RawPeer.SendAsync(stream, Frames.Of(Neighbours.DigestOf('a'), late.RequestId));
-        Assert.True(SpinWait.SpinUntil(() => !both.Peers.Health(Neighbours.Answerer).IsOutOfReach, TimeSpan.FromMinutes(1)));
+        Assert.True(SpinWait.SpinUntil(() => both.Peers.Health(Neighbours.Answerer).Is(Up.Possible), TimeSpan.FromMinutes(1)));
     }
 
     [Fact]

@@ -1,0 +1,127 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Peers;
+using Toystore.Node.Requests;
+using Toystore.Simulation.Worlds;
+using Toystore.Tests.Node.Worlds;
+
+namespace Toystore.Tests.Node.Requests;
+
+/// <summary>
+/// N = 3, R = W = 2. A row has a letter for each other node: <c>u</c>p, <c>n</c>ot yet connected, <c>s</c>uspect, <c>r</c>efusing, or
+/// <c>x</c> for one that ignores pings.
+/// </summary>
+public sealed class ReachTests
+{
+    private static readonly Key Key = (Key)"k";
+
+    private static readonly Dictionary<string, PeerHealth> Peers = new()
+    {
+        ["up"] = In(PeerState.Up),
+        ["not yet connected"] = In(PeerState.Unknown),
+        ["never connected, ignores pings"] = In(PeerState.Unknown) with { IgnoresPings = true },
+        ["suspect"] = In(PeerState.Suspect),
+        ["silent"] = In(PeerState.Suspect) with { IsSilent = true },
+        ["ignores pings"] = In(PeerState.Suspect) with { IgnoresPings = true },
+        ["refusing"] = In(PeerState.Refusing),
+        ["back from the dead"] = In(PeerState.Refusing) with { IsBack = true },
+        ["lost its disk"] = In(PeerState.Up) with { HasLostDisk = true },
+    };
+
+    [Theory]
+    [InlineData("up", "Connected Likely Unsuspected CountedOn Possible")]
+    [InlineData("not yet connected", "Likely Unsuspected CountedOn Possible")]
+    [InlineData("never connected, ignores pings", "Unsuspected")]
+    [InlineData("suspect", "CountedOn Possible")]
+    [InlineData("silent", "Possible")]
+    [InlineData("back from the dead", "Possible")]
+    [InlineData("ignores pings", "")]
+    [InlineData("refusing", "")]
+    [InlineData("lost its disk", "Connected Likely Unsuspected CountedOn")]
+    public void The_link_to_a_peer_decides_in_which_senses_it_is_up(string peer, string meanings) =>
+        Assert.Equal(meanings, string.Join(' ', Enum.GetValues<Up>().Where(meaning => Peers[peer].Is(meaning))));
+
+    [Theory]
+    [InlineData("uu", "batches, shares, expects a majority")]
+    [InlineData("us", "batches, shares, expects a majority")]
+    [InlineData("ur", "batches, shares, expects a majority")]
+    [InlineData("ux", "batches, shares, expects a majority")]
+    [InlineData("un", "shares, expects a majority")]
+    [InlineData("nr", "shares, expects a majority")]
+    [InlineData("ss", "")]
+    [InlineData("sr", "")]
+    [InlineData("sx", "")]
+    [InlineData("rr", "refuses writes, refuses reads, refuses votes, falls back, lets jobs fall back, reads stale")]
+    [InlineData("rx", "refuses writes, refuses reads, refuses votes, falls back, lets jobs fall back, reads stale")]
+    public void The_other_owners_decide_what_an_owner_does_with_a_request(string others, string expected) =>
+        TestCluster.Run(cluster =>
+        {
+            Believe(cluster, 0, [1, 2], others);
+            var (parts, slot) = (cluster.Nodes[0].Engine.Coordination, Slot.Of(Key));
+            var now = parts.Cluster.Now;
+            (string Name, bool IsSo)[] decisions =
+            [
+                ("batches", new Reach.OfBatch(parts.Peers).CanReplicate(now, slot)),
+                ("shares", parts.Leaders.LeaderWithMajority(now, slot) is not null),
+                ("expects a majority", parts.ReachesMajority(now, slot)),
+                ("refuses writes", parts.TooFew(now, slot, OwnersNeeded.Of(now, slot), sloppy: true) is not null),
+                ("refuses reads", !parts.CanReadStrictly(now, slot)),
+                ("refuses votes", !parts.CanVote(now, slot)),
+                ("falls back", parts.LacksMajority(now, slot)),
+                ("lets jobs fall back", !parts.MayHaveMajority(now, slot, unable: [])),
+                ("reads stale", parts.MayFallBack(Key, new ReadOutcome.Unavailable(2, 1, "late") { IsTransient = true })),
+            ];
+            Assert.Equal(expected, string.Join(", ", decisions.Where(each => each.IsSo).Select(each => each.Name)));
+            return Task.CompletedTask;
+        });
+
+    [Theory]
+    [InlineData("uuu", false)]
+    [InlineData("uur", false)]
+    [InlineData("sss", false)]
+    [InlineData("ssr", false)]
+    [InlineData("urr", true)]
+    [InlineData("sxx", true)]
+    public void A_region_uses_its_own_owners_only_with_evidence_against_most_voters(string voters, bool usesRegion) =>
+        TestCluster.Run(ClusterShape.Of(new RegionPlan(3, 3)), cluster =>
+        {
+            var node = cluster.NodesIn(RegionPlan.West)[0];
+            Believe(cluster, node, cluster.NodesIn(RegionPlan.East), voters);
+            var (parts, slot) = (cluster.Nodes[node].Engine.Coordination, Slot.Of(Key));
+            Assert.Equal(usesRegion, parts.SkipsVoters(parts.Cluster.Now, slot));
+            Assert.Equal(usesRegion, parts.GivesUpVoters(parts.Cluster.Now, slot));
+            return Task.CompletedTask;
+        });
+
+    [Theory]
+    [InlineData("uu", false)]
+    [InlineData("ur", true)]
+    public void A_lost_disk_is_evidence_against_this_node_for_readers_and_writers_alike(string others, bool areTooFew) =>
+        TestCluster.Run(cluster =>
+        {
+            Believe(cluster, 0, [1, 2], others);
+            var parts = cluster.Nodes[0].Engine.Coordination with { IsInDoubt = static () => true };
+            var (now, slot) = (parts.Cluster.Now, Slot.Of(Key));
+            Assert.Equal(areTooFew, parts.LacksMajority(now, slot));
+            Assert.Equal(areTooFew, parts.LacksReaders(now, slot, needed: 2));
+            Assert.Equal(areTooFew, parts.LacksWriters(now, slot));
+            return Task.CompletedTask;
+        });
+
+    private static PeerHealth In(PeerState state) => new(state, TimeSpan.Zero, 0, null);
+
+    private static void Believe(TestCluster cluster, int node, int[] others, string letters)
+    {
+        foreach (var (other, letter) in others.Zip(letters))
+        {
+            cluster.Link(node, other).IsSilent = letter == 'x';
+            cluster.Link(node, other).Believed = letter switch
+            {
+                'u' => PeerState.Up,
+                'n' => PeerState.Unknown,
+                'r' => PeerState.Refusing,
+                _ => PeerState.Suspect,
+            };
+        }
+    }
+}
