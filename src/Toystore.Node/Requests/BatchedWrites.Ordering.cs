@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using Toystore.Core.Quorum;
 using Toystore.Core.Versions;
-using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
@@ -26,7 +25,7 @@ internal sealed partial class BatchedWrites
     {
         if (write.Question >= 0)
         {
-            if (!_isPrompt || questions![write.Question].Reply is not PeerReply.LastWrite { Hold: HoldState.Free } answer)
+            if (!_isPrompt || questions![write.Question].Reply is not PeerReply.LastWrite answer || !PlainOrder.HasLeftNotice(answer))
             {
                 return false;
             }
@@ -56,7 +55,7 @@ internal sealed partial class BatchedWrites
         {
             if (
                 write is { Notice: not 0, Question: >= 0, Sent: null }
-                && questions![write.Question].Reply is not (PeerReply.OfCopy { Hold: not HoldState.Free } or PeerReply.Unreachable)
+                && PlainOrder.MayHaveNotice(questions![write.Question].Reply)
             )
             {
                 calls ??= new BatchCalls(_parts, cluster);

@@ -68,7 +68,7 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
     private Dot _last;
     private Newer _newer;
     private OwnerSet _noticed; // owners whose answers the dot builds on, and that have the notice
-    private OwnerSet _unanswered; // owners that may have the notice all the same
+    private OwnerSet _mayHaveNotice; // other owners, whether or not they have answered
     private OwnerSet _knowing; // owners that have answered and know the key, whether or not it is free
     private OwnerSet _unable; // owners that have failed, or do not know the key
     private bool _isHeld;
@@ -117,12 +117,12 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
 
         LastWriteReading reading;
         OwnerSet noticed;
-        OwnerSet unanswered;
+        OwnerSet mayHaveNotice;
         lock (_lock)
         {
             _isOver = true;
             reading = new LastWriteReading(_last, _answers >= needed, _newer) { Notices = Write is null ? default : StateOfNotices() };
-            (noticed, unanswered) = (_noticed, _unanswered);
+            (noticed, mayHaveNotice) = (_noticed, _mayHaveNotice);
         }
 
         if (Write is not null)
@@ -135,7 +135,7 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
             }
 
             Write.Noticed = reading.Notices == NoticeState.Left ? noticed : default;
-            Write.Withdraw((noticed | unanswered) - Write.Noticed);
+            Write.Withdraw((noticed | mayHaveNotice) - Write.Noticed);
         }
 
         return reading;
@@ -194,7 +194,7 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
                 }
 
                 _asked.Add(owner);
-                _unanswered.Add(owner);
+                _mayHaveNotice.Add(owner);
                 _underway++;
             }
 
@@ -256,12 +256,10 @@ return able.Count < Covering ? NoticeState.NoMajority
         if (!knows)
         {
             _unable.Add(position);
-            _unanswered.Add(position);
             return;
         }
 
         _knowing.Add(position);
-        _unanswered.Remove(position);
         _isHeld |= hold == HoldState.Held;
         if (hold == HoldState.Free)
         {
@@ -272,20 +270,20 @@ return able.Count < Covering ? NoticeState.NoMajority
 
     private void AddReply(int position, PeerReply? reply, bool knows)
     {
-        switch (reply)
+        // An owner that is overloaded, or on another topology, is sent no second request.
+        if (reply is null or PeerReply.Overloaded or PeerReply.StaleEpoch || !PlainOrder.MayHaveNotice(reply))
         {
-            case PeerReply.OfCopy copy:
+            _mayHaveNotice.Remove(position);
+        }
+
+        switch (reply) { case PeerReply.OfCopy copy:
                 AddAnswer(position, Write is null ? HoldState.Free : copy.Hold, knows);
-                break;
-            case null or PeerReply.Unreachable:
-                _unanswered.Remove(position);
                 break;
             case PeerReply.Failed:
                 _unable.Add(position);
                 break;
             case PeerReply.Overloaded or PeerReply.StaleEpoch:
                 _isOverloaded = true;
-                _unanswered.Remove(position);
                 break;
         }
     }

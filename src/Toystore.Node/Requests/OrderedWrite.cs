@@ -44,9 +44,6 @@ internal sealed class OrderedWrite(CoordinationParts parts, ClusterSnapshot clus
 
     private HoldWatch Watch { get; } = parts.Replica.Holds.Watch(place.Slot);
 
-    /// <summary>Returns the number of copies that have to count.</summary>
-    public int WitnessesUnder(ClusterSnapshot current) =>
-        Math.Min(OwnersNeeded.Witnesses(current.Ring.QuorumsOf(place.Slot)), W ?? Quorums.CopiesMax);
 
     /// <summary>Returns the notice to send with the write to an owner.</summary>
     public ulong NoticeAt(NodeId owner)

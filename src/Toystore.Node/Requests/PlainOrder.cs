@@ -15,7 +15,15 @@ namespace Toystore.Node.Requests;
 /// <remarks>
 /// A round holds its keys at a quorum of the owners, so every plain request meets one of them. A read that finds the key held goes to the
 /// leader. A write first leaves a notice with its question, and rounds wait for that. If the key is held already, the write has no dot yet,
-/// and goes to the leader too. Only a request without a majority ignores holds: it falls back.
+/// and goes to the leader too. Only a request without a majority ignores holds: it falls back (<see cref="Reach"/>).
+/// <para>A write takes these steps, whether <c>BatchedWrites</c> sends it with others or <c>Coordinator</c> sends it alone:</para>
+/// <list type="number">
+/// <item>Ask other owners for their last dots. Only an answer that <see cref="HasLeftNotice"/> counts, and only if it is prompt.</item>
+/// <item>Leave the notice here last, so that no round waits for it while another owner is slow. Then mint the dot.</item>
+/// <item>Send the write. Each owner ends its notice, and gives a verdict on its copy (<see cref="Judge"/>).</item>
+/// <item>Acknowledge the write once W owners hold it, and those whose verdicts are enough <see cref="AreWitnesses"/>.</item>
+/// <item>If the write is not sent, withdraw the notice from each owner that <see cref="MayHaveNotice"/>.</item>
+/// </list>
 /// </remarks>
 internal static class PlainOrder
 {
@@ -36,6 +44,17 @@ internal static class PlainOrder
 
     /// <summary>True if the request that began at this timestamp is so recent that no hold taken since can have expired.</summary>
     public static bool IsPrompt(this CoordinationParts parts, long began) => parts.Time.GetElapsedTime(began) <= parts.Limits.Timeout;
+
+    /// <summary>True if an owner's answer says that no round holds the key, and that it has the write's notice.</summary>
+    public static bool HasLeftNotice(PeerReply? answer) => answer is PeerReply.OfCopy { Hold: HoldState.Free };
+
+    /// <summary>True unless an owner has refused the notice, or never got the question. Null stands for an answer that is late.</summary>
+    public static bool MayHaveNotice(PeerReply? answer) =>
+        HasLeftNotice(answer) || answer is not (PeerReply.OfCopy or PeerReply.Unreachable);
+
+    /// <summary>True if so many copies count that no round can miss the write. <paramref name="w"/>: the client's own W, if any.</summary>
+    public static bool AreWitnesses(int copies, Quorums quorums, int? w = null) =>
+        copies >= Math.Min(OwnersNeeded.Witnesses(quorums), w ?? Quorums.CopiesMax);
 
     /// <summary>True if a copy with this verdict counts.</summary>
     public static bool IsEnough(this CopyCounts verdict, bool isPrompt) =>

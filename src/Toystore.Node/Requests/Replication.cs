@@ -71,7 +71,7 @@ internal sealed class Replication(CoordinationParts parts, Coordinator coordinat
             counted += Calls[call].Reply is PeerReply.Stored stored && stored.Counts.IsEnough(isPrompt) ? 1 : 0;
         }
 
-        return counted >= OwnersNeeded.Witnesses(quorums);
+        return PlainOrder.AreWitnesses(counted, quorums);
     }
 
     /// <summary>Returns the verdict of another node on its copy of a plain write, as far as it has answered.</summary>

@@ -249,7 +249,7 @@ internal static class BatchMutations
                     "var quorum = write.Needed.Begin();",
                     "var quorum = (IsPlanted ? write.Needed with { OfOld = 1 } : write.Needed).Begin();"
                 ),
-                new Edit(Replication, "OwnersNeeded.Witnesses(quorums)", "(IsPlanted ? 1 : OwnersNeeded.Witnesses(quorums))")
+                new Edit(Replication, "AreWitnesses(counted, quorums)", "AreWitnesses(counted, quorums, IsPlanted ? 1 : null)")
             ),
             new(
                 "batch-reuses-what-is-missed",
