@@ -1,3 +1,4 @@
+using Toystore.Node.Requests;
 using Toystore.Core;
 using Toystore.Core.Clocks;
 using Toystore.Core.Placement;

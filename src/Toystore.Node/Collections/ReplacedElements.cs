@@ -129,7 +129,7 @@ internal sealed class ReplacedElements(CoordinationParts parts, Coordinator coor
                 foreach (var some in page.Where(held => IsSeen(held.Container, replaced.Seen)).Chunk(AtOnce))
                 {
                     cancellationToken.ThrowIfCancellationRequested();
-                    isDone = isDone && await DeleteAsync(cluster, some, replaced.Seen) is WriteOutcome.Done;
+                    isDone = isDone && (await DeleteAsync(cluster, some, replaced.Seen)).Outcome is WriteOutcome.Done;
                 }
             });
             return isDone;
@@ -165,7 +165,7 @@ internal sealed class ReplacedElements(CoordinationParts parts, Coordinator coor
         replaced.Seen = digest == counted ? seen : replaced.Seen;
     }
 
-    private ValueTask<WriteOutcome?> DeleteAsync(ClusterSnapshot cluster, HeldKey[] elements, VersionVector seen)
+    private ValueTask<WriteAttempt> DeleteAsync(ClusterSnapshot cluster, HeldKey[] elements, VersionVector seen)
     {
         var places = Array.ConvertAll(elements, static held => StoreKey.Data(held.Key));
         var writes = Array.ConvertAll(elements, held => TombstoneOf(held.Container));

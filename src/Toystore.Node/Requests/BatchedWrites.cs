@@ -123,10 +123,10 @@ internal sealed partial class BatchedWrites
         _notices = going is null && _storing?.IsCompleted != false ? _notices : null;
         (var group, _group) = (going is null && _storing is null ? _group : null, null);
         _ = BringMissedAsync(replication, group, deadline);
-        foreach (var (write, outcome) in going ?? [])
+        foreach (var (write, attempt) in going ?? [])
         {
             // A write that no owner stored can be retried at another coordinator.
-            var ended = await outcome;
+            var ended = (await attempt).Outcome;
             CollectionsMarshal.AsSpan(_writes)[write].Outcome = ended is WriteOutcome.NotDone ? null : ended;
         }
 
@@ -303,9 +303,9 @@ internal sealed partial class BatchedWrites
     }
 
     // Retries the writes that too few owners have stored. Returns null if there are none.
-    private List<(int Write, Task<WriteOutcome?> Outcome)>? GoOn(ClusterSnapshot cluster, Deadline deadline)
+    private List<(int Write, Task<WriteAttempt> Attempt)>? GoOn(ClusterSnapshot cluster, Deadline deadline)
     {
-        List<(int, Task<WriteOutcome?>)>? going = null;
+        List<(int, Task<WriteAttempt>)>? going = null;
         for (var index = 0; index < _writes.Count; index++)
         {
             ref readonly var write = ref CollectionsMarshal.AsSpan(_writes)[index];

@@ -14,7 +14,7 @@ internal sealed partial class Commit
 {
     private const int RetriesAtOnce = 256; // links refuse some thousand calls at a time
 
-    private async Task<WriteOutcome?> RetryAsync(Replication replication, Entry entry)
+    private async Task<WriteAttempt> RetryAsync(Replication replication, Entry entry)
     {
         // A disk that is nearly full takes some single records and refuses others. Anti-entropy brings the rest of a set only if an
         // owner has all of it.
@@ -37,23 +37,19 @@ internal sealed partial class Commit
     }
 
     // `answers`: those to the first try; null if there was none, because this node is a stand-in.
-    private async Task<WriteOutcome?> WriteEachAsync(Entry entry, PeerReply?[]? answers)
+    private async Task<WriteAttempt> WriteEachAsync(Entry entry, PeerReply?[]? answers)
     {
-        var (set, outcomes) = (entry.Set, new List<WriteOutcome?>());
+        var (set, attempts) = (entry.Set, new List<WriteAttempt>());
         foreach (var some in Enumerable.Range(0, set.Places.Length).Chunk(RetriesAtOnce))
         {
-            outcomes.AddRange(await Task.WhenAll(some.Select(WriteAsync)));
+            attempts.AddRange(await Task.WhenAll(some.Select(WriteAsync)));
         }
 
         return
-            outcomes.Count == 1
-            || outcomes.TrueForAll(static each => each is WriteOutcome.Done)
-            || outcomes.TrueForAll(static each => each is WriteOutcome.NotDone)
-            ? outcomes[0]
-            : outcomes.OfType<WriteOutcome.Unknown>().FirstOrDefault()
+            attempts.Count == 1 || attempts.TrueForAll(static each => each.Outcome is WriteOutcome.Done) || attempts.TrueForAll(static each => each.Outcome is WriteOutcome.NotDone) ? attempts[0] : attempts.Select(static each => each.Outcome).OfType<WriteOutcome.Unknown>().FirstOrDefault()
                 ?? new WriteOutcome.Unknown(entry.Needed.Most, 0, "Only some of its records are known to be stored.");
 
-        Task<WriteOutcome?> WriteAsync(int index)
+        Task<WriteAttempt> WriteAsync(int index)
         {
             var before = answers is null
                 ? null

@@ -20,8 +20,8 @@ internal sealed partial class Commit(CoordinationParts parts, Coordinator coordi
 {
     private readonly List<Entry> _open = []; // the sets that are undecided, and have not left
 
-    /// <summary>Stores one set by itself, and returns its outcome (see <see cref="ICommitListener.Committed"/>).</summary>
-    public static ValueTask<WriteOutcome?> OfOneAsync(
+    /// <summary>Stores one set by itself.</summary>
+    public static ValueTask<WriteAttempt> OfOneAsync(
         CoordinationParts parts,
         Coordinator coordinator,
         ClusterSnapshot cluster,
@@ -270,15 +270,15 @@ internal sealed partial class Commit(CoordinationParts parts, Coordinator coordi
 
         public long RetryAt { get; set; }
 
-        public void End(WriteOutcome? outcome) => Interlocked.Exchange(ref _listener, null)?.Committed(outcome);
+        public void End(WriteAttempt attempt) => Interlocked.Exchange(ref _listener, null)?.Committed(attempt);
 
         public void Fail(Exception problem) => Interlocked.Exchange(ref _listener, null)?.Failed(problem);
 
-        public async Unawaited EndAsync(Task<WriteOutcome?> outcome)
+        public async Unawaited EndAsync(Task<WriteAttempt> attempt)
         {
             try
             {
-                End(await outcome);
+                End(await attempt);
             }
             catch (Exception problem)
             {

@@ -29,7 +29,7 @@ internal sealed partial class Coordinator
             : write;
 
     // A last write of a counter replaces only what it has read, because it has to note every share that it takes away.
-    private async ValueTask<WriteOutcome?> ResetAsync(CoordinatedWrite request, VersionVector seen)
+    private async ValueTask<WriteAttempt> ResetAsync(CoordinatedWrite request, VersionVector seen)
     {
         var reading = await ReadCounterAsync(
             request.Cluster,
@@ -40,7 +40,7 @@ internal sealed partial class Coordinator
         );
         if (await IsOvertakenAsync(reading.Newer, request.Deadline))
         {
-            return null;
+            return WriteAttempt.StartAgain;
         }
 
         if (reading.Container is not { } current)
@@ -54,10 +54,10 @@ internal sealed partial class Coordinator
         var plain = new ClientWrite(request.Value, seen.Join(current.Context), Coverage.Seen, id, above);
         var write = KeepingShares(plain, current, parts.Time.GetUtcNow());
         request = request with { MayBeOutdone = reading.IsPartial };
-        var outcome = await SpreadAsync(request, write);
-        return outcome is WriteOutcome.NotDone { Reason: NotDoneReason.TooManySiblings }
+        var attempt = await SpreadAsync(request, write);
+return attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.TooManySiblings }
             ? await SpreadAsync(request, write with { Covers = Coverage.All })
-            : outcome;
+            : attempt;
     }
 
     /// <summary>

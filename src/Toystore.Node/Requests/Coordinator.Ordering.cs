@@ -22,7 +22,7 @@ internal sealed partial class Coordinator
     }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<WriteOutcome?> WriteInOrderAsync(CoordinatedWrite request, VersionVector seen)
+    private async ValueTask<WriteAttempt> WriteInOrderAsync(CoordinatedWrite request, VersionVector seen)
     {
         var (cluster, options, place) = (request.Cluster, request.Options, new StoreKey(StoreArea.Data, request.Slot, request.Key));
         if (parts.IsHeldHere(cluster, place))
@@ -42,14 +42,14 @@ internal sealed partial class Coordinator
             var last = await new LastWriteQuestion(parts, cluster, request.Key, needed, request.Deadline) { Write = ordered }.AskAsync();
             if (last.Notices == NoticeState.Left)
             {
-                var outcome = await WriteAboveAsync(request with { Ordered = ordered }, seen, last.Last);
+                var attempt = await WriteAboveAsync(request with { Ordered = ordered }, seen, last.Last);
                 ordered.Withdraw(ordered.IsSent ? default : ordered.Noticed);
-                return outcome;
+                return attempt;
             }
 
             if (await IsOvertakenAsync(last.Newer, request.Deadline))
             {
-                return null;
+                return WriteAttempt.StartAgain;
             }
 
             if (last.Notices == NoticeState.Held)
@@ -77,7 +77,7 @@ internal sealed partial class Coordinator
         }
     }
 
-    private ValueTask<WriteOutcome?> WriteAboveAsync(in CoordinatedWrite request, VersionVector seen, Dot last) =>
+    private ValueTask<WriteAttempt> WriteAboveAsync(in CoordinatedWrite request, VersionVector seen, Dot last) =>
         request.Replaces
             ? ReplaceAsync(request, seen, last)
             : SpreadAsync(request, new ClientWrite(request.Value, seen, Coverage.All, request.Options.RequestId, default) { Last = last });

@@ -44,10 +44,8 @@ internal sealed partial class Coordinator
     public static int AskedBeforePlain(Quorums quorums, bool replaces, bool deletes) =>
         replaces ? Math.Clamp(quorums.Covering, deletes ? quorums.Writes : 1, quorums.Copies) : AskedBefore(quorums, null);
 
-    /// <summary>
-    /// Retries a plain write that too few owners have stored at the first try. Returns null if the slot has changed and nobody stored it.
-    /// </summary>
-    public ValueTask<WriteOutcome?> GoOnWithPlainAsync(
+    /// <summary>Retries a plain write that too few owners have stored at the first try.</summary>
+    public ValueTask<WriteAttempt> GoOnWithPlainAsync(
         ClusterSnapshot cluster,
         Key key,
         in ClientWrite write,
@@ -69,9 +67,8 @@ internal sealed partial class Coordinator
 
     /// <summary>
     /// Writes one record of a set by itself, and notes its dots. <paramref name="before"/>: the try of the whole set, if there was one.
-    /// Returns null if nothing was stored because the slot or the record has changed.
     /// </summary>
-    public ValueTask<WriteOutcome?> WriteRecordAsync(
+    public ValueTask<WriteAttempt> WriteRecordAsync(
         ClusterSnapshot cluster,
         WriteSet set,
         int index,
@@ -121,7 +118,7 @@ internal sealed partial class Coordinator
 
     // `before`: the first try, if the owners have been asked already. `minted`: called with the dot of each try.
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<WriteOutcome?> SpreadAsync(
+    private async ValueTask<WriteAttempt> SpreadAsync(
         CoordinatedWrite request,
         ClientWrite write,
         FirstTry? before = null,
@@ -144,7 +141,7 @@ internal sealed partial class Coordinator
             var local = before?.Local ?? await WriteHereAsync(request, write, durability.ToStore(), inPlaceOf);
             if (local.Refusal is CopyRefusal.Overtaken or CopyRefusal.Changed && attempt == 0)
             {
-                return null;
+                return WriteAttempt.StartAgain;
             }
 
             if (local.Refusal != CopyRefusal.None)
@@ -191,7 +188,7 @@ internal sealed partial class Coordinator
             {
                 if (written.State == WriteState.NotDone && attempt == 0 && await IsOvertakenAsync(written.Newer, request.Deadline))
                 {
-                    return null;
+                    return WriteAttempt.StartAgain;
                 }
 
                 (request, written) = await GoOnAsync(request, store, written);

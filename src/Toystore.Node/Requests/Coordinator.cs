@@ -67,12 +67,12 @@ internal sealed partial class Coordinator(CoordinationParts parts)
     }
 
     /// <summary>
-    /// Writes a key without a condition, or deletes it if there is no value. Returns null if the slot has changed and nothing was stored:
+    /// Writes a key without a condition, or deletes it if there is no value. It starts again if the slot has changed and nothing is stored:
     /// this node then has the newer topology, under which another node may have to coordinate the write. If something was stored already,
     /// the write goes on to the key's current owners.
     /// </summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    public async ValueTask<WriteOutcome?> CoordinateWriteAsync(
+    public async ValueTask<WriteAttempt> CoordinateWriteAsync(
         ClusterSnapshot cluster,
         Key key,
         Value? value,
@@ -151,8 +151,7 @@ internal sealed partial class Coordinator(CoordinationParts parts)
 
             if (reading.Container is not { } current)
             {
-                return await IsOvertakenAsync(reading.Newer, deadline)
-                    ? null
+                return await IsOvertakenAsync(reading.Newer, deadline) ? WriteAttempt.StartAgain
                     : reading.Transient
                         ?? new WriteOutcome.NotDone(
                             NotDoneReason.Unavailable,
@@ -181,7 +180,7 @@ internal sealed partial class Coordinator(CoordinationParts parts)
             var last = await new LastWriteQuestion(parts, cluster, key, covering, deadline).AskAsync();
             if (await IsOvertakenAsync(last.Newer, deadline))
             {
-                return null;
+                return WriteAttempt.StartAgain;
             }
 
             write = write with { Last = last.Last };
@@ -209,7 +208,7 @@ internal sealed partial class Coordinator(CoordinationParts parts)
 
     // Reads the current versions, then writes once. An owner's reply must not widen what the write replaces, since others may have read it
     // and built on it by then.
-    private async ValueTask<WriteOutcome?> ReplaceAsync(CoordinatedWrite request, VersionVector seen, Dot last = default)
+    private async ValueTask<WriteAttempt> ReplaceAsync(CoordinatedWrite request, VersionVector seen, Dot last = default)
     {
         var (cluster, value) = (request.Cluster, request.Value);
         var covering = Math.Min(
@@ -219,7 +218,7 @@ internal sealed partial class Coordinator(CoordinationParts parts)
         var reading = await _reader.AskAsync(cluster, request.Key, covering, request.Sloppy, request.Deadline);
         if (await IsOvertakenAsync(reading.Newer, request.Deadline))
         {
-            return null;
+            return WriteAttempt.StartAgain;
         }
 
         var held = reading.Container!;
@@ -253,9 +252,9 @@ internal sealed partial class Coordinator(CoordinationParts parts)
     public bool CanStore(Value? value) =>
         parts.Store.Writable is var writable && (writable == StoreWrite.Done || (writable == StoreWrite.Full && value is null));
 
-    /// <summary>Returns the outcome of a round's write that this node has refused; null if the round may run it again.</summary>
-    public WriteOutcome? OutcomeOf(in LocalWrite refused) =>
-        refused.Refusal is CopyRefusal.Overtaken or CopyRefusal.Changed ? null : Refused(refused, refused.Stored.Result);
+    /// <summary>Returns the end of a round's write that this node has refused.</summary>
+    public WriteAttempt OutcomeOf(in LocalWrite refused) =>
+        refused.Refusal is CopyRefusal.Overtaken or CopyRefusal.Changed ? WriteAttempt.StartAgain : Refused(refused, refused.Stored.Result);
 
     /// <summary>Returns the outcome of a write that no owner's store would accept.</summary>
     public WriteOutcome.NotDone Unwritable() =>

@@ -5,14 +5,11 @@ using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Requests;
 
-/// <summary>
-/// This node as a leader, as far as <see cref="Router"/> needs it. The leader is in a later layer, since its rounds use this one. Both
-/// methods return null if nothing was stored and the topology has changed: the request then starts again.
-/// </summary>
+/// <summary>This node as a leader, as far as <see cref="Router"/> needs it. Its rounds use this layer, so it is in a later one.</summary>
 internal interface ILeader
 {
     /// <summary>Runs a conditional write or an update, or names the node that has to.</summary>
-    ValueTask<(WriteOutcome? Outcome, Redirect? Redirect)> WriteAsync(
+    ValueTask<(WriteAttempt Attempt, Redirect? Redirect)> WriteAsync(
         ClusterSnapshot cluster,
         LeaderRole role,
         Key key,
@@ -22,5 +19,5 @@ internal interface ILeader
     );
 
     /// <summary>Adds to this node's share of a counter (<see cref="ConflictPolicy.Counters"/>), without a strict quorum.</summary>
-    ValueTask<WriteOutcome?> AddToShareAsync(ClusterSnapshot cluster, Key key, WriteOptions options, Deadline deadline);
+    ValueTask<WriteAttempt> AddToShareAsync(ClusterSnapshot cluster, Key key, WriteOptions options, Deadline deadline);
 }

@@ -16,7 +16,7 @@ internal sealed partial class Router
     public ILeader Leader { get; set; } = null!;
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<WriteOutcome?> RouteWriteAsync(
+    private async ValueTask<WriteAttempt> RouteWriteAsync(
         ClusterSnapshot snapshot,
         Key key,
         Value? value,
@@ -39,7 +39,7 @@ internal sealed partial class Router
             var atomic = await WriteAtLeaderAsync(snapshot, slot, key, value, options, deadline);
             parts.Waits?.NoteLeader(key, began);
             var lacksMajority =
-                atomic is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } refused
+                atomic.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } refused
                 && (!refused.IsTransient || parts.LacksMajority(snapshot, slot));
             return lacksMajority && MayCount(snapshot, key, options) ? await AddToShareAsync(snapshot, slot, key, options) : atomic;
         }
@@ -49,19 +49,18 @@ internal sealed partial class Router
             return await WriteThroughVoterOrInRegionAsync(snapshot, slot, key, value, options, deadline);
         }
 
-        var outcome = await WriteAtOwnerAsync(snapshot, slot, key, value, options, deadline);
-        var lacksOwners =
-            outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable, IsTransient: false } && outcome != Refusals.Held;
-        if (lacksOwners && parts.GivesUpVoters(snapshot, slot) && MayWriteInRegion(snapshot, slot, options))
+        var attempt = await WriteAtOwnerAsync(snapshot, slot, key, value, options, deadline);
+var lacksOwners = attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable, IsTransient: false } && attempt.Outcome != Refusals.Held;
+if (lacksOwners && parts.GivesUpVoters(snapshot, slot) && MayWriteInRegion(snapshot, slot, options))
         {
             return await WriteInRegionAsync(snapshot, slot, key, value, options, deadline);
         }
 
-        return outcome == Refusals.Held && !options.IsOfRedis ? await WriteHeldAsync(key, value, options, deadline) : outcome;
+        return attempt.Outcome == Refusals.Held && !options.IsOfRedis ? await WriteHeldAsync(key, value, options, deadline) : attempt;
     }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<WriteOutcome?> WriteAtOwnerAsync(
+    private async ValueTask<WriteAttempt> WriteAtOwnerAsync(
         ClusterSnapshot snapshot,
         Slot slot,
         Key key,
@@ -73,11 +72,13 @@ internal sealed partial class Router
         WriteOutcome? refused = null;
         if (snapshot.PositionOfSelf(slot) >= 0 && (coordinator.CanStore(value) || snapshot.Ring.AllOwners(slot).Length == 1))
         {
-            refused = await coordinator.CoordinateWriteAsync(snapshot, key, value, options, deadline);
-            if (refused is null || !IsUnwritable(refused) || deadline.HasPassed(parts.Time))
-            {
-                return refused;
-            }
+            var attempt = await coordinator.CoordinateWriteAsync(snapshot, key, value, options, deadline);
+if (!IsUnwritable(attempt) || deadline.HasPassed(parts.Time))
+{
+return attempt;
+}
+
+refused = attempt.Outcome;
         }
 
         // An owner whose own store accepts no writes lets another one coordinate: others may well have room.
@@ -88,12 +89,10 @@ internal sealed partial class Router
         options is { Update: Update.Add or Update.AddFraction, Precondition: null, Sloppy: not false }
         && snapshot.Topology.Policies.For(key) == ConflictPolicy.Counters;
 
-    private static bool IsUnwritable(WriteOutcome? outcome) =>
-        outcome is WriteOutcome.NotDone { Reason: NotDoneReason.DiskFull or NotDoneReason.ReadOnly or NotDoneReason.Overloaded };
+    private static bool IsUnwritable(WriteAttempt attempt) => attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.DiskFull or NotDoneReason.ReadOnly or NotDoneReason.Overloaded };
 
     // True if a coordinator has done nothing, and another one may do better.
-    private static bool MayTryAnother(WriteOutcome? outcome) =>
-        IsUnwritable(outcome) || (outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } && outcome != Refusals.Held);
+    private static bool MayTryAnother(WriteAttempt attempt) => IsUnwritable(attempt) || (attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } && attempt.Outcome != Refusals.Held);
 
     // An owner that answers no reads, since the slot is only moving to it or away from it, can still coordinate them.
     private ValueTask<ReadOutcome> ReadAsync(
@@ -166,7 +165,7 @@ internal sealed partial class Router
             ? parts.LearnAsync(newer, deadline)
             : default;
 
-    private async ValueTask<WriteOutcome?> ForwardWriteAsync(
+    private async ValueTask<WriteAttempt> ForwardWriteAsync(
         ClusterSnapshot snapshot,
         Slot slot,
         Key key,
@@ -192,18 +191,16 @@ internal sealed partial class Router
                 ? readable
                 : parts.Choice.Pick(snapshot.Ring.AllOwners(slot), asked);
             asked.Add(owner);
-            var (outcome, wasReached) = await AskToWriteAsync(
+            var (attempt, wasReached) = await AskToWriteAsync(
                 snapshot,
                 snapshot.Ring.AllOwners(slot)[owner],
                 new(key, value, options),
                 deadline
             );
-            if (!MayTryAnother(outcome))
-            {
-                return outcome;
+            if (!MayTryAnother(attempt)) { return attempt;
             }
 
-            refused = refused == Refusals.NoMajority ? refused : outcome;
+            refused = refused == Refusals.NoMajority ? refused : attempt.Outcome;
             anyReached |= wasReached;
         }
 
@@ -212,7 +209,7 @@ internal sealed partial class Router
             : await WriteAtStandInAsync(snapshot, slot, key, value, options, deadline, refused);
     }
 
-    private async ValueTask<WriteOutcome?> WriteAtStandInAsync(
+    private async ValueTask<WriteAttempt> WriteAtStandInAsync(
         ClusterSnapshot snapshot,
         Slot slot,
         Key key,
@@ -229,10 +226,8 @@ internal sealed partial class Router
                 break;
             }
 
-            WriteOutcome? outcome;
-            if (standIn == snapshot.Self)
-            {
-                outcome = coordinator.CanStore(value)
+            WriteAttempt attempt;
+if (standIn == snapshot.Self) { attempt = coordinator.CanStore(value)
                     ? await coordinator.CoordinateWriteAsync(snapshot, key, value, options, deadline)
                     : coordinator.Unwritable();
             }
@@ -242,22 +237,20 @@ internal sealed partial class Router
             }
             else
             {
-                (outcome, _) = await AskToWriteAsync(snapshot, standIn, new(key, value, options), deadline);
+                (attempt, _) = await AskToWriteAsync(snapshot, standIn, new(key, value, options), deadline);
             }
 
-            if (!MayTryAnother(outcome))
-            {
-                return outcome;
+            if (!MayTryAnother(attempt)) { return attempt;
             }
 
-            refused = refused == Refusals.NoMajority ? refused : outcome;
+            refused = refused == Refusals.NoMajority ? refused : attempt.Outcome;
         }
 
         return refused ?? coordinator.Unwritable();
     }
 
     // Dynamo has no read-modify-write. Here it goes to the leader of its slot, whichever node was asked.
-    private async ValueTask<WriteOutcome?> WriteAtLeaderAsync(
+    private async ValueTask<WriteAttempt> WriteAtLeaderAsync(
         ClusterSnapshot snapshot,
         Slot slot,
         Key key,
@@ -292,18 +285,14 @@ internal sealed partial class Router
             }
             else
             {
-                var (outcome, redirect) = await Leader.WriteAsync(snapshot, choice.Role, key, value, options, deadline);
-                if (redirect is null)
-                {
-                    return outcome;
+                var (attempt, redirect) = await Leader.WriteAsync(snapshot, choice.Role, key, value, options, deadline);
+                if (redirect is null) { return attempt;
                 }
 
                 reply = new PeerReply.Redirected(redirect);
             }
 
-            if (await FollowAsync(snapshot, leader, reply, deadline) is not null)
-            {
-                return null;
+            if (await FollowAsync(snapshot, leader, reply, deadline) is not null) { return WriteAttempt.StartAgain;
             }
 
             if (!search.GoesOnAfter(reply))
@@ -315,9 +304,8 @@ internal sealed partial class Router
         return search.Refusal;
     }
 
-    // WasReached: true if the node was sent the request. The outcome is null if the owners have changed, nothing was stored, and this node
-    // has the newer topology.
-    private async ValueTask<(WriteOutcome? Outcome, bool WasReached)> AskToWriteAsync(
+    // WasReached: true if the node was sent the request. 
+    private async ValueTask<(WriteAttempt Attempt, bool WasReached)> AskToWriteAsync(
         ClusterSnapshot snapshot,
         NodeId node,
         PeerRequest.CoordinateWrite write,
@@ -329,7 +317,7 @@ internal sealed partial class Router
         var reply = await parts.Peers.CallAsync(node, snapshot.EpochOf(Slot.Of(write.Key)), write, deadline, CancellationToken.None);
         if (await FollowAsync(snapshot, node, reply, deadline) is not null)
         {
-            return (null, true);
+            return (WriteAttempt.StartAgain, true);
         }
 
         var w = write.Options.W ?? snapshot.Ring.QuorumsOf(Slot.Of(write.Key)).Writes;

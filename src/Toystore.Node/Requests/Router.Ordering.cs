@@ -52,7 +52,7 @@ internal sealed partial class Router
     }
 
 
-    private async ValueTask<WriteOutcome?> ForwardInOrderAsync(
+    private async ValueTask<WriteAttempt> ForwardInOrderAsync(
         ClusterSnapshot snapshot,
         Slot slot,
         Key key,
@@ -64,7 +64,7 @@ internal sealed partial class Router
     {
         if (options is { Order: WriteOrder.Preferred, W: null } && snapshot.UsesHolds && !parts.LacksMajority(snapshot, slot))
         {
-            var outcome = await ForwardWriteAsync(
+            var attempt = await ForwardWriteAsync(
                 snapshot,
                 slot,
                 key,
@@ -76,9 +76,7 @@ internal sealed partial class Router
                 deadline,
                 refused
             );
-            if (outcome != Refusals.NoMajority || deadline.HasPassed(parts.Time))
-            {
-                return outcome;
+            if (attempt.Outcome != Refusals.NoMajority || deadline.HasPassed(parts.Time)) { return attempt;
             }
         }
 
@@ -86,25 +84,21 @@ internal sealed partial class Router
     }
 
     // A Redis client's write of a held key becomes a job instead, which its caller runs.
-    private async ValueTask<WriteOutcome?> WriteHeldAsync(Key key, Value? value, WriteOptions options, Deadline deadline)
+    private async ValueTask<WriteAttempt> WriteHeldAsync(Key key, Value? value, WriteOptions options, Deadline deadline)
     {
         var (snapshot, slot) = (parts.Cluster.Now, Slot.Of(key));
-        if (snapshot.IsLocal(key.Span))
-        {
-            return null;
+        if (snapshot.IsLocal(key.Span)) { return WriteAttempt.StartAgain;
         }
 
-        var outcome = await WriteAtLeaderAsync(snapshot, slot, key, value, options with { Order = WriteOrder.AtLeader }, deadline);
-        if (outcome is not WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable })
-        {
-            return outcome;
+        var attempt = await WriteAtLeaderAsync(snapshot, slot, key, value, options with { Order = WriteOrder.AtLeader }, deadline);
+        if (attempt.Outcome is not WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } refusal) { return attempt;
         }
 
         // A leader that is busy, changing or cut off is no reason to fall back. The write starts again, and may find the key free.
-        if (outcome != Refusals.Interrupted && outcome != Refusals.Refilling && !parts.LacksMajority(snapshot, slot))
+        if (refusal != Refusals.Interrupted && refusal != Refusals.Refilling && !parts.LacksMajority(snapshot, slot))
         {
             await Task.Delay(UntilNextLeader, parts.Time);
-            return deadline.HasPassed(parts.Time) ? outcome : null;
+            return deadline.HasPassed(parts.Time) ? attempt : WriteAttempt.StartAgain;
         }
 
         // The leader may have used up the time on finding that the owners are away.

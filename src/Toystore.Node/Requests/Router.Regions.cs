@@ -15,8 +15,7 @@ internal sealed partial class Router
         options.Sloppy != false && (options.W is null || options.W <= snapshot.Fallback.Ring.Owners(slot).Length);
 
     // All copies are reported as those of stand-ins, since a strict read may miss the write.
-    private static WriteOutcome? AsSloppy(WriteOutcome? outcome) =>
-        outcome is WriteOutcome.Done done ? done with { StandIns = done.Copies } : outcome;
+    private static WriteAttempt AsSloppy(WriteAttempt attempt) => attempt.Outcome is WriteOutcome.Done done ? done with { StandIns = done.Copies } : attempt;
 
     private async ValueTask<ReadOutcome> ReadThroughVoterAsync(
         ClusterSnapshot snapshot,
@@ -70,7 +69,7 @@ internal sealed partial class Router
     }
 
     // A voter without a majority must refuse: reads in this region would not find the write at its stand-ins.
-    private async ValueTask<WriteOutcome?> WriteThroughVoterOrInRegionAsync(
+    private async ValueTask<WriteAttempt> WriteThroughVoterOrInRegionAsync(
         ClusterSnapshot snapshot,
         Slot slot,
         Key key,
@@ -82,17 +81,17 @@ internal sealed partial class Router
         foreach (var voter in options.Order == WriteOrder.None ? [] : parts.RelayVoters(snapshot, slot))
         {
             var strict = options with { Sloppy = false, Order = WriteOrder.Required };
-            var (outcome, _) = await AskToWriteAsync(snapshot, voter, new(key, value, strict), deadline);
-            if (!MayTryAnother(outcome))
+            var (attempt, _) = await AskToWriteAsync(snapshot, voter, new(key, value, strict), deadline);
+            if (!MayTryAnother(attempt))
             {
-                return outcome == Refusals.Held && !options.IsOfRedis ? await WriteHeldAsync(key, value, options, deadline) : outcome;
+                return attempt.Outcome == Refusals.Held && !options.IsOfRedis ? await WriteHeldAsync(key, value, options, deadline) : attempt;
             }
         }
 
         return await WriteInRegionAsync(snapshot, slot, key, value, options, deadline);
     }
 
-    private async ValueTask<WriteOutcome?> WriteInRegionAsync(
+    private async ValueTask<WriteAttempt> WriteInRegionAsync(
         ClusterSnapshot snapshot,
         Slot slot,
         Key key,
@@ -106,7 +105,7 @@ internal sealed partial class Router
     }
 
     // The atomic operation may have used up its time on finding that the owners are away.
-    private async ValueTask<WriteOutcome?> AddToShareAsync(ClusterSnapshot snapshot, Slot slot, Key key, WriteOptions options)
+    private async ValueTask<WriteAttempt> AddToShareAsync(ClusterSnapshot snapshot, Slot slot, Key key, WriteOptions options)
     {
         var deadline = Deadline.After(options.Timeout ?? parts.Limits.Timeout, parts.Time);
         return MayWriteInRegion(snapshot, slot, options) && parts.GivesUpVoters(snapshot, slot)

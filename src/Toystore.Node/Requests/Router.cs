@@ -214,19 +214,18 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             }
 
             var deadline = Deadline.After(options.Timeout ?? parts.Limits.TimeoutOf(bytes), parts.Time);
-            var outcome = parts.Doubt is { } doubt
-                ? Refusals.Transient(doubt)
+            var attempt = parts.Doubt is { } doubt ? Refusals.Transient(doubt)
                 : await RouteWriteAsync(parts.Cluster.Now.For(key), key, value, options, deadline);
-            while (outcome is null)
+            while (attempt.StartsAgain)
             {
                 // The owners of the key have changed before anything was stored. The write starts again with the current owners.
-                outcome = deadline.HasPassed(parts.Time)
+                attempt = deadline.HasPassed(parts.Time)
                     ? Refusals.Transient("The owners of the key changed, and the request timed out; nothing was written.")
                     : await RouteWriteAsync(parts.Cluster.Now.For(key), key, value, options, deadline);
             }
 
-            hasSucceeded = outcome is not (WriteOutcome.NotDone or WriteOutcome.Unknown);
-            return request.End(outcome);
+            hasSucceeded = attempt.Outcome is not (WriteOutcome.NotDone or WriteOutcome.Unknown);
+return request.End(attempt.Outcome);
         }
         catch (Exception mistake)
         {

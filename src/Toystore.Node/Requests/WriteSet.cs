@@ -53,18 +53,18 @@ internal sealed class WriteSet(StoreKey[] places, ClientWrite[] writes, WriteOpt
 /// <summary>The receiver of the outcome of a <see cref="WriteSet"/>. Exactly one method is called, once, on any thread.</summary>
 internal interface ICommitListener
 {
-    /// <summary>Receives the outcome; null if nothing was stored because the slot, or a record that was read, has changed.</summary>
-    void Committed(WriteOutcome? outcome);
+    /// <summary>Receives the outcome, or the word to start again.</summary>
+    void Committed(WriteAttempt attempt);
 
     /// <summary>Receives an unexpected exception. The outcome is then unknown.</summary>
     void Failed(Exception problem);
 }
 
 /// <summary>An outcome that is awaited.</summary>
-internal sealed class AwaitedOutcome : Completion<WriteOutcome?>, ICommitListener
+internal sealed class AwaitedOutcome : Completion<WriteAttempt>, ICommitListener
 {
     /// <inheritdoc/>
-    public void Committed(WriteOutcome? outcome) => Complete(outcome);
+    public void Committed(WriteAttempt attempt) => Complete(attempt);
 
     /// <inheritdoc/>
     public void Failed(Exception problem) => Fail(problem);

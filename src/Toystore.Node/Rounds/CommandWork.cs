@@ -210,7 +210,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
     }
 
     /// <inheritdoc/>
-    protected override void Conclude(WriteOutcome? outcome) => _round.Changes.Conclude(outcome);
+    protected override void Conclude(WriteAttempt attempt) => _round.Changes.Conclude(attempt);
 
     /// <inheritdoc/>
     protected override void Close(bool hasFailed)

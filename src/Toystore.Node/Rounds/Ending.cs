@@ -11,13 +11,13 @@ internal readonly struct Ending
     private Ending(EndingKind kind, object? subject) => (Kind, _subject) = (kind, subject);
 
     /// <summary>The ending of work that has stored nothing, and has to run again.</summary>
-    public static Ending RunAgain => Decided(null);
+    public static Ending RunAgain => Decided(WriteAttempt.StartAgain);
 
     /// <summary>The step.</summary>
     public EndingKind Kind { get; }
 
     /// <summary>The outcome of <see cref="EndingKind.Decided"/>, as <see cref="ICommitListener.Committed"/> takes it.</summary>
-    public WriteOutcome? Outcome => (WriteOutcome?)_subject;
+    public WriteAttempt Attempt => _subject is WriteOutcome outcome ? outcome : WriteAttempt.StartAgain;
 
     /// <summary>The records of <see cref="EndingKind.Store"/>.</summary>
     public WriteSet Set => (WriteSet)_subject!;
@@ -26,7 +26,7 @@ internal readonly struct Ending
     public Proposal Proposal => (Proposal)_subject!;
 
     /// <summary>Returns the ending of work whose outcome is known already.</summary>
-    public static Ending Decided(WriteOutcome? outcome) => new(EndingKind.Decided, outcome);
+    public static Ending Decided(WriteAttempt attempt) => new(EndingKind.Decided, attempt.Outcome);
 
     /// <summary>Returns the ending of work whose records need no vote.</summary>
     public static Ending Store(WriteSet set) => new(EndingKind.Store, set);

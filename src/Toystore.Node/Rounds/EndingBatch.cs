@@ -25,7 +25,7 @@ internal struct EndingBatch(LeaderParts parts, ClusterSnapshot cluster)
         switch (ending.Kind)
         {
             case EndingKind.Decided:
-                listener.Committed(ending.Outcome);
+                listener.Committed(ending.Attempt);
                 break;
             case EndingKind.Store:
                 _commit ??= new Commit(parts.Coordination, parts.Coordinator, cluster);

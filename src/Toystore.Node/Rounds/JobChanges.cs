@@ -146,31 +146,31 @@ internal sealed class JobChanges(
         return HasRecords ? StoreAsync() : new(FinishWithoutRecords());
     }
 
-    /// <summary>Takes the outcome of the ending; null if nothing of it was stored, and the jobs have to run again.</summary>
-    public void Conclude(WriteOutcome? outcome)
+    /// <summary>Takes the outcome of the ending.</summary>
+    public void Conclude(WriteAttempt attempt)
     {
         NoteDots();
-        outcome = commit.Conclude(outcome);
-        if (outcome is WriteOutcome.Done)
+        attempt = commit.Conclude(attempt);
+if (attempt.Outcome is WriteOutcome.Done)
         {
             KeepInMemory();
         }
         else if (_onlyRepairsHeads)
         {
-            PostponeReads(outcome);
+            PostponeReads(attempt);
         }
         else if (_stored > 0)
         {
             FailJobs(PartlyStored);
         }
-        else if (outcome is null || (commit.IsProposed && outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable }))
+        else if (attempt.StartsAgain || (commit.IsProposed && attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable }))
         {
             // If the ballot has ended, the next round refuses the atomic operations, and runs the others without one.
             PostponeJobs(mayBeStored: false);
         }
         else
         {
-            FailJobs(outcome);
+            FailJobs(attempt.Outcome);
         }
     }
 
@@ -298,10 +298,8 @@ internal sealed class JobChanges(
 
             var storing = new AwaitedOutcome();
             EndingBatch.RunAlone(Parts, authority.Cluster, ending, storing);
-            var outcome = await storing.Result;
-            if (outcome is not WriteOutcome.Done)
-            {
-                return Ending.Decided(outcome);
+            var attempt = await storing.Result;
+if (attempt.Outcome is not WriteOutcome.Done) { return Ending.Decided(attempt);
             }
 
             NoteDots();
@@ -372,11 +370,9 @@ internal sealed class JobChanges(
     }
 
     // No job has changed anything, so all can run again, whatever has become of the heads.
-    private void PostponeReads(WriteOutcome? outcome)
-    {
-        var isRefused = outcome is WriteOutcome.NotDone { Reason: not (NotDoneReason.Unavailable or NotDoneReason.Overloaded) };
+    private void PostponeReads(WriteAttempt attempt) { var isRefused = attempt.Outcome is WriteOutcome.NotDone { Reason: not (NotDoneReason.Unavailable or NotDoneReason.Overloaded) };
         opened.HeadsToRepair!.ForEach(key => Parts.Opener.Repairs.Note(key.Key, isRefused ? HeadRepair.Refused : HeadRepair.Due));
-        PostponeJobs(mayBeStored: _stored > 0 || outcome is WriteOutcome.Unknown);
+        PostponeJobs(mayBeStored: _stored > 0 || attempt.Outcome is WriteOutcome.Unknown);
     }
 
     // A job without a reply is sent again.

@@ -103,7 +103,7 @@ internal sealed partial class Leader : ILeader
     }
 
     /// <inheritdoc/>
-    public async ValueTask<(WriteOutcome? Outcome, Redirect? Redirect)> WriteAsync(
+    public async ValueTask<(WriteAttempt Attempt, Redirect? Redirect)> WriteAsync(
         ClusterSnapshot cluster,
         LeaderRole role,
         Key key,
@@ -122,7 +122,7 @@ internal sealed partial class Leader : ILeader
         {
             if (role != LeaderRole.Borrower && !_queues.IsBorrowed(slot) && (role == LeaderRole.Hub || !cluster.Owns(slot)))
             {
-                return (null, Redirect.ToOwners);
+                return (WriteAttempt.StartAgain, Redirect.ToOwners);
             }
 
             var work = new ConditionalWork(_parts, cluster, key, value, options, deadline)
@@ -131,11 +131,11 @@ internal sealed partial class Leader : ILeader
                 Since = since,
                 Role = role,
             };
-            var outcome = await work.RunInAsync(_queues, toHub: role == LeaderRole.Borrower);
+            var attempt = await work.RunInAsync(_queues, toHub: role == LeaderRole.Borrower);
             var now = _coordination.Cluster.Now;
-            if (outcome is not null || work.Redirect is not null || now.Topology.SinceOf(slot) != cluster.Topology.SinceOf(slot))
+            if (!attempt.StartsAgain || work.Redirect is not null || now.Topology.SinceOf(slot) != cluster.Topology.SinceOf(slot))
             {
-                return (outcome, work.Redirect);
+                return (attempt, work.Redirect);
             }
 
             if (deadline.HasPassed(_coordination.Time))
@@ -149,7 +149,7 @@ internal sealed partial class Leader : ILeader
     }
 
     /// <inheritdoc/>
-    public ValueTask<WriteOutcome?> AddToShareAsync(ClusterSnapshot cluster, Key key, WriteOptions options, Deadline deadline) =>
+    public ValueTask<WriteAttempt> AddToShareAsync(ClusterSnapshot cluster, Key key, WriteOptions options, Deadline deadline) =>
         _coordination.TooFew(cluster, Slot.Of(key), OwnersNeeded.Of(cluster, Slot.Of(key), options.W), sloppy: true) is { } refused
             ? new(refused)
             : new ShareWork(_parts, _shares, cluster, key, options, deadline).RunInAsync(_queues, toHub: false);

@@ -85,17 +85,15 @@ internal sealed class PendingCommit(Authority authority, Deadline deadline)
         return Noted(authority.Finish(outcome, deadline));
     }
 
-    /// <summary>Takes the outcome of the ending, and returns that of the work; null if it has to run again.</summary>
-    public WriteOutcome? Conclude(WriteOutcome? outcome)
-    {
-        if (outcome is WriteOutcome.Done)
+    /// <summary>Takes the outcome of the ending, and returns that of the work.</summary>
+    public WriteAttempt Conclude(WriteAttempt attempt) { if (attempt.Outcome is WriteOutcome.Done done)
         {
             Announce();
-            return _ifConfirmed ?? outcome;
+            return _ifConfirmed ?? done;
         }
 
         // Work without records may share a proposal whose outcome is unknown. It has changed nothing itself.
-        return _ifConfirmed is not null && outcome is WriteOutcome.Unknown ? null : outcome;
+        return _ifConfirmed is not null && attempt.Outcome is WriteOutcome.Unknown ? WriteAttempt.StartAgain : attempt;
     }
 
     private Ending Noted(Ending ending)

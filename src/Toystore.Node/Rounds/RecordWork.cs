@@ -26,11 +26,12 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
         "The request timed out before the owners confirmed it."
     );
 
-    private readonly Completion<WriteOutcome?> _outcome = new();
+    private readonly Completion<WriteAttempt> _outcome = new();
     private int _isTaken; // by its round, or by its deadline
     private int _isAnswered;
     private bool _isRunning;
     private bool _awaitsProposal;
+private WriteAttempt _attempt;
 
     /// <summary>The key.</summary>
     public Key Key => key;
@@ -47,8 +48,6 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
     /// <summary>The deadline of the request.</summary>
     protected Deadline Deadline => deadline;
 
-    /// <summary>The outcome; null if nothing was stored because the slot or the record has changed.</summary>
-    protected WriteOutcome? Outcome { get; set; }
 
     /// <summary>The result of an update, which a successful outcome carries.</summary>
     protected UpdateResult? Result { get; set; }
@@ -56,8 +55,8 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
     /// <summary>The commit, from <see cref="Open"/> on.</summary>
     protected PendingCommit Commit { get; private set; } = null!;
 
-    /// <summary>Waits in the queue of its slot, until its deadline at most, and returns the <see cref="Outcome"/>.</summary>
-    public ValueTask<WriteOutcome?> RunInAsync(WorkQueues queues, bool toHub)
+    /// <summary>Waits in the queue of its slot, until its deadline at most, and returns how it has ended.</summary>
+    public ValueTask<WriteAttempt> RunInAsync(WorkQueues queues, bool toHub)
     {
         Span = Spans.Current;
 
@@ -121,10 +120,8 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
     }
 
     /// <inheritdoc/>
-    protected override void Conclude(WriteOutcome? outcome)
-    {
-        outcome = Commit.Conclude(outcome);
-        Outcome = outcome is WriteOutcome.Done done && Result is not null ? done with { Update = Result } : outcome;
+    protected override void Conclude(WriteAttempt attempt) { attempt = Commit.Conclude(attempt);
+_attempt = attempt.Outcome is WriteOutcome.Done done && Result is not null ? done with { Update = Result } : attempt;
     }
 
     /// <inheritdoc/>
@@ -146,7 +143,7 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
         }
         else
         {
-            _outcome.Complete(Outcome);
+            _outcome.Complete(_attempt);
         }
     }
 

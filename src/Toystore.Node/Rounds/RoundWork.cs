@@ -76,12 +76,12 @@ internal abstract class RoundWork(Slot slot) : WheelEntry, ICommitListener
     public abstract ValueTask<Ending> RunAsync();
 
     /// <inheritdoc/>
-    public void Committed(WriteOutcome? outcome)
+    public void Committed(WriteAttempt attempt)
     {
         Exception? failure = null;
         try
         {
-            Conclude(outcome);
+            Conclude(attempt);
         }
         catch (Exception problem)
         {
@@ -95,7 +95,7 @@ internal abstract class RoundWork(Slot slot) : WheelEntry, ICommitListener
     public void Failed(Exception problem) => End(problem);
 
     /// <summary>Takes the outcome of the ending that <see cref="RunAsync"/> has returned.</summary>
-    protected abstract void Conclude(WriteOutcome? outcome);
+    protected abstract void Conclude(WriteAttempt attempt);
 
     /// <summary>Lets go of its keys. <paramref name="hasFailed"/>: true if a bug has left them in an unknown state.</summary>
     protected virtual void Close(bool hasFailed) { }

@@ -1,3 +1,4 @@
+using Toystore.Node.Requests;
 using Toystore.Core.Placement;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
@@ -159,9 +160,9 @@ internal sealed partial class WorkQueues : ISlotQueues
 
         public override void Open(RoundStart round) => _result = act();
 
-        public override ValueTask<Ending> RunAsync() => new(Ending.Decided(null));
+        public override ValueTask<Ending> RunAsync() => new(Ending.RunAgain);
 
-        protected override void Conclude(WriteOutcome? outcome) { }
+        protected override void Conclude(WriteAttempt attempt) { }
 
         protected override void Answer(Exception? problem)
         {

@@ -235,7 +235,7 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
     // Rules 4 and 8. A claim whose lead is not recovered in the end becomes a refusal.
     private async Task RecoverAsync(ClusterSnapshot cluster, Dictionary<Slot, Claim> claims, Deadline deadline)
     {
-        var (proposer, outcomes) = (NewProposer(cluster), new Dictionary<SlotLead, Task<WriteOutcome?>>());
+        var (proposer, outcomes) = (NewProposer(cluster), new Dictionary<SlotLead, Task<WriteAttempt>>());
         var unrecovered = claims
             .Values.Select(static claim => claim.Lead)
             .OfType<SlotLead>()
@@ -258,7 +258,7 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
         foreach (var lead in unrecovered.Where(static lead => !lead.IsRecovered))
         {
             claims[lead.Slot] = outcomes.TryGetValue(lead, out var outcome)
-                ? await outcome as WriteOutcome.NotDone ?? Refusals.NoLeader
+                ? (await outcome).Outcome as WriteOutcome.NotDone ?? Refusals.NoLeader
                 : Refusals.Interrupted;
         }
     }

@@ -169,10 +169,7 @@ internal sealed class Proposal(Deadline deadline)
 
     private sealed class BothListeners(ICommitListener first, ICommitListener second) : ICommitListener
     {
-        public void Committed(WriteOutcome? outcome)
-        {
-            first.Committed(outcome);
-            second.Committed(outcome);
+        public void Committed(WriteAttempt attempt) { first.Committed(attempt); second.Committed(attempt);
         }
 
         public void Failed(Exception problem)

@@ -54,10 +54,10 @@ internal sealed partial class Proposer(
         }
     }
 
-    private static void End(Proposal proposal, WriteOutcome? outcome)
+    private static void End(Proposal proposal, WriteAttempt attempt)
     {
         (var listener, proposal.Listener) = (proposal.Listener, null!);
-        listener.Committed(outcome);
+        listener.Committed(attempt);
     }
 
     private static void Fail(List<Proposal> proposals, Exception problem)
@@ -88,7 +88,7 @@ internal sealed partial class Proposer(
         if (begun < proposal.Parts.Count)
         {
             proposal.Parts[..(proposal.IsVoted ? begun : 0)].ForEach(static part => part.Lead.Withdraw());
-            End(proposal, null);
+            End(proposal, WriteAttempt.StartAgain);
             return false;
         }
 
@@ -326,14 +326,14 @@ internal sealed partial class Proposer(
             case ProposalStep.Refused:
                 Abandon(calls, proposal, tally, held);
                 proposal.Prospect = proposal.HasRecords ? Prospect.NeverChosen : Prospect.NotProposed;
-                End(proposal, tally.MayRunAgain ? null : RefusalOf(calls, proposal, tally.Reason));
+                End(proposal, tally.MayRunAgain ? WriteAttempt.StartAgain : RefusalOf(calls, proposal, tally.Reason));
                 return true;
             case ProposalStep.Recover:
                 Abandon(calls, proposal, tally, held);
 
                 // If a recovery shows that the proposal is void, it also shows that the owners are within reach.
                 var mayRunAgain = tally.MayRunAgain || tally.Reason is VoteVerdict.Unreachable or VoteVerdict.Unsure;
-                _ = SettleAsync(proposal, mayRunAgain ? null : RefusalOf(calls, proposal, tally.Reason));
+                _ = SettleAsync(proposal, mayRunAgain ? WriteAttempt.StartAgain : RefusalOf(calls, proposal, tally.Reason));
                 return true;
             default:
                 throw new UnreachableException();
@@ -388,7 +388,7 @@ internal sealed partial class Proposer(
     }
 
     // Rule 6: only a recovery can tell what has become of the proposal. `refusal`: the outcome if it was never chosen.
-    private async Unawaited SettleAsync(Proposal proposal, WriteOutcome? refusal)
+    private async Unawaited SettleAsync(Proposal proposal, WriteAttempt refusal)
     {
         try
         {

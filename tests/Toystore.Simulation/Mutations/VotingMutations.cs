@@ -117,7 +117,7 @@ internal static class VotingMutations
                 new Edit(
                     Proposer,
                     "_open.RemoveAll(proposal => !TryBegin(proposal));",
-                    "_open.RemoveAll(proposal => !TryBegin(proposal)); foreach (var empty in _open.FindAll(each => IsPlanted && each is { IsRecovery: true, Name: 0 })) { _open.Remove(empty); empty.Parts[0].Lead.Finish(0); End(empty, null); }"
+                    "_open.RemoveAll(proposal => !TryBegin(proposal)); foreach (var empty in _open.FindAll(each => IsPlanted && each is { IsRecovery: true, Name: 0 })) { _open.Remove(empty); empty.Parts[0].Lead.Finish(0); End(empty, WriteAttempt.StartAgain); }"
                 )
             ),
             new(
@@ -147,7 +147,7 @@ internal static class VotingMutations
                 new Edit(
                     Proposer,
                     "var fate = await settle(proposal);",
-                    "var fate = await settle(proposal); (fate, refusal) = IsPlanted ? (ProposalFate.NeverChosen, null) : (fate, refusal);"
+                    "var fate = await settle(proposal); (fate, refusal) = IsPlanted ? (ProposalFate.NeverChosen, WriteAttempt.StartAgain) : (fate, refusal);"
                 )
             ),
             new(
