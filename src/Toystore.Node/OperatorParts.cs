@@ -83,7 +83,7 @@ internal sealed class OperatorParts
     public IClusterInspection Inspection { get; }
 
     private string? WhyNoWrites =>
-        _healing.Introductions.IsInDoubt ? Router.InDoubt
+        _healing.Introductions.IsInDoubt ? CoordinationParts.InDoubt
         : _basis.Clock.State == ClockState.Checking ? ClusterClock.Checking
         : _copies.Marks.TakesNew ? null
         : "The node has just started, and refuses writes until it has heard from another member.";

@@ -26,6 +26,10 @@ internal sealed record CoordinationParts(
     TimeProvider Time
 )
 {
+    /// <summary>The error message of a node that answers no requests because its disk was rolled back.</summary>
+    public const string InDoubt =
+        "The disk of this node is an older copy of itself. The node serves no requests until it has read the newest topology from a majority of the acceptors. Ask another node.";
+
     private readonly Hedging _hedgingInRegion = new(Time);
 
     /// <summary>The measure of the time that clients' requests take, which limits background work.</summary>
@@ -81,7 +85,7 @@ internal sealed record CoordinationParts(
 
     /// <summary>The reason why this node answers no requests of clients now; null if it does.</summary>
     public string? Doubt =>
-        IsInDoubt() ? Router.InDoubt
+        IsInDoubt() ? InDoubt
         : Clock.State == ClockState.Checking ? ClusterClock.Checking
         : null;
 

@@ -58,7 +58,7 @@ internal sealed class Followers(
 
     /// <summary>
     /// Queues a write that is chosen, or may be stored in <paramref name="view"/>. <paramref name="store"/>: a request to store records of
-    /// the slot, without a notice, whose memory nobody reuses. <paramref name="isKnown"/>: see <see cref="WriteSet.IsKnown"/>.
+    /// the slot, without a notice, whose memory nobody reuses. <paramref name="isKnown"/>: see <c>WriteSet.IsKnown</c>.
     /// </summary>
     public void Send(ClusterSnapshot view, Slot slot, PeerRequest store, Predicate<Key>? isKnown = null)
     {
@@ -196,7 +196,7 @@ internal sealed class Followers(
                 !hasCapacity ? batch.Writes
                 : batch.To == cluster.Self ? await StoreHereAsync(cluster, batch)
                 : await CallAsync(cluster, batch);
-            foreach (var store in missed.SelectMany(static write => Replication.StoresOf(write.Store)))
+            foreach (var store in missed.SelectMany(static write => MissedShares.StoresOf(write.Store)))
             {
                 missedShares.Keep(store, batch.To);
             }
@@ -274,7 +274,7 @@ internal sealed class Followers(
 
     private async Task<bool> TryMergeAsync(Write write, ulong since)
     {
-        var stores = Replication.StoresOf(write.Store);
+        var stores = MissedShares.StoresOf(write.Store);
         var local = await replica.MergeTogetherAsync(
             Array.ConvertAll(stores, static store => StoreKey.Data(store.Key)),
             Array.ConvertAll(stores, store => new Arrived(store.Container, new(IsForeign: true, store.Newest, Stamp: 0) { Since = since })),

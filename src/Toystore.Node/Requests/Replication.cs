@@ -123,7 +123,7 @@ internal sealed class Replication(CoordinationParts parts, Coordinator coordinat
         foreach (var number in _missed)
         {
             var call = Calls[number];
-            foreach (var store in cluster.IsMember(call.To) ? StoresOf(call.Request) : [])
+            foreach (var store in cluster.IsMember(call.To) ? MissedShares.StoresOf(call.Request) : [])
             {
                 BringMissed(parts, coordinator, cluster, call.To, store, call.Reply, deadline);
             }
@@ -165,15 +165,6 @@ internal sealed class Replication(CoordinationParts parts, Coordinator coordinat
             PeerReply.Refused refused => refused.Reason,
             PeerReply.Lost or PeerReply.Failed => StoreWrite.Failed,
             _ => StoreWrite.Overloaded, // it has stored nothing
-        };
-
-    /// <summary>Returns the records of any request to store, each as a request of its own.</summary>
-    public static PeerRequest.Store[] StoresOf(PeerRequest request) =>
-        request switch
-        {
-            PeerRequest.StorePlain plain => [plain.ToStore()!],
-            PeerRequest.StoreTogether together => together.Each,
-            _ => [(PeerRequest.Store)request],
         };
 }
 

@@ -15,7 +15,7 @@ namespace Toystore.Node.Requests;
 /// <summary>
 /// Plain last-write-wins reads and writes that run together on the thread that received them. A request can join if it has to consult at
 /// most two owners first. Writes of keys that this node does not own are forwarded to an owner, which batches them in turn. All other
-/// requests go through <see cref="Router"/>.
+/// requests go through the <c>Router</c>.
 /// </summary>
 /// <remarks>
 /// The caller adds its requests, and then promptly calls <see cref="EndAsync(Deadline?)"/>, because the timeout starts with the first one.
@@ -206,7 +206,7 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
     public WriteOutcome? OutcomeOf(int write) =>
         _places.Count == 0 ? _refusal
         : _places[write] is >= 0 and var own ? _writes[own]
-        : Router.OutcomeOfPlain(_forwarded![~_places[write]]);
+        : OutcomeOfForwarded(_forwarded![~_places[write]]);
 
     /// <summary>
     /// True if the read with this index is valid, after the batch has ended: either it needs no confirmation, or another owner has a
@@ -290,6 +290,19 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
 
         await (_forwarded?.UntilAsync(deadline) ?? default);
     }
+
+    // Returns null if nothing was done.
+    private static WriteOutcome? OutcomeOfForwarded(in BatchCalls.Call call) =>
+        call.Reply switch
+        {
+            PeerReply.Written { Outcome: not WriteOutcome.NotDone and var outcome } => outcome,
+            PeerReply.Written or PeerReply.Unreachable or PeerReply.StaleEpoch or PeerReply.Overloaded => null,
+            var reply => new WriteOutcome.Unknown(
+                0,
+                0,
+                $"{call.To} was asked to coordinate it: {(reply as PeerReply.Lost)?.Detail ?? (reply as PeerReply.Failed)?.Detail ?? "it did not answer in time"}"
+            ),
+        };
 
     private bool IsFree(PeerReply.OfCopy copy) => copy.Hold == HoldState.Free || !_usesHolds;
 

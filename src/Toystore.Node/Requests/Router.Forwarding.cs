@@ -340,18 +340,6 @@ if (standIn == snapshot.Self) { attempt = coordinator.CanStore(value)
             _ => throw new InvalidOperationException($"a coordinated write is not answered by {reply.GetType().Name}"),
         };
 
-    /// <summary>Returns the outcome of a plain write that was forwarded in a batch. Null if nothing was done.</summary>
-    public static WriteOutcome? OutcomeOfPlain(in BatchCalls.Call call) =>
-        call.Reply switch
-        {
-            PeerReply.Written { Outcome: not WriteOutcome.NotDone and var outcome } => outcome,
-            PeerReply.Written or PeerReply.Unreachable or PeerReply.StaleEpoch or PeerReply.Overloaded => null,
-            var reply => new WriteOutcome.Unknown(
-                0,
-                0,
-                $"{call.To} was asked to coordinate it: {(reply is null ? "it did not answer in time" : Describe(reply))}"
-            ),
-        };
 
     private static string Describe(PeerReply reply) =>
         reply switch

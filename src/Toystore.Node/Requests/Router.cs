@@ -24,9 +24,6 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>The error message of a node that answers no requests because its disk was rolled back.</summary>
-    public const string InDoubt =
-        "The disk of this node is an older copy of itself. The node serves no requests until it has read the newest topology from a majority of the acceptors. Ask another node.";
     private static readonly ReadOptions DefaultRead = new();
     private static readonly WriteOptions DefaultWrite = new();
     private static readonly ListOptions DefaultList = new();

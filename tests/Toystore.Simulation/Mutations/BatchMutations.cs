@@ -9,7 +9,6 @@ internal static class BatchMutations
 {
     private const string OneThread = "nothing else runs between two statements of a world, which has one thread";
     private const string Batch = "src/Toystore.Node/Requests/RequestBatch.cs";
-    private const string Router = "src/Toystore.Node/Requests/Router.Forwarding.cs";
     private const string Writes = "src/Toystore.Node/Requests/BatchedWrites.cs";
     private const string Replication = "src/Toystore.Node/Requests/Replication.cs";
     private const string Singles = "src/Toystore.Node/Requests/SingleWrites.cs";
@@ -122,8 +121,7 @@ internal static class BatchMutations
                 "batch-lost-is-not-done",
                 "A write that was sent on to an owner counts as not done if the answer is lost, and is made once more.",
                 new Edit(
-                    Router,
-                    "PeerReply.Written or PeerReply.Unreachable or PeerReply.StaleEpoch or PeerReply.Overloaded => null,",
+                    Batch, "PeerReply.Written or PeerReply.Unreachable or PeerReply.StaleEpoch or PeerReply.Overloaded => null,",
                     "PeerReply.Written or PeerReply.Unreachable or PeerReply.StaleEpoch or PeerReply.Overloaded => null,\n            PeerReply.Lost when IsPlanted => null,"
                 )
             ),
