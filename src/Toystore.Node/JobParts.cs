@@ -54,7 +54,7 @@ internal sealed class JobParts
             Releases = new HoldReleases(parts),
             OpenBytesMax = seams.OpenBytesMax,
             Refused = (user, refusals) => seams.Access?.NoteRefusals(user, refusals),
-            Lister = new KeyLister(parts, requests.Local, coordinator, requests.Counter),
+            Lister = new KeyLister(parts, requests.Scanner, coordinator, requests.Counter),
             AskServerAsync = (user, request) =>
                 seams.RedisServer()?.Invoke(user, request)
                 ?? new(new Reply.Error("ERR The node that runs the script needs a Redis endpoint to answer commands about the server.")),
@@ -76,7 +76,7 @@ internal sealed class JobParts
             Ahead = seams.BallotsAhead,
         };
         requests.Router.Leader = Leader = new Leader(leader, Voting);
-        var reads = new PackedReads(new SharedBatches(requests.BatchAfter, seams.Time), parts.Counters);
+        var reads = new PackedReads(new OpenBatches(requests.BatchAfter, seams.Time), parts.Counters);
         Commands = new CommandRouter(parts, requests.Router, new JobRouter(parts, Leader, seams.Log), reads)
         {
             Reader = coordinator.Reader,

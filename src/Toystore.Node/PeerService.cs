@@ -201,7 +201,7 @@ internal sealed partial class PeerService(
             PeerRequest.Insight asked => insight.AnswerAsync(asked, cancellationToken),
             PeerRequest.AskRoom ask => new ValueTask<PeerReply>(GiveRoom(ask)),
             PeerRequest.ScanKeys or PeerRequest.ScanNames => call.Epoch == snapshot.Epoch
-                ? requests.Local.ScanAsync(snapshot, call.Request, call.Deadline, cancellationToken)
+                ? requests.Scanner.ScanAsync(snapshot, call.Request, call.Deadline, cancellationToken)
                 : new ValueTask<PeerReply>(new PeerReply.StaleEpoch(snapshot.Epoch)),
             PeerRequest.ScanSlots scan => call.Epoch == snapshot.Epoch
                 ? slots.AnswerAsync(snapshot, scan, cancellationToken)

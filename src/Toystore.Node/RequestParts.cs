@@ -48,9 +48,9 @@ internal sealed class RequestParts
         };
         Detours = new DetourSurvey(Coordination, seams.Log);
         Coordinator = new Coordinator(Coordination);
-        Local = new LocalKeys(basis.Cluster, seams.Store, copies.Replica, seams.Time);
+        Scanner = new KeyScanner(basis.Cluster, seams.Store, copies.Replica, seams.Time);
         Counter = new KeyCounter(Coordination, copies.Known);
-        Router = new Router(Coordination, Coordinator, new KeyLister(Coordination, Local, Coordinator, Counter));
+        Router = new Router(Coordination, Coordinator, new KeyLister(Coordination, Scanner, Coordinator, Counter));
     }
 
     public CoordinationParts Coordination { get; }
@@ -58,7 +58,7 @@ internal sealed class RequestParts
     public Coordinator Coordinator { get; }
 
     /// <summary>This node's part of a listing.</summary>
-    public LocalKeys Local { get; }
+    public KeyScanner Scanner { get; }
 
     public DetourSurvey Detours { get; }
 

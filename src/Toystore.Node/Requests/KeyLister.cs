@@ -18,7 +18,7 @@ namespace Toystore.Node.Requests;
 /// and merging deleted keys too would cost too much. After a mass deletion, a page of ten keys would carry a hundred thousand others.
 /// With regions, only the groups that serve the prefix are asked, and each key is judged by its own group (regions.md, rule 15).
 /// </remarks>
-internal sealed class KeyLister(CoordinationParts parts, LocalKeys local, Coordinator coordinator, KeyCounter counter)
+internal sealed class KeyLister(CoordinationParts parts, KeyScanner scanner, Coordinator coordinator, KeyCounter counter)
 {
     // The maximum number of pages read for one request. If nothing is left of a page, the next one follows, as long as the time allows.
     private const int RoundsMax = 64;
@@ -131,7 +131,7 @@ internal sealed class KeyLister(CoordinationParts parts, LocalKeys local, Coordi
         {
             var reply =
                 member == cluster.Self
-                    ? local.ScanAsync(cluster, request, deadline, cancellationToken)
+                    ? scanner.ScanAsync(cluster, request, deadline, cancellationToken)
                     : parts.Peers.CallAsync(member, cluster.Epoch, request, deadline, cancellationToken);
             asked.Add((member, reply.AsTask()));
         }

@@ -45,7 +45,7 @@ internal abstract class ListingPath : IComparer<Key>
         public override PeerRequest Ask(int limit) =>
             new PeerRequest.ScanKeys(_options.Prefix, After is { } last ? Slot.Of(last) : _options.From.Slot, After, limit)
             {
-                From = LocalKeys.Visible(_options.From.Hash),
+                From = KeyScanner.Visible(_options.From.Hash),
             };
 
         public override void GoBeyond(Key key, bool isListed) => After = key;

@@ -14,8 +14,8 @@ namespace Toystore.Node.Requests;
 /// </summary>
 internal sealed class SingleWrites(CoordinationParts parts, Coordinator coordinator)
 {
-    private readonly SharedBatches _synced = Batches(parts, coordinator, WriteDurability.Fsync);
-    private readonly SharedBatches _unsynced = Batches(parts, coordinator, WriteDurability.Os);
+    private readonly OpenBatches _synced = Batches(parts, coordinator, WriteDurability.Fsync);
+    private readonly OpenBatches _unsynced = Batches(parts, coordinator, WriteDurability.Os);
 
     /// <summary>
     /// Writes or deletes a key, unless the options rule out batching. Returns null if nothing was done: the key has to be written outside a
@@ -49,7 +49,7 @@ internal sealed class SingleWrites(CoordinationParts parts, Coordinator coordina
 
         var batches = (options.Durability ?? parts.Limits.Durability) == WriteDurability.Fsync ? _synced : _unsynced;
         var batch = batches.Open(
-            value is null ? SharedBatches.Kind.Deletes : SharedBatches.Kind.SingleWrites,
+            value is null ? OpenBatches.Kind.Deletes : OpenBatches.Kind.SingleWrites,
             deadline,
             isLocal: cluster.View == OwnerView.Local
         )!;
@@ -74,11 +74,11 @@ internal sealed class SingleWrites(CoordinationParts parts, Coordinator coordina
         return default;
     }
 
-    private static SharedBatches Batches(CoordinationParts parts, Coordinator coordinator, WriteDurability durability) =>
+    private static OpenBatches Batches(CoordinationParts parts, Coordinator coordinator, WriteDurability durability) =>
         new(last => last ?? new RequestBatch(parts, coordinator, durability) { IsRouted = true }, parts.Time);
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private static async ValueTask<WriteOutcome?> EndAsync(SharedBatches.Batch batch)
+    private static async ValueTask<WriteOutcome?> EndAsync(OpenBatches.Batch batch)
     {
         var number = batch.Count++;
         batch.Hold();

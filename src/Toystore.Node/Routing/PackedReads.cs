@@ -19,7 +19,7 @@ namespace Toystore.Node.Routing;
 /// at which it has read this node's copy, and a connection's reads keep their order. Strings and tombstones are left out: they may be
 /// plain writes that have not reached a quorum yet.
 /// </remarks>
-internal sealed class PackedReads(SharedBatches batches, NodeCounters counters)
+internal sealed class PackedReads(OpenBatches batches, NodeCounters counters)
 {
     private const int WordsMax = 256;
 
@@ -44,7 +44,7 @@ internal sealed class PackedReads(SharedBatches batches, NodeCounters counters)
             return null;
         }
 
-        var batch = batches.Open(SharedBatches.Kind.SingleReads)!;
+        var batch = batches.Open(OpenBatches.Kind.SingleReads)!;
         if (TryBegin(batch.Requests, request, out var isFound) is not { } reply)
         {
             if (batch.Count == 0)

@@ -11,7 +11,7 @@ namespace Toystore.Server.Resp;
 /// <summary>The batches that the plain requests of all Redis connections of a node join.</summary>
 internal sealed class DoorBatches(ToystoreNode node, TimeProvider time)
 {
-    private readonly SharedBatches _batches = new(node.BatchAfter, time);
+    private readonly OpenBatches _batches = new(node.BatchAfter, time);
 
     /// <summary>The marked caches; null unless the node runs.</summary>
     public MarkedCaches? Caches => node.Caches;
@@ -28,12 +28,12 @@ internal sealed class DoorBatches(ToystoreNode node, TimeProvider time)
     /// <summary>True if the first argument of a request is a local key. That decides which limits the request is under.</summary>
     public bool IsLocal(RespRequest request) => request is { Problem: null, Count: > 1 } && node.IsLocal(request.Word(1));
 
-    /// <summary>Returns the batch for a read of a key, as <see cref="SharedBatches.Open"/> does.</summary>
-    public SharedBatches.Batch? OpenReads(ReadOnlySpan<byte> key) => _batches.Open(SharedBatches.Kind.Reads, isLocal: node.IsLocal(key));
+    /// <summary>Returns the batch for a read of a key, as <see cref="OpenBatches.Open"/> does.</summary>
+    public OpenBatches.Batch? OpenReads(ReadOnlySpan<byte> key) => _batches.Open(OpenBatches.Kind.Reads, isLocal: node.IsLocal(key));
 
-    /// <summary>Returns the batch for a write of a key, as <see cref="SharedBatches.Open"/> does.</summary>
-    public SharedBatches.Batch? OpenWrites(Key key) =>
-        _batches.Open(node.MayOwn(key) ? SharedBatches.Kind.OwnWrites : SharedBatches.Kind.ForeignWrites, isLocal: node.IsLocal(key.Span));
+    /// <summary>Returns the batch for a write of a key, as <see cref="OpenBatches.Open"/> does.</summary>
+    public OpenBatches.Batch? OpenWrites(Key key) =>
+        _batches.Open(node.MayOwn(key) ? OpenBatches.Kind.OwnWrites : OpenBatches.Kind.ForeignWrites, isLocal: node.IsLocal(key.Span));
 
     /// <summary>Announces the keys of those requests to the store that may be reads, which are carried out as they join.</summary>
     public void Prefetch(ReadOnlySpan<RespRequest> requests, int database)

@@ -12,7 +12,7 @@ namespace Toystore.Server.Resp;
 
 /// <summary>
 /// The <c>GET</c>, <c>MGET</c>, <c>EXISTS</c> and unconditional <c>SET</c> requests and the packed reads that a client has sent together,
-/// which the node runs in batches (<see cref="SharedBatches"/>). Their replies are written as they will be if all goes well, and replaced
+/// which the node runs in batches (<see cref="OpenBatches"/>). Their replies are written as they will be if all goes well, and replaced
 /// where it does not.
 /// </summary>
 internal sealed partial class PlainRequests(CommandTable commands, TimeProvider time)
@@ -30,7 +30,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     private readonly ArrayBufferWriter<byte> _replies = new();
     private readonly List<Entry> _entries = [];
     private readonly List<Command> _used = []; // the commands of the requests, each once
-    private readonly List<SharedBatches.Batch> _batches = []; // that the requests have joined
+    private readonly List<OpenBatches.Batch> _batches = []; // that the requests have joined
     private PipelineLimit? _countedIn; // null unless the keys count as load
     private int _countedKeys;
     private int _requestBytes;
@@ -245,7 +245,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     }
 
     // Adds the entry of a key if its batch has taken it, and returns whether it has.
-    private bool Note(SharedBatches.Batch batch, in Entry entry, bool isTaken)
+    private bool Note(OpenBatches.Batch batch, in Entry entry, bool isTaken)
     {
         if (!HoldIf(isTaken, batch))
         {
@@ -262,7 +262,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     }
 
     // Holds a batch that has taken a key, and closes one that has stayed empty. Returns `isTaken`.
-    private bool HoldIf(bool isTaken, SharedBatches.Batch batch)
+    private bool HoldIf(bool isTaken, OpenBatches.Batch batch)
     {
         if (!isTaken)
         {
@@ -283,7 +283,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
         return true;
     }
 
-    private bool Holds(SharedBatches.Batch batch)
+    private bool Holds(OpenBatches.Batch batch)
     {
         foreach (var held in CollectionsMarshal.AsSpan(_batches))
         {

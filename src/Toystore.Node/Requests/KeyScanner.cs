@@ -13,7 +13,7 @@ namespace Toystore.Node.Requests;
 /// Lists this node's keys as its part of a listing. The cost follows the keys that are listed: those with a rare prefix are found by name,
 /// slots that have none according to their trees are skipped, and records are read in place.
 /// </summary>
-internal sealed class LocalKeys(CurrentCluster current, IStore store, Replica replica, TimeProvider time)
+internal sealed class KeyScanner(CurrentCluster current, IStore store, Replica replica, TimeProvider time)
 {
     private const int PageRecordsMax = 16 << 10;
     private const int PageBytes = 4 << 20;

@@ -20,7 +20,7 @@ namespace Toystore.Node.Requests;
 /// </remarks>
 /// <param name="batchAfter">Creates a batch, reusing the given spare one if it can; returns null if the node accepts no batches.</param>
 /// <param name="time">The clock for the time that a batch stays open.</param>
-internal sealed class SharedBatches(Func<RequestBatch?, RequestBatch?> batchAfter, TimeProvider time)
+internal sealed class OpenBatches(Func<RequestBatch?, RequestBatch?> batchAfter, TimeProvider time)
 {
     private const int RequestsMax = 224;
     private const int BytesMax = 256 << 10;
@@ -111,7 +111,7 @@ internal sealed class SharedBatches(Func<RequestBatch?, RequestBatch?> batchAfte
     }
 
     /// <summary>A batch of one kind. It is reused after its last holder releases it.</summary>
-    internal sealed class Batch(SharedBatches owner, RequestBatch requests)
+    internal sealed class Batch(OpenBatches owner, RequestBatch requests)
     {
         private TaskCompletionSource? _ended; // null unless somebody has to wait
         private readonly List<TaskCompletionSource> _waiters = []; // see EndInlineAsync
@@ -122,7 +122,7 @@ internal sealed class SharedBatches(Func<RequestBatch?, RequestBatch?> batchAfte
         private int _holders;
 
         /// <summary>The batches that this one belongs to.</summary>
-        public SharedBatches Owner => owner;
+        public OpenBatches Owner => owner;
 
         /// <summary>The requests, and their outcomes.</summary>
         public RequestBatch Requests => requests;
