@@ -3,6 +3,7 @@ using Toystore.Core.Clocks;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers;
+using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
 
@@ -97,6 +98,15 @@ internal sealed record CoordinationParts(
     /// </summary>
     public ValueTask<ClusterSnapshot?> LearnAsync(Newer newer, Deadline deadline) =>
         Cluster.LearnAsync(newer.At, newer.Epoch, deadline, Wheel);
+
+    /// <summary>
+    /// Returns the topology to go on with if a node has refused a request as sent under an older one. Null if the node has not, or if that
+    /// topology does not come in time.
+    /// </summary>
+    public ValueTask<ClusterSnapshot?> LearnFromAsync(ClusterSnapshot cluster, NodeId node, PeerReply reply, Deadline deadline) =>
+        reply is PeerReply.StaleEpoch(var theirs) && Newer.Of(cluster, node, theirs) is { IsThere: true } newer
+            ? LearnAsync(newer, deadline)
+            : default;
 
     /// <summary>Returns the hedging for the owners of a view. Distant voters must not slow that of a region (regions.md, rule 4).</summary>
     public Hedging HedgingIn(ClusterSnapshot cluster) => cluster.View is OwnerView.Local or OwnerView.Fallback ? _hedgingInRegion : Hedging;

@@ -8,8 +8,9 @@ using Toystore.Storage;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// Finds the node that runs a Redis job or a conditional write. The caller asks the node of <see cref="Choice"/> and passes its reply to
-/// <see cref="GoesOnAfter"/>, until a node has taken the request or none is left.
+/// Walks to the node that runs a Redis job or a conditional write. The caller asks the node of <see cref="Choice"/>: itself, or another one
+/// with <see cref="CallAsync"/>. Unless the request <see cref="IsOvertakenAsync"/>, it passes the reply to <see cref="GoesOnAfter"/>, until
+/// a node has taken the request or none is left.
 /// </summary>
 /// <remarks>The search decides whether a job falls back (docs/protocols/fallback.md).</remarks>
 internal struct LeaderSearch
@@ -70,6 +71,21 @@ internal struct LeaderSearch
             (StoreWrite.Overloaded, var detail) => new(NotDoneReason.Overloaded, detail),
             (_, var detail) => new(NotDoneReason.ReadOnly, detail),
         };
+
+    /// <summary>True if a reply proves that the chosen node has not begun the request, so that another one may run it.</summary>
+    public static bool IsNotTaken(PeerReply reply) =>
+        reply is PeerReply.Redirected or PeerReply.Refused or PeerReply.StaleEpoch or PeerReply.Overloaded or PeerReply.Unreachable;
+
+    /// <summary>
+    /// Sends a request to the chosen node. <paramref name="canBeRepeated"/>: false if giving that node up would leave the outcome of a
+    /// write unknown. <paramref name="isPoll"/>: true if the node may hold its reply back, and so is never given up.
+    /// </summary>
+    public readonly ValueTask<PeerReply> CallAsync(PeerRequest request, bool canBeRepeated, bool isPoll = false) =>
+        _parts.Leaders.CallAsync(Choice, _cluster.EpochOf(_slot ?? default), request, _deadline, MayGiveUp && !isPoll, canBeRepeated);
+
+    /// <summary>True if the chosen node has shown a newer topology, which this node now follows. The request has to start again.</summary>
+    public readonly async ValueTask<bool> IsOvertakenAsync(PeerReply reply) =>
+        await _parts.LearnFromAsync(_cluster, Choice.Node!.Value, reply, _deadline) is not null;
 
     /// <summary>Takes the reply of the chosen node. Returns true, and chooses again, if that node has certainly done nothing.</summary>
     public bool GoesOnAfter(PeerReply reply)

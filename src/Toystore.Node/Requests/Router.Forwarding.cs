@@ -138,7 +138,7 @@ refused = attempt.Outcome;
                 return read.Outcome;
             }
 
-            if (await FollowAsync(snapshot, node, reply, deadline) is { } newer)
+            if (await parts.LearnFromAsync(snapshot, node, reply, deadline) is { } newer)
             {
                 return await ReadAsync(snapshot.ContinueIn(newer, key), key, options, deadline, cancellationToken);
             }
@@ -158,12 +158,6 @@ refused = attempt.Outcome;
         };
     }
 
-    // Returns the topology to go on with if a node has refused a request as sent under an older one. Null if the node has not, or if that
-    // topology does not come in time.
-    private ValueTask<ClusterSnapshot?> FollowAsync(ClusterSnapshot snapshot, NodeId node, PeerReply reply, Deadline deadline) =>
-        reply is PeerReply.StaleEpoch(var theirs) && Newer.Of(snapshot, node, theirs) is { IsThere: true } newer
-            ? parts.LearnAsync(newer, deadline)
-            : default;
 
     private async ValueTask<WriteAttempt> ForwardWriteAsync(
         ClusterSnapshot snapshot,
@@ -270,14 +264,7 @@ if (standIn == snapshot.Self) { attempt = coordinator.CanStore(value)
                     return Refusals.LateRequest;
                 }
 
-                reply = await parts.Leaders.CallAsync(
-                    choice,
-                    snapshot.EpochOf(slot),
-                    new PeerRequest.CoordinateWrite(key, value, options),
-                    deadline,
-                    search.MayGiveUp,
-                    canBeRepeated: false
-                );
+                reply = await search.CallAsync(new PeerRequest.CoordinateWrite(key, value, options), canBeRepeated: false);
             }
             else if (parts.Fitness.RefusalOfWrite(slot, value) is { } refused)
             {
@@ -292,7 +279,7 @@ if (standIn == snapshot.Self) { attempt = coordinator.CanStore(value)
                 reply = new PeerReply.Redirected(redirect);
             }
 
-            if (await FollowAsync(snapshot, leader, reply, deadline) is not null) { return WriteAttempt.StartAgain;
+            if (await search.IsOvertakenAsync(reply)) { return WriteAttempt.StartAgain;
             }
 
             if (!search.GoesOnAfter(reply))
@@ -315,7 +302,7 @@ if (standIn == snapshot.Self) { attempt = coordinator.CanStore(value)
         var isLate = deadline.HasPassed(parts.Time);
         write = snapshot.View == OwnerView.Fallback ? write with { FallsBack = true } : write;
         var reply = await parts.Peers.CallAsync(node, snapshot.EpochOf(Slot.Of(write.Key)), write, deadline, CancellationToken.None);
-        if (await FollowAsync(snapshot, node, reply, deadline) is not null)
+        if (await parts.LearnFromAsync(snapshot, node, reply, deadline) is not null)
         {
             return (WriteAttempt.StartAgain, true);
         }
