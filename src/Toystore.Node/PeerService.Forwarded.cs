@@ -83,7 +83,8 @@ internal sealed partial class PeerService
             options.DependsOnValue ? requests.Coordination.Fitness.RefusalOfWrite(Slot.Of(key), value)
             : requests.Coordinator.CanStore(value) ? null
             : requests.Coordinator.Unwritable();
-        (WriteAttempt attempt, Redirect? redirect) = refused is not null ? (refused, null)
+        (WriteAttempt attempt, Redirect? redirect) =
+            refused is not null ? (refused, null)
             : options.DependsOnValue ? await jobs.Leader.WriteAsync(snapshot, role, key, value, options, deadline)
             : (await requests.Coordinator.CoordinateWriteAsync(view, key, value, options, deadline), null);
         return redirect is not null ? new PeerReply.Redirected(redirect)

@@ -1,4 +1,3 @@
-using Toystore.Node.Requests;
 using Toystore.Core;
 using Toystore.Core.Clocks;
 using Toystore.Core.Placement;
@@ -10,6 +9,7 @@ using Toystore.Node.Membership;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Publishing;
+using Toystore.Node.Requests;
 using Toystore.Node.Watching;
 using Toystore.Storage;
 

@@ -40,7 +40,6 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
     /// <summary>Returns a request, by the number that <see cref="Add"/> returned.</summary>
     public ref readonly Call this[int number] => ref CollectionsMarshal.AsSpan(_calls)[number];
 
-
     /// <summary>
     /// Picks an owner that is likely to answer and is not in <paramref name="asked"/>, and adds it to that set. Prefers one that
     /// <paramref name="calls"/> already go to, which saves a message. Returns false if there is none.

@@ -53,10 +53,7 @@ internal sealed partial class BatchedWrites
         BatchCalls? calls = null;
         foreach (ref readonly var write in CollectionsMarshal.AsSpan(_writes))
         {
-            if (
-                write is { Notice: not 0, Question: >= 0, Sent: null }
-                && PlainOrder.MayHaveNotice(questions![write.Question].Reply)
-            )
+            if (write is { Notice: not 0, Question: >= 0, Sent: null } && PlainOrder.MayHaveNotice(questions![write.Question].Reply))
             {
                 calls ??= new BatchCalls(_parts, cluster);
                 calls.Add(questions[write.Question].To, write.Slot, new PeerRequest.Withdraw(write.Key, write.Notice));

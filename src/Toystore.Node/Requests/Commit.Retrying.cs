@@ -46,7 +46,11 @@ internal sealed partial class Commit
         }
 
         return
-            attempts.Count == 1 || attempts.TrueForAll(static each => each.Outcome is WriteOutcome.Done) || attempts.TrueForAll(static each => each.Outcome is WriteOutcome.NotDone) ? attempts[0] : attempts.Select(static each => each.Outcome).OfType<WriteOutcome.Unknown>().FirstOrDefault()
+            attempts.Count == 1
+            || attempts.TrueForAll(static each => each.Outcome is WriteOutcome.Done)
+            || attempts.TrueForAll(static each => each.Outcome is WriteOutcome.NotDone)
+            ? attempts[0]
+            : attempts.Select(static each => each.Outcome).OfType<WriteOutcome.Unknown>().FirstOrDefault()
                 ?? new WriteOutcome.Unknown(entry.Needed.Most, 0, "Only some of its records are known to be stored.");
 
         Task<WriteAttempt> WriteAsync(int index)

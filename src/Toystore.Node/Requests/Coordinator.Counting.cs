@@ -55,7 +55,7 @@ internal sealed partial class Coordinator
         var write = KeepingShares(plain, current, parts.Time.GetUtcNow());
         request = request with { MayBeOutdone = reading.IsPartial };
         var attempt = await SpreadAsync(request, write);
-return attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.TooManySiblings }
+        return attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.TooManySiblings }
             ? await SpreadAsync(request, write with { Covers = Coverage.All })
             : attempt;
     }

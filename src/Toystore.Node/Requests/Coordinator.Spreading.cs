@@ -68,13 +68,7 @@ internal sealed partial class Coordinator
     /// <summary>
     /// Writes one record of a set by itself, and notes its dots. <paramref name="before"/>: the try of the whole set, if there was one.
     /// </summary>
-    public ValueTask<WriteAttempt> WriteRecordAsync(
-        ClusterSnapshot cluster,
-        WriteSet set,
-        int index,
-        OwnersNeeded needed,
-        FirstTry? before
-    )
+    public ValueTask<WriteAttempt> WriteRecordAsync(ClusterSnapshot cluster, WriteSet set, int index, OwnersNeeded needed, FirstTry? before)
     {
         var (write, quorums) = (set.Writes[index] with { Since = 0, Permit = null }, cluster.Ring.QuorumsOf(set.Slot));
         var request = new CoordinatedWrite(

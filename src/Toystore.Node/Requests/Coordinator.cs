@@ -25,7 +25,6 @@ internal sealed partial class Coordinator(CoordinationParts parts)
     /// <summary>The reader of keys by quorums.</summary>
     public QuorumReader Reader => _reader;
 
-
     /// <summary>Reads a key. If its slot changes meanwhile, the read starts again under the newer topology.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<ReadOutcome> ReadAsync(
@@ -151,7 +150,8 @@ internal sealed partial class Coordinator(CoordinationParts parts)
 
             if (reading.Container is not { } current)
             {
-                return await IsOvertakenAsync(reading.Newer, deadline) ? WriteAttempt.StartAgain
+                return await IsOvertakenAsync(reading.Newer, deadline)
+                    ? WriteAttempt.StartAgain
                     : reading.Transient
                         ?? new WriteOutcome.NotDone(
                             NotDoneReason.Unavailable,
@@ -309,7 +309,6 @@ internal sealed partial class Coordinator(CoordinationParts parts)
             Version = version,
         };
     }
-
 
     private static string? Quorum(int asked, string name, Quorums quorums, ClusterSnapshot cluster)
     {

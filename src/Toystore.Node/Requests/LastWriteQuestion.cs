@@ -246,7 +246,7 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
         }
 
         var able = _knowing | (parts.UpAmong(cluster, cluster.Ring.Owners(_slot), Up.Possible) - _unable);
-return able.Count < Covering ? NoticeState.NoMajority
+        return able.Count < Covering ? NoticeState.NoMajority
             : _isOverloaded ? NoticeState.Overloaded
             : NoticeState.Unanswered;
     }
@@ -276,7 +276,9 @@ return able.Count < Covering ? NoticeState.NoMajority
             _mayHaveNotice.Remove(position);
         }
 
-        switch (reply) { case PeerReply.OfCopy copy:
+        switch (reply)
+        {
+            case PeerReply.OfCopy copy:
                 AddAnswer(position, Write is null ? HoldState.Free : copy.Hold, knows);
                 break;
             case PeerReply.Failed:

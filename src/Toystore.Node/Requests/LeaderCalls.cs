@@ -80,7 +80,6 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
         cluster.Now.Ring.Member(node) is not null
         && (node == cluster.Now.Self || (!IsSilent(node) && peers.Health(node).Is(Up.Unsuspected)));
 
-
     /// <summary>True if a ping to a node has gone unanswered for a moment. The node may only be slow.</summary>
     public bool IsQuiet(NodeId node) => WatchOf(node).IsPingLate;
 
@@ -145,7 +144,6 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
             _ => reply,
         };
     }
-
 
     private bool CanReachOwners(Slot slot)
     {

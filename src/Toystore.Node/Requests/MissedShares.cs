@@ -201,11 +201,7 @@ internal sealed class MissedShares(
         var deadline = Deadline.After(limits.Timeout, time);
         foreach (var standIn in cluster.Local.Ring.PreferenceList(Slot.Of(request.Key)).StandIns)
         {
-            if (
-                standIn == cluster.Self
-                || !cluster.IsNear(standIn)
-                || !peers.Health(standIn).Is(Up.Unsuspected)
-            )
+            if (standIn == cluster.Self || !cluster.IsNear(standIn) || !peers.Health(standIn).Is(Up.Unsuspected))
             {
                 continue;
             }

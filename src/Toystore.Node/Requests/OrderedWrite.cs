@@ -1,5 +1,4 @@
 using Toystore.Core;
-using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
@@ -43,7 +42,6 @@ internal sealed class OrderedWrite(CoordinationParts parts, ClusterSnapshot clus
     public bool IsPrompt => parts.IsPrompt(began);
 
     private HoldWatch Watch { get; } = parts.Replica.Holds.Watch(place.Slot);
-
 
     /// <summary>Returns the notice to send with the write to an owner.</summary>
     public ulong NoticeAt(NodeId owner)

@@ -77,7 +77,6 @@ internal readonly record struct OwnersNeeded(OwnerSet Old, int OfOld, OwnerSet N
         return ofOld + ofNew - inBoth;
     }
 
-
     private static int Writes(Quorums quorums, int? asked, bool isStrict)
     {
         var writes = Math.Min(asked ?? quorums.Writes, quorums.Copies);

@@ -37,7 +37,6 @@ internal static class PlainOrder
     public static bool AppliesTo(ClusterSnapshot cluster, Slot slot, Key key) =>
         AppliesTo(cluster, slot) && cluster.Topology.Policies.For(key) != ConflictPolicy.Counters;
 
-
     /// <summary>True if a request can go to the leader without asking other owners, because a round holds its key here.</summary>
     public static bool IsHeldHere(this CoordinationParts parts, ClusterSnapshot cluster, in StoreKey place) =>
         parts.Replica.Holds.StateOf(place) == HoldState.Held && cluster.Owns(place.Slot) && parts.ReachesMajority(cluster, place.Slot);

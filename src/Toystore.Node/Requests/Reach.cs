@@ -108,7 +108,13 @@ internal static class Reach
         VotingMembers(parts.Cluster.Now).Select(static member => member.Id).All(parts.Leaders.CanReach);
 
     /// <summary>Returns the outcome of a write for which too few members can be counted on; null if there are enough.</summary>
-    public static WriteOutcome.NotDone? TooFew(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot, OwnersNeeded needed, bool sloppy)
+    public static WriteOutcome.NotDone? TooFew(
+        this CoordinationParts parts,
+        ClusterSnapshot cluster,
+        Slot slot,
+        OwnersNeeded needed,
+        bool sloppy
+    )
     {
         var missing = parts.Missing(cluster, slot, needed, Up.CountedOn);
         if (missing > 0 && sloppy)

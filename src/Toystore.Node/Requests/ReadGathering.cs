@@ -220,7 +220,8 @@ internal sealed partial class ReadGathering : Gathering
     }
 
     /// <summary>True if enough owners might have answered, given more time. Only for a read that is decided.</summary>
-    public bool MayHaveSlowQuorum() => (_parts.UpAmong(_cluster, _cluster.Ring.Owners(_slot), Up.Possible) - _unable - Unknowing()).Count >= _needed;
+    public bool MayHaveSlowQuorum() =>
+        (_parts.UpAmong(_cluster, _cluster.Ring.Owners(_slot), Up.Possible) - _unable - Unknowing()).Count >= _needed;
 
     /// <summary>The topology under which the read has to start again; none if it need not.</summary>
     public Newer Newer

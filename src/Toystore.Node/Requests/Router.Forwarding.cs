@@ -50,8 +50,10 @@ internal sealed partial class Router
         }
 
         var attempt = await WriteAtOwnerAsync(snapshot, slot, key, value, options, deadline);
-var lacksOwners = attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable, IsTransient: false } && attempt.Outcome != Refusals.Held;
-if (lacksOwners && parts.GivesUpVoters(snapshot, slot) && MayWriteInRegion(snapshot, slot, options))
+        var lacksOwners =
+            attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable, IsTransient: false }
+            && attempt.Outcome != Refusals.Held;
+        if (lacksOwners && parts.GivesUpVoters(snapshot, slot) && MayWriteInRegion(snapshot, slot, options))
         {
             return await WriteInRegionAsync(snapshot, slot, key, value, options, deadline);
         }
@@ -73,12 +75,12 @@ if (lacksOwners && parts.GivesUpVoters(snapshot, slot) && MayWriteInRegion(snaps
         if (snapshot.PositionOfSelf(slot) >= 0 && (coordinator.CanStore(value) || snapshot.Ring.AllOwners(slot).Length == 1))
         {
             var attempt = await coordinator.CoordinateWriteAsync(snapshot, key, value, options, deadline);
-if (!IsUnwritable(attempt) || deadline.HasPassed(parts.Time))
-{
-return attempt;
-}
+            if (!IsUnwritable(attempt) || deadline.HasPassed(parts.Time))
+            {
+                return attempt;
+            }
 
-refused = attempt.Outcome;
+            refused = attempt.Outcome;
         }
 
         // An owner whose own store accepts no writes lets another one coordinate: others may well have room.
@@ -89,10 +91,13 @@ refused = attempt.Outcome;
         options is { Update: Update.Add or Update.AddFraction, Precondition: null, Sloppy: not false }
         && snapshot.Topology.Policies.For(key) == ConflictPolicy.Counters;
 
-    private static bool IsUnwritable(WriteAttempt attempt) => attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.DiskFull or NotDoneReason.ReadOnly or NotDoneReason.Overloaded };
+    private static bool IsUnwritable(WriteAttempt attempt) =>
+        attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.DiskFull or NotDoneReason.ReadOnly or NotDoneReason.Overloaded };
 
     // True if a coordinator has done nothing, and another one may do better.
-    private static bool MayTryAnother(WriteAttempt attempt) => IsUnwritable(attempt) || (attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } && attempt.Outcome != Refusals.Held);
+    private static bool MayTryAnother(WriteAttempt attempt) =>
+        IsUnwritable(attempt)
+        || (attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } && attempt.Outcome != Refusals.Held);
 
     // An owner that answers no reads, since the slot is only moving to it or away from it, can still coordinate them.
     private ValueTask<ReadOutcome> ReadAsync(
@@ -158,7 +163,6 @@ refused = attempt.Outcome;
         };
     }
 
-
     private async ValueTask<WriteAttempt> ForwardWriteAsync(
         ClusterSnapshot snapshot,
         Slot slot,
@@ -191,7 +195,9 @@ refused = attempt.Outcome;
                 new(key, value, options),
                 deadline
             );
-            if (!MayTryAnother(attempt)) { return attempt;
+            if (!MayTryAnother(attempt))
+            {
+                return attempt;
             }
 
             refused = refused == Refusals.NoMajority ? refused : attempt.Outcome;
@@ -221,7 +227,9 @@ refused = attempt.Outcome;
             }
 
             WriteAttempt attempt;
-if (standIn == snapshot.Self) { attempt = coordinator.CanStore(value)
+            if (standIn == snapshot.Self)
+            {
+                attempt = coordinator.CanStore(value)
                     ? await coordinator.CoordinateWriteAsync(snapshot, key, value, options, deadline)
                     : coordinator.Unwritable();
             }
@@ -234,7 +242,9 @@ if (standIn == snapshot.Self) { attempt = coordinator.CanStore(value)
                 (attempt, _) = await AskToWriteAsync(snapshot, standIn, new(key, value, options), deadline);
             }
 
-            if (!MayTryAnother(attempt)) { return attempt;
+            if (!MayTryAnother(attempt))
+            {
+                return attempt;
             }
 
             refused = refused == Refusals.NoMajority ? refused : attempt.Outcome;
@@ -273,13 +283,17 @@ if (standIn == snapshot.Self) { attempt = coordinator.CanStore(value)
             else
             {
                 var (attempt, redirect) = await Leader.WriteAsync(snapshot, choice.Role, key, value, options, deadline);
-                if (redirect is null) { return attempt;
+                if (redirect is null)
+                {
+                    return attempt;
                 }
 
                 reply = new PeerReply.Redirected(redirect);
             }
 
-            if (await search.IsOvertakenAsync(reply)) { return WriteAttempt.StartAgain;
+            if (await search.IsOvertakenAsync(reply))
+            {
+                return WriteAttempt.StartAgain;
             }
 
             if (!search.GoesOnAfter(reply))
@@ -291,7 +305,7 @@ if (standIn == snapshot.Self) { attempt = coordinator.CanStore(value)
         return search.Refusal;
     }
 
-    // WasReached: true if the node was sent the request. 
+    // WasReached: true if the node was sent the request.
     private async ValueTask<(WriteAttempt Attempt, bool WasReached)> AskToWriteAsync(
         ClusterSnapshot snapshot,
         NodeId node,
@@ -326,7 +340,6 @@ if (standIn == snapshot.Self) { attempt = coordinator.CanStore(value)
             PeerReply.Lost or PeerReply.Failed => new WriteOutcome.Unknown(w, 0, $"{node} was asked to coordinate it: {Describe(reply)}"),
             _ => throw new InvalidOperationException($"a coordinated write is not answered by {reply.GetType().Name}"),
         };
-
 
     private static string Describe(PeerReply reply) =>
         reply switch

@@ -51,7 +51,6 @@ internal sealed partial class Router
         return await ForwardReadAsync(snapshot, key, options with { IsOrdered = false }, deadline, cancellationToken);
     }
 
-
     private async ValueTask<WriteAttempt> ForwardInOrderAsync(
         ClusterSnapshot snapshot,
         Slot slot,
@@ -76,7 +75,9 @@ internal sealed partial class Router
                 deadline,
                 refused
             );
-            if (attempt.Outcome != Refusals.NoMajority || deadline.HasPassed(parts.Time)) { return attempt;
+            if (attempt.Outcome != Refusals.NoMajority || deadline.HasPassed(parts.Time))
+            {
+                return attempt;
             }
         }
 
@@ -87,11 +88,15 @@ internal sealed partial class Router
     private async ValueTask<WriteAttempt> WriteHeldAsync(Key key, Value? value, WriteOptions options, Deadline deadline)
     {
         var (snapshot, slot) = (parts.Cluster.Now, Slot.Of(key));
-        if (snapshot.IsLocal(key.Span)) { return WriteAttempt.StartAgain;
+        if (snapshot.IsLocal(key.Span))
+        {
+            return WriteAttempt.StartAgain;
         }
 
         var attempt = await WriteAtLeaderAsync(snapshot, slot, key, value, options with { Order = WriteOrder.AtLeader }, deadline);
-        if (attempt.Outcome is not WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } refusal) { return attempt;
+        if (attempt.Outcome is not WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } refusal)
+        {
+            return attempt;
         }
 
         // A leader that is busy, changing or cut off is no reason to fall back. The write starts again, and may find the key free.

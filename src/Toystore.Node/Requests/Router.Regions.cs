@@ -15,7 +15,8 @@ internal sealed partial class Router
         options.Sloppy != false && (options.W is null || options.W <= snapshot.Fallback.Ring.Owners(slot).Length);
 
     // All copies are reported as those of stand-ins, since a strict read may miss the write.
-    private static WriteAttempt AsSloppy(WriteAttempt attempt) => attempt.Outcome is WriteOutcome.Done done ? done with { StandIns = done.Copies } : attempt;
+    private static WriteAttempt AsSloppy(WriteAttempt attempt) =>
+        attempt.Outcome is WriteOutcome.Done done ? done with { StandIns = done.Copies } : attempt;
 
     private async ValueTask<ReadOutcome> ReadThroughVoterAsync(
         ClusterSnapshot snapshot,
@@ -84,7 +85,9 @@ internal sealed partial class Router
             var (attempt, _) = await AskToWriteAsync(snapshot, voter, new(key, value, strict), deadline);
             if (!MayTryAnother(attempt))
             {
-                return attempt.Outcome == Refusals.Held && !options.IsOfRedis ? await WriteHeldAsync(key, value, options, deadline) : attempt;
+                return attempt.Outcome == Refusals.Held && !options.IsOfRedis
+                    ? await WriteHeldAsync(key, value, options, deadline)
+                    : attempt;
             }
         }
 

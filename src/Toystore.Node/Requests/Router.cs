@@ -211,7 +211,8 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             }
 
             var deadline = Deadline.After(options.Timeout ?? parts.Limits.TimeoutOf(bytes), parts.Time);
-            var attempt = parts.Doubt is { } doubt ? Refusals.Transient(doubt)
+            var attempt = parts.Doubt is { } doubt
+                ? Refusals.Transient(doubt)
                 : await RouteWriteAsync(parts.Cluster.Now.For(key), key, value, options, deadline);
             while (attempt.StartsAgain)
             {
@@ -222,7 +223,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             }
 
             hasSucceeded = attempt.Outcome is not (WriteOutcome.NotDone or WriteOutcome.Unknown);
-return request.End(attempt.Outcome);
+            return request.End(attempt.Outcome);
         }
         catch (Exception mistake)
         {
@@ -240,7 +241,6 @@ return request.End(attempt.Outcome);
             Leave(isLocal);
         }
     }
-
 
     /// <summary>Counts a request as under way until <see cref="Leave"/>. False if too many are.</summary>
     public bool TryEnter(bool isLocal = false)

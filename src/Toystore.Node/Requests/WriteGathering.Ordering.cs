@@ -23,7 +23,8 @@ internal sealed partial class WriteGathering
 
     private bool LacksWitnesses => Ordered is not null && !AreWitnesses(_counted);
 
-    private bool AreWitnesses(OwnerSet owners) => PlainOrder.AreWitnesses((owners & Readable).Count, _cluster.Ring.QuorumsOf(_slot), Ordered!.W);
+    private bool AreWitnesses(OwnerSet owners) =>
+        PlainOrder.AreWitnesses((owners & Readable).Count, _cluster.Ring.QuorumsOf(_slot), Ordered!.W);
 
     // Returns the state of the write by the answers so far. Requires the lock, as all methods here do.
     private WriteState Decide()

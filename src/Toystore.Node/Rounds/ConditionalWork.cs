@@ -57,7 +57,8 @@ internal sealed class ConditionalWork(
     }
 
     /// <inheritdoc/>
-    protected override void Conclude(WriteAttempt attempt) => base.Conclude(Commit.IsProposed && attempt.Outcome is WriteOutcome.Done done ? done with { Context = _context } : attempt);
+    protected override void Conclude(WriteAttempt attempt) =>
+        base.Conclude(Commit.IsProposed && attempt.Outcome is WriteOutcome.Done done ? done with { Context = _context } : attempt);
 
     /// <inheritdoc/>
     protected override async ValueTask<Ending> PlanAsync()
@@ -74,7 +75,9 @@ internal sealed class ConditionalWork(
         if (reading.Container is not { } current)
         {
             return Ending.Decided(
-                await Parts.Coordinator.IsOvertakenAsync(reading.Newer, Deadline) ? WriteAttempt.StartAgain : reading.Transient
+                await Parts.Coordinator.IsOvertakenAsync(reading.Newer, Deadline)
+                    ? WriteAttempt.StartAgain
+                    : reading.Transient
                         ?? new WriteOutcome.NotDone(
                             NotDoneReason.Unavailable,
                             $"A conditional write has to read {ReadsNeeded} owners first, and {reading.Answers} answered. {reading.Detail}"

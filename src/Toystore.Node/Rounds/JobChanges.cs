@@ -151,7 +151,7 @@ internal sealed class JobChanges(
     {
         NoteDots();
         attempt = commit.Conclude(attempt);
-if (attempt.Outcome is WriteOutcome.Done)
+        if (attempt.Outcome is WriteOutcome.Done)
         {
             KeepInMemory();
         }
@@ -163,7 +163,9 @@ if (attempt.Outcome is WriteOutcome.Done)
         {
             FailJobs(PartlyStored);
         }
-        else if (attempt.StartsAgain || (commit.IsProposed && attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable }))
+        else if (
+            attempt.StartsAgain || (commit.IsProposed && attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable })
+        )
         {
             // If the ballot has ended, the next round refuses the atomic operations, and runs the others without one.
             PostponeJobs(mayBeStored: false);
@@ -299,7 +301,9 @@ if (attempt.Outcome is WriteOutcome.Done)
             var storing = new AwaitedOutcome();
             EndingBatch.RunAlone(Parts, authority.Cluster, ending, storing);
             var attempt = await storing.Result;
-if (attempt.Outcome is not WriteOutcome.Done) { return Ending.Decided(attempt);
+            if (attempt.Outcome is not WriteOutcome.Done)
+            {
+                return Ending.Decided(attempt);
             }
 
             NoteDots();
@@ -370,7 +374,9 @@ if (attempt.Outcome is not WriteOutcome.Done) { return Ending.Decided(attempt);
     }
 
     // No job has changed anything, so all can run again, whatever has become of the heads.
-    private void PostponeReads(WriteAttempt attempt) { var isRefused = attempt.Outcome is WriteOutcome.NotDone { Reason: not (NotDoneReason.Unavailable or NotDoneReason.Overloaded) };
+    private void PostponeReads(WriteAttempt attempt)
+    {
+        var isRefused = attempt.Outcome is WriteOutcome.NotDone { Reason: not (NotDoneReason.Unavailable or NotDoneReason.Overloaded) };
         opened.HeadsToRepair!.ForEach(key => Parts.Opener.Repairs.Note(key.Key, isRefused ? HeadRepair.Refused : HeadRepair.Due));
         PostponeJobs(mayBeStored: _stored > 0 || attempt.Outcome is WriteOutcome.Unknown);
     }

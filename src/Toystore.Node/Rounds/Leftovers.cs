@@ -43,7 +43,10 @@ internal sealed class Leftovers(IEnumerator<PlannedWrite> removals)
                     BeginBy = deadline,
                     Deadline = deadline,
                 };
-                if (cluster.Owns(slot) && (await Commit.OfOneAsync(coordination, parts.Coordinator, cluster, set)).Outcome is not WriteOutcome.Done)
+                if (
+                    cluster.Owns(slot)
+                    && (await Commit.OfOneAsync(coordination, parts.Coordinator, cluster, set)).Outcome is not WriteOutcome.Done
+                )
                 {
                     return;
                 }

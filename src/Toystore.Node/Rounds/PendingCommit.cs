@@ -86,7 +86,9 @@ internal sealed class PendingCommit(Authority authority, Deadline deadline)
     }
 
     /// <summary>Takes the outcome of the ending, and returns that of the work.</summary>
-    public WriteAttempt Conclude(WriteAttempt attempt) { if (attempt.Outcome is WriteOutcome.Done done)
+    public WriteAttempt Conclude(WriteAttempt attempt)
+    {
+        if (attempt.Outcome is WriteOutcome.Done done)
         {
             Announce();
             return _ifConfirmed ?? done;

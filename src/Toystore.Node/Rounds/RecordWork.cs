@@ -31,7 +31,7 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
     private int _isAnswered;
     private bool _isRunning;
     private bool _awaitsProposal;
-private WriteAttempt _attempt;
+    private WriteAttempt _attempt;
 
     /// <summary>The key.</summary>
     public Key Key => key;
@@ -47,7 +47,6 @@ private WriteAttempt _attempt;
 
     /// <summary>The deadline of the request.</summary>
     protected Deadline Deadline => deadline;
-
 
     /// <summary>The result of an update, which a successful outcome carries.</summary>
     protected UpdateResult? Result { get; set; }
@@ -120,8 +119,10 @@ private WriteAttempt _attempt;
     }
 
     /// <inheritdoc/>
-    protected override void Conclude(WriteAttempt attempt) { attempt = Commit.Conclude(attempt);
-_attempt = attempt.Outcome is WriteOutcome.Done done && Result is not null ? done with { Update = Result } : attempt;
+    protected override void Conclude(WriteAttempt attempt)
+    {
+        attempt = Commit.Conclude(attempt);
+        _attempt = attempt.Outcome is WriteOutcome.Done done && Result is not null ? done with { Update = Result } : attempt;
     }
 
     /// <inheritdoc/>

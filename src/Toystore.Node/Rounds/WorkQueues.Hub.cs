@@ -1,6 +1,6 @@
-using Toystore.Node.Requests;
 using Toystore.Core.Placement;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
 using Toystore.Node.Voting;
 

@@ -96,7 +96,7 @@ internal sealed class DetourSurvey(CoordinationParts parts, ILogger logger) : IB
         // Requests avoid these links from now on, so nothing else may find that they work again.
         missing.ForEach(Leaders.Ping);
         var stillMissing = missing.FindAll(node => !relays.ContainsKey(node));
-var cutOff = new SlotSet(slots.Where(slot => Reach.CanVoteWithout(cluster, slot, stillMissing)));
+        var cutOff = new SlotSet(slots.Where(slot => Reach.CanVoteWithout(cluster, slot, stillMissing)));
         return cutOff.Count > 0 ? new Detours(relays, cutOff) : null;
     }
 
@@ -104,9 +104,7 @@ var cutOff = new SlotSet(slots.Where(slot => Reach.CanVoteWithout(cluster, slot,
     {
         if (!ReferenceEquals(cluster, _withoutQuorum.Cluster) || !missing.SequenceEqual(_withoutQuorum.Missing))
         {
-            var slots = Array.FindAll(SlotSet.All().ToArray(), slot =>
-                !Reach.CanVoteWithout(cluster, slot, missing)
-            );
+            var slots = Array.FindAll(SlotSet.All().ToArray(), slot => !Reach.CanVoteWithout(cluster, slot, missing));
             _withoutQuorum = (cluster, missing, slots);
         }
 

@@ -169,7 +169,10 @@ internal sealed class Proposal(Deadline deadline)
 
     private sealed class BothListeners(ICommitListener first, ICommitListener second) : ICommitListener
     {
-        public void Committed(WriteAttempt attempt) { first.Committed(attempt); second.Committed(attempt);
+        public void Committed(WriteAttempt attempt)
+        {
+            first.Committed(attempt);
+            second.Committed(attempt);
         }
 
         public void Failed(Exception problem)

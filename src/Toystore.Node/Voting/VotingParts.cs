@@ -32,9 +32,9 @@ internal sealed record VotingParts(CoordinationParts Coordination, Coordinator C
     /// <summary>True if a quorum has confirmed a ballot so recently that a rival is unlikely to have replaced it.</summary>
     public bool IsConfirmedLately(SlotLead lead) => lead.WasConfirmed && Time.GetElapsedTime(lead.LastConfirmed) < Voter.HeardLately;
 
-
     /// <summary>Returns the refusal of an atomic operation if too few owners of its slot can be reached; null if enough can.</summary>
-    public WriteOutcome.NotDone? TooFew(ClusterSnapshot cluster, Slot slot) => Coordination.CanVote(cluster, slot) ? null : RefusalOf(cluster, slot, VoteVerdict.Unreachable);
+    public WriteOutcome.NotDone? TooFew(ClusterSnapshot cluster, Slot slot) =>
+        Coordination.CanVote(cluster, slot) ? null : RefusalOf(cluster, slot, VoteVerdict.Unreachable);
 
     /// <summary>
     /// Returns the refusal for a missed quorum in a slot. Owners that have not answered may only be slow. <paramref name="verdictAt"/>: the

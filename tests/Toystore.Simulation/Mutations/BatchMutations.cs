@@ -121,7 +121,8 @@ internal static class BatchMutations
                 "batch-lost-is-not-done",
                 "A write that was sent on to an owner counts as not done if the answer is lost, and is made once more.",
                 new Edit(
-                    Batch, "PeerReply.Written or PeerReply.Unreachable or PeerReply.StaleEpoch or PeerReply.Overloaded => null,",
+                    Batch,
+                    "PeerReply.Written or PeerReply.Unreachable or PeerReply.StaleEpoch or PeerReply.Overloaded => null,",
                     "PeerReply.Written or PeerReply.Unreachable or PeerReply.StaleEpoch or PeerReply.Overloaded => null,\n            PeerReply.Lost when IsPlanted => null,"
                 )
             ),

@@ -75,10 +75,7 @@ internal static class OrderMutations
         new(
             "stale-read-after-timeout",
             "A read that has timed out is answered without a quorum, although its owners are only slow.",
-            new Edit(
-                "src/Toystore.Node/Requests/Reach.cs", "&& (!failure.IsTransient ||",
-                "&& (IsPlanted || !failure.IsTransient ||"
-            )
+            new Edit("src/Toystore.Node/Requests/Reach.cs", "&& (!failure.IsTransient ||", "&& (IsPlanted || !failure.IsTransient ||")
         )
         {
             From = (int)(Shape.FirstStalling + Shape.FirstBatched),

@@ -31,7 +31,8 @@ internal static class PartitionMutations
             new(
                 "strict-read-is-stale",
                 "A strict read is answered without a quorum.",
-                new Edit(Reach,
+                new Edit(
+                    Reach,
                     "options is { Sloppy: not false, R: null, RefusesStale: false }",
                     "(IsPlanted || options is { Sloppy: not false, R: null, RefusesStale: false })"
                 )

@@ -1,4 +1,3 @@
-using Toystore.Node.Requests;
 using Toystore.Core;
 using Toystore.Core.Membership;
 using Toystore.Core.Placement;
@@ -6,6 +5,7 @@ using Toystore.Node;
 using Toystore.Node.Membership;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
 
 namespace Toystore.Tests.Node.Membership;
 

@@ -1,10 +1,10 @@
-using Toystore.Node.Requests;
 using System.Net;
 using System.Net.Sockets;
 using Toystore.Core;
 using Toystore.Core.Versions;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
 using Toystore.Storage;
 
 namespace Toystore.Tests.Node.Peers;
