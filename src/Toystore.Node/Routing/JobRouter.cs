@@ -193,7 +193,7 @@ internal sealed partial class JobRouter
             var attempt =
                 node == cluster.Self
                     ? await RunHereAsync(cluster, slot, batch, deadline)
-                    : await CallAsync(cluster, slot, choice, batch, deadline, search.MayGiveUp && !sending.IsPoll);
+                    : await CallAsync(search, slot, batch, deadline, sending.IsPoll);
             if (attempt.Times is { } times && sending.Pending is { } pending)
             {
                 JobTimes.Add(pending, times, _parts.Time.GetTimestamp());
@@ -295,23 +295,15 @@ internal sealed partial class JobRouter
     }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<Attempt> CallAsync(
-        ClusterSnapshot cluster,
-        Slot slot,
-        LeaderChoice choice,
-        JobBatch batch,
-        Deadline deadline,
-        bool givesUp
-    )
+    private async ValueTask<Attempt> CallAsync(LeaderSearch search, Slot slot, JobBatch batch, Deadline deadline, bool isPoll)
     {
-        var node = choice.Node!.Value;
+        var node = search.Choice.Node!.Value;
         Array.ForEach(batch.Jobs, static job => job.Footprint?.Clear()); // of earlier attempts
         var request = new PeerRequest.RunJobs(slot, JobCodec.Encode(batch)) { AcceptsStale = batch.AcceptsStale };
-        var epoch = cluster.EpochOf(slot);
 
         // The receipt of a change in several write sets has no replies, and a new leader could cut that change short.
         var canBeRepeated = CanBeRepeated(batch) && !(batch.Receipt is not null && LargeChange.HasTime(deadline, _parts.Time));
-        var reply = await _parts.Leaders.CallAsync(choice, epoch, request, deadline, givesUp, canBeRepeated);
+        var reply = await search.CallAsync(request, canBeRepeated, isPoll);
         switch (reply)
         {
             case PeerReply.Ran(var bytes) { Times: var times }
@@ -319,15 +311,12 @@ internal sealed partial class JobRouter
                 if (batch is { IsWrite: true, Receipt: { } receipt } && replies is [var only] && receipt.IsRefusedAsTooOld(only))
                 {
                     _log.ReceiptTooOld(node);
-                    return await CallAsync(cluster, slot, choice, batch with { Receipt = null }, deadline, givesUp);
+                    return await CallAsync(search, slot, batch with { Receipt = null }, deadline, isPoll);
                 }
 
                 return Attempt.Answered(MayLearnMore(batch, replies) ? await RepliesOfUnknownAsync(batch, node, replies) : replies, times);
-            case PeerReply.StaleEpoch(var theirs) when Newer.Of(cluster, node, theirs) is { IsThere: true } newer:
-                var hasLearned = await _parts.LearnAsync(newer, deadline) is not null;
-                return hasLearned ? Attempt.Postponed : Attempt.NotRun(reply);
-            case PeerReply.Redirected or PeerReply.StaleEpoch or PeerReply.Refused or PeerReply.Overloaded or PeerReply.Unreachable:
-                return Attempt.NotRun(reply);
+            case var _ when LeaderSearch.IsNotTaken(reply):
+                return await search.IsOvertakenAsync(reply) ? Attempt.Postponed : Attempt.NotRun(reply);
             default:
                 return batch.IsWrite ? Attempt.Answered(await RepliesOfLostAsync(batch, ProblemOf(node, reply))) : Attempt.NotRun(reply);
         }

@@ -71,7 +71,9 @@ internal readonly record struct Route(RouteKind Kind, ulong Lane = 0, NodeId Lea
 
         var lane = WorkWindow.LaneOf(cluster, slot);
         var isKeyless = job is { Keys.IsEmpty: true, IsScriptOrTransaction: true, Purpose: SlotPurpose.None };
-        if (!(isKeyless || JobBatch.MayShare(job)) || LeaderWithMajority(cluster, slot, leaders) is not { } leader)
+
+        // The jobs of a slot without a majority may fall back, and must not hold up those of other slots.
+        if (!(isKeyless || JobBatch.MayShare(job)) || leaders.LeaderWithMajority(cluster, slot) is not { } leader)
         {
             return new Route(RouteKind.OneSlot, lane);
         }
@@ -89,27 +91,4 @@ internal readonly record struct Route(RouteKind Kind, ulong Lane = 0, NodeId Lea
         other.Shared == Shared ? Shared
         : other.Shared == ToHub || Shared == ToHub ? ToHub
         : ToHub with { IsOnlyForOrder = true };
-
-    // Returns null if most owners seem to be out of reach. The slot's jobs may then fall back, and must not hold up those of other slots.
-    private static NodeId? LeaderWithMajority(ClusterSnapshot cluster, Slot slot, LeaderCalls leaders)
-    {
-        var owners = cluster.Ring.Owners(slot);
-        NodeId? first = null;
-        var reached = 0;
-        foreach (var owner in owners)
-        {
-            if (leaders.CanReach(owner) || leaders.RelayTo(owner) is not null)
-            {
-                first ??= owner;
-                reached++;
-            }
-
-            if (2 * reached > owners.Length)
-            {
-                return first;
-            }
-        }
-
-        return null;
-    }
 }
