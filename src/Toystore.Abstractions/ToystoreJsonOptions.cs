@@ -13,7 +13,7 @@ public sealed class ToystoreJsonOptions
     /// <summary>The options with which objects are serialized; null for <see cref="JsonSerializerOptions.Web"/>.</summary>
     public JsonSerializerOptions? SerializerOptions { get; set; }
 
-    /// <summary>True to turn on <see cref="IToystore.StringsAsJson"/>, to share keys with programs built for releases before 0.6.0.</summary>
+    /// <summary>True to turn on <see cref="IToystore.StringsAsJson"/>, to share keys with programs built before 0.6.0.</summary>
     public bool StringsAsJson { get; set; }
 
     /// <summary>Returns a store with the application's options, if it has any.</summary>

@@ -83,7 +83,7 @@ internal sealed class NodeLifetime : IAsyncDisposable
     /// <summary>The status of the cluster; null until the engine takes requests, or waits for the cluster to be raised.</summary>
     public IClusterView? View => _up.IsCompletedSuccessfully || _hasMetGate ? _engine?.View : null;
 
-    /// <summary>What the node waits for before it serves: a topology, or the raise of its level. Null for neither.</summary>
+    /// <summary>The reason why the node waits for a topology, or for the raise of its level; null if it does not.</summary>
     public string? Problem => Agreement.Problem ?? _raise.Problem;
 
     /// <summary>

@@ -339,7 +339,7 @@ public sealed partial class ToystoreNode
             await Task.WhenAny(saying, Task.Delay(patience, _time, cancellationToken));
             if (saying.IsCompleted)
             {
-                await node.Up;
+                await (node.Departure is null ? node.Up : Task.CompletedTask); // a node that was removed stays up, and says so
                 await Task.Yield(); // the caller may dispose of the node, which waits for its own tasks: so the caller must not continue within one of them
             }
             else if (node.Problem is { } problem)

@@ -19,7 +19,7 @@ internal sealed class AutomaticRaise(LevelChange level, IReadOnlyList<string> wi
     private readonly TaskCompletionSource _raised = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile string? _problem;
 
-    /// <summary>What this node waits for, and what an operator can do; null unless it waits for the raise.</summary>
+    /// <summary>The reason why this node waits, and what an operator can do; null unless it waits for the raise.</summary>
     public string? Problem => _raised.Task.IsCompleted ? null : _problem;
 
     /// <summary>Completes when this node has stopped proposing. A proposal may outlast the wait, since it has to become final.</summary>
@@ -62,6 +62,10 @@ internal sealed class AutomaticRaise(LevelChange level, IReadOnlyList<string> wi
         catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
         {
             // the node stops
+        }
+        catch (Exception problem)
+        {
+            _raised.TrySetException(problem); // the node cannot start, and says why
         }
     }
 }

@@ -147,6 +147,13 @@ internal sealed class HostedAcceptor(NodeId self, SeedList? seeds, IStore store,
             return null;
         }
 
+        // The members of another lineage may have missed the raise, and a running engine cannot go back behind its gate.
+        if (request is RegisterRequest.Force && State?.Newest is { } known && LevelOf(decree!) < LevelOf(known))
+        {
+            logger.RefusesLowerLevel(decree!.Epoch);
+            return null;
+        }
+
         RegisterReply? reply = null;
         await InTurnAsync(
             record =>

@@ -18,6 +18,13 @@ internal static partial class Log
     )]
     public static partial void Raised(this ILogger logger, int from, int to);
 
+    [LoggerMessage(
+        15,
+        LogLevel.Warning,
+        "The forced topology {Epoch} was refused, because its level is lower. Finish the upgrade at the other members, and repeat the command"
+    )]
+    public static partial void RefusesLowerLevel(this ILogger logger, Epoch epoch);
+
     [LoggerMessage(1500, LogLevel.Information, "The topology is now {Epoch}: {What}")]
     public static partial void Learned(this ILogger logger, Epoch epoch, string what);
 

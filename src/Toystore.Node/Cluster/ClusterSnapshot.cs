@@ -132,7 +132,7 @@ internal sealed class ClusterSnapshot
     /// </summary>
     public Epoch EpochOf(Slot slot) => AtLeastRaised(Epoch with { Number = Topology.SinceOf(slot) });
 
-    /// <summary>Returns an epoch that is no earlier than a given one, and that makes its receiver learn the cluster's level first.</summary>
+    /// <summary>Returns an epoch no earlier than a given one, which makes its receiver learn the cluster's level first.</summary>
     public Epoch AtLeastRaised(Epoch epoch) => new(Epoch.Lineage, Math.Max(epoch.Number, Topology.Level.Since));
 
     /// <summary>True while the cluster is at an old level. The node then serves nothing (docs/protocols/levels.md).</summary>

@@ -24,7 +24,7 @@ internal static class RegionLocalMutations
                 "batch-mixes-local-and-global",
                 "A local key joins a batch of global ones.",
                 new Edit(
-                    Requests + "RequestBatch.cs",
+                    Requests + "Plain/RequestBatch.cs",
                     "_cluster.For(key) == _cluster",
                     "((IsPlanted && !IsLocal) || _cluster.For(key) == _cluster)"
                 )

@@ -31,7 +31,7 @@ internal static class FrameFormat
     public const ushort VersionMin = 12;
 
     /// <summary>
-    /// The oldest version that the first hello of a connection names. A peer of any release then greets, and can be told by name to upgrade.
+    /// The oldest version that the first hello of a connection names. A peer of any release then greets, and can be told to upgrade.
     /// </summary>
     public const ushort VersionToGreet = 1;
 

@@ -1,4 +1,6 @@
 using Toystore.Server.Resp;
+using Toystore.Storage;
+using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Server.Resp;
 
@@ -129,6 +131,19 @@ public sealed class MessageTests
         var refusal = await client.AskAsync($"PSUBSCRIBE plain* {string.Join(' ', patterns)}");
         Assert.StartsWith("-ERR Matching this node's patterns", refusal, StringComparison.Ordinal);
         Assert.Equal("[psubscribe news.* :1]", await client.AskAsync("PSUBSCRIBE news.*"));
+    }
+
+    [Theory]
+    [InlineData("PUBLISH news 1")]
+    [InlineData("PUBSUB NUMPAT")]
+    public async Task A_node_that_serves_no_requests_yet_says_what_it_waits_for(string request)
+    {
+        await using var node = MemoryNodes.Of(copies: 1, new MemoryStore(), new MemoryStore())[0];
+        await node.StartAsync(TestContext.Current.CancellationToken); // it cannot found the cluster without n2
+        await using var client = new RespServer(store: node, node: node, time: TimeProvider.System).Connect();
+        await RedisServer.UntilAsync("the error names the missing member", async () =>
+            await client.AskAsync(request) == $"-TRYAGAIN {node.Problem}" && node.Problem!.Contains("n2", StringComparison.Ordinal)
+        );
     }
 
     [Fact]

@@ -222,6 +222,18 @@ public sealed class LevelChangeTests
             }
         );
 
+    [Fact]
+    public void A_forced_topology_cannot_lower_the_level() =>
+        Run(
+            async (world, changes, _) =>
+            {
+                var (old, edition) = (world[0].Agreement.Newest!, world[0].Agreement.Edition!);
+                Assert.True((await changes.ChangeAsync(ToNewest)).Done);
+                Assert.Null(await world[0].Agreement.Acceptor.AnswerAsync(new Toystore.Core.Agreement.RegisterRequest.Force(old)));
+                Assert.Equal((1, 7), (edition.Topology.Level.Number, world[0].Agreement.Edition!.Topology.Level.Number));
+            }
+        );
+
     // Decides on a later topology, which completes a raise that an acceptor still holds.
     private static Task<TopologyOutcome> ConfirmAsync(TopologyAgreement agreement) =>
         agreement.ChangeAtAnyLevelAsync(
