@@ -47,14 +47,14 @@ internal sealed class CommandChoice(RespSession session, CommandTable commands, 
         return (command is { Store: { } store } ? FormOf(command, store, request) : command, problem);
     }
 
-    /// <summary>Returns the error for a request that is not allowed, which also spoils an open transaction; null if it is allowed.</summary>
+    /// <summary>Returns the error for a forbidden request, which also spoils an open transaction; null if it is allowed.</summary>
     public Reply? RefuseIfForbidden(Command command, RespRequest request)
     {
         session.CheckedUnder = session.Caller.Permit;
         return session.Caller.Refusal(command, request, session.Transaction is not null) is { } refusal ? Refuse(command, refusal) : null;
     }
 
-    /// <summary>Returns the reply to a refused request. An open transaction is spoiled, and ends if the request is its <c>EXEC</c>.</summary>
+    /// <summary>Returns the reply to a refused request. That spoils an open transaction, and ends it at <c>EXEC</c>.</summary>
     public Reply Refuse(Command command, Reply refusal)
     {
         var open = session.Transaction;
