@@ -157,7 +157,8 @@ internal sealed class ClusterView(
             standIns.Add(node.ToString());
         }
 
-        var leader = snapshot.IsLocal(key.Span) || snapshot.AwaitsRaise ? null : await commands.FindLeaderAsync(slot).WaitAsync(cancellationToken);
+        var leader =
+            snapshot.IsLocal(key.Span) || snapshot.AwaitsRaise ? null : await commands.FindLeaderAsync(slot).WaitAsync(cancellationToken);
         return new KeyPlacement(slot.Index, Names(snapshot.Ring.Owners(slot)), standIns)
         {
             Leader = leader?.Node.ToString(),

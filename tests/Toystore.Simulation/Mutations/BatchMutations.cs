@@ -8,11 +8,11 @@ namespace Toystore.Simulation.Mutations;
 internal static class BatchMutations
 {
     private const string OneThread = "nothing else runs between two statements of a world, which has one thread";
-    private const string Batch = "src/Toystore.Node/Requests/RequestBatch.cs";
-    private const string Writes = "src/Toystore.Node/Requests/BatchedWrites.cs";
-    private const string Replication = "src/Toystore.Node/Requests/Replication.cs";
-    private const string Singles = "src/Toystore.Node/Requests/SingleWrites.cs";
-    private const string Many = "src/Toystore.Node/PeerService.Many.cs";
+    private const string Batch = "src/Toystore.Node/Requests/Plain/RequestBatch.cs";
+    private const string Writes = "src/Toystore.Node/Requests/Plain/BatchedWrites.cs";
+    private const string Replication = "src/Toystore.Node/Requests/Plain/Replication.cs";
+    private const string Singles = "src/Toystore.Node/Requests/Plain/SingleWrites.cs";
+    private const string Many = "src/Toystore.Node/Engine/PeerService.Many.cs";
     private const string Group = "src/Toystore.Node/Copies/Replica.Group.cs";
     private const string Rules = "src/Toystore.Node/Copies/CopyRules.cs";
     private const string Plain = "src/Toystore.Core/Versions/PlainContainer.cs";

@@ -6,14 +6,14 @@ namespace Toystore.Simulation.Mutations;
 internal static class CollectionMutations
 {
     private const string Plan = "src/Toystore.Node/Rounds/CommitPlan.cs";
-    private const string Agreed = "src/Toystore.Node/Requests/DigestReads.cs";
+    private const string Agreed = "src/Toystore.Node/Requests/Plain/DigestReads.cs";
     private const string Loader = "src/Toystore.Node/Collections/CollectionLoader.cs";
     private const string Cache = "src/Toystore.Node/Collections/CollectionCache.cs";
     private const string Head = "src/Toystore.Node/Collections/CollectionHead.cs";
     private const string Tidier = "src/Toystore.Node/Collections/CollectionTidier.cs";
     private const string Execution = "src/Toystore.Node/Rounds/JobExecution.cs";
     private const string Job = "src/Toystore.Node/Jobs/Job.cs";
-    private const string Commit = "src/Toystore.Node/Requests/Commit.cs";
+    private const string Commit = "src/Toystore.Node/Requests/Plain/Commit.cs";
     private const string Container = "src/Toystore.Core/Versions/Container.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =

@@ -5,8 +5,8 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>Mistakes about counters that merge. They are hunted where clients work on these.</summary>
 internal static class CounterMutations
 {
-    private const string Counter = "src/Toystore.Abstractions/MergingCounter.cs";
-    private const string Counting = "src/Toystore.Node/Requests/Coordinator.Counting.cs";
+    private const string Counter = "src/Toystore.Abstractions/Rules/MergingCounter.cs";
+    private const string Counting = "src/Toystore.Node/Requests/Plain/Coordinator.Counting.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
     [

@@ -3,8 +3,8 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>Mistakes in standing in for owners, and in keeping what they missed.</summary>
 internal static class HintMutations
 {
-    private const string Gathering = "src/Toystore.Node/Requests/WriteGathering.cs";
-    private const string StandIns = "src/Toystore.Node/Requests/WriteGathering.StandIns.cs";
+    private const string Gathering = "src/Toystore.Node/Requests/QuorumCalls/WriteGathering.cs";
+    private const string StandIns = "src/Toystore.Node/Requests/QuorumCalls/WriteGathering.StandIns.cs";
     private const string Read = "src/Toystore.Core/Quorum/ReadQuorum.cs";
     private const string Delivery = "src/Toystore.Node/Healing/HintDelivery.Giving.cs";
     private const string HintStore = "src/Toystore.Node/Copies/HintStore.cs";

@@ -5,7 +5,7 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>Mistakes in the raise of an old cluster, and in the gate before it. They are hunted where clusters have to be raised.</summary>
 internal static class LevelMutations
 {
-    private const string Engine = "src/Toystore.Node/NodeEngine.cs";
+    private const string Engine = "src/Toystore.Node/Engine/NodeEngine.cs";
     private const string Change = "src/Toystore.Node/Changes/LevelChange.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =

@@ -10,11 +10,11 @@ internal static class MoveMutations
     private const string Known = "src/Toystore.Node/Copies/KnownSlots.cs";
     private const string Refilling = "src/Toystore.Core/Healing/Refilling.cs";
     private const string Rounds = "src/Toystore.Node/Healing/RoundsService.cs";
-    private const string Needed = "src/Toystore.Node/Requests/OwnersNeeded.cs";
+    private const string Needed = "src/Toystore.Node/Requests/Owners/OwnersNeeded.cs";
     private const string Progress = "src/Toystore.Core/Placement/Progress.cs";
     private const string Current = "src/Toystore.Node/Cluster/CurrentCluster.cs";
     private const string Former = "src/Toystore.Node/Healing/FormerCopies.cs";
-    private const string Reader = "src/Toystore.Node/Requests/QuorumReader.cs";
+    private const string Reader = "src/Toystore.Node/Requests/QuorumCalls/QuorumReader.cs";
     private const string Floors = "src/Toystore.Core/Healing/FloorRounds.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =

@@ -59,12 +59,12 @@ internal static class OrderMutations
             "fallback-with-majority",
             "A job falls back as soon as its leader does not answer.",
             new Edit(
-                "src/Toystore.Node/Requests/LeaderSearch.cs",
+                "src/Toystore.Node/Requests/Owners/LeaderSearch.cs",
                 "var choice = Leadership.Choose(_cluster, slot, _kind, stateOf);",
                 "var choice = Leadership.Choose(_cluster, slot, _kind, stateOf); choice = choice with { IsFallback = choice.IsFallback || (IsPlanted && _kind == OperationKind.Merging && choice.Node != Leadership.UsualLeader(_cluster, slot)) };"
             ),
             new Edit(
-                "src/Toystore.Node/Requests/LeaderSearch.cs",
+                "src/Toystore.Node/Requests/Owners/LeaderSearch.cs",
                 "return MayHaveMajority(slot) ? default",
                 "return !IsPlanted && MayHaveMajority(slot) ? default"
             )
@@ -75,7 +75,11 @@ internal static class OrderMutations
         new(
             "stale-read-after-timeout",
             "A read that has timed out is answered without a quorum, although its owners are only slow.",
-            new Edit("src/Toystore.Node/Requests/Reach.cs", "&& (!failure.IsTransient ||", "&& (IsPlanted || !failure.IsTransient ||")
+            new Edit(
+                "src/Toystore.Node/Requests/Owners/Reach.cs",
+                "&& (!failure.IsTransient ||",
+                "&& (IsPlanted || !failure.IsTransient ||"
+            )
         )
         {
             From = (int)(Shape.FirstStalling + Shape.FirstBatched),
@@ -83,7 +87,11 @@ internal static class OrderMutations
         new(
             "delete-leaves-hidden-value",
             "DEL leaves a value that a concurrent delete hides from Redis clients.",
-            new Edit("src/Toystore.Commands/Keyspace.cs", "|| this[key].HasHiddenValue", "|| (!IsPlanted && this[key].HasHiddenValue)")
+            new Edit(
+                "src/Toystore.Commands/Keyspaces/Keyspace.cs",
+                "|| this[key].HasHiddenValue",
+                "|| (!IsPlanted && this[key].HasHiddenValue)"
+            )
         )
         {
             From = (int)(Shape.FirstRacing + Shape.FirstBatched),

@@ -5,9 +5,9 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>Mistakes in what lets both sides of a partition go on: stale reads, and updates that merge.</summary>
 internal static class PartitionMutations
 {
-    private const string Update = "src/Toystore.Abstractions/ObjectUpdate.cs";
-    private const string Reach = "src/Toystore.Node/Requests/Reach.cs";
-    private const string Stale = "src/Toystore.Node/Requests/Coordinator.Stale.cs";
+    private const string Update = "src/Toystore.Abstractions/Typed/ObjectUpdate.cs";
+    private const string Reach = "src/Toystore.Node/Requests/Owners/Reach.cs";
+    private const string Stale = "src/Toystore.Node/Requests/Plain/Coordinator.Stale.cs";
     private const string Opener = "src/Toystore.Node/Rounds/KeyOpener.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =

@@ -33,7 +33,7 @@ internal static class PipelineMutations
         new(
             "packed-read-asks-nobody",
             "An owner answers a read of a collection from its own copy alone.",
-            new Edit("src/Toystore.Node/Requests/RequestBatch.Commands.cs", "MayAsk(needed,", "MayAsk(IsPlanted ? 1 : needed,")
+            new Edit("src/Toystore.Node/Requests/Plain/RequestBatch.Commands.cs", "MayAsk(needed,", "MayAsk(IsPlanted ? 1 : needed,")
         )
         {
             From = Wholly,

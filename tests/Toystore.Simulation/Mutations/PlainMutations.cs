@@ -6,12 +6,12 @@ namespace Toystore.Simulation.Mutations;
 internal static class PlainMutations
 {
     private const string Scripted = "a write has to be delayed past a whole round; PlainOrderTests has the case";
-    private const string Order = "src/Toystore.Node/Requests/PlainOrder.cs";
-    private const string Ordered = "src/Toystore.Node/Requests/OrderedWrite.cs";
-    private const string Batch = "src/Toystore.Node/Requests/RequestBatch.cs";
-    private const string Coordinator = "src/Toystore.Node/Requests/Coordinator.cs";
-    private const string Spreading = "src/Toystore.Node/Requests/Coordinator.Spreading.cs";
-    private const string Reader = "src/Toystore.Node/Requests/QuorumReader.cs";
+    private const string Order = "src/Toystore.Node/Requests/QuorumCalls/PlainOrder.cs";
+    private const string Ordered = "src/Toystore.Node/Requests/QuorumCalls/OrderedWrite.cs";
+    private const string Batch = "src/Toystore.Node/Requests/Plain/RequestBatch.cs";
+    private const string Coordinator = "src/Toystore.Node/Requests/Plain/Coordinator.cs";
+    private const string Spreading = "src/Toystore.Node/Requests/Plain/Coordinator.Spreading.cs";
+    private const string Reader = "src/Toystore.Node/Requests/QuorumCalls/QuorumReader.cs";
     private const string Router = "src/Toystore.Node/Requests/Router.Ordering.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =

@@ -5,10 +5,10 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>Mistakes in coordinating reads.</summary>
 internal static class ReadMutations
 {
-    private const string Reader = "src/Toystore.Node/Requests/QuorumReader.cs";
-    private const string Gathering = "src/Toystore.Node/Requests/ReadGathering.cs";
-    private const string Presentation = "src/Toystore.Abstractions/Presentation.cs";
-    private const string Healing = "src/Toystore.Node/Requests/RecordHealing.cs";
+    private const string Reader = "src/Toystore.Node/Requests/QuorumCalls/QuorumReader.cs";
+    private const string Gathering = "src/Toystore.Node/Requests/QuorumCalls/ReadGathering.cs";
+    private const string Presentation = "src/Toystore.Abstractions/Rules/Presentation.cs";
+    private const string Healing = "src/Toystore.Node/Requests/QuorumCalls/RecordHealing.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
     [

@@ -36,7 +36,7 @@ internal static class RegionClientMutations
                 "listing-goes-by-voters",
                 "A listing takes local keys from the voters.",
                 new Edit(
-                    Node + "Requests/KeyLister.cs",
+                    Node + "Requests/Listing/KeyLister.cs",
                     "cluster.For(listed.Key).Ring",
                     "(IsPlanted ? cluster : cluster.For(listed.Key)).Ring"
                 )

@@ -6,7 +6,7 @@ namespace Toystore.Simulation.Mutations;
 internal static class RegionFallbackMutations
 {
     private const string Router = "src/Toystore.Node/Requests/Router.Regions.cs";
-    private const string Fallback = "src/Toystore.Node/Requests/Reach.cs";
+    private const string Fallback = "src/Toystore.Node/Requests/Owners/Reach.cs";
     private const string Opener = "src/Toystore.Node/Rounds/KeyOpener.cs";
     private const int Plain = (int)Shape.FirstInRegions + 500_000;
     private const int Ordered = (int)Shape.FirstOrderedInRegions + 500_000;

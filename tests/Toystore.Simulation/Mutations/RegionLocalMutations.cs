@@ -15,7 +15,7 @@ internal static class RegionLocalMutations
                 "local-write-forwarded-to-voters",
                 "An owner coordinates a forwarded write of a local key among the voters.",
                 new Edit(
-                    "src/Toystore.Node/PeerService.Forwarded.cs",
+                    "src/Toystore.Node/Engine/PeerService.Forwarded.cs",
                     "CoordinateWriteAsync(view,",
                     "CoordinateWriteAsync(IsPlanted && view.IsLocal(key.Span) ? snapshot : view,"
                 )
@@ -42,7 +42,7 @@ internal static class RegionLocalMutations
                 "local-update-overwrites",
                 "An update of a local key replaces values that it has not read.",
                 new Edit(
-                    "src/Toystore.Abstractions/ObjectUpdate.cs",
+                    "src/Toystore.Abstractions/Typed/ObjectUpdate.cs",
                     "var options = _write with",
                     "var options = (IsPlanted && isLocal ? _write with { Policy = ConflictPolicy.LastWriteWins } : _write) with"
                 )

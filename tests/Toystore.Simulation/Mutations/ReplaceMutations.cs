@@ -5,7 +5,7 @@ internal static class ReplaceMutations
 {
     private const int From = 7_000_000;
     private const string Escaped = "not in forty seeds from 7000000 on: ReplaceTests has the case";
-    private const string Coordinator = "src/Toystore.Node/Requests/Coordinator.cs";
+    private const string Coordinator = "src/Toystore.Node/Requests/Plain/Coordinator.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
     [
@@ -24,7 +24,7 @@ internal static class ReplaceMutations
                 "replace-looks-again",
                 "A write that is minted again replaces what has come since its first try, although others may have read that.",
                 new Edit(
-                    "src/Toystore.Node/Requests/Coordinator.Spreading.cs",
+                    "src/Toystore.Node/Requests/Plain/Coordinator.Spreading.cs",
                     "Seen = local.Seen, Covers = Coverage.Seen",
                     "Seen = local.Seen, Covers = IsPlanted ? Coverage.Held : Coverage.Seen"
                 )
@@ -36,7 +36,7 @@ internal static class ReplaceMutations
                 "replace-hears-digests-only",
                 "Where too few owners answer, what the others hold is not asked for.",
                 new Edit(
-                    "src/Toystore.Node/Requests/QuorumReader.cs",
+                    "src/Toystore.Node/Requests/QuorumCalls/QuorumReader.cs",
                     "if (isWhole || newer.IsThere",
                     "if (IsPlanted || isWhole || newer.IsThere"
                 )

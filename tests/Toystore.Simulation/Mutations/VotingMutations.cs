@@ -15,7 +15,7 @@ internal static class VotingMutations
     private const string VoterStoring = "src/Toystore.Node/Voting/Voter.Storing.cs";
     private const string Proposer = "src/Toystore.Node/Voting/Proposer.cs";
     private const string Storing = "src/Toystore.Node/Voting/Proposer.Storing.cs";
-    private const string Needed = "src/Toystore.Node/Requests/OwnersNeeded.cs";
+    private const string Needed = "src/Toystore.Node/Requests/Owners/OwnersNeeded.cs";
     private const string Yielding = "src/Toystore.Node/Voting/Leads.Yielding.cs";
     private const string Ahead = "src/Toystore.Node/Voting/Leads.Ahead.cs";
     private const string Refill = "src/Toystore.Node/Voting/VoteRefill.cs";

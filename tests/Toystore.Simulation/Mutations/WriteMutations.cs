@@ -3,16 +3,16 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>Mistakes in coordinating writes.</summary>
 internal static class WriteMutations
 {
-    private const string Coordinator = "src/Toystore.Node/Requests/Coordinator.cs";
-    private const string Ordering = "src/Toystore.Node/Requests/Coordinator.Ordering.cs";
+    private const string Coordinator = "src/Toystore.Node/Requests/Plain/Coordinator.cs";
+    private const string Ordering = "src/Toystore.Node/Requests/Plain/Coordinator.Ordering.cs";
     private const string Conditional = "src/Toystore.Node/Rounds/ConditionalWork.cs";
-    private const string Spreading = "src/Toystore.Node/Requests/Coordinator.Spreading.cs";
-    private const string Gathering = "src/Toystore.Node/Requests/WriteGathering.cs";
+    private const string Spreading = "src/Toystore.Node/Requests/Plain/Coordinator.Spreading.cs";
+    private const string Gathering = "src/Toystore.Node/Requests/QuorumCalls/WriteGathering.cs";
     private const string Router = "src/Toystore.Node/Requests/Router.cs";
     private const string Forwarding = "src/Toystore.Node/Requests/Router.Forwarding.cs";
     private const string Queues = "src/Toystore.Node/Rounds/WorkQueues.cs";
-    private const string Digests = "src/Toystore.Node/Requests/DigestReads.cs";
-    private const string Service = "src/Toystore.Node/PeerService.Storing.cs";
+    private const string Digests = "src/Toystore.Node/Requests/Plain/DigestReads.cs";
+    private const string Service = "src/Toystore.Node/Engine/PeerService.Storing.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
     [
