@@ -70,7 +70,7 @@ public sealed class SeedTests
 
     [Fact]
     public void A_cluster_of_two_serves_after_its_only_acceptor_has_lost_its_disk() =>
-        AssertPasses(501_764, reaches: ["its disk is rolled back", "Warning 1502:"], faults: [1]);
+        AssertPasses(503_527, reaches: ["its disk is rolled back", "Warning 1502:"], faults: [1]);
 
     [Fact]
     public void A_link_that_doubles_frames_does_not_double_writes_that_are_forwarded_together() =>
