@@ -32,14 +32,13 @@ public sealed partial class ToystoreNode
     private bool IsWitness => _node?.Engine is { Snapshot.IsWitness: true };
 
     // The engine, if it takes clients' requests for keys.
-    private NodeEngine? Serving =>
-        _node is { Up.IsCompletedSuccessfully: true, Engine: { Snapshot.IsWitness: false } engine } ? engine : null;
+    private NodeEngine? Serving => Running is { Snapshot.IsWitness: false } engine ? engine : null;
 
     private string WhyNotServing => Problem ?? (IsWitness ? WitnessRefusal : "The node is starting.");
 
     /// <summary>Returns the status of only the members in this node's region; null without regions, or until the node is up.</summary>
     internal async ValueTask<ClusterStatus?> RegionStatusAsync() =>
-        _node is { Up.IsCompletedSuccessfully: true, Engine: { Snapshot.Region: not null } engine }
+        Running is { Snapshot.Region: not null } engine
             ? await engine.View.StatusAsync(onlyNear: true, CancellationToken.None).ThenOnPool()
             : null;
 

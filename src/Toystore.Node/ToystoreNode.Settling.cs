@@ -21,7 +21,7 @@ public sealed partial class ToystoreNode
             return null;
         }
 
-        if (_node is not { Up.IsCompletedSuccessfully: true, Engine: { } engine })
+        if (Running is not { } engine)
         {
             return WhyNotServing;
         }

@@ -89,11 +89,7 @@ public sealed partial class ToystoreNode
         var hasFiles = !_options.Audit.ToLog && _options is { DataDirectory.Length: > 0 };
         var files = hasFiles ? new AuditFiles(Path.Combine(_options.DataDirectory, "audit")) : null;
         Access = new NodeAccess(new AuditLog(_options.NodeId, _options.Audit, files, time, loggers.CreateLogger(AuditLog.Category)), time);
-        Backup = new BackupParts(
-            () => _node is { Up.IsCompletedSuccessfully: true } node ? node.Engine : null,
-            () => Problem ?? "The node is starting.",
-            Clock
-        );
+        Backup = new BackupParts(() => Running, () => Problem ?? "The node is starting.", Clock);
     }
 
     /// <summary>Raised when the running node learns that it has left the cluster, or was removed.</summary>
@@ -152,6 +148,9 @@ public sealed partial class ToystoreNode
     /// <summary>True until this node accepts writes for the first time. A slow disk or a silent member can delay that.</summary>
     internal bool IsStarting => !Settled.IsCompleted || _node?.Engine is { Marks.TakesNew: false };
 
+    // The engine, once it takes requests.
+    private NodeEngine? Running => _node is { Up.IsCompletedSuccessfully: true } node ? node.Engine : null;
+
     private NodeLifetime Node =>
         _node ?? throw new InvalidOperationException("The Toystore node is not running: it starts and stops with the host.");
 
@@ -164,9 +163,7 @@ public sealed partial class ToystoreNode
     /// <summary>The slow, hot and big keys of the whole cluster.</summary>
     /// <exception cref="ToystoreException">The node is not up.</exception>
     internal ClusterInsight Insight =>
-        _node is { Up.IsCompletedSuccessfully: true, Engine: { } engine }
-            ? engine.Insight
-            : throw new ToystoreException(Problem ?? "The node is starting.") { IsTransient = true };
+        Running?.Insight ?? throw new ToystoreException(Problem ?? "The node is starting.") { IsTransient = true };
 
     /// <summary>The cluster for backups and restores, and this node's own backups.</summary>
     internal BackupParts Backup { get; }
@@ -190,10 +187,10 @@ public sealed partial class ToystoreNode
     internal Func<string?, WordList, ValueTask<Reply>>? RedisServer { get; set; }
 
     /// <summary>Passes these sources to the other members; null until the node is up.</summary>
-    internal SharedScripts? SharedScripts => _node is { Up.IsCompletedSuccessfully: true, Engine: { } engine } ? engine.Scripts : null;
+    internal SharedScripts? SharedScripts => Running?.Scripts;
 
     /// <summary>The changes of keys in the whole cluster; null until the node is up.</summary>
-    internal Feed? Feed => _node is { Up.IsCompletedSuccessfully: true, Engine: { } engine } ? engine.Feed : null;
+    internal Feed? Feed => Running?.Feed;
 
     /// <summary>The counters since the start; null before it.</summary>
     internal NodeCounters? Counters => _node?.Engine?.Counters;
@@ -205,10 +202,10 @@ public sealed partial class ToystoreNode
     internal WriteDurability Durability => _options.Durability;
 
     /// <summary>Publishes messages to listeners at all members; null while the node takes no requests.</summary>
-    internal Publisher? Publisher => _node is { Up.IsCompletedSuccessfully: true, Engine: { } engine } ? engine.Publisher : null;
+    internal Publisher? Publisher => Running?.Publisher;
 
     /// <summary>Returns the length of a key's record, in bytes; 0 if it is small, or this node has not read it lately.</summary>
-    internal int BytesOf(Key key) => _node is { Up.IsCompletedSuccessfully: true, Engine: { } engine } ? engine.BytesOf(key) : 0;
+    internal int BytesOf(Key key) => Running?.BytesOf(key) ?? 0;
 
     /// <summary>
     /// Returns a batch for requests that a client sends together: <paramref name="last"/>, if it is still of use. Null if the node takes no

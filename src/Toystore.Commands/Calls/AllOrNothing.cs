@@ -1,5 +1,4 @@
 using System.Text;
-using Toystore.Core;
 using static Toystore.Commands.StoreCommand;
 
 namespace Toystore.Commands;

@@ -1,4 +1,3 @@
-using Toystore.Core;
 using static Toystore.Commands.StoreCommand;
 
 namespace Toystore.Commands.Streams;

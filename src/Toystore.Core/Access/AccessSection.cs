@@ -63,9 +63,6 @@ internal sealed class AccessSection
     /// <summary>True if the secret of some user is slow to check.</summary>
     public bool HasPasswords { get; }
 
-    /// <summary>True if a user or a role is limited to some databases.</summary>
-    public bool LimitsDatabases => _entries.Values.Any(static user => user.Selectors.Exists(static selector => !selector.Databases.IsAll));
-
     /// <summary>The users, ascending by name.</summary>
     public IEnumerable<User> Users => _entries.Values.Where(static user => !user.IsRole);
 

@@ -47,16 +47,13 @@ internal sealed class MoveDriver(
     MoveTiming timing,
     TimeProvider time,
     ILogger logger
-) : IBackgroundJob
+) : BackgroundLoop
 {
     // Without a majority of the acceptors an attempt would never end, and other changes of this node wait for it.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private readonly HeardStandings _heard = new();
-    private readonly Signal _wake = new();
-    private readonly CancellationTokenSource _stopping = new();
     private readonly Dictionary<NodeId, string> _kept = []; // why lost members could not be removed
-    private Task _loop = Task.CompletedTask;
     private Topology? _decided;
     private Epoch _epoch;
     private long _changed; // when the topology last changed
@@ -65,37 +62,19 @@ internal sealed class MoveDriver(
     private string? _problem;
     private Deadline _removesFrom;
 
-    /// <summary>Starts the driver.</summary>
-    public void Start() => _loop = WorkAsync();
-
     /// <summary>Makes the driver look now: the topology is new, or there may be other work.</summary>
-    public void Wake() => _wake.Set();
+    public void Wake() => Wakeup.Set();
 
-    /// <summary>Stops the driver, and ends what is under way.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        _stopping.Cancel();
-        _wake.Set();
-        await _loop;
-        _stopping.Dispose();
-    }
-
-    private async Task WorkAsync()
+    /// <inheritdoc/>
+    protected override async Task WorkAsync()
     {
         await Task.Yield();
-        try
+        await absences.LoadAsync(Stopping);
+        while (!Stopping.IsCancellationRequested)
         {
-            await absences.LoadAsync(_stopping.Token);
-            while (!_stopping.IsCancellationRequested)
-            {
-                var pause = await TurnAsync();
-                using var timer = time.CreateTimer(static wake => ((Signal)wake!).Set(), _wake, pause, Timeout.InfiniteTimeSpan);
-                await _wake.WaitAsync();
-            }
-        }
-        catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
-        {
-            // the node stops
+            var pause = await TurnAsync();
+            using var timer = time.CreateTimer(static wake => ((Signal)wake!).Set(), Wakeup, pause, Timeout.InfiniteTimeSpan);
+            await Wakeup.WaitAsync();
         }
     }
 
@@ -181,8 +160,8 @@ internal sealed class MoveDriver(
     private async Task<Dictionary<NodeId, RoundsAnswer.Standing>> AskAllAsync(Topology now)
     {
         var members = Array.ConvertAll(now.Members.ToArray(), member => member.Id);
-        var answers = await Task.WhenAll(members.Select(member => ask(member, _stopping.Token)));
-        _stopping.Token.ThrowIfCancellationRequested();
+        var answers = await Task.WhenAll(members.Select(member => ask(member, Stopping)));
+        Stopping.ThrowIfCancellationRequested();
         return members.Zip(answers).Where(each => each.Second is not null).ToDictionary(each => each.First, each => each.Second!);
     }
 
@@ -236,13 +215,13 @@ internal sealed class MoveDriver(
     private async Task<bool> DecideAsync(string what, Func<Edition, TopologyVerdict> verdict)
     {
         using var limit = new CancellationTokenSource(Patience, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token, limit.Token);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(Stopping, limit.Token);
         TopologyOutcome outcome;
         try
         {
             outcome = await change(what, verdict, either.Token);
         }
-        catch (OperationCanceledException) when (!_stopping.IsCancellationRequested)
+        catch (OperationCanceledException) when (!Stopping.IsCancellationRequested)
         {
             outcome = new TopologyOutcome(null, "the acceptors did not agree in time; `toystore topology show` lists who is down");
         }

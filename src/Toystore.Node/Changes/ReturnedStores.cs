@@ -25,25 +25,11 @@ internal sealed class ReturnedStores(
     HealingPace pace,
     TimeProvider time,
     ILogger logger
-) : IBackgroundJob
+) : BackgroundLoop
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
-
-    private readonly CancellationTokenSource _stopping = new();
-    private Task _loop = Task.CompletedTask;
-
-    /// <summary>Starts to offer the stores.</summary>
-    public void Start() => _loop = stores.Count == 0 ? Task.CompletedTask : WorkAsync();
-
-    /// <summary>Stops, and ends what is under way.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        _stopping.Cancel();
-        await _loop;
-        _stopping.Dispose();
-    }
 
     /// <summary>Offers a container to all present owners of its key.</summary>
     public async Task<OfferAnswer> OfferAsync(Key key, Container container, CancellationToken cancellationToken)
@@ -75,23 +61,17 @@ internal sealed class ReturnedStores(
             : OfferAnswer.SetAside;
     }
 
-    private async Task WorkAsync()
+    /// <inheritdoc/>
+    protected override async Task WorkAsync()
     {
         await Task.Yield();
-        try
+        foreach (var store in stores)
         {
-            foreach (var store in stores)
+            logger.Offers(store.Name);
+            for (var pause = FirstPause; !await TryAsync(store); pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
             {
-                logger.Offers(store.Name);
-                for (var pause = FirstPause; !await TryAsync(store); pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
-                {
-                    await Task.Delay(pause, time, _stopping.Token);
-                }
+                await Task.Delay(pause, time, Stopping);
             }
-        }
-        catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
-        {
-            // the node stops
         }
     }
 
@@ -102,8 +82,8 @@ internal sealed class ReturnedStores(
         {
             await using var store = former.Open();
             var offering = new Offering(store, OfferAsync, former.Refused, pace.SpendAsync);
-            await offering.LoadAsync(_stopping.Token);
-            await offering.GoThroughAsync(_stopping.Token);
+            await offering.LoadAsync(Stopping);
+            await offering.GoThroughAsync(Stopping);
             var (taken, setAside, unreadable) = offering.Progress.Tally;
             if (!offering.IsDone)
             {

@@ -26,20 +26,14 @@ internal sealed class Succession(
     ExchangeLoop loop,
     FormerCopies former,
     TimeProvider time
-) : IBackgroundJob
+) : BackgroundLoop
 {
     private static readonly TimeSpan BetweenTries = TimeSpan.FromSeconds(1);
 
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly Signal _wake = new();
     private volatile ClusterSnapshot _settled = cluster.Now;
-    private Task _loop = Task.CompletedTask;
 
     /// <summary>The topology that all parts of this node use, exchanges included.</summary>
     public ClusterSnapshot Settled => _settled;
-
-    /// <summary>Starts to follow topologies.</summary>
-    public void Start() => _loop = WorkAsync();
 
     /// <summary>
     /// Uses a later topology, which is on the disk, from now on. To be called in order. False if the topology is not later.
@@ -59,41 +53,32 @@ internal sealed class Succession(
         gained.ExceptWith(SlotSet.OwnedBy(before.Whole.Ring, before.Self));
         results.Inherit(gained);
         cluster.Follow(next);
-        _wake.Set();
+        Wakeup.Set();
         return true;
     }
 
     /// <summary>Stops, and ends what is under way.</summary>
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
-        _stopping.Cancel();
-        _wake.Set();
-        await _loop;
+        await base.DisposeAsync();
         cluster.Settle(cluster.Now);
-        _stopping.Dispose();
     }
 
-    private async Task WorkAsync()
+    /// <inheritdoc/>
+    protected override async Task WorkAsync()
     {
         await Task.Yield();
-        try
+        while (true)
         {
-            while (true)
+            await Wakeup.WaitAsync();
+            Stopping.ThrowIfCancellationRequested();
+            var next = cluster.Now;
+            if (!ReferenceEquals(next, _settled) && !await SettleAsync(next))
             {
-                await _wake.WaitAsync();
-                _stopping.Token.ThrowIfCancellationRequested();
-                var next = cluster.Now;
-                if (!ReferenceEquals(next, _settled) && !await SettleAsync(next))
-                {
-                    // The disk takes no writes now, and nothing may be copied from here before it does.
-                    await Task.Delay(BetweenTries, time, _stopping.Token);
-                    _wake.Set();
-                }
+                // The disk takes no writes now, and nothing may be copied from here before it does.
+                await Task.Delay(BetweenTries, time, Stopping);
+                Wakeup.Set();
             }
-        }
-        catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
-        {
-            // the node stops
         }
     }
 

@@ -25,19 +25,17 @@ internal sealed class CollectionTidier(
     UntidySlots untidy,
     TimeSpan betweenWalks,
     Func<ICommandRunner> commands
-) : IBackgroundJob
+) : BackgroundLoop
 {
     private const int NotedMax = 100_000;
     private const int KeysAtOnce = 128;
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan WithoutPause = TimeSpan.FromMilliseconds(10);
 
-    private readonly CancellationTokenSource _stopping = new();
     private readonly Lock _lock = new(); // guards the three fields below
     private Dictionary<Key, HybridTime> _noted = []; // with the floor that each waits for
     private bool _mayHaveMissed = true; // after a start, and when there was no room for a note
     private int _notedSinceLook;
-    private Task _loop = Task.CompletedTask;
     private long _pausedAt;
     private long _walkedAt;
 
@@ -46,17 +44,6 @@ internal sealed class CollectionTidier(
 
     /// <summary>Notes a key whose collection may have ended, or whose head may have to be written anew.</summary>
     public void Note(Key key) => Note(Key.From(key.Span.ToArray()), default);
-
-    /// <inheritdoc/>
-    public void Start() => _loop = WorkAsync();
-
-    /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
-    {
-        _stopping.Cancel();
-        await _loop;
-        _stopping.Dispose();
-    }
 
     private void Note(Key key, HybridTime floor)
     {
@@ -71,24 +58,18 @@ internal sealed class CollectionTidier(
         }
     }
 
-    private async Task WorkAsync()
+    /// <inheritdoc/>
+    protected override async Task WorkAsync()
     {
-        try
+        while (true)
         {
-            while (true)
+            await Task.Delay(BetweenLooks, parts.Time, Stopping);
+            _pausedAt = parts.Time.GetTimestamp();
+            if (floors.IsLoaded)
             {
-                await Task.Delay(BetweenLooks, parts.Time, _stopping.Token);
-                _pausedAt = parts.Time.GetTimestamp();
-                if (floors.IsLoaded)
-                {
-                    await replaced.RemoveAsync(_stopping.Token);
-                    await LookAsync();
-                }
+                await replaced.RemoveAsync(Stopping);
+                await LookAsync();
             }
-        }
-        catch (Exception problem) when (problem is OperationCanceledException or ObjectDisposedException)
-        {
-            // the node stops
         }
     }
 
@@ -167,7 +148,7 @@ internal sealed class CollectionTidier(
             return null;
         }
 
-        var (record, unknowing, _) = await parts.Replica.ReadAsync(key, _stopping.Token);
+        var (record, unknowing, _) = await parts.Replica.ReadAsync(key, Stopping);
         if (!unknowing && CollectionHead.WithoutOutdatedRepairs(record) is { } uncovered)
         {
             // This needs no dot, so the string keeps its place among later writes that have not arrived yet.
@@ -300,10 +281,10 @@ internal sealed class CollectionTidier(
     // Pauses for as long as it has worked, so that at least half of a processor is left to clients.
     private async ValueTask PauseAsync()
     {
-        _stopping.Token.ThrowIfCancellationRequested();
+        Stopping.ThrowIfCancellationRequested();
         if (parts.Time.GetElapsedTime(_pausedAt) >= WithoutPause)
         {
-            await Task.Delay(WithoutPause, parts.Time, _stopping.Token);
+            await Task.Delay(WithoutPause, parts.Time, Stopping);
             _pausedAt = parts.Time.GetTimestamp();
         }
     }

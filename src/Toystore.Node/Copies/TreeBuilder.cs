@@ -21,7 +21,7 @@ namespace Toystore.Node.Copies;
 /// Records are counted where the store shows them, on its own thread, without copying them. A slot that cannot be read (a damaged block)
 /// is left alone for a while; the others of its lot are scanned again without it.
 /// </remarks>
-internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider time, ILogger logger) : IBackgroundJob
+internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider time, ILogger logger) : BackgroundLoop
 {
     private const int SlotsAtOnceMin = 256;
     private const int SlotsAtOnceMax = 4096;
@@ -32,7 +32,6 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
     private static readonly TimeSpan AfterFirstFailure = TimeSpan.FromSeconds(15); // it may pass, and other owners may wait for the slot
     private static readonly TimeSpan AfterFailure = TimeSpan.FromMinutes(1);
 
-    private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _built = new();
     private readonly Dictionary<Slot, long> _notBefore = []; // the next attempt for each slot that could not be read
     private readonly ConcurrentQueue<Slot> _mended = []; // unreadable slots in which a record was given back since
@@ -43,7 +42,6 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
     private int _slotsAtOnce = SlotsAtOnceMin; // more if there are few keys: each visit holds up all writers for a moment
     private int _from;
     private int _soundAlone; // slots that were scanned one by one since the last failure
-    private Task _loop = Task.CompletedTask;
     private long _keys;
     private long _nextTry; // the next attempt for any slot that could not be read
 
@@ -53,51 +51,34 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
     /// <summary>The task that completes when every readable slot has been scanned once.</summary>
     public Task Built => _built.Task;
 
-    /// <summary>Starts the scans.</summary>
-    public void Start() => _loop = WorkAsync();
-
     /// <summary>Notes that a record of a slot was repaired, so that the slot may be readable again.</summary>
     public void TryAgain(Slot slot) => _mended.Enqueue(slot);
 
-    /// <summary>Stops the scans.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        _stopping.Cancel();
-        await _loop;
-        _stopping.Dispose();
-    }
-
-    private async Task WorkAsync()
+    /// <inheritdoc/>
+    protected override async Task WorkAsync()
     {
         await Task.Yield();
         var began = time.GetTimestamp();
-        try
+        while (true)
         {
-            while (true)
+            var calls = store.Trees.Calls;
+            var lot = _ended.Exists(of => of.IsAbandoned) ? new Lot([]) : NextLot(); // an abandoned lot wants scans only after its end
+            if (lot.Slots.Count > 0 || _ended.Exists(of => of.Slots.Count > 0))
             {
-                var calls = store.Trees.Calls;
-                var lot = _ended.Exists(of => of.IsAbandoned) ? new Lot([]) : NextLot(); // an abandoned lot wants scans only after its end
-                if (lot.Slots.Count > 0 || _ended.Exists(of => of.Slots.Count > 0))
-                {
-                    await TurnAsync(lot);
-                    continue;
-                }
-
-                if (!_built.Task.IsCompleted)
-                {
-                    Log.Scanned(logger, Slot.Count, _keys, time.GetElapsedTime(began).TotalSeconds);
-                    _built.SetResult();
-                }
-
-                do
-                {
-                    await Task.Delay(BetweenLooks, time, _stopping.Token);
-                } while (store.Trees.Calls == calls && time.GetTimestamp() < _nextTry && _mended.IsEmpty);
+                await TurnAsync(lot);
+                continue;
             }
-        }
-        catch (Exception problem) when (problem is OperationCanceledException or ObjectDisposedException)
-        {
-            // the node stops
+
+            if (!_built.Task.IsCompleted)
+            {
+                Log.Scanned(logger, Slot.Count, _keys, time.GetElapsedTime(began).TotalSeconds);
+                _built.SetResult();
+            }
+
+            do
+            {
+                await Task.Delay(BetweenLooks, time, Stopping);
+            } while (store.Trees.Calls == calls && time.GetTimestamp() < _nextTry && _mended.IsEmpty);
         }
     }
 
@@ -161,14 +142,14 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
         IStoreSnapshot snapshot;
         try
         {
-            snapshot = await store.VisitAsync(visited.ToArray(), Visit, _stopping.Token);
+            snapshot = await store.VisitAsync(visited.ToArray(), Visit, Stopping);
         }
         catch (StoreException)
         {
             // Nothing can be read now. Scans that have begun are void; finished ones may have been published or not.
             lot.IsAbandoned = true;
             _ended = lot.HasBegun ? [.. ended, lot] : ended;
-            await Task.Delay(BetweenLooks, time, _stopping.Token);
+            await Task.Delay(BetweenLooks, time, Stopping);
             return;
         }
 
@@ -264,7 +245,7 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
     {
         var last = new StorePlace(StoreArea.Data, run.Last);
         var (from, start) = (new StorePlace(StoreArea.Data, run.First), default(ScanStart));
-        while (await snapshot.ShowAsync(from, start, last, PageRecords, PageBytes, Visit, _stopping.Token) is { } shown)
+        while (await snapshot.ShowAsync(from, start, last, PageRecords, PageBytes, Visit, Stopping) is { } shown)
         {
             (from, start) = (shown.Place, shown.Key);
         }

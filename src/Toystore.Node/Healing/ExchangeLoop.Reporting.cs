@@ -42,7 +42,7 @@ internal sealed partial class ExchangeLoop
         await Task.WhenAll(
             others.Select(async other =>
             {
-                if (await _run.AskAsync(other, hello, _stopping.Token) is RoundsAnswer.Marked marked)
+                if (await _run.AskAsync(other, hello, Stopping) is RoundsAnswer.Marked marked)
                 {
                     await _introductions.HearAsync(other, marked);
                 }
@@ -71,7 +71,7 @@ internal sealed partial class ExchangeLoop
         var goal = _rounds.Goal;
         var reports = await Task.WhenAll(
             _others.Select(async other =>
-                (From: other, Answer: await _run.AskAsync(other, new RoundsRequest.Report(goal), _stopping.Token) as RoundsAnswer.Reported)
+                (From: other, Answer: await _run.AskAsync(other, new RoundsRequest.Report(goal), Stopping) as RoundsAnswer.Reported)
             )
         );
         if (await _rounds.ReportAsync(goal) is { } own)

@@ -15,7 +15,7 @@ namespace Toystore.Node.Healing;
 /// on their way to it), and so are slots in which something was dropped or found damaged. Every interval is jittered, so that nodes which
 /// start together drift apart.
 /// </summary>
-internal sealed partial class ExchangeLoop : IBackgroundJob
+internal sealed partial class ExchangeLoop : BackgroundLoop
 {
     private const int InVainMax = 5;
 
@@ -36,8 +36,6 @@ internal sealed partial class ExchangeLoop : IBackgroundJob
     private readonly NodeRandom _random;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly Signal _wake = new();
     private readonly Lock _lock = new(); // guards the fields of the courses, and their replacement
     private volatile NodeId[] _others;
     private volatile IReadOnlyDictionary<NodeId, Course> _courses; // replaced, never changed
@@ -47,7 +45,6 @@ internal sealed partial class ExchangeLoop : IBackgroundJob
     private Deadline _greetFrom;
     private Deadline _tideFrom;
     private Sighting _aloneSeen; // of the slots that this node owns alone
-    private Task _loop = Task.CompletedTask;
 
     public ExchangeLoop(
         Func<ClusterSnapshot> cluster,
@@ -97,7 +94,7 @@ internal sealed partial class ExchangeLoop : IBackgroundJob
     public Func<NodeId, Task<bool>> CopyVotes { get; set; } = static _ => Task.FromResult(true);
 
     /// <summary>Starts the loop.</summary>
-    public void Start()
+    public override void Start()
     {
         _results.Missed += Miss;
         _replica.FoundGarbled += FoundGarbled;
@@ -111,7 +108,7 @@ internal sealed partial class ExchangeLoop : IBackgroundJob
             }
         }
 
-        _loop = WorkAsync();
+        base.Start();
     }
 
     /// <summary>
@@ -141,7 +138,7 @@ internal sealed partial class ExchangeLoop : IBackgroundJob
             (_courses, _others) = (courses, OthersIn(cluster));
         }
 
-        _wake.Set();
+        Wakeup.Set();
     }
 
     /// <summary>Compares with all other owners soon, so that they learn of the floors that have risen here.</summary>
@@ -154,14 +151,11 @@ internal sealed partial class ExchangeLoop : IBackgroundJob
     }
 
     /// <summary>Stops the loop, and ends what is under way.</summary>
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         _results.Missed -= Miss;
         _replica.FoundGarbled -= FoundGarbled;
-        _stopping.Cancel();
-        _wake.Set();
-        await _loop;
-        _stopping.Dispose();
+        await base.DisposeAsync();
     }
 
     private static NodeId[] OthersIn(ClusterSnapshot cluster) =>
@@ -195,37 +189,31 @@ internal sealed partial class ExchangeLoop : IBackgroundJob
     // A time between half of the span and all of it from now.
     private Deadline Later(TimeSpan span) => Deadline.After(span * (0.5 + (_random.Below(1024) / 2048.0)), _time);
 
-    private async Task WorkAsync()
+    /// <inheritdoc/>
+    protected override async Task WorkAsync()
     {
         await Task.Yield();
-        try
+        await _introductions.Ready;
+        while (!await _marks.LoadAsync(Stopping))
         {
-            await _introductions.Ready;
-            while (!await _marks.LoadAsync(_stopping.Token))
-            {
-                await Task.Delay(_timing.Tick, _time, _stopping.Token);
-            }
-
-            _isLoaded = true;
-            while (true)
-            {
-                if (!_introductions.IsDecided)
-                {
-                    await BeginAsync();
-                }
-                else if (await TurnAsync())
-                {
-                    continue;
-                }
-
-                using var timer = _time.CreateTimer(static wake => ((Signal)wake!).Set(), _wake, Rest(), Timeout.InfiniteTimeSpan);
-                await _wake.WaitAsync();
-                _stopping.Token.ThrowIfCancellationRequested();
-            }
+            await Task.Delay(_timing.Tick, _time, Stopping);
         }
-        catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
+
+        _isLoaded = true;
+        while (true)
         {
-            // the node stops
+            if (!_introductions.IsDecided)
+            {
+                await BeginAsync();
+            }
+            else if (await TurnAsync())
+            {
+                continue;
+            }
+
+            using var timer = _time.CreateTimer(static wake => ((Signal)wake!).Set(), Wakeup, Rest(), Timeout.InfiniteTimeSpan);
+            await Wakeup.WaitAsync();
+            Stopping.ThrowIfCancellationRequested();
         }
     }
 
@@ -377,7 +365,7 @@ internal sealed partial class ExchangeLoop : IBackgroundJob
 
     private async Task<ExchangeResult?> RunAsync(NodeId other, Slot? slot)
     {
-        var result = await _run.RunAsync(other, _exchanges.Begin(other, slot), _stopping.Token);
+        var result = await _run.RunAsync(other, _exchanges.Begin(other, slot), Stopping);
         _exchanges.End(other, slot, result);
         return result;
     }
@@ -411,7 +399,7 @@ internal sealed partial class ExchangeLoop : IBackgroundJob
         // Slots that this node does not know come first, and alone.
         var wanted = _known.LacksAny && !course.WasInVain ? _known.WantedFrom(other, _rounds.SharedWith(other)) : new SlotSet();
         IReadOnlyList<ExchangeResult> results =
-            wanted.Count > 0 ? await _run.RefillAsync(other, wanted, _stopping.Token)
+            wanted.Count > 0 ? await _run.RefillAsync(other, wanted, Stopping)
             : await RunAsync(other, null) is { } one ? [one]
             : [];
         if (mayVerify && Check.Awaits(other))
@@ -466,7 +454,7 @@ internal sealed partial class ExchangeLoop : IBackgroundJob
         var isSettled = Check.NoteSettled(other, results.Select(static result => result.Settled));
         if (!isSettled && !isRefill && results.Count > 0)
         {
-            isSettled = Check.NoteSettled(other, [await _run.TakeAsync(other, Check.UnsettledWith(other), _stopping.Token)]);
+            isSettled = Check.NoteSettled(other, [await _run.TakeAsync(other, Check.UnsettledWith(other), Stopping)]);
         }
 
         if (isSettled && await CopyVotes(other))

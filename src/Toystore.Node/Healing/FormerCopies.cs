@@ -33,32 +33,17 @@ internal sealed class FormerCopies(
     NodeRandom random,
     TimeProvider time,
     ILogger logger
-) : IBackgroundJob
+) : BackgroundLoop
 {
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly Signal _wake = new();
     private readonly Dictionary<NodeId, SlotSet> _confirmed = []; // what each owner has confirmed; touched by the loop only
     private ulong _document; // the topology under which they confirmed
     private long _dropped;
-    private Task _loop = Task.CompletedTask;
 
     /// <summary>The number of slots that this process has dropped.</summary>
     public long Dropped => Interlocked.Read(ref _dropped);
 
-    /// <summary>Starts to hand over slots.</summary>
-    public void Start() => _loop = WorkAsync();
-
     /// <summary>Follows a newer topology, under which there may be slots to hand over.</summary>
-    public void Follow() => _wake.Set();
-
-    /// <summary>Stops, and ends what is under way.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        _stopping.Cancel();
-        _wake.Set();
-        await _loop;
-        _stopping.Dispose();
-    }
+    public void Follow() => Wakeup.Set();
 
     /// <summary>
     /// Returns the slots of which this node may have data without owning them. As long as the trees of the store are not built, these
@@ -74,30 +59,24 @@ internal sealed class FormerCopies(
         return former;
     }
 
-    private async Task WorkAsync()
+    /// <inheritdoc/>
+    protected override async Task WorkAsync()
     {
         await Task.Yield();
-        try
+        await floors.Loaded;
+        while (true)
         {
-            await floors.Loaded;
-            while (true)
+            if (Ready() is { Count: > 0 } ready)
             {
-                if (Ready() is { Count: > 0 } ready)
-                {
-                    await GiveAsync(ready);
-                }
-
-                // The slots that are left could not be given yet, or their trees are not built. If there are none, only a newer topology
-                // can bring some.
-                var pause = Slots().Count == 0 ? Timeout.InfiniteTimeSpan : timing.Soon * (0.5 + (random.Below(1024) / 2048.0));
-                using var timer = time.CreateTimer(static wake => ((Signal)wake!).Set(), _wake, pause, Timeout.InfiniteTimeSpan);
-                await _wake.WaitAsync();
-                _stopping.Token.ThrowIfCancellationRequested();
+                await GiveAsync(ready);
             }
-        }
-        catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
-        {
-            // the node stops
+
+            // The slots that are left could not be given yet, or their trees are not built. If there are none, only a newer topology
+            // can bring some.
+            var pause = Slots().Count == 0 ? Timeout.InfiniteTimeSpan : timing.Soon * (0.5 + (random.Below(1024) / 2048.0));
+            using var timer = time.CreateTimer(static wake => ((Signal)wake!).Set(), Wakeup, pause, Timeout.InfiniteTimeSpan);
+            await Wakeup.WaitAsync();
+            Stopping.ThrowIfCancellationRequested();
         }
     }
 
@@ -141,7 +120,7 @@ internal sealed class FormerCopies(
 
             if (wanted.Count > 0 && member.Id != now.Self && health(member.Id).State != PeerState.Refusing)
             {
-                has.UnionWith(await run.GiveAsync(member.Id, wanted, _stopping.Token));
+                has.UnionWith(await run.GiveAsync(member.Id, wanted, Stopping));
             }
         }
 
@@ -187,7 +166,7 @@ internal sealed class FormerCopies(
                 cluster.While(now =>
                     IsFormer(now, slot) ? store.DropSlotAsync(StoreArea.Data, slot, CancellationToken.None).AsTask() : null
                 ),
-            _stopping.Token
+            Stopping
         );
         var dropped = ends.Count(end => end == StoreWrite.Done);
         Interlocked.Add(ref _dropped, dropped);

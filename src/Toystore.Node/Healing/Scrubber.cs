@@ -23,15 +23,13 @@ internal sealed class Scrubber(
     Task after,
     TimeProvider time,
     ILogger logger
-) : IBackgroundJob
+) : BackgroundLoop
 {
     private const int PageRecords = 256;
     private const int PageBytes = 256 << 10;
     private const int BytesEach = 64; // the cost of a record besides its bytes
     private static readonly Slot LastSlot = new(Slot.Count - 1);
 
-    private readonly CancellationTokenSource _stopping = new();
-    private Task _loop = Task.CompletedTask;
     private long _records;
     private long _bytes;
     private long _rounds;
@@ -53,39 +51,25 @@ internal sealed class Scrubber(
     public bool IsOn => limits.BytesPerSecond > 0;
 
     /// <summary>Starts, once other work that reads the whole disk has ended.</summary>
-    public void Start()
+    public override void Start()
     {
         if (IsOn)
         {
-            _loop = WorkAsync();
+            base.Start();
         }
     }
 
-    /// <summary>Stops, and ends what is under way.</summary>
-    public async ValueTask DisposeAsync()
+    /// <inheritdoc/>
+    protected override async Task WorkAsync()
     {
-        _stopping.Cancel();
-        await _loop;
-        _stopping.Dispose();
-    }
-
-    private async Task WorkAsync()
-    {
-        try
+        await after.WaitAsync(Stopping);
+        while (true)
         {
-            await after.WaitAsync(_stopping.Token);
-            while (true)
-            {
-                await ScrubAsync();
-                await ScrubHintsAsync();
-                Volatile.Write(ref _slot, 0);
-                Interlocked.Increment(ref _rounds);
-                await Task.Delay(limits.Pause, time, _stopping.Token);
-            }
-        }
-        catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
-        {
-            // the node stops
+            await ScrubAsync();
+            await ScrubHintsAsync();
+            Volatile.Write(ref _slot, 0);
+            Interlocked.Increment(ref _rounds);
+            await Task.Delay(limits.Pause, time, Stopping);
         }
     }
 
@@ -101,15 +85,7 @@ internal sealed class Scrubber(
             StorePage page;
             try
             {
-                page = await store.ScanAsync(
-                    StoreArea.Data,
-                    first,
-                    last,
-                    new Slot((ushort)(end - 1)),
-                    PageRecords,
-                    PageBytes,
-                    _stopping.Token
-                );
+                page = await store.ScanAsync(StoreArea.Data, first, last, new Slot((ushort)(end - 1)), PageRecords, PageBytes, Stopping);
             }
             catch (StoreException) when (end - slot > 1)
             {
@@ -162,7 +138,7 @@ internal sealed class Scrubber(
                     StorePlace.Hints(new NodeId(ulong.MaxValue), LastSlot),
                     PageRecords,
                     PageBytes,
-                    _stopping.Token
+                    Stopping
                 );
             }
             catch (StoreException)
@@ -197,7 +173,7 @@ internal sealed class Scrubber(
         bytes += BytesEach * (long)page.Records.Count;
         if (bytes > 0)
         {
-            await Task.Delay(TimeSpan.FromSeconds(bytes / (limits.BytesPerSecond * foreground.Spend(bytes))), time, _stopping.Token);
+            await Task.Delay(TimeSpan.FromSeconds(bytes / (limits.BytesPerSecond * foreground.Spend(bytes))), time, Stopping);
         }
     }
 }

@@ -29,7 +29,7 @@ internal sealed class Sweeper(
     NodeCounters counters,
     TimeProvider time,
     ILogger logger
-) : IBackgroundJob
+) : BackgroundLoop
 {
     private const int SlotsAtOnce = 256;
     private const int ScannedAtOnce = 1024; // records; other scans wait behind them
@@ -37,12 +37,10 @@ internal sealed class Sweeper(
     private static readonly TimeSpan WithoutPause = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan LateAfter = TimeSpan.FromSeconds(5); // floors rise every 30 s, and a sweep should end well before
 
-    private readonly CancellationTokenSource _stopping = new();
     private readonly Channel<(Slot Slot, long RoseAt)> _risen = Channel.CreateUnbounded<(Slot Slot, long RoseAt)>(
         new UnboundedChannelOptions { SingleReader = true }
     );
     private readonly int[] _isQueued = new int[Slot.Count]; // so that no slot is in the queue twice
-    private Task _loop = Task.CompletedTask;
     private TimeSpan _worked; // the time worked since the last pause
 
     /// <summary>Returns the time between the rise of a slot's floor and its sweep.</summary>
@@ -65,19 +63,17 @@ internal sealed class Sweeper(
     }
 
     /// <summary>Starts to sweep slots.</summary>
-    public void Start()
+    public override void Start()
     {
         floors.Rose += Add;
-        _loop = WorkAsync();
+        base.Start();
     }
 
     /// <summary>Stops, and ends what is under way.</summary>
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         floors.Rose -= Add;
-        _stopping.Cancel();
-        await _loop;
-        _stopping.Dispose();
+        await base.DisposeAsync();
     }
 
     private void Add(SlotSet risen)
@@ -98,7 +94,8 @@ internal sealed class Sweeper(
         }
     }
 
-    private async Task WorkAsync()
+    /// <inheritdoc/>
+    protected override async Task WorkAsync()
     {
         await Task.Yield();
         try
@@ -111,12 +108,12 @@ internal sealed class Sweeper(
                     Gate?.Open();
                 }
 
-                var first = await _risen.Reader.ReadAsync(_stopping.Token);
+                var first = await _risen.Reader.ReadAsync(Stopping);
                 var wait = WaitOf(first);
                 if (wait > TimeSpan.Zero)
                 {
                     IsPurging = false;
-                    await Task.Delay(wait, time, _stopping.Token);
+                    await Task.Delay(wait, time, Stopping);
                 }
 
                 IsPurging = true;
@@ -129,10 +126,6 @@ internal sealed class Sweeper(
 
                 await SweepAsync(due, first);
             }
-        }
-        catch (Exception problem) when (problem is OperationCanceledException or ObjectDisposedException)
-        {
-            // the node stops
         }
         finally
         {
@@ -174,7 +167,7 @@ internal sealed class Sweeper(
 
             if (IsAhead())
             {
-                await Task.Delay(PauseWhenAhead, time, _stopping.Token);
+                await Task.Delay(PauseWhenAhead, time, Stopping);
             }
         }
     }
@@ -185,7 +178,7 @@ internal sealed class Sweeper(
         var begun = new List<(SweepScan Scan, Task<StoreKey?> Page)>();
         for (var records = 0; records < ScannedAtOnce && scans.TryDequeue(out var scan); records += scan.PageRecords)
         {
-            begun.Add((scan, scan.ReadPageAsync(_stopping.Token)));
+            begun.Add((scan, scan.ReadPageAsync(Stopping)));
         }
 
         await StoreReads.UntilEndedAsync(begun.ConvertAll(static each => each.Page));
@@ -256,7 +249,7 @@ internal sealed class Sweeper(
         {
             var pause = _worked;
             _worked = default;
-            await Task.Delay(pause, time, _stopping.Token);
+            await Task.Delay(pause, time, Stopping);
         }
     }
 }

@@ -7,46 +7,26 @@ namespace Toystore.Node.Rounds;
 /// Gives borrowed slots back to their owners, once no job for several slots has used them for ten minutes, and drops the snapshots of
 /// backups that have stopped.
 /// </summary>
-internal sealed class LeaderUpkeep(WorkQueues queues, Leads leads, SlotSnapshots snapshots, TimeProvider time) : IBackgroundJob
+internal sealed class LeaderUpkeep(WorkQueues queues, Leads leads, SlotSnapshots snapshots, TimeProvider time) : BackgroundLoop
 {
     private static readonly TimeSpan UnusedMax = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);
 
-    private readonly CancellationTokenSource _stopping = new();
-    private Task _loop = Task.CompletedTask;
-
     /// <inheritdoc/>
-    public void Start() => _loop = WorkAsync();
-
-    /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
+    protected override async Task WorkAsync()
     {
-        _stopping.Cancel();
-        await _loop;
-        _stopping.Dispose();
-    }
-
-    private async Task WorkAsync()
-    {
-        try
+        while (true)
         {
-            while (true)
+            await Task.Delay(Pause, time, Stopping);
+            snapshots.DropUnused();
+            foreach (var slot in queues.Unused(UnusedMax))
             {
-                await Task.Delay(Pause, time, _stopping.Token);
-                snapshots.DropUnused();
-                foreach (var slot in queues.Unused(UnusedMax))
+                _ = queues.BetweenRoundsAsync(slot, () =>
                 {
-                    _ = queues.BetweenRoundsAsync(slot, () =>
-                    {
-                        leads.Return(slot);
-                        return true;
-                    });
-                }
+                    leads.Return(slot);
+                    return true;
+                });
             }
-        }
-        catch (OperationCanceledException)
-        {
-            // The node stops.
         }
     }
 }

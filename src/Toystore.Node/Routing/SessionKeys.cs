@@ -40,9 +40,6 @@ internal sealed partial class SessionKeys(
     /// <inheritdoc/>
     public int ValueBytesMax => valueBytesMax;
 
-    /// <inheritdoc/>
-    public int Level => ClusterLevel.Newest;
-
     // True while the commands are the steps of a job, which holds the place among the client's requests.
     private bool RunsSteps { get; init; }
 

@@ -13,46 +13,27 @@ namespace Toystore.Node.Voting;
 /// once a second. If enough of them answer, another node can lead in its place, and it publishes <see cref="Detours"/>. If they are dead or
 /// behind a partition, nobody on this side could do better, and nothing changes. A node that has all its quorums sends nothing.
 /// </summary>
-internal sealed class DetourSurvey(CoordinationParts parts, ILogger logger) : IBackgroundJob
+internal sealed class DetourSurvey(CoordinationParts parts, ILogger logger) : BackgroundLoop
 {
     private const int RelaysAskedMax = 4;
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    private readonly CancellationTokenSource _stopping = new();
-    private Task _loop = Task.CompletedTask;
     private (ClusterSnapshot? Cluster, List<NodeId> Missing, Slot[] Slots) _withoutQuorum = (null, [], []); // the last result
 
     private LeaderCalls Leaders => parts.Leaders;
 
     /// <inheritdoc/>
-    public void Start() => _loop = WorkAsync();
-
-    /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
+    protected override async Task WorkAsync()
     {
-        _stopping.Cancel();
-        await _loop;
-        _stopping.Dispose();
-    }
-
-    private async Task WorkAsync()
-    {
-        try
+        var wasCutOff = false;
+        while (true)
         {
-            var wasCutOff = false;
-            while (true)
-            {
-                await Task.Delay(Pause, parts.Time, _stopping.Token);
-                var found = await SurveyAsync(parts.Cluster.Now).WaitAsync(_stopping.Token);
+            await Task.Delay(Pause, parts.Time, Stopping);
+            var found = await SurveyAsync(parts.Cluster.Now).WaitAsync(Stopping);
 
-                // One survey is not enough: a node that has just started is reached by some members before others.
-                Publish(wasCutOff ? found : null);
-                wasCutOff = found is not null;
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // The node stops.
+            // One survey is not enough: a node that has just started is reached by some members before others.
+            Publish(wasCutOff ? found : null);
+            wasCutOff = found is not null;
         }
     }
 

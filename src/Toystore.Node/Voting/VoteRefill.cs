@@ -22,32 +22,20 @@ namespace Toystore.Node.Voting;
 /// </remarks>
 /// <param name="parts">The parts.</param>
 /// <param name="isReady">Returns true once this node knows the newest topology, and that it does not found the cluster.</param>
-internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : IBackgroundJob
+internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : BackgroundLoop
 {
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(500);
 
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly Signal _wake = new();
     private readonly Dictionary<Slot, SeenVote> _seenOpen = []; // only the loop touches it
-    private Task _loop = Task.CompletedTask;
 
     private Deadline Soon => Deadline.After(parts.Coordination.Limits.Timeout, parts.Time);
 
     /// <inheritdoc/>
-    public void Start()
+    public override void Start()
     {
-        parts.Known.LacksVotes += _wake.Set;
-        _loop = WorkAsync();
-    }
-
-    /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
-    {
-        _stopping.Cancel();
-        _wake.Set();
-        await _loop;
-        _stopping.Dispose();
+        parts.Known.LacksVotes += Wakeup.Set;
+        base.Start();
     }
 
     /// <summary>
@@ -94,30 +82,24 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : IBackg
     private static SlotQuestion QuestionOf(ClusterSnapshot cluster, Slot slot) =>
         new(slot, new SlotVote(new SlotBallot(cluster.Topology.SinceOf(slot), 1, 0), 0, null));
 
-    private async Task WorkAsync()
+    /// <inheritdoc/>
+    protected override async Task WorkAsync()
     {
-        try
+        for (var pause = PauseMin; ; pause = 2 * pause < PauseMax ? 2 * pause : PauseMax)
         {
-            for (var pause = PauseMin; ; pause = 2 * pause < PauseMax ? 2 * pause : PauseMax)
+            if (parts.Known.Missing.All.Count == 0)
             {
-                if (parts.Known.Missing.All.Count == 0)
-                {
-                    await _wake.WaitAsync();
-                    pause = PauseMin;
-                }
-
-                await Task.Delay(pause, parts.Time, _stopping.Token);
-                if (parts.Known.Missing is { All.Count: > 0 } missing && isReady())
-                {
-                    var cluster = parts.Coordination.Cluster.Now;
-                    await CopyAsync(cluster, missing);
-                    await CheckForOpenVotesAsync(cluster, missing);
-                }
+                await Wakeup.WaitAsync();
+                pause = PauseMin;
             }
-        }
-        catch (OperationCanceledException)
-        {
-            // The node stops.
+
+            await Task.Delay(pause, parts.Time, Stopping);
+            if (parts.Known.Missing is { All.Count: > 0 } missing && isReady())
+            {
+                var cluster = parts.Coordination.Cluster.Now;
+                await CopyAsync(cluster, missing);
+                await CheckForOpenVotesAsync(cluster, missing);
+            }
         }
     }
 
@@ -205,7 +187,7 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : IBackg
         }
 
         var request = new PeerRequest.Votes(VoteKind.Copy, cluster.Self, []);
-        var reply = await parts.Coordination.Peers.CallAsync(member, cluster.Epoch, request, Soon, _stopping.Token);
+        var reply = await parts.Coordination.Peers.CallAsync(member, cluster.Epoch, request, Soon, Stopping);
         parts.Log.Observe((reply as PeerReply.Votes)?.Highest ?? 0);
         return reply is PeerReply.Votes;
     }

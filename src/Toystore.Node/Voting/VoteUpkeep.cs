@@ -11,18 +11,15 @@ namespace Toystore.Node.Voting;
 /// </summary>
 /// <param name="parts">The parts.</param>
 /// <param name="recover">Has the leader of a slot recover it. Returns true if a quorum has accepted its proposal.</param>
-internal sealed class VoteUpkeep(VotingParts parts, Func<Slot, Task<bool>> recover) : IBackgroundJob
+internal sealed class VoteUpkeep(VotingParts parts, Func<Slot, Task<bool>> recover) : BackgroundLoop
 {
     private const int RecoveriesMax = 256;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan OpenMax = TimeSpan.FromSeconds(1);
 
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly Signal _wake = new();
     private readonly Dictionary<Slot, Task> _recovering = [];
     private readonly Queue<Slot> _waiting = [];
     private readonly SlotSet _due = new(); // the slots that wait or are being recovered
-    private Task _loop = Task.CompletedTask;
 
     // This node may lack the records. A read that has asked another owner before they were stored there must not count this one too.
     private TimeSpan ReleaseDelay => parts.Coordination.Limits.Timeout;
@@ -30,48 +27,33 @@ internal sealed class VoteUpkeep(VotingParts parts, Func<Slot, Task<bool>> recov
     private TimeSpan NoticeAgeMax => parts.Coordination.Limits.TimeoutOf(parts.Coordination.Limits.ValueBytesMax);
 
     /// <inheritdoc/>
-    public void Start()
+    public override void Start()
     {
-        parts.Log.HasRecords += _wake.Set;
-        parts.Holds.NeedsUpkeep += _wake.Set;
-        _loop = WorkAsync();
+        parts.Log.HasRecords += Wakeup.Set;
+        parts.Holds.NeedsUpkeep += Wakeup.Set;
+        base.Start();
     }
 
     /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
+    protected override async Task WorkAsync()
     {
-        _stopping.Cancel();
-        _wake.Set();
-        await _loop;
-        _stopping.Dispose();
-    }
-
-    private async Task WorkAsync()
-    {
-        try
+        while (true)
         {
-            while (true)
-            {
-                var hasNotices = parts.Holds.DropNotices(NoticeAgeMax);
-                await (hasNotices || parts.Log.AnyRecords || parts.Holds.AnyHolds ? default : _wake.WaitAsync());
-                await PauseAsync();
-                await parts.Log.DeleteDroppedAsync();
-                ForgetRecovered();
-                parts.Log.TakeOld(OpenMax).ForEach(Enqueue);
-                parts.Holds.Advance(OpenMax).ForEach(EnqueueHeld);
-                RecoverWaiting();
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // The node stops.
+            var hasNotices = parts.Holds.DropNotices(NoticeAgeMax);
+            await (hasNotices || parts.Log.AnyRecords || parts.Holds.AnyHolds ? default : Wakeup.WaitAsync());
+            await PauseAsync();
+            await parts.Log.DeleteDroppedAsync();
+            ForgetRecovered();
+            parts.Log.TakeOld(OpenMax).ForEach(Enqueue);
+            parts.Holds.Advance(OpenMax).ForEach(EnqueueHeld);
+            RecoverWaiting();
         }
     }
 
     // After a restart thousands of slots wait, so the next ones begin as soon as the last have ended.
     private async Task PauseAsync()
     {
-        var pause = Task.Delay(Pause, parts.Time, _stopping.Token);
+        var pause = Task.Delay(Pause, parts.Time, Stopping);
         while (_waiting.Count > 0 && await Task.WhenAny(pause, Task.WhenAll(_recovering.Values)) != pause)
         {
             ForgetRecovered();

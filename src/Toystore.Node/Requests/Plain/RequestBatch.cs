@@ -233,9 +233,6 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
     public ulong VersionOf(int read) =>
         _reads[read].Value == NoQuestion ? _reads[read].Digest : ((PeerReply.HeldValue)_questions![_reads[read].Value].Reply!).Digest;
 
-    /// <summary>True if the requests that have joined are ordered with all others. Those for local keys are not.</summary>
-    public bool HasOneOrder => _usesHolds;
-
     /// <summary>
     /// Returns true if the read with this index fetched its value from another owner. <paramref name="value"/> is valid only if the read is
     /// confirmed, and is null if the key has no value.
