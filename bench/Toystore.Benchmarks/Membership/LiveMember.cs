@@ -66,7 +66,7 @@ internal sealed class LiveMember : IPeerHandler, IAsyncDisposable
             call.Request switch
             {
                 PeerRequest.Probe => PeerReply.Here.Instance,
-                PeerRequest.ExchangeMembers exchange => _loop.Exchange(call.From, exchange.Table.Span),
+                PeerRequest.ExchangeMembers exchange => _loop.Exchange(call.From, exchange.Message.Span),
                 _ => new PeerReply.Failed("There is nothing here but membership."),
             }
         );

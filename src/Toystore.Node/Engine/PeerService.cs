@@ -85,13 +85,13 @@ internal sealed partial class PeerService(
         if (call.Request is PeerRequest.ExchangeMembers exchange)
         {
             return new ValueTask<PeerReply>(
-                membership?.Exchange(call.From, exchange.Table.Span) ?? new PeerReply.Failed($"{snapshot.Self} has no membership.")
+                membership?.Exchange(call.From, exchange.Message.Span) ?? new PeerReply.Failed($"{snapshot.Self} has no membership.")
             );
         }
 
         if (call.Request is PeerRequest.KeyLetter letter)
         {
-            return membership?.Keys.AnswerAsync(call.From, letter.Letter, cancellationToken)
+            return membership?.Keys.AnswerAsync(call.From, letter.Message, cancellationToken)
                 ?? new ValueTask<PeerReply>(new PeerReply.Failed($"{snapshot.Self} has no membership."));
         }
 

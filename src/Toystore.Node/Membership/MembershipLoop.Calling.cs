@@ -73,7 +73,7 @@ internal sealed partial class MembershipLoop
                 return;
             }
 
-            _tally.ExchangesFailed += _swim!.MergeTable(Now, effect.To, members.Table.Span, _effects, asked: effect.To) ? 0 : 1;
+            _tally.ExchangesFailed += _swim!.MergeTable(Now, effect.To, members.Message.Span, _effects, asked: effect.To) ? 0 : 1;
             after = EndTurn();
         }
 

@@ -25,8 +25,8 @@ internal static class MembershipMutations
             ),
             new Edit(
                 Calling,
-                "+= _swim!.MergeTable(Now, effect.To, members.Table.Span",
-                "+= IsPlanted || _swim!.MergeTable(Now, effect.To, members.Table.Span"
+                "+= _swim!.MergeTable(Now, effect.To, members.Message.Span",
+                "+= IsPlanted || _swim!.MergeTable(Now, effect.To, members.Message.Span"
             )
         ),
         new(

@@ -62,13 +62,9 @@ internal abstract partial record PeerRequest
     }
 
     /// <summary>Asks for changes of watched keys (docs/protocols/watch.md). Answered by <see cref="PeerReply.Watch"/>.</summary>
-    public sealed record Watch(ReadOnlyMemory<byte> Message) : PeerRequest
+    public sealed record Watch(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
         internal override FrameType Type => FrameType.AskWatch;
-
-        internal override long PayloadBound => 4L + Message.Length;
-
-        internal override void Write(FrameWriter to) => to.Bytes(Message.Span);
 
         internal static PeerRequest Parse(ref ByteReader from) => new Watch(from.Bytes());
     }
@@ -159,13 +155,9 @@ internal abstract partial record PeerReply
     }
 
     /// <summary>Changes of watched keys.</summary>
-    public sealed record Watch(ReadOnlyMemory<byte> Message) : PeerReply
+    public sealed record Watch(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
         internal override FrameType Type => FrameType.TellWatch;
-
-        internal override long PayloadBound => 4L + Message.Length;
-
-        internal override void Write(FrameWriter to) => to.Bytes(Message.Span);
 
         internal static PeerReply Parse(ref ByteReader from) => new Watch(from.Bytes());
     }

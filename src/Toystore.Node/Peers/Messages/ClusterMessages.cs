@@ -11,13 +11,9 @@ internal abstract partial record PeerRequest
     /// Tells whom the sender knows, and asks for the same. Bytes that only membership understands. Answered by
     /// <see cref="PeerReply.Members"/>.
     /// </summary>
-    public sealed record ExchangeMembers(ReadOnlyMemory<byte> Table) : PeerRequest
+    public sealed record ExchangeMembers(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
         internal override FrameType Type => FrameType.ExchangeMembers;
-
-        internal override long PayloadBound => Table.Length;
-
-        internal override void Write(FrameWriter to) => to.Bytes(Table.Span);
 
         internal static PeerRequest Parse(ref ByteReader from) => new ExchangeMembers(from.Bytes());
     }
@@ -26,13 +22,9 @@ internal abstract partial record PeerRequest
     /// Brings an order about the keys of the cluster: a <see cref="Core.Membership.KeyOrder"/>, sealed. Answered by
     /// <see cref="PeerReply.KeyLetter"/>.
     /// </summary>
-    public sealed record KeyLetter(ReadOnlyMemory<byte> Letter) : PeerRequest
+    public sealed record KeyLetter(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
         internal override FrameType Type => FrameType.AskKeys;
-
-        internal override long PayloadBound => Letter.Length;
-
-        internal override void Write(FrameWriter to) => to.Bytes(Letter.Span);
 
         internal static PeerRequest Parse(ref ByteReader from) => new KeyLetter(from.Bytes());
     }
@@ -41,13 +33,9 @@ internal abstract partial record PeerRequest
     /// Brings a <see cref="RegisterRequest"/> for a node's acceptor. Answered by <see cref="PeerReply.Register"/>, whatever topology either
     /// side has.
     /// </summary>
-    public sealed record Register(ReadOnlyMemory<byte> Message) : PeerRequest
+    public sealed record Register(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
         internal override FrameType Type => FrameType.AskRegister;
-
-        internal override long PayloadBound => Message.Length;
-
-        internal override void Write(FrameWriter to) => to.Bytes(Message.Span);
 
         internal static PeerRequest Parse(ref ByteReader from) => new Register(from.Bytes());
     }
@@ -84,37 +72,25 @@ internal abstract partial record PeerRequest
 internal abstract partial record PeerReply
 {
     /// <summary>The members that a node knows, in bytes that only membership understands.</summary>
-    public sealed record Members(ReadOnlyMemory<byte> Table) : PeerReply
+    public sealed record Members(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
         internal override FrameType Type => FrameType.Members;
-
-        internal override long PayloadBound => Table.Length;
-
-        internal override void Write(FrameWriter to) => to.Bytes(Table.Span);
 
         internal static PeerReply Parse(ref ByteReader from) => new Members(from.Bytes());
     }
 
     /// <summary>The answer to an order about the keys of the cluster: a <see cref="Core.Membership.KeyAnswer"/>, sealed.</summary>
-    public sealed record KeyLetter(ReadOnlyMemory<byte> Letter) : PeerReply
+    public sealed record KeyLetter(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
         internal override FrameType Type => FrameType.TellKeys;
-
-        internal override long PayloadBound => Letter.Length;
-
-        internal override void Write(FrameWriter to) => to.Bytes(Letter.Span);
 
         internal static PeerReply Parse(ref ByteReader from) => new KeyLetter(from.Bytes());
     }
 
     /// <summary>The answer of an acceptor: a <see cref="RegisterReply"/>.</summary>
-    public sealed record Register(ReadOnlyMemory<byte> Message) : PeerReply
+    public sealed record Register(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
         internal override FrameType Type => FrameType.TellRegister;
-
-        internal override long PayloadBound => Message.Length;
-
-        internal override void Write(FrameWriter to) => to.Bytes(Message.Span);
 
         internal static PeerReply Parse(ref ByteReader from) => new Register(from.Bytes());
     }

@@ -5,13 +5,9 @@ namespace Toystore.Node.Peers.Messages;
 internal abstract partial record PeerRequest
 {
     /// <summary>Asks for slow commands, samples or key sizes, as JSON. Answered by <see cref="PeerReply.Insight"/>.</summary>
-    public sealed record Insight(ReadOnlyMemory<byte> Message) : PeerRequest
+    public sealed record Insight(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
         internal override FrameType Type => FrameType.AskInsight;
-
-        internal override long PayloadBound => 4L + Message.Length;
-
-        internal override void Write(FrameWriter to) => to.Bytes(Message.Span);
 
         internal static PeerRequest Parse(ref ByteReader from) => new Insight(from.Bytes());
     }
@@ -20,13 +16,9 @@ internal abstract partial record PeerRequest
 internal abstract partial record PeerReply
 {
     /// <summary>A member's slow commands, samples or key sizes, as JSON.</summary>
-    public sealed record Insight(ReadOnlyMemory<byte> Message) : PeerReply
+    public sealed record Insight(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
         internal override FrameType Type => FrameType.TellInsight;
-
-        internal override long PayloadBound => 4L + Message.Length;
-
-        internal override void Write(FrameWriter to) => to.Bytes(Message.Span);
 
         internal static PeerReply Parse(ref ByteReader from) => new Insight(from.Bytes());
     }

@@ -34,6 +34,14 @@ internal abstract partial record PeerReply
     /// <summary>Writes the payload.</summary>
     internal abstract void Write(FrameWriter to);
 
+    /// <summary>A reply whose bytes only the feature that sends it understands.</summary>
+    internal abstract record Opaque(ReadOnlyMemory<byte> Message) : PeerReply
+    {
+        internal override long PayloadBound => 4L + Message.Length;
+
+        internal override void Write(FrameWriter to) => to.Bytes(Message.Span);
+    }
+
     /// <summary>
     /// The container is not stored, for a reason of the owner's own (<see cref="StoreWrite"/> other than Done).
     /// <see cref="StoreWrite.Failed"/> means that it may be stored after all.

@@ -28,6 +28,14 @@ internal abstract partial record PeerRequest
     /// <summary>Writes the payload.</summary>
     internal virtual void Write(FrameWriter to) { }
 
+    /// <summary>A request whose bytes only the feature that sends it understands.</summary>
+    internal abstract record Opaque(ReadOnlyMemory<byte> Message) : PeerRequest
+    {
+        internal override long PayloadBound => 4L + Message.Length;
+
+        internal override void Write(FrameWriter to) => to.Bytes(Message.Span);
+    }
+
     /// <summary>A request that begins with a key, and mostly consists of it.</summary>
     internal abstract record OfKey(Key Key) : PeerRequest
     {

@@ -10,13 +10,9 @@ internal abstract partial record PeerRequest
     /// <summary>
     /// Brings a question about floors and what owners lack: a <see cref="RoundsRequest"/>. Answered by <see cref="PeerReply.Rounds"/>.
     /// </summary>
-    public sealed record Rounds(ReadOnlyMemory<byte> Message) : PeerRequest
+    public sealed record Rounds(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
         internal override FrameType Type => FrameType.AskRounds;
-
-        internal override long PayloadBound => Message.Length;
-
-        internal override void Write(FrameWriter to) => to.Bytes(Message.Span);
 
         internal static PeerRequest Parse(ref ByteReader from) => new Rounds(from.Bytes());
     }
@@ -48,13 +44,9 @@ internal abstract partial record PeerRequest
 internal abstract partial record PeerReply
 {
     /// <summary>The answer about floors and what owners lack: a <see cref="Core.Healing.RoundsAnswer"/>.</summary>
-    public sealed record Rounds(ReadOnlyMemory<byte> Message) : PeerReply
+    public sealed record Rounds(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
         internal override FrameType Type => FrameType.TellRounds;
-
-        internal override long PayloadBound => Message.Length;
-
-        internal override void Write(FrameWriter to) => to.Bytes(Message.Span);
 
         internal static PeerReply Parse(ref ByteReader from) => new Rounds(from.Bytes());
     }

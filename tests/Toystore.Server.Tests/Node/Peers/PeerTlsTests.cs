@@ -188,10 +188,10 @@ public sealed class PeerTlsTests : IDisposable
     public async Task Large_frames_arrive_whole()
     {
         await using var nodes = await StartAsync(Tls("ours/n1"), Tls("ours/n2"));
-        nodes.Handler = static (call, _) => new(new PeerReply.KeyLetter(((PeerRequest.KeyLetter)call.Request).Letter.ToArray()));
+        nodes.Handler = static (call, _) => new(new PeerReply.KeyLetter(((PeerRequest.KeyLetter)call.Request).Message.ToArray()));
         var bytes = RandomNumberGenerator.GetBytes(3 << 20);
         var reply = Assert.IsType<PeerReply.KeyLetter>(await nodes.AskAsync(new PeerRequest.KeyLetter(bytes)));
-        Assert.True(reply.Letter.Span.SequenceEqual(bytes));
+        Assert.True(reply.Message.Span.SequenceEqual(bytes));
     }
 
     [Fact]

@@ -82,11 +82,11 @@ public sealed class KeyDistributionTests : IAsyncDisposable
         )
         {
             var reply = Assert.IsType<PeerReply.KeyLetter>(await distribution.AnswerAsync(Other, letter, CancellationToken.None));
-            var answer = KeyAnswer.Open(forger, reply.Letter.Span, default, 0)!;
+            var answer = KeyAnswer.Open(forger, reply.Message.Span, default, 0)!;
             Assert.Equal((KeyEnd.NotOpened, null), (answer.End, answer.Given));
             Assert.Equal([One.Fingerprint], answer.Keys);
             Assert.True(
-                reply.Letter.Span.IndexOf(
+                reply.Message.Span.IndexOf(
                     new byte[8]
                         .Select(_ => (byte)1)
                         .ToArray()
@@ -169,7 +169,7 @@ public sealed class KeyDistributionTests : IAsyncDisposable
         );
 
     private static async Task<byte[]> LetterAsync(KeyDistribution distribution, byte[] letter) =>
-        Assert.IsType<PeerReply.KeyLetter>(await distribution.AnswerAsync(Other, letter, CancellationToken.None)).Letter.ToArray();
+        Assert.IsType<PeerReply.KeyLetter>(await distribution.AnswerAsync(Other, letter, CancellationToken.None)).Message.ToArray();
 
     private static KeyOrder Order(KeyStep step, ulong expected) =>
         new(step, Other, Self, Guid.Parse("00000001-0002-0003-0004-000000000005")) { Expected = expected, Revision = expected + 1 };
