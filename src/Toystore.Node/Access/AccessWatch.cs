@@ -27,36 +27,17 @@ internal sealed class AccessWatch(
     TimeSpan? ageMax,
     TimeProvider time,
     ILogger logger
-) : IBackgroundJob
+) : BackgroundLoop
 {
     private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan BetweenKeyTries = TimeSpan.FromSeconds(10);
 
-    private readonly CancellationTokenSource _stopping = new();
-    private Task _loops = Task.CompletedTask;
-
     /// <inheritdoc/>
-    public void Start()
+    protected override Task WorkAsync()
     {
         // The disk may be old, so a restart does not make stale users fresh.
         _ = ageMax is not null && access.NoteStale(true);
-        _loops = Task.WhenAll(ageMax is { } age ? WatchAgeAsync(age) : Task.CompletedTask, WatchKeyAsync());
-    }
-
-    /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
-    {
-        _stopping.Cancel();
-        try
-        {
-            await _loops;
-        }
-        catch (OperationCanceledException)
-        {
-            // the node stops
-        }
-
-        _stopping.Dispose();
+        return Task.WhenAll(ageMax is { } age ? WatchAgeAsync(age) : Task.CompletedTask, WatchKeyAsync());
     }
 
     private static bool IsKnownToFormer(SessionKey? key, Topology topology) => topology.Former is [.., var last] && key?.Since <= last.Gone;
@@ -70,13 +51,13 @@ internal sealed class AccessWatch(
     private async Task WatchAgeAsync(TimeSpan age)
     {
         await agreement.First;
-        for (var heard = default(long?); ; await Task.Delay(access.Now.IsStale ? Tick / 4 : Tick, time, _stopping.Token))
+        for (var heard = default(long?); ; await Task.Delay(access.Now.IsStale ? Tick / 4 : Tick, time, Stopping))
         {
             if (heard is not { } last || time.GetElapsedTime(last) >= age / 4)
             {
                 // A member with a later topology may have other users, so its answer counts only once this node has that topology too.
                 var asked = time.GetTimestamp();
-                var all = await members.AskAsync(Deciders(), PeerRequest.AskAccess.Standing, _stopping.Token);
+                var all = await members.AskAsync(Deciders(), PeerRequest.AskAccess.Standing, Stopping);
                 var own = agreement.Epoch;
                 var agreeing = all.Count(member => member.Standing is { } its && its.Lineage == own.Lineage && its.Number <= own.Number);
                 heard = agreeing > all.Length / 2 ? asked : heard;
@@ -94,7 +75,7 @@ internal sealed class AccessWatch(
     private async Task WatchKeyAsync()
     {
         await agreement.First;
-        for (var turns = 0; ; await Task.Delay(BetweenKeyTries, time, _stopping.Token))
+        for (var turns = 0; ; await Task.Delay(BetweenKeyTries, time, Stopping))
         {
             var topology = agreement.Edition!.Topology;
             var mayBePrivate = members.RequiresTls && topology.Access.Key is { IsPrivate: false };
@@ -104,7 +85,7 @@ internal sealed class AccessWatch(
                 turns = 0;
                 var isPrivate =
                     mayBePrivate
-                    && Array.TrueForAll(await members.AskAllAsync(PeerRequest.AskAccess.Standing, _stopping.Token), static member =>
+                    && Array.TrueForAll(await members.AskAllAsync(PeerRequest.AskAccess.Standing, Stopping), static member =>
                         member.Standing is { RequiresTls: true }
                     );
                 var order = new ReadyOrder([], 0)

@@ -18,7 +18,7 @@ internal sealed class Evictor(
     ExpiredFields fields,
     ICommandRunner commands,
     ILogger logger
-) : IBackgroundJob
+) : BackgroundLoop
 {
     private const int ScannedPerEviction = 10; // keys, if the pool is partial; about one in N is assigned to this node
 
@@ -27,10 +27,8 @@ internal sealed class Evictor(
     private static readonly TimeSpan LongPause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(5);
 
-    private readonly CancellationTokenSource _stopping = new();
     private readonly CacheScanner _scanner = new(parts, fields.Timers);
     private readonly Dictionary<KeyId, Task<Reply>> _underway = []; // the eviction of a large collection outlasts many surveys
-    private Task _loop = Task.CompletedTask;
     private Task _removingFields = Task.CompletedTask; // beside the surveys, for which writers wait
     private long _tidiedAt;
     private string? _lastFailure;
@@ -47,27 +45,25 @@ internal sealed class Evictor(
     private UnixTime Now => UnixTime.From(parts.Time.GetUtcNow());
 
     /// <inheritdoc/>
-    public void Start()
+    public override void Start()
     {
         caches.Follow();
-        _loop = WorkAsync();
+        base.Start();
     }
 
     /// <summary>Begins no further evictions, so that the node's requests come to an end.</summary>
-    public void Stop()
+    public override void Stop()
     {
-        _stopping.Cancel();
+        base.Stop();
         caches.SurveyDue.Set();
     }
 
     /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
-        Stop();
-        await _loop;
+        await base.DisposeAsync();
         fields.Timers.Clear();
         await _removingFields;
-        _stopping.Dispose();
     }
 
     /// <summary>Returns this node's keys among the oldest ones of all shares that together have the excess bytes.</summary>
@@ -92,12 +88,13 @@ internal sealed class Evictor(
         }
     }
 
-    private async Task WorkAsync()
+    /// <inheritdoc/>
+    protected override async Task WorkAsync()
     {
         try
         {
             await caches.SurveyDue.WaitAsync();
-            while (!_stopping.IsCancellationRequested)
+            while (!Stopping.IsCancellationRequested)
             {
                 if (caches.Now is null)
                 {
@@ -109,10 +106,6 @@ internal sealed class Evictor(
 
                 await PauseAsync(await TryTurnAsync());
             }
-        }
-        catch (Exception problem) when (problem is OperationCanceledException or ObjectDisposedException)
-        {
-            // the node stops
         }
         finally
         {
@@ -134,7 +127,7 @@ internal sealed class Evictor(
         }
         else
         {
-            await Task.Delay(turn == Turn.Failed ? LongPause : ShortPause, parts.Time, _stopping.Token);
+            await Task.Delay(turn == Turn.Failed ? LongPause : ShortPause, parts.Time, Stopping);
         }
     }
 
@@ -148,7 +141,7 @@ internal sealed class Evictor(
         catch (Exception problem) when (problem is not (OperationCanceledException or ObjectDisposedException))
         {
             logger.EvictionFailed(problem);
-            await Task.Delay(StallTime, parts.Time, _stopping.Token);
+            await Task.Delay(StallTime, parts.Time, Stopping);
             return Turn.Failed;
         }
     }
@@ -162,8 +155,8 @@ internal sealed class Evictor(
 
         Tidy(set);
         var measured = Array.ConvertAll(set.All, static cache => cache.Gate.BeginSurvey());
-        await _scanner.AdvanceAsync(set, _stopping.Token);
-        if (await survey.RunAsync(set, _stopping.Token) is not { } answers || caches.Now != set || _stopping.IsCancellationRequested)
+        await _scanner.AdvanceAsync(set, Stopping);
+        if (await survey.RunAsync(set, Stopping) is not { } answers || caches.Now != set || Stopping.IsCancellationRequested)
         {
             return Turn.Unfinished;
         }

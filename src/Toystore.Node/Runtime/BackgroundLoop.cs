@@ -17,11 +17,17 @@ internal abstract class BackgroundLoop : IBackgroundJob
     /// <inheritdoc/>
     public virtual void Start() => _loop = RunAsync();
 
-    /// <summary>Stops the loop, and waits until it has ended.</summary>
-    public virtual async ValueTask DisposeAsync()
+    /// <summary>Tells the loop to stop, without waiting for it.</summary>
+    public virtual void Stop()
     {
         _stopping.Cancel();
         Wakeup.Set();
+    }
+
+    /// <summary>Stops the loop, and waits until it has ended.</summary>
+    public virtual async ValueTask DisposeAsync()
+    {
+        Stop();
         await _loop;
         _stopping.Dispose();
     }
