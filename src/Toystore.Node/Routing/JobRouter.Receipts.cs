@@ -74,8 +74,9 @@ internal sealed partial class JobRouter
         return replies;
     }
 
-    // A call to another node may be lost. This node's own rounds can be deposed unasked, but only by an owner that it cannot reach.
-    private bool MayLoseOutcome(NodeId leader, Slot slot) => leader != _parts.Cluster.Now.Self || !_parts.Leaders.AreOwnersUp(slot);
+    // A call to another node may be lost, and an owner that this node cannot reach may depose it in the middle of a round.
+    private bool MayLoseOutcome(NodeId leader, in Sending sending) =>
+        leader != _parts.Cluster.Now.Self || !(sending.IsForHub ? _parts.ReachesAllVoters() : _parts.Leaders.AreOwnersUp(sending.Slot));
 
     // Returns null if the jobs need none.
     private Receipt? NewReceipt(Job[] jobs, Slot slot, LeaderChoice choice)
@@ -122,7 +123,9 @@ internal sealed partial class JobRouter
     private async Task<(BatchFate Fate, Reply[] Replies)> AskForFateAsync(JobBatch batch)
     {
         var until = Deadline.After(_parts.Limits.Timeout, _parts.Time);
-        while (batch.Receipt is { } receipt && !until.HasPassed(_parts.Time))
+
+        // The record of an old receipt may have expired, and the batch would then pass for void.
+        while (batch.Receipt is { } receipt && !receipt.IsTooOld(_parts.Time.GetUtcNow()) && !until.HasPassed(_parts.Time))
         {
             var deadline = Deadline.After(_parts.Limits.Timeout, _parts.Time);
             switch (await SendAsync(new Sending([Receipt.ToAsk()], receipt.Slot) { Asked = receipt }, deadline))

@@ -30,7 +30,7 @@ internal readonly struct PathChooser(ClientState client, FindCommands findComman
     /// </summary>
     public CommandPath PathOf(StoreCommand command, Words request, bool followsJobs = false)
     {
-        // Step 1 of an INCR (ARCHITECTURE.md): a command that depends on what it reads is a job, here by PrefersJob.
+        // Step 1 of an INCR (ARCHITECTURE.md): a command that depends on what it reads is no plain request, and so a job.
         if (command.Waits(request))
         {
             return CommandPath.Waiting;

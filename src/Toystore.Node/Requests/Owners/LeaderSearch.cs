@@ -12,7 +12,7 @@ namespace Toystore.Node.Requests;
 /// with <see cref="CallAsync"/>. Unless the request <see cref="IsOvertakenAsync"/>, it passes the reply to <see cref="GoesOnAfter"/>, until
 /// a node has taken the request or none is left.
 /// </summary>
-/// <remarks>The search decides whether a job falls back (docs/protocols/fallback.md).</remarks>
+/// <remarks>The search ends at a fallback only if <see cref="Reach"/> finds no majority (docs/protocols/fallback.md).</remarks>
 internal struct LeaderSearch
 {
     private const int RedirectsMax = 4;

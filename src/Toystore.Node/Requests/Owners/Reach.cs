@@ -24,7 +24,9 @@ namespace Toystore.Node.Requests;
 /// reads stale                 Possible     MayFallBack, AcceptsStale
 /// uses its region             Possible     SkipsVoters, GivesUpVoters
 /// </code>
-/// A request that has asked the owners also leaves out those that have said that they cannot help.
+/// A request that has asked the owners also leaves out those that have said that they cannot help. Under
+/// <c>without-majority refuse</c> a Redis request is refused instead of falling back or reading stale
+/// (<see cref="ClusterSnapshot.RefusesWithoutMajority"/>), and an atomic operation always is.
 /// </remarks>
 internal static class Reach
 {
