@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using Toystore.Core;
 using Toystore.Core.Access;
 using Toystore.Core.Placement;
 using Toystore.Node.Changes;

@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Simulation.Histories;
 using Toystore.Simulation.Worlds;
 

@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Core.Placement;
 
 namespace Toystore.Node.Peers.Messages;

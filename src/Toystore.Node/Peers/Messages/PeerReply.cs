@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Toystore.Core;
 using Toystore.Core.Agreement;
 using Toystore.Core.Bytes;
 using Toystore.Core.Placement;

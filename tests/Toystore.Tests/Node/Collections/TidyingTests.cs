@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Core.Versions;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
