@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Toystore.Server.Resp;
 
-/// <summary>Whether, and since when, a connection takes no more requests. Safe to use from any thread.</summary>
+/// <summary>The closing of a connection, after which it takes no more requests. Safe to use from any thread.</summary>
 internal sealed class ConnectionClosing(PipeReader input, RespSession session, TimeProvider time)
 {
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
