@@ -75,8 +75,12 @@ internal sealed partial class JobRouter
     }
 
     // A call to another node may be lost, and an owner that this node cannot reach may depose it in the middle of a round.
-    private bool MayLoseOutcome(NodeId leader, in Sending sending) =>
-        leader != _parts.Cluster.Now.Self || !(sending.IsForHub ? _parts.ReachesAllVoters() : _parts.Leaders.AreOwnersUp(sending.Slot));
+    // Without a majority, nobody could be asked for the receipt.
+    private bool MayLoseOutcome(ClusterSnapshot cluster, NodeId leader, in Sending sending) =>
+        leader != cluster.Self || (!ReachesAllOwners(sending) && _parts.ReachesMajority(cluster, sending.Slot));
+
+    private bool ReachesAllOwners(in Sending sending) =>
+        sending.IsForHub ? _parts.ReachesAllVoters() : _parts.Leaders.AreOwnersUp(sending.Slot);
 
     // Returns null if the jobs need none.
     private Receipt? NewReceipt(Job[] jobs, Slot slot, LeaderChoice choice)

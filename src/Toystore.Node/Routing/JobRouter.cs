@@ -188,7 +188,7 @@ internal sealed partial class JobRouter
         while (search.Choice is { Node: { } node } choice && !(sending.Separable > 0 && (choice.IsFallback || choice.IsLastResort)))
         {
             var receipt = sending.Asked
-                ?? (MayLoseOutcome(node, sending) && search.MayGiveUp ? NewReceipt(jobs, sending.Slot, choice) : null);
+                ?? (MayLoseOutcome(cluster, node, sending) && search.MayGiveUp ? NewReceipt(jobs, sending.Slot, choice) : null);
             var batch = BatchOf(jobs, choice, receipt, sending.IsShared);
             var attempt =
                 node == cluster.Self
