@@ -32,7 +32,8 @@ internal sealed class Levels(IClusterUnderTest cluster) : IOracle
 
     public void Ended(Operation operation)
     {
-        if (operation is WriteOp { Told: Told.Done } or ReadOp { IsAnswered: true })
+        // The disk of a node that is down may have been wiped since it answered.
+        if (operation is WriteOp { Told: Told.Done } or ReadOp { IsAnswered: true } && cluster.IsUp(operation.Node))
         {
             RequireMark(operation.Node, "has served a client");
         }

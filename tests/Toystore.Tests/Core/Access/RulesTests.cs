@@ -216,15 +216,11 @@ public sealed class RulesTests
     [Theory]
     [InlineData("db=0")]
     [InlineData("(resetdbs +get)")]
-    public void A_rule_about_databases_is_stored_only_at_a_level_whose_members_all_enforce_it(string rule)
+    public void A_rule_about_databases_is_stored_in_the_topology(string rule)
     {
         var founded = Topology.Found(Clusters.Id, [new Member(new NodeId(1), new Endpoint("a", 1))], Quorums.Default, []);
         var order = new ReadyOrder([new UserChange("u", [rule])], 1) { Force = true };
-        var earlier = founded.FoundedAt(ClusterLevel.OfDatabaseRights - 1);
-        var refusal = Assert.Throws<RuleException>(() => UserChanges.Apply(earlier, Keyed, order));
-        Assert.Contains("upgrade --finish", refusal.Message, StringComparison.Ordinal);
-
-        var raised = founded.FoundedAt(ClusterLevel.OfDatabaseRights);
+        var raised = founded.FoundedAt(ClusterLevel.Newest);
         Assert.True(TopologyCodec.TryDecode(TopologyCodec.Encode(raised.With(UserChanges.Apply(raised, Keyed, order))), out var read));
         Assert.Equal(With(rule).Find("u")!.ToLine(), read!.Access.Find("u")!.ToLine());
     }
