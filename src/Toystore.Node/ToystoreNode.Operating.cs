@@ -6,17 +6,13 @@ namespace Toystore.Node;
 /// <summary>Answers the questions of operators about the cluster, and takes their orders.</summary>
 public sealed partial class ToystoreNode
 {
-    private IClusterView View => Node.View ?? new WaitingView(Node, Problem ?? "The node is starting.");
+    private IClusterView View => Node.View ?? Waiting;
 
-    private IClusterInspection Inspection =>
-        Node is { Up.IsCompletedSuccessfully: true, Engine: { } engine }
-            ? engine.Inspection
-            : new WaitingView(Node, Problem ?? "The node is starting.");
+    private IClusterInspection Inspection => Running?.Inspection ?? Waiting;
 
-    private IClusterKeys Keys =>
-        Node is { Up.IsCompletedSuccessfully: true, Engine.Keys: { } keys }
-            ? keys
-            : new WaitingView(Node, Problem ?? "The node is starting.");
+    private IClusterKeys Keys => (IClusterKeys?)Running?.Keys ?? Waiting;
+
+    private WaitingView Waiting => new(Node, Problem ?? "The node is starting.");
 
     /// <inheritdoc/>
     public ValueTask<ClusterStatus> StatusAsync(CancellationToken cancellationToken = default) =>

@@ -39,7 +39,7 @@ internal sealed partial class TopologyAgreement
             return new TopologyOutcome(_current?.Edition, _problem ?? "The node is reading the topology.");
         }
 
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _stop);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, Stopping);
         switch (await AmendAsync(what, change, either.Token))
         {
             case AmendmentNext.Done(var newest):

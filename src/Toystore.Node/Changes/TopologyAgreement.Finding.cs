@@ -16,7 +16,7 @@ internal sealed partial class TopologyAgreement
     // Returns the pause before the next try.
     private async Task<TimeSpan> FindAsync()
     {
-        var words = await _calls.WordsAsync(AskedNow(), tells: false, _stop);
+        var words = await _calls.WordsAsync(AskedNow(), tells: false, Stopping);
         if (
             words.Where(word => IsNews(word.Value.Newest)).OrderByDescending(word => word.Value.Newest.Number).FirstOrDefault() is
             { Key: var ahead, Value.Newest.Number: > 0 }
@@ -133,7 +133,7 @@ internal sealed partial class TopologyAgreement
     {
         try
         {
-            await _run.RunAsync(() => Task.FromResult(new Amendment(_setup.Self, seeds, First, Chance())), _stop);
+            await _run.RunAsync(() => Task.FromResult(new Amendment(_setup.Self, seeds, First, Chance())), Stopping);
         }
         catch (OperationCanceledException)
         {
@@ -173,11 +173,11 @@ internal sealed partial class TopologyAgreement
             var done = await AmendAsync(
                 what,
                 edition => edition.Tells(_setup.Self, what) ? TopologyVerdict.Settled.Instance : new TopologyVerdict.Next(edition.Topology),
-                _stop
+                Stopping
             );
             if (done is AmendmentNext.Done && await Acceptor.TrustAsync())
             {
-                _wake.Set();
+                Wakeup.Set();
             }
         }
         catch (OperationCanceledException)

@@ -74,7 +74,7 @@ internal sealed partial class TopologyAgreement
     private async Task FetchAsync(NodeId node)
     {
         if (
-            await _calls.AskAsync(node, RegisterRequest.Ask.Instance, _stop) is RegisterReply.Known(_, { } decree)
+            await _calls.AskAsync(node, RegisterRequest.Ask.Instance, Stopping) is RegisterReply.Known(_, { } decree)
             && await Acceptor.AnswerAsync(new RegisterRequest.Learn(decree)) is RegisterReply.Refused { Reason: Refusal.OtherSeeds }
         )
         {
@@ -93,7 +93,7 @@ internal sealed partial class TopologyAgreement
         if (others.Length > 0)
         {
             var other = others[_random.Below(others.Length)];
-            if (await _calls.WordAsync(other, tells: true, _stop) is { } word)
+            if (await _calls.WordAsync(other, tells: true, Stopping) is { } word)
             {
                 HeardOf(other, word.Newest);
                 await LearnForcedRemovalAsync(other, word);
@@ -105,7 +105,7 @@ internal sealed partial class TopologyAgreement
                     && _time.GetElapsedTime(_learned) > _timing.BetweenGossips * 2
                 )
                 {
-                    await _calls.AskAsync(other, new RegisterRequest.Learn(decree), _stop);
+                    await _calls.AskAsync(other, new RegisterRequest.Learn(decree), Stopping);
                 }
             }
         }
@@ -131,7 +131,7 @@ internal sealed partial class TopologyAgreement
             return;
         }
 
-        var words = await HearAsync(_stop);
+        var words = await HearAsync(Stopping);
         if (
             MembersOf(edition.Topology)
                 .All(member => words.TryGetValue(member, out var word) && (word.Options == options.Fingerprint || word.Options == 0))
@@ -152,7 +152,7 @@ internal sealed partial class TopologyAgreement
                         newest.Options == options.Fingerprint || !CanAdopt(options, newest.Topology)
                             ? TopologyVerdict.Settled.Instance
                             : new TopologyVerdict.Next(newest.Topology.WithSettingsOf(options)) { Options = options.Fingerprint },
-                    _stop
+                    Stopping
                 );
             }
             catch (OperationCanceledException)

@@ -64,7 +64,7 @@ internal sealed partial class TopologyAgreement
             return null;
         }
 
-        var holder = await _network.FindHolderAsync(PeerDirectory.EndPointOf(address), _stop);
+        var holder = await _network.FindHolderAsync(PeerDirectory.EndPointOf(address), Stopping);
         if (holder == IdHolder.ThisProcess)
         {
             _ownAddress = address;

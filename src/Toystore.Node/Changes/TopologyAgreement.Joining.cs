@@ -76,7 +76,13 @@ internal sealed partial class TopologyAgreement
         }
 
         switch (
-            await _network.Peers.CallAsync(asked, Epoch, new PeerRequest.Enter(_setup.Member), Deadline.After(EntryPatience, _time), _stop)
+            await _network.Peers.CallAsync(
+                asked,
+                Epoch,
+                new PeerRequest.Enter(_setup.Member),
+                Deadline.After(EntryPatience, _time),
+                Stopping
+            )
         )
         {
             case PeerReply.Entered(null, _):
@@ -96,7 +102,7 @@ internal sealed partial class TopologyAgreement
     private async Task<bool> TryFollowForcedAsync(NodeId member, Epoch theirs) =>
         theirs.Lineage != Epoch.Lineage
         && theirs.Number > Epoch.Number
-        && await _calls.AskAsync(member, RegisterRequest.Ask.Instance, _stop) is RegisterReply.Known(_, { } decree)
+        && await _calls.AskAsync(member, RegisterRequest.Ask.Instance, Stopping) is RegisterReply.Known(_, { } decree)
         && await Acceptor.AnswerAsync(new RegisterRequest.Force(decree)) is RegisterReply.Learned;
 
     private TimeSpan AwaitCluster(Dictionary<NodeId, RegisterWord> words)

@@ -18,7 +18,7 @@ internal sealed partial class TopologyAgreement
         }
 
         var distant = MembersOf(topology).GroupBy(topology.RegionOf).Where(region => region.Key != topology.RegionOf(Self));
-        foreach (var (node, word) in await _calls.WordsAsync(distant.SelectMany(region => SomeOf([.. region])), tells: false, _stop))
+        foreach (var (node, word) in await _calls.WordsAsync(distant.SelectMany(region => SomeOf([.. region])), tells: false, Stopping))
         {
             await (IsNews(word.Newest) ? FetchAsync(node) : LearnForcedRemovalAsync(node, word));
         }
@@ -35,7 +35,7 @@ internal sealed partial class TopologyAgreement
         }
 
         if (
-            await _calls.AskAsync(member, RegisterRequest.Ask.Instance, _stop) is RegisterReply.Known(_, { } decree)
+            await _calls.AskAsync(member, RegisterRequest.Ask.Instance, Stopping) is RegisterReply.Known(_, { } decree)
             && EditionOf(decree)?.Topology.FormerMember(Self) is not null
         )
         {
@@ -56,7 +56,7 @@ internal sealed partial class TopologyAgreement
 
         // The first test assumes that all members answer, and so needs no message.
         var ifAllAnswer = MembersOf(topology).ToDictionary(static member => member, static _ => new DiskId(1));
-        if (Gains(ifAllAnswer) && Gains(await DisksAsync(known, _stop)))
+        if (Gains(ifAllAnswer) && Gains(await DisksAsync(known, Stopping)))
         {
             _underway = ProposeAsync();
         }

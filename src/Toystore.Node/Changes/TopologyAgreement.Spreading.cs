@@ -25,10 +25,10 @@ internal sealed partial class TopologyAgreement
             var (told, knew) = (0, 0);
             while (told < others.Length && knew < HaveItToo && Epoch == decree.Epoch)
             {
-                var words = await _calls.WordsAsync(others.Skip(told).Take(ToldAtOnce), tells: true, _stop);
+                var words = await _calls.WordsAsync(others.Skip(told).Take(ToldAtOnce), tells: true, Stopping);
                 told += ToldAtOnce;
                 knew += words.Count(word => word.Value.Newest != default && !IsEarlier(word.Value.Newest, decree.Epoch));
-                await Task.Delay(BetweenTellings, _time, _stop);
+                await Task.Delay(BetweenTellings, _time, Stopping);
             }
         }
         catch (OperationCanceledException)

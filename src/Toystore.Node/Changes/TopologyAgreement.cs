@@ -26,7 +26,7 @@ namespace Toystore.Node.Changes;
 /// other case an operator has to force the register.
 /// </para>
 /// </remarks>
-internal sealed partial class TopologyAgreement : IAsyncDisposable
+internal sealed partial class TopologyAgreement : BackgroundLoop
 {
     private const int WaitsInSilence = 5;
 
@@ -40,15 +40,11 @@ internal sealed partial class TopologyAgreement : IAsyncDisposable
     private readonly StoreLoss? _loss;
     private readonly RegisterCalls _calls;
     private readonly AmendmentQueue _run;
-    private readonly Signal _wake = new();
     private readonly TaskCompletionSource<Topology> _first = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _loaded = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly CancellationToken _stop;
     private volatile Current? _current;
     private volatile Current? _read;
     private volatile string? _problem = "The node is starting.";
-    private Task _loop = Task.CompletedTask;
     private long _learned;
     private int _waits;
     private string? _said;
@@ -74,7 +70,6 @@ internal sealed partial class TopologyAgreement : IAsyncDisposable
             time,
             logger
         );
-        _stop = _stopping.Token;
         Acceptor = new HostedAcceptor(setup.Self, _seeds, store, random, time, logger)
         {
             LevelOf = decree => EditionOf(decree)?.Topology.Level.Number,
@@ -120,9 +115,6 @@ internal sealed partial class TopologyAgreement : IAsyncDisposable
     /// <summary>Completes when the disk has been read, so that <see cref="Edition"/> is null only if there is none on it.</summary>
     public Task Loaded => _loaded.Task;
 
-    /// <summary>Starts to look for a topology. The network must listen already, and pass its calls to <see cref="TryAnswer"/>.</summary>
-    public void Start() => _loop = WorkAsync();
-
     /// <summary>
     /// Notes that this node's disk may be an older copy of itself, or an empty one in the place of another. False if the disk did not take
     /// the write.
@@ -130,19 +122,16 @@ internal sealed partial class TopologyAgreement : IAsyncDisposable
     public async ValueTask<bool> DoubtAsync(string why)
     {
         var isNoted = await Acceptor.DoubtAsync(why);
-        _wake.Set();
+        Wakeup.Set();
         return isNoted;
     }
 
     /// <summary>Stops, and ends what is under way.</summary>
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
-        _stopping.Cancel();
-        _wake.Set();
-        await _loop;
+        await base.DisposeAsync();
         await _underway;
-        _first.TrySetCanceled(_stop);
-        _stopping.Dispose();
+        _first.TrySetCanceled(Stopping);
     }
 
     /// <summary>Answers another node's call about the topology; false if the call is for another part of this node.</summary>
@@ -196,35 +185,29 @@ internal sealed partial class TopologyAgreement : IAsyncDisposable
         return new PeerReply.Register(answer.WrittenMemory);
     }
 
-    private async Task WorkAsync()
+    /// <summary>Looks for a topology, and then for newer ones. The network must pass its calls to <see cref="TryAnswer"/>.</summary>
+    protected override async Task WorkAsync()
     {
         await Task.Yield();
-        try
+        await Acceptor.LoadAsync(_loss?.Why, Stopping);
+        _loaded.SetResult();
+        var isFirstStart = _current is null;
+        if (!isFirstStart)
         {
-            await Acceptor.LoadAsync(_loss?.Why, _stop);
-            _loaded.SetResult();
-            var isFirstStart = _current is null;
-            if (!isFirstStart)
-            {
-                Compare();
-                await LookForRemovalAsync();
-            }
-
-            while (true)
-            {
-                var isReady = _current is not null && !Acceptor.MustRead && await HoldsIdAsync();
-                if (isReady && !_first.Task.IsCompleted)
-                {
-                    Begin(isFirstStart);
-                }
-
-                await RestAsync(isReady ? await GossipAsync() : await FindAsync());
-                _stop.ThrowIfCancellationRequested();
-            }
+            Compare();
+            await LookForRemovalAsync();
         }
-        catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
+
+        while (true)
         {
-            // the node stops
+            var isReady = _current is not null && !Acceptor.MustRead && await HoldsIdAsync();
+            if (isReady && !_first.Task.IsCompleted)
+            {
+                Begin(isFirstStart);
+            }
+
+            await RestAsync(isReady ? await GossipAsync() : await FindAsync());
+            Stopping.ThrowIfCancellationRequested();
         }
     }
 
@@ -253,8 +236,8 @@ internal sealed partial class TopologyAgreement : IAsyncDisposable
     {
         if (pause > TimeSpan.Zero)
         {
-            using var timer = _time.CreateTimer(static wake => ((Signal)wake!).Set(), _wake, pause, Timeout.InfiniteTimeSpan);
-            await _wake.WaitAsync();
+            using var timer = _time.CreateTimer(static wake => ((Signal)wake!).Set(), Wakeup, pause, Timeout.InfiniteTimeSpan);
+            await Wakeup.WaitAsync();
         }
     }
 
@@ -291,7 +274,7 @@ internal sealed partial class TopologyAgreement : IAsyncDisposable
             Changed?.Invoke(edition.Topology);
         }
 
-        _wake.Set();
+        Wakeup.Set();
         if (Acceptor.State is not null)
         {
             _ = SpreadAsync(decree); // not for the decree that was on the disk at the start

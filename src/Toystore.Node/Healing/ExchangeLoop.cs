@@ -15,74 +15,57 @@ namespace Toystore.Node.Healing;
 /// on their way to it), and so are slots in which something was dropped or found damaged. Every interval is jittered, so that nodes which
 /// start together drift apart.
 /// </summary>
-internal sealed partial class ExchangeLoop : BackgroundLoop
+internal sealed partial class ExchangeLoop(
+    Func<ClusterSnapshot> cluster,
+    ExchangeClient run,
+    RoundsService rounds,
+    Marks marks,
+    Introductions introductions,
+    KnownSlots known,
+    DiskLife life,
+    Stillness stillness,
+    HintStore results,
+    ExchangeResults exchanges,
+    Replica replica,
+    Func<NodeId, PeerHealth> health,
+    Func<NodeId, bool> isBringing,
+    HealingTiming timing,
+    NodeRandom random,
+    TimeProvider time,
+    ILogger logger
+) : BackgroundLoop
 {
     private const int InVainMax = 5;
 
-    private readonly Func<ClusterSnapshot> _cluster;
-    private readonly ExchangeClient _run;
-    private readonly RoundsService _rounds;
-    private readonly Marks _marks;
-    private readonly Introductions _introductions;
-    private readonly KnownSlots _known;
-    private readonly DiskLife _life;
-    private readonly Stillness _stillness;
-    private readonly HintStore _results;
-    private readonly ExchangeResults _exchanges;
-    private readonly Replica _replica;
-    private readonly Func<NodeId, PeerHealth> _health;
-    private readonly Func<NodeId, bool> _isBringing;
-    private readonly HealingTiming _timing;
-    private readonly NodeRandom _random;
-    private readonly TimeProvider _time;
-    private readonly ILogger _logger;
+    private readonly Func<ClusterSnapshot> _cluster = cluster;
+    private readonly ExchangeClient _run = run;
+    private readonly RoundsService _rounds = rounds;
+    private readonly Marks _marks = marks;
+    private readonly Introductions _introductions = introductions;
+    private readonly KnownSlots _known = known;
+    private readonly DiskLife _life = life;
+    private readonly Stillness _stillness = stillness;
+    private readonly HintStore _results = results;
+    private readonly ExchangeResults _exchanges = exchanges;
+    private readonly Replica _replica = replica;
+    private readonly Func<NodeId, PeerHealth> _health = health;
+    private readonly Func<NodeId, bool> _isBringing = isBringing;
+    private readonly HealingTiming _timing = timing;
+    private readonly NodeRandom _random = random;
+    private readonly TimeProvider _time = time;
+    private readonly ILogger _logger = logger;
     private readonly Lock _lock = new(); // guards the fields of the courses, and their replacement
-    private volatile NodeId[] _others;
-    private volatile IReadOnlyDictionary<NodeId, Course> _courses; // replaced, never changed
+    private volatile NodeId[] _others = OthersIn(cluster());
+    private volatile IReadOnlyDictionary<NodeId, Course> _courses = exchanges.Others.ToDictionary(
+        each => each.Other,
+        each => new Course { Shared = each.Shared }
+    ); // replaced, never changed
     private readonly TaskCompletionSource _introduced = new(); // only the start of the node waits for it, and goes on at once
     private volatile bool _isLoaded;
     private Deadline _reportFrom;
     private Deadline _greetFrom;
     private Deadline _tideFrom;
     private Sighting _aloneSeen; // of the slots that this node owns alone
-
-    public ExchangeLoop(
-        Func<ClusterSnapshot> cluster,
-        ExchangeClient run,
-        RoundsService rounds,
-        Marks marks,
-        Introductions introductions,
-        KnownSlots known,
-        DiskLife life,
-        Stillness stillness,
-        HintStore results,
-        ExchangeResults exchanges,
-        Replica replica,
-        Func<NodeId, PeerHealth> health,
-        Func<NodeId, bool> isBringing,
-        HealingTiming timing,
-        NodeRandom random,
-        TimeProvider time,
-        ILogger logger
-    )
-    {
-        (_cluster, _run, _rounds, _marks, _introductions, _known, _life, _stillness, _results, _exchanges, _replica) = (
-            cluster,
-            run,
-            rounds,
-            marks,
-            introductions,
-            known,
-            life,
-            stillness,
-            results,
-            exchanges,
-            replica
-        );
-        (_health, _isBringing, _timing, _random, _time, _logger) = (health, isBringing, timing, random, time, logger);
-        _others = OthersIn(cluster());
-        _courses = exchanges.Others.ToDictionary(each => each.Other, each => new Course { Shared = each.Shared });
-    }
 
     /// <summary>Completes when this process takes new writes, and knows whether its disk is an older copy of itself.</summary>
     public Task Introduced => _introduced.Task;

@@ -293,17 +293,7 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
         }
 
         var options = link.Options;
-        var hello = new Hello(
-            Math.Max(options.VersionMin, directory.VersionMin),
-            options.VersionMax,
-            options.Cluster,
-            options.Self,
-            peer,
-            directory.Epoch,
-            directory.Fingerprint,
-            lane,
-            session
-        );
+        var hello = options.HelloIn(directory, expected: peer, lane, session);
         try
         {
             return await PeerConnection.OpenAsync(link.Transport, endpoint, hello, options, link.Time, stopping);

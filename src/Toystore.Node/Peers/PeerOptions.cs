@@ -77,4 +77,18 @@ internal sealed record PeerOptions
     /// The longest silence of a suspect peer. After that it gets a new connection, because the old one may lead nowhere. 10 s by default.
     /// </summary>
     public TimeSpan SilenceMax { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>Returns this node's hello under a topology.</summary>
+    public Hello HelloIn(PeerDirectory directory, NodeId expected, PeerLane lane, ulong session) =>
+        new(
+            Math.Max(VersionMin, directory.VersionMin),
+            VersionMax,
+            Cluster,
+            Self,
+            expected,
+            directory.Epoch,
+            directory.Fingerprint,
+            lane,
+            session
+        );
 }

@@ -188,18 +188,7 @@ internal sealed class PeerSession
 
     private async Task<bool> AnswerHelloAsync(PeerDirectory directory)
     {
-        var options = _server.Options;
-        var mine = new Hello(
-            Math.Max(options.VersionMin, directory.VersionMin),
-            options.VersionMax,
-            options.Cluster,
-            options.Self,
-            default,
-            directory.Epoch,
-            directory.Fingerprint,
-            _peer.Lane,
-            _peer.Session
-        );
+        var mine = _server.Options.HelloIn(directory, expected: default, _peer.Lane, _peer.Session);
         var problem = TlsProblem() ?? Hello.Problem(mine, _peer);
         var writer = new FrameWriter();
         if (problem is null)
