@@ -32,9 +32,6 @@ internal sealed class Suspicion
     /// <summary>The time at which the member is declared dead.</summary>
     public Instant Ends => _began + TimeGiven(_shortest, _longest, _enough, _accusers.Count - 1);
 
-    /// <summary>The accuser that was heard of last.</summary>
-    public NodeId LastAccuser => _accusers[^1];
-
     /// <summary>Adds an accuser. True if it is a new one and shortens the time, which is news to pass on.</summary>
     public bool Confirm(NodeId by)
     {

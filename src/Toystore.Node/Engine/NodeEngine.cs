@@ -287,13 +287,10 @@ internal sealed class NodeEngine : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts to take requests. Neither a disk nor a member that does not answer delays this for long.</summary>
-    public Task StartAsync(CancellationToken cancellationToken) =>
-        StartAsync(static () => throw new InvariantException("an engine serves only at the newest level"), cancellationToken);
-
     /// <summary>
     /// Starts to take requests, once the cluster is at the newest level. Until <paramref name="awaitRaise"/> ends, the node only greets the
-    /// members, takes part in membership and reports its status, so its old release can still open its disk.
+    /// members, takes part in membership and reports its status, so its old release can still open its disk. Neither a disk nor a
+    /// member that does not answer delays the start for long.
     /// </summary>
     public async Task StartAsync(Func<Task> awaitRaise, CancellationToken cancellationToken)
     {

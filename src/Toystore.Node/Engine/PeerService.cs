@@ -46,47 +46,9 @@ internal sealed partial class PeerService(
     {
         var snapshot = basis.Cluster.Now;
         requests.Coordination.Leaders.NoteRequestFrom(call.From);
-        if (call.Request is PeerRequest.HowAreYou)
+        if (AnswerUnderAnyTopology(snapshot, call) is { } answer)
         {
-            return new ValueTask<PeerReply>(new PeerReply.Status(operators.Status()));
-        }
-
-        if (call.Request is PeerRequest.AskHistory(var last))
-        {
-            return new ValueTask<PeerReply>(new PeerReply.History(operators.Memory.Of(last)));
-        }
-
-        if (call.Request is PeerRequest.Publish message)
-        {
-            return new ValueTask<PeerReply>(publisher.Answer(message));
-        }
-
-        if (call.Request is PeerRequest.AskChannels channels)
-        {
-            return new ValueTask<PeerReply>(publisher.Answer(channels));
-        }
-
-        if (call.Request is PeerRequest.Scripts sources)
-        {
-            return new ValueTask<PeerReply>(scripts.Answer(sources));
-        }
-
-        if (call.Request is PeerRequest.SentinelClient(var client, var master))
-        {
-            basis.Seams.SentinelClients.Add(client, master);
-            return new ValueTask<PeerReply>(PeerReply.Here.Instance);
-        }
-
-        if (call.Request is PeerRequest.Probe)
-        {
-            return new ValueTask<PeerReply>(PeerReply.Here.Instance);
-        }
-
-        if (call.Request is PeerRequest.ExchangeMembers exchange)
-        {
-            return new ValueTask<PeerReply>(
-                membership?.Exchange(call.From, exchange.Message.Span) ?? new PeerReply.Failed($"{snapshot.Self} has no membership.")
-            );
+            return new ValueTask<PeerReply>(answer);
         }
 
         if (call.Request is PeerRequest.KeyLetter letter)
@@ -153,6 +115,29 @@ internal sealed partial class PeerService(
                     or PeerRequest.Many { Each: [PeerRequest.CoordinateWrite, ..] }
                 ? AnswerForwardedAsync(snapshot, call, cancellationToken)
             : AnswerAllAsync(snapshot, call, cancellationToken);
+    }
+
+    // Returns null for a request that depends on the topology.
+    private PeerReply? AnswerUnderAnyTopology(ClusterSnapshot snapshot, in PeerCall call) =>
+        call.Request switch
+        {
+            PeerRequest.HowAreYou => new PeerReply.Status(operators.Status()),
+            PeerRequest.AskHistory(var last) => new PeerReply.History(operators.Memory.Of(last)),
+            PeerRequest.Publish message => publisher.Answer(message),
+            PeerRequest.AskChannels channels => publisher.Answer(channels),
+            PeerRequest.Scripts sources => scripts.Answer(sources),
+            PeerRequest.SentinelClient referred => Expect(referred),
+            PeerRequest.Probe => PeerReply.Here.Instance,
+            PeerRequest.ExchangeMembers exchange => membership?.Exchange(call.From, exchange.Message.Span)
+                ?? new PeerReply.Failed($"{snapshot.Self} has no membership."),
+            _ => null,
+        };
+
+    private PeerReply.Here Expect(PeerRequest.SentinelClient referred)
+    {
+        var (client, master) = referred;
+        basis.Seams.SentinelClients.Add(client, master);
+        return PeerReply.Here.Instance;
     }
 
     private ValueTask<PeerReply> AnswerAllAsync(ClusterSnapshot snapshot, in PeerCall call, CancellationToken cancellationToken) =>

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Core.Versions;
 
 namespace Toystore.Node.Healing;
 
@@ -39,9 +38,6 @@ internal static partial class Log
 
     [LoggerMessage(1312, LogLevel.Information, "Anti-entropy with {Other} ended early: {Problem}")]
     public static partial void EndedEarly(ILogger logger, NodeId other, string problem);
-
-    [LoggerMessage(1313, LogLevel.Debug, "Raising floors (slots: {Slots}, highest: {Highest})")]
-    public static partial void FloorsRise(ILogger logger, int slots, HybridTime highest);
 
     [LoggerMessage(
         1323,

@@ -72,7 +72,7 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     protected Claim Claim => claim;
 
     /// <summary>True if this node is the slot's only owner.</summary>
-    protected abstract bool IsAtomicWithoutVote { get; }
+    protected virtual bool IsAtomicWithoutVote => false;
 
     /// <summary>True if the owners vote on the work's atomic operations.</summary>
     protected virtual bool CanVote => !IsAtomicWithoutVote;

@@ -43,9 +43,6 @@ internal abstract class ManyBallots : Authority
     /// <inheritdoc/>
     public override bool SpansSlots => true;
 
-    /// <inheritdoc/>
-    protected override bool IsAtomicWithoutVote => false;
-
     /// <summary>The work.</summary>
     protected RoundWork Work { get; }
 

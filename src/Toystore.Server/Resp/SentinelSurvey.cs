@@ -126,12 +126,11 @@ internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRo
         var answers = members.Count(static member => member.Reachable);
         var byAvoided = members.ToLookup(member => IsAvoided(member.Node, mode));
 
-        // An earlier release, which reports no settings, would not confirm the role of a replica.
         _findings = new Findings(
             HasQuorum: answers >= status.W,
             IsMinority: 2 * answers < members.Count,
             Avoided: [.. byAvoided[true].Select(static member => member.Id)],
-            Replicas: [.. byAvoided[false].Where(static member => member.Node!.Settings is not null).Select(static member => member.Id)],
+            Replicas: [.. byAvoided[false].Select(static member => member.Id)],
             Sentinels: [.. members.Where(member => member.Id != self).Select(SentinelOf).OfType<RedisNode>()]
         );
     }

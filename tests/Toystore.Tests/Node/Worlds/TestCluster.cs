@@ -339,7 +339,10 @@ internal sealed class TestCluster
                 }
             )
         );
-        await it.Engine.StartAsync(CancellationToken.None);
+        await it.Engine.StartAsync(
+            static () => throw new InvalidOperationException("The cluster is at an old level."),
+            CancellationToken.None
+        );
         it.IsUp = true;
     }
 }
