@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;

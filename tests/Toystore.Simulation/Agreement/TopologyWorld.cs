@@ -80,7 +80,7 @@ internal sealed class TopologyWorld
     {
         var ids = Array.ConvertAll(_setup.Topology.Members.ToArray(), member => member.Id);
         var acceptors = ids.Take(Decree.AcceptorsMax).Select(id => new AcceptorName(id, DiskOf(id))).ToArray();
-        var edition = Edition.First(_setup.Topology, ids[0], _time.GetUtcNow(), "The cluster was founded.");
+        var edition = Edition.First(_setup.Topology, ids[0], _time.GetUtcNow(), "The cluster was founded.", ClusterLevel.Newest);
         var decree = Decree.First(new SeedList(ids.Take(3)), _setup.Topology.Epoch.Lineage, acceptors, edition.Encode());
         foreach (var id in ids)
         {
