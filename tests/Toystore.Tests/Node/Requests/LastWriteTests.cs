@@ -170,9 +170,11 @@ public sealed class LastWriteTests
 
     // Two owners store b, and one is slow to acknowledge it. A client reads b and overwrites it with a. Only then does b reach the third
     // owner, which has a.
-    [Fact]
-    public void A_slow_write_that_was_read_and_overwritten_does_not_come_back() =>
-        TestCluster.RunBothWays(async cluster =>
+    [Theory]
+    [InlineData(2)]
+    [InlineData(1)] // quorums that do not overlap keep writes out of the one order
+    public void A_slow_write_that_was_read_and_overwritten_does_not_come_back(int r) =>
+        TestCluster.RunBothWays(new ClusterShape(R: r), async cluster =>
         {
             await cluster.PutAsync(0, "lww:k", "0");
             SlowStores(cluster.Link(0, 1), there: 0, back: 400);
