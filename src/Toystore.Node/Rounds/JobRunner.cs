@@ -123,7 +123,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
             var run = _attempts.IsLong ? await RunAsideAsync(job) : Execution.Run(job, _attempts.Seed, isBrief: true, _attempts.Results);
             outcome = run.Kind switch
             {
-                // It would hold up all slots of the batch.
+                // Running this job here would hold up all slots of the batch.
                 JobOutcomeKind.NeedsThread or JobOutcomeKind.NeedsQuery when request.IsShared => Discard(JobOutcome.NextRound),
                 JobOutcomeKind.NeedsThread => MoveAside(),
                 _ when Keys.HasTurnedAtomic && !reads.CanBeVoted => UndoAtomic(job, before),

@@ -75,7 +75,7 @@ internal static class Reach
     public static bool ReachesMajority(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot) =>
         parts.CountDown(cluster, slot, Up.Likely) < OwnersNeeded.Witnesses(cluster.Ring.QuorumsOf(slot));
 
-    /// <summary>Returns the first owner of a slot that is reached directly or through a relay; null unless most owners are.</summary>
+    /// <summary>Returns a slot's leader among the owners reached directly or through a relay; null unless most owners are.</summary>
     public static NodeId? LeaderWithMajority(this LeaderCalls leaders, ClusterSnapshot cluster, Slot slot)
     {
         var owners = cluster.Ring.Owners(slot);
