@@ -9,7 +9,7 @@ namespace Toystore.EndToEnd;
 [Collection(nameof(EarlierBuild))]
 public sealed class MixedLeaderTests : RealProcessTests
 {
-    private const string AddJob = "return redis.call('hset', 'job' .. redis.call('incr', KEYS[1]), 'data', 1)";
+    private const string AddJob = "return redis.call('hset', KEYS[2], 'number', redis.call('incr', KEYS[1]))";
 
     [Fact]
     public async Task Transfers_stay_atomic_while_hubs_of_both_releases_take_turns()
@@ -42,7 +42,8 @@ public sealed class MixedLeaderTests : RealProcessTests
         }
     }
 
-    // Adds jobs with a key each, until the hub has borrowed far more slots than they use.
+    // Adds jobs with a key each, until the hub has borrowed far more slots than they use. The script names both keys, so that it goes to
+    // the first hub that is fit. With one, it would stay with n2 if it began while n1 was still catching up after its restart.
     private static async Task DrawSlotsToAsync(RealNode hub)
     {
         const int JobsAtOnce = 50;
@@ -55,7 +56,7 @@ public sealed class MixedLeaderTests : RealProcessTests
             {
                 for (var last = jobs + JobsAtOnce; jobs < last; jobs++)
                 {
-                    redis.Ask("EVAL", AddJob, "1", "jobs");
+                    redis.Ask("EVAL", AddJob, "2", "jobs", $"job{jobs}");
                 }
 
                 var metrics = (await http.GetStringAsync(new Uri(hub.Http, "/metrics"), Cancel)).Split('\n');
