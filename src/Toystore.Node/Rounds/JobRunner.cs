@@ -3,7 +3,6 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Clocks;
 using Toystore.Core.Placement;
-using Toystore.Node.Collections;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
@@ -23,17 +22,6 @@ namespace Toystore.Node.Rounds;
 /// <param name="deadline">The deadline of the work.</param>
 internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChanges changes, List<JobRequest> requests, Deadline deadline)
 {
-    private const int RunsInAnyCase = 4; // so that a stall of the machine is not taken for a job that never has its keys
-
-    private static readonly Reply TooManyKeys = new Reply.Error(
-        "ERR The command uses more keys than could be read in time; nothing was done. Split it, or name a script's keys in KEYS."
-    );
-
-    private static readonly Reply TooFewOwners = Errors.Of(
-        ErrorCause.Unavailable,
-        "Too few owners of the key can be reached; nothing was done. Try again when more nodes are up."
-    );
-
     private static readonly Reply NoThread = Errors.Of(
         ErrorCause.Busy,
         "The leader of the slot is busy with other long scripts or commands; nothing was done."
@@ -45,8 +33,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
     );
 
     private Attempts _attempts; // of the job that is running
-    private KeyScout? _scout; // null until a job has missed keys
-    private bool _hasKeptOpenKeys;
+    private MissedKeys? _missed; // null until a job has missed keys
 
     private LeaderParts Parts => authority.Parts;
 
@@ -54,13 +41,15 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
 
     private Keyspace Keys => opened.Keys;
 
+    private ulong? ScoutSeed => _attempts.IsLong ? null : _attempts.Seed; // a long job must not run on a thread that serves sockets
+
     private JobExecution Execution => new(authority, Keys, changes);
 
-    private Reply NoQuorum => (authority.Refusal ?? opened.Transient) is { } refusal ? Errors.Of(refusal) : TooFewOwners;
+    private MissedKeys Missed => _missed ??= new MissedKeys(authority, opened, changes, requests, deadline);
 
     /// <summary>True for the reply of a job that was refused for its size. Parts of it may fit.</summary>
     public static bool IsTooLarge(Reply reply) =>
-        reply is Reply.Error error && (error.Cause == ErrorCause.TooLarge || reply == JobCodec.TooLarge || reply == TooManyKeys);
+        reply is Reply.Error error && (error.Cause == ErrorCause.TooLarge || reply == JobCodec.TooLarge || reply == MissedKeys.TooMany);
 
     /// <summary>Checks a batch's receipt. Returns false if the batch has run or is void, or if the receipt cannot be read now.</summary>
     public async ValueTask<bool> TryAdmitAsync(JobRequest request, Receipt receipt)
@@ -78,15 +67,13 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
 
     /// <summary>Runs a job until it has replied, is redirected, or has to wait for the next round.</summary>
     public ValueTask<JobOutcome> RunAsync(JobRequest request, Job job) =>
-        job.Purpose == SlotPurpose.None ? RunOnKeysAsync(request, job) : RunOnSlotAsync(request, job);
+        job.Purpose == SlotPurpose.None ? RunOnKeysAsync(request, job) : SlotJobs.RunAsync(authority, opened, request, job);
 
     private static Certainty CertaintyNeededBy(JobRequest request, Job job) =>
         job.IsAtomic ? Certainty.Strict
         : job.OnlyWrites ? Certainty.Alone
         : request.Batch.AcceptsStale && job.MayBeStale ? Certainty.Stale
         : Certainty.Sloppy;
-
-    private static List<Key> KeysOutside(Slot slot, IReadOnlyList<Key> keys) => [.. keys.Where(key => Slot.Of(key) != slot)];
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<JobOutcome> RunOnKeysAsync(JobRequest request, Job job)
@@ -103,6 +90,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
 
         var kept = request.KeptQueries;
         _attempts = new Attempts { Seed = kept?.Seed ?? Parts.Coordination.Random.Next(), Results = kept?.Results };
+        _missed?.BeginJob();
         JobOutcome outcome;
         do
         {
@@ -130,7 +118,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
                 JobOutcomeKind.Replied when reads.IsBlindWrite && !await MayMergeAsync(request, job, before) => UndoBlindWrite(before),
                 JobOutcomeKind.Replied => Accept(job, run, reads),
                 JobOutcomeKind.NeedsQuery => await RunQueryAsync(request, job, Discard(run).Needed),
-                JobOutcomeKind.NeedsKeys => await OpenMissingAsync(request, job, Discard(run).Missing),
+                JobOutcomeKind.NeedsKeys => await Missed.OpenAsync(request, job, Discard(run).Missing, ScoutSeed),
                 _ => Discard(run),
             };
         } while (outcome.Kind == JobOutcomeKind.Runnable);
@@ -167,7 +155,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
 
         if (reads.Reached < reads.Needed || !authority.MayRun(job))
         {
-            return JobOutcome.Replied(NoQuorum);
+            return JobOutcome.Replied(opened.NoQuorum);
         }
 
         // A proposal has only what was read with a strict quorum. The job runs in a later round, without a vote.
@@ -197,13 +185,13 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
     private JobOutcome UndoAtomic(Job job, int firstChange)
     {
         Keys.UndoTo(firstChange);
-        return !job.IsOrdered && authority.TryAskForBallot() ? JobOutcome.NextRound : JobOutcome.Replied(NoQuorum);
+        return !job.IsOrdered && authority.TryAskForBallot() ? JobOutcome.NextRound : JobOutcome.Replied(opened.NoQuorum);
     }
 
     private JobOutcome UndoBlindWrite(int firstChange)
     {
         Keys.UndoTo(firstChange);
-        return JobOutcome.Replied(NoQuorum);
+        return JobOutcome.Replied(opened.NoQuorum);
     }
 
     private JobOutcome Accept(Job job, JobOutcome run, Reads reads)
@@ -226,29 +214,8 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
             return JobOutcome.Replied(failure);
         }
 
-        _attempts.OpenUntil = null; // the query must not use up the time for opening keys
+        _missed?.RenewTime(); // the query must not use up the time for opening keys
         return JobOutcome.Runnable;
-    }
-
-    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<JobOutcome> OpenMissingAsync(JobRequest request, Job job, IReadOnlyList<Key> missing)
-    {
-        var outcome = CheckMissing(request, job, missing);
-        if (outcome.Kind != JobOutcomeKind.NeedsKeys)
-        {
-            return outcome;
-        }
-
-        // Half of the time is left for the other jobs, and for the commit. Loaded collections stay, so the next round gets further.
-        _attempts.Misses++;
-        _attempts.OpenUntil ??= Deadline.After(deadline.Remaining(Time) / 2, Time);
-        if (await TryOpenAsync(job, missing, _attempts.OpenUntil.Value))
-        {
-            return JobOutcome.Runnable;
-        }
-
-        KeepCollections(request, job, missing);
-        return opened.HasLoaded ? JobOutcome.NextRound : JobOutcome.Replied(TooManyKeys);
     }
 
     private JobOutcome OutcomeWithoutVote(Job job)
@@ -266,7 +233,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
             return authority.NeedsOwners ? JobOutcome.NextRound : JobOutcome.Redirected(redirect);
         }
 
-        return refusal != Refusals.NoLeader ? JobOutcome.Replied(NoQuorum)
+        return refusal != Refusals.NoLeader ? JobOutcome.Replied(opened.NoQuorum)
             : job.NeedsBallot ? JobOutcome.Replied(Reply.SendAgain.Instance)
             : JobOutcome.NextRound;
     }
@@ -320,138 +287,6 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
         Parts.Coordination.Counters.CountLookups(Keys.Lookups);
     }
 
-    // Tells the cache which collections a job needs in its next round. A script may need any open one, unless other slots share the round.
-    private void KeepCollections(JobRequest request, Job job, IReadOnlyList<Key> missing)
-    {
-        HashSet<Key> needed = [.. job.Keys, .. missing];
-        if (job.MayUseOtherKeys && !request.Batch.IsShared && !_hasKeptOpenKeys)
-        {
-            _hasKeptOpenKeys = true;
-            foreach (var open in Keys.Keys)
-            {
-                needed.Add(open.Key);
-            }
-        }
-
-        Parts.Cache.KeepTogether([
-            .. needed.Select(key => (Keys.IfOpen(key) as StoredKey)?.Cached ?? Parts.Cache.Find(key)).OfType<CachedCollection>(),
-        ]);
-    }
-
-    // Returns NeedsKeys if this round may open the keys that a job has missed, and otherwise the job's outcome.
-    private JobOutcome CheckMissing(JobRequest request, Job job, IReadOnlyList<Key> missing)
-    {
-        if (opened.HasFailedToOpen(missing))
-        {
-            KeepCollections(request, job, missing);
-            return JobOutcome.NextRound;
-        }
-
-        if (!authority.LetsSpanSlots(job) && KeysOutside(request.SlotOf(job), missing) is { Count: > 0 } foreign)
-        {
-            // The whole batch goes on at the hub, so that the client's later jobs do not pass this one.
-            var spansSlots = request.Batch.IsToFallback ? job.AlwaysSpansSlots : job.MaySpanSlots;
-            var isForHub = spansSlots && !job.Keys.IsEmpty;
-            return isForHub ? JobOutcome.Redirected(Redirect.ToHub) : JobOutcome.Replied(new Reply.Needs(foreign));
-        }
-
-        foreach (var key in missing)
-        {
-            var admission = authority.Admit(request, job, authority.SlotOf(key));
-
-            // Only the first key is certain to be needed. A wrong guess in a slot without a quorum must not fail the job.
-            var mayBeNeedless = admission is Admission.Refused && key != missing[0];
-            if (admission is not Admission.Admitted && !mayBeNeedless)
-            {
-                return JobOutcome.Denied(job, admission);
-            }
-        }
-
-        if (opened.ExcessOf(missing) is { } excess)
-        {
-            // The keys of a later job may fit once it has a round to itself.
-            var isFirst = ReferenceEquals(job, requests[0].Jobs.FirstOrDefault());
-            return isFirst ? JobOutcome.Replied(excess) : JobOutcome.NextRound;
-        }
-
-        return JobOutcome.NeedsKeys(missing);
-    }
-
-    // Opens the keys that a job has missed, with those that later jobs are likely to miss. Returns false if the time is up.
-    private async ValueTask<bool> TryOpenAsync(Job job, IReadOnlyList<Key> missing, Deadline until)
-    {
-        if (_attempts.Misses > RunsInAnyCase && until.HasPassed(Time))
-        {
-            return false;
-        }
-
-        var scouted = _attempts.IsLong ? [] : (_scout ??= NewScout()).KeysFrom(job, _attempts.Seed);
-        var wanted = missing.Concat(scouted).ToList();
-        wanted.ForEach(Parts.Coordination.NoteCacheUse);
-        var isInTime = await opened.TryOpenAsync(wanted, until);
-        if (isInTime && authority.LetsSpanSlots(job))
-        {
-            authority.NoteUse([.. missing]);
-        }
-
-        return isInTime;
-    }
-
-    private KeyScout NewScout()
-    {
-        var until = Deadline.After(deadline.Remaining(Time) / 4, Time);
-        Job[] jobs = [.. requests.SelectMany(static request => request.Jobs)];
-        return new KeyScout(jobs, Keys, Execution, mustStop: () => changes.IsFull || until.HasPassed(Time));
-    }
-
-    // Runs a job that is about a slot, and uses no key.
-    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<JobOutcome> RunOnSlotAsync(JobRequest request, Job job)
-    {
-        await authority.EnterAsync([request.Slot]);
-        var admission = authority.Admit(request, job, request.Slot);
-        return admission is Admission.Admitted ? JobOutcome.Replied(ReplyAboutSlot(request, job)) : JobOutcome.Denied(job, admission);
-    }
-
-    private Reply ReplyAboutSlot(JobRequest request, Job job)
-    {
-        var hasQuorum = authority.IsExclusiveIn(request.Slot) && opened.Certainty == Certainty.Strict;
-        switch (job.Purpose)
-        {
-            case SlotPurpose.Leader:
-                return Reply.Of([Reply.Of((long)authority.Cluster.Self.Value), Reply.Of(authority is Borrowed)]);
-            case SlotPurpose.Recovery when hasQuorum:
-                authority.RequireVoteIn(request.Slot);
-                return Reply.Ok;
-            case SlotPurpose.Receipt when hasQuorum && request.Receipt is { } receipt:
-                authority.NoteAtomic();
-                return opened.Receipts!.Settle(receipt);
-            case SlotPurpose.Snapshot when hasQuorum:
-                return ReplyAboutSnapshot(request, job);
-            default:
-                return NoQuorum;
-        }
-    }
-
-    private Reply ReplyAboutSnapshot(JobRequest request, Job job)
-    {
-        try
-        {
-            var tenure = new Tenure(request.Since, authority.LeadOf(request.Slot));
-            var reply = SnapshotJobs.Answer(Parts, request.Slot, tenure, job.Commands[0], out var mustConfirm);
-            if (mustConfirm)
-            {
-                authority.NoteAtomic();
-            }
-
-            return reply;
-        }
-        catch (CommandException wrong)
-        {
-            return wrong.Reply;
-        }
-    }
-
     // The certainty that a job needs of its keys, and the one with which they were read.
     private readonly record struct Reads(Certainty Needed, Certainty Reached, bool CanBeVoted)
     {
@@ -465,9 +300,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
     {
         public ulong Seed; // so that each run draws the same random numbers
         public bool IsLong;
-        public int Misses;
         public JobQueries? Queries; // null until it has needed one
         public QueryResults? Results;
-        public Deadline? OpenUntil; // null until it has missed keys
     }
 }

@@ -28,6 +28,11 @@ internal sealed class OpenedKeys(
     private const int ReadsAtOnce = 64; // of keys that need the disk, or a quorum read
     private const int BytesOfOpenKey = 400;
 
+    private static readonly Reply TooFewOwners = Errors.Of(
+        ErrorCause.Unavailable,
+        "Too few owners of the key can be reached; nothing was done. Try again when more nodes are up."
+    );
+
     private HashSet<Key>? _begunKeys; // the keys of the reads under way, once there are several
     private HashSet<Key>? _unopened; // they are still being loaded, or their slot has changed
     private long _openedBytes;
@@ -46,6 +51,9 @@ internal sealed class OpenedKeys(
 
     /// <summary>The reason why a read has failed although enough owners could be reached; null if none has.</summary>
     public WriteOutcome.NotDone? Transient { get; private set; }
+
+    /// <summary>The reply of a job whose keys were not read with the quorum that it needs.</summary>
+    public Reply NoQuorum => (authority.Refusal ?? Transient) is { } refusal ? Errors.Of(refusal) : TooFewOwners;
 
     /// <summary>True if the round has loaded a collection or won a ballot, so that the next one would get further.</summary>
     public bool HasLoaded { get; private set; }

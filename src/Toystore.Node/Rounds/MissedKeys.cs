@@ -1,0 +1,155 @@
+using System.Runtime.CompilerServices;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Node.Collections;
+using Toystore.Node.Jobs;
+using Toystore.Node.Peers.Messages;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Rounds;
+
+/// <summary>Opens the keys that the jobs of a <see cref="JobRunner"/> turn out to use, or finds that a job cannot have them here.</summary>
+internal sealed class MissedKeys(Authority authority, OpenedKeys opened, JobChanges changes, List<JobRequest> requests, Deadline deadline)
+{
+    /// <summary>The reply of a job that still misses keys when its time is up.</summary>
+    public static readonly Reply TooMany = new Reply.Error(
+        "ERR The command uses more keys than could be read in time; nothing was done. Split it, or name a script's keys in KEYS."
+    );
+
+    private const int RunsInAnyCase = 4; // so that a stall of the machine is not taken for a job that never has its keys
+
+    private KeyScout? _scout;
+    private bool _hasKeptOpenKeys;
+    private int _misses; // of the job that is running
+    private Deadline? _openUntil; // null until that job has missed keys
+
+    private LeaderParts Parts => authority.Parts;
+
+    private TimeProvider Time => Parts.Coordination.Time;
+
+    private Keyspace Keys => opened.Keys;
+
+    /// <summary>Forgets the misses of the last job.</summary>
+    public void BeginJob()
+    {
+        _misses = 0;
+        RenewTime();
+    }
+
+    /// <summary>Lets the running job's time for opening keys begin again at its next miss.</summary>
+    public void RenewTime() => _openUntil = null;
+
+    /// <summary>
+    /// Opens the keys that a job has missed. Returns <see cref="JobOutcome.Runnable"/>, or else the job's outcome. <paramref name="seed"/>:
+    /// that of the job's random numbers; null if no <see cref="KeyScout"/> may run it.
+    /// </summary>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public async ValueTask<JobOutcome> OpenAsync(JobRequest request, Job job, IReadOnlyList<Key> missing, ulong? seed)
+    {
+        var outcome = CheckMissing(request, job, missing);
+        if (outcome.Kind != JobOutcomeKind.NeedsKeys)
+        {
+            return outcome;
+        }
+
+        // Half of the time is left for the other jobs, and for the commit. Loaded collections stay, so the next round gets further.
+        _misses++;
+        _openUntil ??= Deadline.After(deadline.Remaining(Time) / 2, Time);
+        if (await TryOpenAsync(job, missing, _openUntil.Value, seed))
+        {
+            return JobOutcome.Runnable;
+        }
+
+        KeepCollections(request, job, missing);
+        return opened.HasLoaded ? JobOutcome.NextRound : JobOutcome.Replied(TooMany);
+    }
+
+    private static List<Key> KeysOutside(Slot slot, IReadOnlyList<Key> keys) => [.. keys.Where(key => Slot.Of(key) != slot)];
+
+    // Tells the cache which collections a job needs in its next round. A script may need any open one, unless other slots share the round.
+    private void KeepCollections(JobRequest request, Job job, IReadOnlyList<Key> missing)
+    {
+        HashSet<Key> needed = [.. job.Keys, .. missing];
+        if (job.MayUseOtherKeys && !request.Batch.IsShared && !_hasKeptOpenKeys)
+        {
+            _hasKeptOpenKeys = true;
+            foreach (var open in Keys.Keys)
+            {
+                needed.Add(open.Key);
+            }
+        }
+
+        Parts.Cache.KeepTogether([
+            .. needed.Select(key => (Keys.IfOpen(key) as StoredKey)?.Cached ?? Parts.Cache.Find(key)).OfType<CachedCollection>(),
+        ]);
+    }
+
+    // Returns NeedsKeys if this round may open the keys that a job has missed, and otherwise the job's outcome.
+    private JobOutcome CheckMissing(JobRequest request, Job job, IReadOnlyList<Key> missing)
+    {
+        if (opened.HasFailedToOpen(missing))
+        {
+            KeepCollections(request, job, missing);
+            return JobOutcome.NextRound;
+        }
+
+        if (!authority.LetsSpanSlots(job) && KeysOutside(request.SlotOf(job), missing) is { Count: > 0 } foreign)
+        {
+            // The whole batch goes on at the hub, so that the client's later jobs do not pass this one.
+            var spansSlots = request.Batch.IsToFallback ? job.AlwaysSpansSlots : job.MaySpanSlots;
+            var isForHub = spansSlots && !job.Keys.IsEmpty;
+            return isForHub ? JobOutcome.Redirected(Redirect.ToHub) : JobOutcome.Replied(new Reply.Needs(foreign));
+        }
+
+        foreach (var key in missing)
+        {
+            var admission = authority.Admit(request, job, authority.SlotOf(key));
+
+            // Only the first key is certain to be needed. A wrong guess in a slot without a quorum must not fail the job.
+            var mayBeNeedless = admission is Admission.Refused && key != missing[0];
+            if (admission is not Admission.Admitted && !mayBeNeedless)
+            {
+                return JobOutcome.Denied(job, admission);
+            }
+        }
+
+        if (opened.ExcessOf(missing) is { } excess)
+        {
+            // The keys of a later job may fit once it has a round to itself.
+            var isFirst = ReferenceEquals(job, requests[0].Jobs.FirstOrDefault());
+            return isFirst ? JobOutcome.Replied(excess) : JobOutcome.NextRound;
+        }
+
+        return JobOutcome.NeedsKeys(missing);
+    }
+
+    // Opens the keys that a job has missed, with those that later jobs are likely to miss. Returns false if the time is up.
+    private async ValueTask<bool> TryOpenAsync(Job job, IReadOnlyList<Key> missing, Deadline until, ulong? seed)
+    {
+        if (_misses > RunsInAnyCase && until.HasPassed(Time))
+        {
+            return false;
+        }
+
+        var scouted = seed is null ? [] : (_scout ??= NewScout()).KeysFrom(job, seed.Value);
+        var wanted = missing.Concat(scouted).ToList();
+        wanted.ForEach(Parts.Coordination.NoteCacheUse);
+        var isInTime = await opened.TryOpenAsync(wanted, until);
+        if (isInTime && authority.LetsSpanSlots(job))
+        {
+            authority.NoteUse([.. missing]);
+        }
+
+        return isInTime;
+    }
+
+    private KeyScout NewScout()
+    {
+        var until = Deadline.After(deadline.Remaining(Time) / 4, Time);
+        Job[] jobs = [.. requests.SelectMany(static request => request.Jobs)];
+        return new KeyScout(jobs, Keys, new JobExecution(authority, Keys, changes), mustStop: () =>
+            changes.IsFull || until.HasPassed(Time)
+        );
+    }
+}

@@ -1,0 +1,60 @@
+using System.Runtime.CompilerServices;
+using Toystore.Commands;
+using Toystore.Node.Jobs;
+using Toystore.Tasks;
+
+namespace Toystore.Node.Rounds;
+
+/// <summary>Runs the jobs that are about a slot, and use no key.</summary>
+internal static class SlotJobs
+{
+    /// <summary>Runs a job with a <see cref="Job.Purpose"/>.</summary>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public static async ValueTask<JobOutcome> RunAsync(Authority authority, OpenedKeys opened, JobRequest request, Job job)
+    {
+        await authority.EnterAsync([request.Slot]);
+        var admission = authority.Admit(request, job, request.Slot);
+        return admission is Admission.Admitted
+            ? JobOutcome.Replied(ReplyOf(authority, opened, request, job))
+            : JobOutcome.Denied(job, admission);
+    }
+
+    private static Reply ReplyOf(Authority authority, OpenedKeys opened, JobRequest request, Job job)
+    {
+        var hasQuorum = authority.IsExclusiveIn(request.Slot) && opened.Certainty == Certainty.Strict;
+        switch (job.Purpose)
+        {
+            case SlotPurpose.Leader:
+                return Reply.Of([Reply.Of((long)authority.Cluster.Self.Value), Reply.Of(authority is Borrowed)]);
+            case SlotPurpose.Recovery when hasQuorum:
+                authority.RequireVoteIn(request.Slot);
+                return Reply.Ok;
+            case SlotPurpose.Receipt when hasQuorum && request.Receipt is { } receipt:
+                authority.NoteAtomic();
+                return opened.Receipts!.Settle(receipt);
+            case SlotPurpose.Snapshot when hasQuorum:
+                return ReplyAboutSnapshot(authority, request, job);
+            default:
+                return opened.NoQuorum;
+        }
+    }
+
+    private static Reply ReplyAboutSnapshot(Authority authority, JobRequest request, Job job)
+    {
+        try
+        {
+            var tenure = new Tenure(request.Since, authority.LeadOf(request.Slot));
+            var reply = SnapshotJobs.Answer(authority.Parts, request.Slot, tenure, job.Commands[0], out var mustConfirm);
+            if (mustConfirm)
+            {
+                authority.NoteAtomic();
+            }
+
+            return reply;
+        }
+        catch (CommandException wrong)
+        {
+            return wrong.Reply;
+        }
+    }
+}
