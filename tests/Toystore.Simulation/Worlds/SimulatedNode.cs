@@ -45,6 +45,9 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
     /// <summary>The process; null if none runs.</summary>
     public Life? Life { get; private set; }
 
+    /// <summary>The process that runs, or that ran last; null before the first start.</summary>
+    public Life? LastLife { get; private set; }
+
     /// <summary>The node in that process, once it has a topology; null if there is none.</summary>
     public NodeEngine? Engine => Running?.Engine;
 
@@ -95,6 +98,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
         }
 
         var life = Life = new Life(world.Loop, Id.ToString());
+        LastLife = life;
         clock.Life = life;
         world.Trace.Note(life.Name, "starts");
         var chance = world.For($"node {index} life {++_lives}");

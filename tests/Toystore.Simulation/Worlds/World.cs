@@ -220,7 +220,7 @@ internal sealed class World : IClusterUnderTest
 
     public bool KeepsOtherOwnerUp => Shape.FaultKinds is [FaultKind.CutLogs];
 
-    public TimeSpan PausedSince(int node, TimeSpan since) => Nodes[node].Life?.PausedSince(since) ?? TimeSpan.Zero;
+    public TimeSpan PausedSince(int node, TimeSpan since) => Nodes[node].LastLife?.PausedSince(since) ?? TimeSpan.Zero;
 
     public DateTimeOffset WallClock(int node) =>
         Nodes[node].Engine?.Clock is { } own && (Shape.HasWrongClock || own.State != ClockState.Trusted)

@@ -83,6 +83,10 @@ public sealed class SeedTests
     public void A_sole_owner_that_loses_power_keeps_its_accounts_with_fsync() =>
         AssertPasses(25_003_484, reaches: ["KilledAlone", "loses power"], faults: [1]);
 
+    [Fact]
+    public void The_pause_of_a_node_does_not_count_against_a_request_when_the_node_is_killed_in_it() =>
+        AssertPasses(38_700_216, reaches: ["Stall n2", "is told nothing: the connection broke"], faults: [1, 2, 3]);
+
     // A campaign proves little unless every kind of outcome occurs.
     [Fact]
     [FullCheck]
