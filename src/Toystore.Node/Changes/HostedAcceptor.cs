@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Toystore.Core;
 using Toystore.Core.Agreement;
 using Toystore.Node.Copies;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Node.Changes;
@@ -33,7 +34,7 @@ internal sealed class HostedAcceptor(NodeId self, SeedList? seeds, IStore store,
 
     private readonly Acceptor _founding = new(self, seeds);
     private readonly Acceptor _joining = new(self, null);
-    private Task _turn = Task.CompletedTask;
+    private readonly TurnOrder _turns = new();
     private volatile Record? _record;
     private volatile bool _isDrawnHere;
 
@@ -230,24 +231,15 @@ internal sealed class HostedAcceptor(NodeId self, SeedList? seeds, IStore store,
 
     private async ValueTask<bool> InTurnAsync(Func<Record, Record?> next, Action? failed = null)
     {
-        var over = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var before = Interlocked.Exchange(ref _turn, over.Task);
-        await before;
-        try
+        using var turn = _turns.Take();
+        await turn.Begun;
+        var isTaken = _record is { } record && next(record) is { } wanted && (ReferenceEquals(wanted, record) || await WriteAsync(wanted));
+        if (!isTaken)
         {
-            var isTaken =
-                _record is { } record && next(record) is { } wanted && (ReferenceEquals(wanted, record) || await WriteAsync(wanted));
-            if (!isTaken)
-            {
-                failed?.Invoke();
-            }
+            failed?.Invoke();
+        }
 
-            return isTaken;
-        }
-        finally
-        {
-            over.SetResult();
-        }
+        return isTaken;
     }
 
     private static byte[] Encode(Record record)

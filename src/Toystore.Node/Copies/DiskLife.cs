@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Microsoft.Extensions.Logging;
 using Toystore.Core.Agreement;
 using Toystore.Core.Placement;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Node.Copies;
@@ -31,7 +32,7 @@ internal sealed class DiskLife(IStore store, DotMint mint, ulong life, Guid boot
     /// <summary>The store key of the record.</summary>
     public static readonly StoreKey Place = StoreKey.System("healing/life");
 
-    private Task _turn = Task.CompletedTask;
+    private readonly TurnOrder _turns = new();
     private ulong _tide;
     private volatile bool _hasUnsynced;
     private volatile bool _hasWritten;
@@ -148,44 +149,26 @@ internal sealed class DiskLife(IStore store, DotMint mint, ulong life, Guid boot
 
     private async ValueTask<bool> WriteAsync(Func<(ulong Tide, bool HasUnsynced)> next)
     {
-        var over = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var before = Interlocked.Exchange(ref _turn, over.Task);
-        await before;
-        try
+        using var turn = _turns.Take();
+        await turn.Begun;
+        var (tide, hasUnsynced) = next();
+        if (hasUnsynced && _hasUnsynced && tide == _tide)
         {
-            var (tide, hasUnsynced) = next();
-            if (hasUnsynced && _hasUnsynced && tide == _tide)
-            {
-                return true; // hundreds of calls may come at once: the first has recorded it for all
-            }
+            return true; // hundreds of calls may come at once: the first has recorded it for all
+        }
 
-            var payload = new byte[PayloadBytes];
-            payload[0] = Version;
-            BinaryPrimitives.WriteUInt64LittleEndian(payload.AsSpan(1), tide);
-            payload[9] = hasUnsynced ? (byte)1 : (byte)0;
-            boot.TryWriteBytes(payload.AsSpan(10));
-            if (
-                await store.WriteAsync(
-                    new StoreBatch().Put(Place, SystemRecord.Encode(Place, payload)),
-                    Durability.Fsync,
-                    CancellationToken.None
-                ) != StoreWrite.Done
-            )
-            {
-                return false;
-            }
+        var payload = new byte[PayloadBytes];
+        payload[0] = Version;
+        BinaryPrimitives.WriteUInt64LittleEndian(payload.AsSpan(1), tide);
+        payload[9] = hasUnsynced ? (byte)1 : (byte)0;
+        boot.TryWriteBytes(payload.AsSpan(10));
+        if (!await SystemWrites.SyncAsync(store, new StoreBatch().Put(Place, SystemRecord.Encode(Place, payload))))
+        {
+            return false;
+        }
 
-            Volatile.Write(ref _tide, tide);
-            _hasUnsynced = hasUnsynced;
-            return true;
-        }
-        catch (ObjectDisposedException)
-        {
-            return false; // the node has stopped
-        }
-        finally
-        {
-            over.SetResult();
-        }
+        Volatile.Write(ref _tide, tide);
+        _hasUnsynced = hasUnsynced;
+        return true;
     }
 }

@@ -210,7 +210,7 @@ internal sealed partial class HintStore
             return false;
         }
 
-        Miss(target, slot, 1);
+        Miss(target, slot);
         _counts.Suspect(target, slot);
         return outcome == StoreWrite.Done;
     }

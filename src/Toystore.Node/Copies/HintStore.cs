@@ -157,10 +157,10 @@ internal sealed partial class HintStore(
     /// <summary>Returns the slots in which an owner's hints have to be counted again.</summary>
     public List<Slot> Doubted(NodeId target) => _counts.Doubted(target);
 
-    /// <summary>Counts writes that an owner has missed and that got no hint, and requests a repair of their slot.</summary>
-    public void Miss(NodeId target, Slot slot, long count)
+    /// <summary>Counts a write that an owner has missed and that got no hint, and requests a repair of its slot.</summary>
+    public void Miss(NodeId target, Slot slot)
     {
-        counters.CountDroppedHints(count);
+        counters.CountDroppedHint();
         Missed?.Invoke(target, slot);
     }
 
@@ -169,7 +169,7 @@ internal sealed partial class HintStore(
     {
         counters.CountCorruptRecord();
         logger.Lost(record.Key.Target, record.Key.Slot, StoreReadStatus.Garbled);
-        Miss(record.Key.Target, record.Key.Slot, 1);
+        Miss(record.Key.Target, record.Key.Slot);
         await RemoveAsync(record);
     }
 
@@ -184,7 +184,7 @@ internal sealed partial class HintStore(
         if (held.Trouble == RecordTrouble.Garbled)
         {
             ForgetDots(null);
-            Miss(place.Target, place.Slot, 1);
+            Miss(place.Target, place.Slot);
         }
 
         return held;

@@ -51,44 +51,36 @@ internal sealed partial class KnownSlots
     // Makes these slots known, on the disk first, unless they are lost again meanwhile.
     private async ValueTask<bool> CommitAsync(SlotSet again)
     {
-        var over = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var before = Interlocked.Exchange(ref _turn, over.Task);
-        await before;
-        try
+        using var turn = _turns.Take();
+        await turn.Begun;
+        SlotSet known;
+        ulong document;
+        lock (_lock)
         {
-            SlotSet known;
-            ulong document;
-            lock (_lock)
-            {
-                (known, document) = (SlotSet.OwnedBy(_ring, _self), _ring.Topology.Epoch.Number);
-                known.ExceptWith(Without(again));
-                known.ExceptWith(Missing.Without(OnlyPromoted()).All);
-            }
-
-            if (!await WriteAsync(known, document))
-            {
-                return false;
-            }
-
-            lock (_lock)
-            {
-                var had = _unknown.Count;
-                var left = Without(again);
-                _unknown.IntersectWith(left);
-                _missing = HasBallots ? _missing : _missing.Within(_unknown);
-                Publish();
-                if (had > 0 && _view is null)
-                {
-                    Log.AllKnown(_logger);
-                }
-            }
-
-            return true;
+            (known, document) = (SlotSet.OwnedBy(_ring, _self), _ring.Topology.Epoch.Number);
+            known.ExceptWith(Without(again));
+            known.ExceptWith(Missing.Without(OnlyPromoted()).All);
         }
-        finally
+
+        if (!await WriteAsync(known, document))
         {
-            over.SetResult();
+            return false;
         }
+
+        lock (_lock)
+        {
+            var had = _unknown.Count;
+            var left = Without(again);
+            _unknown.IntersectWith(left);
+            _missing = HasBallots ? _missing : _missing.Within(_unknown);
+            Publish();
+            if (had > 0 && _view is null)
+            {
+                Log.AllKnown(_logger);
+            }
+        }
+
+        return true;
     }
 
     private SlotSet Without(SlotSet again)
@@ -100,16 +92,6 @@ internal sealed partial class KnownSlots
         return left;
     }
 
-    private async ValueTask<bool> WriteAsync(SlotSet known, ulong document)
-    {
-        try
-        {
-            return await _store.WriteAsync(new StoreBatch().Put(Place, Record(known, document)), Durability.Fsync, CancellationToken.None)
-                == StoreWrite.Done;
-        }
-        catch (ObjectDisposedException)
-        {
-            return false; // the node has stopped
-        }
-    }
+    private ValueTask<bool> WriteAsync(SlotSet known, ulong document) =>
+        SystemWrites.SyncAsync(_store, new StoreBatch().Put(Place, Record(known, document)));
 }

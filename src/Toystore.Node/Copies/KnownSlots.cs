@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Node.Copies;
@@ -33,10 +34,10 @@ internal sealed partial class KnownSlots
     private readonly Refilling _refilling;
     private readonly SlotSet _unknown;
     private readonly DamagedKeys _damaged = new();
+    private readonly TurnOrder _turns = new();
     private volatile Ring _ring;
     private volatile SlotSet _shared; // slots with other owners, who may have what this node lacks; replaced, never modified
     private SlotSet? _view; // the slots that answer no reads; replaced, never modified; null if there are none
-    private Task _turn = Task.CompletedTask;
 
     public KnownSlots(IStore store, Ring ring, NodeId self, TimeProvider time, ILogger logger)
     {

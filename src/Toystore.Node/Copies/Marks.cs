@@ -4,6 +4,7 @@ using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Node.Copies;
@@ -31,7 +32,7 @@ internal sealed class Marks(IStore store, DotMint mint, NodeRandom random, int m
     private readonly Dictionary<NodeId, HybridTime> _new = [];
     private readonly int[] _inside = new int[2];
     private readonly int[] _losses = new int[1024]; // index: the lower bits of a slot
-    private Task _turn = Task.CompletedTask;
+    private readonly TurnOrder _turns = new();
     private ulong _mark;
     private ulong _stamp = random.Next();
     private int _phase;
@@ -166,19 +167,11 @@ internal sealed class Marks(IStore store, DotMint mint, NodeRandom random, int m
     /// </summary>
     public async ValueTask<ulong> RestampAsync()
     {
-        var over = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var before = Interlocked.Exchange(ref _turn, over.Task);
-        await before;
-        try
-        {
-            Interlocked.Exchange(ref _stamp, random.Next());
-            await WaitForThoseInsideAsync();
-            return Stamp;
-        }
-        finally
-        {
-            over.SetResult();
-        }
+        using var turn = _turns.Take();
+        await turn.Begun;
+        Interlocked.Exchange(ref _stamp, random.Next());
+        await WaitForThoseInsideAsync();
+        return Stamp;
     }
 
     /// <summary>Notes that a record of a slot is lost. Copies of keys in the slot that were read before are too old.</summary>
@@ -240,17 +233,9 @@ internal sealed class Marks(IStore store, DotMint mint, NodeRandom random, int m
 
     private async ValueTask<bool> RaiseAsync(HybridTime mark, bool isFirst)
     {
-        var over = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var before = Interlocked.Exchange(ref _turn, over.Task);
-        await before;
-        try
-        {
-            return mark <= Mark ? !isFirst || await WriteAsync(Mark) : await RaiseInTurnAsync(mark);
-        }
-        finally
-        {
-            over.SetResult();
-        }
+        using var turn = _turns.Take();
+        await turn.Begun;
+        return mark <= Mark ? !isFirst || await WriteAsync(Mark) : await RaiseInTurnAsync(mark);
     }
 
     private async ValueTask<bool> RaiseInTurnAsync(HybridTime mark)
@@ -300,22 +285,11 @@ internal sealed class Marks(IStore store, DotMint mint, NodeRandom random, int m
         return true;
     }
 
-    private async ValueTask<bool> WriteAsync(HybridTime mark)
+    private ValueTask<bool> WriteAsync(HybridTime mark)
     {
         var payload = new byte[PayloadBytes];
         payload[0] = Version;
         BinaryPrimitives.WriteUInt64LittleEndian(payload.AsSpan(1), mark.Value);
-        try
-        {
-            return await store.WriteAsync(
-                    new StoreBatch().Put(Place, SystemRecord.Encode(Place, payload)),
-                    Durability.Fsync,
-                    CancellationToken.None
-                ) == StoreWrite.Done;
-        }
-        catch (ObjectDisposedException)
-        {
-            return false; // the node has stopped
-        }
+        return SystemWrites.SyncAsync(store, new StoreBatch().Put(Place, SystemRecord.Encode(Place, payload)));
     }
 }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Toystore.Core;
 using Toystore.Core.Healing;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Node.Copies;
@@ -22,7 +23,7 @@ internal sealed class MetMembers(IStore store, TimeProvider time)
     public static readonly StoreKey Place = StoreKey.System("healing/met");
 
     private readonly SortedDictionary<ulong, Met> _met = []; // changed only in turn
-    private Task _turn = Task.CompletedTask;
+    private readonly TurnOrder _turns = new();
     private volatile bool _isLoaded;
 
     /// <summary>True once the disk has been read. Until then this node's memory is empty, and must not be reported.</summary>
@@ -58,33 +59,25 @@ internal sealed class MetMembers(IStore store, TimeProvider time)
     /// </summary>
     public async ValueTask<DiskMemory> MeetAsync(NodeId member, DiskWord word)
     {
-        var over = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var before = Interlocked.Exchange(ref _turn, over.Task);
-        await before;
-        try
+        using var turn = _turns.Take();
+        await turn.Begun;
+        var known = _met.TryGetValue(member.Value, out var found);
+        var hadOtherDisk = found.HadOtherDisk || !DiskLife.ShareDisk(found.Life, word.Life);
+        var next =
+            !known ? new Met(word.Life, word.Tide, false, 0)
+            : found.Life == word.Life ? found with { Tide = Math.Max(found.Tide, word.Tide) }
+            : new Met(word.Life, word.Tide, hadOtherDisk, Math.Max(found.Before, found.Tide));
+        if (!known || next != found)
         {
-            var known = _met.TryGetValue(member.Value, out var found);
-            var hadOtherDisk = found.HadOtherDisk || !DiskLife.ShareDisk(found.Life, word.Life);
-            var next =
-                !known ? new Met(word.Life, word.Tide, false, 0)
-                : found.Life == word.Life ? found with { Tide = Math.Max(found.Tide, word.Tide) }
-                : new Met(word.Life, word.Tide, hadOtherDisk, Math.Max(found.Before, found.Tide));
-            if (!known || next != found)
-            {
-                _met[member.Value] = next;
-                await WriteAsync();
-            }
+            _met[member.Value] = next;
+            await WriteAsync();
+        }
 
-            return new DiskMemory(next.HadOtherDisk, next.Before);
-        }
-        finally
-        {
-            over.SetResult();
-        }
+        return new DiskMemory(next.HadOtherDisk, next.Before);
     }
 
     // If the disk does not store the record, the memory lasts as long as this process.
-    private async ValueTask WriteAsync()
+    private ValueTask<bool> WriteAsync()
     {
         var payload = new byte[1 + (_met.Count * MemberBytes)];
         payload[0] = Version;
@@ -99,18 +92,7 @@ internal sealed class MetMembers(IStore store, TimeProvider time)
             at = at[MemberBytes..];
         }
 
-        try
-        {
-            await store.WriteAsync(
-                new StoreBatch().Put(Place, SystemRecord.Encode(Place, payload)),
-                Durability.Fsync,
-                CancellationToken.None
-            );
-        }
-        catch (ObjectDisposedException)
-        {
-            // the node has stopped
-        }
+        return SystemWrites.SyncAsync(store, new StoreBatch().Put(Place, SystemRecord.Encode(Place, payload)));
     }
 
     private static void Read(ReadOnlyMemory<byte> record, SortedDictionary<ulong, Met> into)

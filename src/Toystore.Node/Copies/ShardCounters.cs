@@ -55,7 +55,7 @@ internal sealed class ShardCounters(IStore store, TimeProvider time)
             : null;
     }
 
-    private async ValueTask<bool> WriteAsync(IEnumerable<int> slots)
+    private ValueTask<bool> WriteAsync(IEnumerable<int> slots)
     {
         var payload = new byte[PayloadBytes];
         payload[0] = Version;
@@ -66,13 +66,6 @@ internal sealed class ShardCounters(IStore store, TimeProvider time)
             batch.Put(place, SystemRecord.Encode(place, payload));
         }
 
-        try
-        {
-            return await store.WriteAsync(batch, Durability.Fsync, CancellationToken.None) == StoreWrite.Done;
-        }
-        catch (ObjectDisposedException)
-        {
-            return false; // the node has stopped
-        }
+        return SystemWrites.SyncAsync(store, batch);
     }
 }

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Node.Copies;
@@ -18,12 +19,10 @@ namespace Toystore.Node.Copies;
 /// </remarks>
 internal sealed class SlotFloors(IStore store, DotMint mint, TimeProvider time, ILogger logger)
 {
-    private const int ReadsOfOne = 3;
-    private static readonly TimeSpan BetweenReads = TimeSpan.FromSeconds(1);
     private static readonly HybridTime FloorIsLost = new(FloorRecords.Lost);
 
     private readonly TaskCompletionSource _loaded = new();
-    private Task _turn = Task.CompletedTask;
+    private readonly TurnOrder _turns = new();
     private bool _hasStaleRows; // true while the disk has floors that were discarded
     private View _view = new(new SlotReadings(), new SlotSet(), false); // the content of the disk; replaced in turn, never modified
 
@@ -69,7 +68,7 @@ internal sealed class SlotFloors(IStore store, DotMint mint, TimeProvider time, 
             var ofRow = new ulong[FloorRecords.SlotsOfARow];
             for (var row = 0; row < FloorRecords.Rows; row++)
             {
-                var read = await ReadAsync(FloorRecords.PlaceOf(row), cancellationToken);
+                var read = await SystemReads.ReadOrThrowAsync(store, FloorRecords.PlaceOf(row), time, cancellationToken);
                 if (!FloorRecords.TryRead(row, read, ofRow))
                 {
                     Log.FloorsLost(logger, row * FloorRecords.SlotsOfARow, ((row + 1) * FloorRecords.SlotsOfARow) - 1, read.Status);
@@ -107,19 +106,11 @@ internal sealed class SlotFloors(IStore store, DotMint mint, TimeProvider time, 
     /// <summary>Raises the counters for the floors that were loaded, since older releases raise floors without them.</summary>
     public async Task CountLoadedAsync()
     {
-        var over = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var before = Interlocked.Exchange(ref _turn, over.Task);
-        await before;
-        try
+        using var turn = _turns.Take();
+        await turn.Begun;
+        if (All.Highest != default)
         {
-            if (All.Highest != default)
-            {
-                await RaiseCountersAsync();
-            }
-        }
-        finally
-        {
-            over.SetResult();
+            await RaiseCountersAsync();
         }
     }
 
@@ -130,18 +121,10 @@ internal sealed class SlotFloors(IStore store, DotMint mint, TimeProvider time, 
     /// </summary>
     public async ValueTask<bool> RaiseAsync(SlotSet slots, SlotReadings floors)
     {
-        var over = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var before = Interlocked.Exchange(ref _turn, over.Task);
-        await before;
-        try
-        {
-            await Loaded;
-            return await RaiseInTurnAsync(slots, floors);
-        }
-        finally
-        {
-            over.SetResult();
-        }
+        using var turn = _turns.Take();
+        await turn.Begun;
+        await Loaded;
+        return await RaiseInTurnAsync(slots, floors);
     }
 
     /// <summary>
@@ -151,41 +134,21 @@ internal sealed class SlotFloors(IStore store, DotMint mint, TimeProvider time, 
     /// </summary>
     public async ValueTask<bool> ForgetAsync(Func<SlotSet> find)
     {
-        var over = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var before = Interlocked.Exchange(ref _turn, over.Task);
-        await before;
-        try
+        using var turn = _turns.Take();
+        await turn.Begun;
+        await Loaded;
+        var slots = find();
+        var next = new View(_view.Floors.Copy(), _view.Lost.Copy(), false);
+        next.Floors.Take(slots, new SlotReadings());
+        next.Lost.ExceptWith(slots);
+        next = next with { AnyLost = next.Lost.Count > 0 };
+        if (!await WriteAsync(slots, next))
         {
-            await Loaded;
-            var slots = find();
-            var next = new View(_view.Floors.Copy(), _view.Lost.Copy(), false);
-            next.Floors.Take(slots, new SlotReadings());
-            next.Lost.ExceptWith(slots);
-            next = next with { AnyLost = next.Lost.Count > 0 };
-            if (!await WriteAsync(slots, next))
-            {
-                return false;
-            }
-
-            Volatile.Write(ref _view, next);
-            return true;
-        }
-        finally
-        {
-            over.SetResult();
-        }
-    }
-
-    private async ValueTask<StoreRead> ReadAsync(StoreKey place, CancellationToken cancellationToken)
-    {
-        var read = await store.GetAsync(place, cancellationToken);
-        for (var again = 1; read.Status == StoreReadStatus.Unreadable && again < ReadsOfOne; again++)
-        {
-            await Task.Delay(BetweenReads, time, cancellationToken);
-            read = await store.GetAsync(place, cancellationToken);
+            return false;
         }
 
-        return read;
+        Volatile.Write(ref _view, next);
+        return true;
     }
 
     private async ValueTask<bool> RaiseInTurnAsync(SlotSet slots, SlotReadings floors)
@@ -233,17 +196,7 @@ internal sealed class SlotFloors(IStore store, DotMint mint, TimeProvider time, 
         return Counters is null || await Counters.RaiseAsync();
     }
 
-    private async ValueTask<bool> WriteAsync(SlotSet risen, View next)
-    {
-        try
-        {
-            return await store.WriteAsync(BatchOf(risen, next), Durability.Fsync, CancellationToken.None) == StoreWrite.Done;
-        }
-        catch (ObjectDisposedException)
-        {
-            return false; // the node has stopped
-        }
-    }
+    private ValueTask<bool> WriteAsync(SlotSet risen, View next) => SystemWrites.SyncAsync(store, BatchOf(risen, next));
 
     private static StoreBatch BatchOf(SlotSet risen, View next)
     {

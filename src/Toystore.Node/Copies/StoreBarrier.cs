@@ -16,7 +16,7 @@ internal static class StoreBarrier
     private static readonly Key Name = "healing/barrier";
 
     /// <summary>Passes the barrier. Returns false if the store failed, for whatever reason.</summary>
-    public static async ValueTask<bool> PassAsync(IStore store)
+    public static ValueTask<bool> PassAsync(IStore store)
     {
         var batch = new StoreBatch { MakesRoom = true };
         for (ushort slot = 0; slot < WritersMax; slot++)
@@ -24,13 +24,6 @@ internal static class StoreBarrier
             batch.Delete(new StoreKey(StoreArea.System, new Slot(slot), Name));
         }
 
-        try
-        {
-            return await store.WriteAsync(batch, Durability.Fsync, CancellationToken.None) == StoreWrite.Done;
-        }
-        catch (ObjectDisposedException)
-        {
-            return false; // the node has stopped
-        }
+        return SystemWrites.SyncAsync(store, batch);
     }
 }

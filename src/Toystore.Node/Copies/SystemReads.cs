@@ -13,18 +13,24 @@ internal static class SystemReads
     {
         try
         {
-            var read = await store.GetAsync(place, cancellationToken);
-            for (var again = 1; read.Status == StoreReadStatus.Unreadable && again < ReadsOfOne; again++)
-            {
-                await Task.Delay(BetweenReads, time, cancellationToken);
-                read = await store.GetAsync(place, cancellationToken);
-            }
-
-            return read;
+            return await ReadOrThrowAsync(store, place, time, cancellationToken);
         }
         catch (Exception problem) when (problem is OperationCanceledException or ObjectDisposedException)
         {
             return new StoreRead(StoreReadStatus.Unreadable, default);
         }
+    }
+
+    /// <summary>Reads a record as <see cref="ReadAsync"/> does, but throws if the node stops.</summary>
+    public static async Task<StoreRead> ReadOrThrowAsync(IStore store, StoreKey key, TimeProvider time, CancellationToken cancellationToken)
+    {
+        var read = await store.GetAsync(key, cancellationToken);
+        for (var again = 1; read.Status == StoreReadStatus.Unreadable && again < ReadsOfOne; again++)
+        {
+            await Task.Delay(BetweenReads, time, cancellationToken);
+            read = await store.GetAsync(key, cancellationToken);
+        }
+
+        return read;
     }
 }

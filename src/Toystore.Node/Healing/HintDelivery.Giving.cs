@@ -44,7 +44,7 @@ internal sealed partial class HintDelivery
         if (await hintStore.RemoveAsync(record))
         {
             logger.TooOld(1, target, slot);
-            hintStore.Miss(target, slot, 1);
+            hintStore.Miss(target, slot);
         }
 
         return true;

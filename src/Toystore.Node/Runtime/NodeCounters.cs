@@ -95,5 +95,5 @@ internal sealed class NodeCounters
 
     public void CountDeliveredHint() => Interlocked.Increment(ref _deliveredHints);
 
-    public void CountDroppedHints(long count) => Interlocked.Add(ref _droppedHints, count);
+    public void CountDroppedHint() => Interlocked.Increment(ref _droppedHints);
 }

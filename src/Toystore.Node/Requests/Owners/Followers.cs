@@ -72,7 +72,7 @@ internal sealed class Followers(
         {
             foreach (var follower in FollowersOf(write, current.Now))
             {
-                hintStore.Miss(follower, slot, 1);
+                hintStore.Miss(follower, slot);
             }
         }
     }

@@ -100,7 +100,7 @@ internal sealed class MissedShares(
         }
         else
         {
-            hintStore.Miss(owner, Slot.Of(request.Key), 1);
+            hintStore.Miss(owner, Slot.Of(request.Key));
         }
     }
 
@@ -185,7 +185,7 @@ internal sealed class MissedShares(
 
             if (await kept.Stored != StoreWrite.Done)
             {
-                hintStore.Miss(owner, Slot.Of(request.Key), 1);
+                hintStore.Miss(owner, Slot.Of(request.Key));
             }
         }
     }
