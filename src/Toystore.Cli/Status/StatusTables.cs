@@ -20,6 +20,12 @@ internal static class StatusTables
             parts.Add(new Text($"  Remedy: {problem.Remedy}"));
         }
 
+        // A node of an earlier release does not list the upgrade as a problem.
+        if (status is { Problems: null, Upgrade: { } upgrade })
+        {
+            parts.Add(new Text(upgrade.Summary));
+        }
+
         parts.AddRange([
             .. status.Layout is { } layout ? (Table[])[Of(layout)] : [],
             Members(status),
