@@ -119,8 +119,7 @@ public sealed class RedisStore : IStore
     {
         foreach (ref readonly var change in batch.Changes)
         {
-            Invariant.Require(change.Key.Key.Length > 0, "a record has a key");
-            RequirePlace(change.Key.Place);
+            change.Key.RequireValid();
         }
 
         return batch.Changes.IsEmpty ? new ValueTask<StoreWrite>(StoreWrite.Done) : WriteAsync(new WriteRequest(batch), cancellationToken);
@@ -129,7 +128,7 @@ public sealed class RedisStore : IStore
     /// <inheritdoc/>
     public ValueTask<StoreWrite> DropSlotAsync(StorePlace place, CancellationToken cancellationToken)
     {
-        RequirePlace(place);
+        place.RequireValid();
         return WriteAsync(new WriteRequest(place), cancellationToken);
     }
 
@@ -267,12 +266,6 @@ public sealed class RedisStore : IStore
         {
             throw new StoreException($"The redis-server at {link.Address} refuses writes, so the store cannot be opened: {answer.Detail}");
         }
-    }
-
-    private static void RequirePlace(in StorePlace place)
-    {
-        Invariant.Require(place.Slot.Index < Slot.Count, "a slot is one of 16384");
-        Invariant.Require(place.Area == StoreArea.Hints == (place.Target != default), "hints, and nothing else, are kept for somebody");
     }
 
     private ValueTask<StoreWrite> WriteAsync(WriteRequest request, CancellationToken cancellationToken)

@@ -43,4 +43,39 @@ public static class DurableFile
     /// </summary>
     /// <exception cref="IOException">The disk refused.</exception>
     public static void SyncAll(string directory) => DirectorySync.SyncAll(directory);
+
+    /// <summary>Makes a directory that appears completely or not at all: <paramref name="build"/> creates it under another name.</summary>
+    /// <exception cref="StoreException">The directory exists already, or could not be made; nothing of it is left.</exception>
+    internal static void WriteCheckpoint(string directory, Action<string> build)
+    {
+        if (Path.Exists(directory))
+        {
+            throw new StoreException($"{directory} already exists: a checkpoint creates its own directory.");
+        }
+
+        var partial = Path.TrimEndingDirectorySeparator(directory) + ".partial";
+        try
+        {
+            build(partial);
+            Directory.Move(partial, directory);
+            DirectorySync.SyncNameOf(directory);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or StoreException)
+        {
+            Remove(partial);
+            throw new StoreException($"The checkpoint {directory} could not be made: {e.Message}", e);
+        }
+    }
+
+    private static void Remove(string partial)
+    {
+        try
+        {
+            Directory.Delete(partial, recursive: true);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The disk that refused the copy may refuse this too. The next checkpoint of that name clears the remains.
+        }
+    }
 }

@@ -201,7 +201,7 @@ public sealed class RocksDbStore : IStore
     /// <inheritdoc/>
     public ValueTask<StoreRead> GetAsync(StoreKey key, CancellationToken cancellationToken)
     {
-        RequireKey(key);
+        key.RequireValid();
         if (cancellationToken.IsCancellationRequested)
         {
             return ValueTask.FromCanceled<StoreRead>(cancellationToken);
@@ -214,7 +214,7 @@ public sealed class RocksDbStore : IStore
     /// <inheritdoc/>
     public bool TryPeek(in StoreKey key, Span<byte> into, out int length)
     {
-        RequireKey(key);
+        key.RequireValid();
         return _shards[key.Slot.Index % _shards.Length].TryPeek(key, into, out length);
     }
 
@@ -238,7 +238,7 @@ public sealed class RocksDbStore : IStore
         var hangs = false;
         foreach (ref readonly var change in batch.Changes)
         {
-            RequireKey(change.Key);
+            change.Key.RequireValid();
             var index = change.Key.Slot.Index % _shards.Length;
             hangs |= (involved & (1U << index)) == 0 && HangsIn(_writers[index]);
             involved |= 1U << index;
@@ -273,7 +273,7 @@ public sealed class RocksDbStore : IStore
     /// <inheritdoc/>
     public ValueTask<StoreWrite> DropSlotAsync(StorePlace place, CancellationToken cancellationToken)
     {
-        RequirePlace(place);
+        place.RequireValid();
         ObjectDisposedException.ThrowIf(_disposing != 0, this);
         if (cancellationToken.IsCancellationRequested)
         {
@@ -398,18 +398,6 @@ public sealed class RocksDbStore : IStore
     }
 
     private static bool HangsIn(ShardWriter writer) => writer.UnderWay >= Hanging;
-
-    private static void RequireKey(in StoreKey key)
-    {
-        Invariant.Require(key.Key.Length > 0, "a record has a key");
-        RequirePlace(key.Place);
-    }
-
-    private static void RequirePlace(in StorePlace place)
-    {
-        Invariant.Require(place.Slot.Index < Slot.Count, "a slot is one of 16384");
-        Invariant.Require(place.Area == StoreArea.Hints == (place.Target != default), "hints, and nothing else, are kept for somebody");
-    }
 
     private List<Key>? ReadNames(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> from, int max)
     {

@@ -38,6 +38,13 @@ public readonly record struct StorePlace(StoreArea Area, Slot Slot)
 
     /// <summary>Returns the place of the hints for an owner.</summary>
     public static StorePlace Hints(NodeId target, Slot slot) => new(StoreArea.Hints, slot) { Target = target };
+
+    /// <summary>Checks that a store can have this place.</summary>
+    internal void RequireValid()
+    {
+        Invariant.Require(Slot.Index < Slot.Count, "a slot is one of 16384");
+        Invariant.Require(Area == StoreArea.Hints == (Target != default), "hints, and nothing else, are kept for somebody");
+    }
 }
 
 /// <summary>The full key of a record in a store.</summary>
@@ -60,6 +67,13 @@ public readonly record struct StoreKey(StoreArea Area, Slot Slot, Key Key)
 
     /// <summary>Returns a hash that differs from process to process, so that nobody can choose keys that collide.</summary>
     public override int GetHashCode() => SecretHash.Of(Key.Span) ^ Target.GetHashCode();
+
+    /// <summary>Checks that a store can have a record with this key.</summary>
+    internal void RequireValid()
+    {
+        Invariant.Require(Key.Length > 0, "a record has a key");
+        Place.RequireValid();
+    }
 }
 
 /// <summary>The outcomes of a read.</summary>

@@ -220,7 +220,7 @@ internal static class DevCommand
         var command = new Command("start", "Restart a node or region of a local cluster, or resume a paused one.") { id };
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
-            var cluster = Open(parsed, data);
+            var cluster = DevFaultCommands.Open(parsed, data);
 
             // All at once, because a node may not be ready without the others.
             var starts = cluster.FindAll(parsed.GetRequiredValue(id)).Select(member => StartAsync(cluster, member, cancellationToken));
@@ -252,7 +252,7 @@ internal static class DevCommand
         var command = new Command("add", "Start one more node, which joins the running local cluster.");
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
-            var (member, process) = await Open(parsed, data).AddAsync(cancellationToken);
+            var (member, process) = await DevFaultCommands.Open(parsed, data).AddAsync(cancellationToken);
             await terminal.Output.WriteLineAsync($"{member.Id} has joined: http://{member.Http} (process {process.Id}).");
             return ExitCode.Done;
         });
@@ -265,7 +265,7 @@ internal static class DevCommand
         var command = new Command("kill", "Kill a node or region of a local cluster at once (SIGKILL), as if its machine had died.") { id };
         command.Does(terminal, async (parsed, _) =>
         {
-            var cluster = Open(parsed, data);
+            var cluster = DevFaultCommands.Open(parsed, data);
             var (layout, name) = (cluster.Layout, parsed.GetRequiredValue(id));
             foreach (var member in cluster.FindAll(name))
             {
@@ -355,7 +355,4 @@ internal static class DevCommand
         });
         return command;
     }
-
-    private static LocalCluster Open(ParseResult parsed, Option<string> data) =>
-        new(new DevLayout(parsed.GetRequiredValue(data)), TimeProvider.System);
 }

@@ -12,6 +12,10 @@ internal static class DevFaultCommands
     /// <summary>Creates the argument for <see cref="LocalCluster.FindAll"/>.</summary>
     public static Argument<string> NodeOrRegion() => new("ID") { Description = "Which node or region, like n3 or west." };
 
+    /// <summary>Returns the local cluster in the directory that the option names.</summary>
+    public static LocalCluster Open(ParseResult parsed, Option<string> data) =>
+        new(new DevLayout(parsed.GetRequiredValue(data)), TimeProvider.System);
+
     private static Command Cut(Option<string> data, Terminal terminal)
     {
         var ids = new Argument<string[]>("ID")
@@ -135,9 +139,6 @@ internal static class DevFaultCommands
     }
 
     private static Argument<string> Node() => new("ID") { Description = "Which node, like n3." };
-
-    private static LocalCluster Open(ParseResult parsed, Option<string> data) =>
-        new(new DevLayout(parsed.GetRequiredValue(data)), TimeProvider.System);
 
     private static string Undo(LocalCluster cluster, Terminal terminal) =>
         $"Undo it with: {terminal.Command} dev heal --data {cluster.Layout.Root}";

@@ -99,15 +99,7 @@ internal sealed class ImportFile(Stream input, string name) : IDisposable
     // Makes a copy the content. Returns false if it has copied the head only, because that will be refused.
     private async Task<bool> CopyAsync(Stream from, CancellationToken cancellationToken)
     {
-        // Only its owner can read a file of GetTempFileName.
-        var copy = new FileStream(
-            Path.GetTempFileName(),
-            FileMode.Open,
-            FileAccess.ReadWrite,
-            FileShare.None,
-            1 << 16,
-            FileOptions.DeleteOnClose
-        );
+        var copy = NewFile.Scratch();
         _copies.Add(copy);
         var head = new byte[FileSignature.HeadBytes];
         head = head[..await from.ReadAtLeastAsync(head, head.Length, throwOnEndOfStream: false, cancellationToken)];

@@ -37,6 +37,10 @@ internal sealed class NewFile : IDisposable
     /// <summary>The content, which can also be read and cut.</summary>
     public FileStream Stream { get; }
 
+    /// <summary>Opens a temporary file that only its owner can read, and that is deleted when it is closed.</summary>
+    public static FileStream Scratch() =>
+        new(Path.GetTempFileName(), FileMode.Open, FileAccess.ReadWrite, FileShare.None, 1 << 16, FileOptions.DeleteOnClose);
+
     /// <summary>Syncs the file, gives it its name, and syncs that.</summary>
     public void Commit()
     {

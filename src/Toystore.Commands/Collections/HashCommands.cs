@@ -22,7 +22,7 @@ internal static class HashCommands
             Reads("hgetall", 2, static (keys, request) => new Reply.Map(NamesAndValues(Find(keys, request)?.All))),
             Reads("hkeys", 2, static (keys, request) => Reply.Of(SetCommands.Names(Find(keys, request)?.All))),
             Reads("hvals", 2, static (keys, request) => ListCommands.Values(Find(keys, request)?.All ?? [])),
-            Reads("hrandfield", -2, Draw),
+            Reads("hrandfield", -2, static (keys, request) => ElementChoice.Pick(keys, request, KeyType.Hash, NamesAndValues)),
             Reads("hscan", -3, static (keys, request) => ElementChoice.Scan(keys, request, KeyType.Hash, NamesAndValues))
                 .Costs(CommandCosts.OnePage),
         ];
@@ -113,22 +113,5 @@ internal static class HashCommands
 
         keys.FindOrCreate(request.Key(1), KeyType.Hash).Put(request.Word(2), bytes.Span, field?.ExpiresAt);
         return bytes;
-    }
-
-    private static Reply Draw(Keyspace keys, Words request)
-    {
-        if (request.Count == 2)
-        {
-            return Reply.OrNull(ElementChoice.Draw(keys, Find(keys, request), 1).FirstOrDefault()?.Name);
-        }
-
-        var count = ElementChoice.DrawsOf(request, 2);
-        if (request.Count > 4 || (request.Count == 4 && !request.Is(3, "WITHVALUES"u8)))
-        {
-            return Errors.Syntax;
-        }
-
-        var drawn = ElementChoice.Draw(keys, Find(keys, request), count, itemsEach: request.Count == 4 ? 2 : 1);
-        return request.Count == 4 ? new Reply.Pairs(NamesAndValues(drawn)) : Reply.Of(SetCommands.Names(drawn));
     }
 }

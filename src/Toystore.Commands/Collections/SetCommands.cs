@@ -104,7 +104,7 @@ internal static class SetCommands
             return Errors.Syntax;
         }
 
-        var count = request.Count == 3 ? ElementChoice.DrawsOf(request, 2) : 1;
+        var count = request.Count == 3 ? ElementChoice.DrawsOf(request) : 1;
         var drawn = ElementChoice.Draw(keys, Find(keys, request), count);
         return request.Count == 3 ? Reply.Of(Names(drawn)) : Reply.OrNull(drawn.FirstOrDefault()?.Name);
     }

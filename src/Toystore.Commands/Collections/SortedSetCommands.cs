@@ -29,7 +29,7 @@ internal static class SortedSetCommands
             Reads("zmscore", -3, ScoreOfEach),
             Reads("zrank", -3, static (keys, request) => Rank(keys, request, isReversed: false)),
             Reads("zrevrank", -3, static (keys, request) => Rank(keys, request, isReversed: true)),
-            Reads("zrandmember", -2, Draw),
+            Reads("zrandmember", -2, static (keys, request) => ElementChoice.Pick(keys, request, KeyType.SortedSet, NamesAndScores)),
             Reads("zscan", -3, static (keys, request) => ElementChoice.Scan(keys, request, KeyType.SortedSet, Scanned))
                 .Costs(CommandCosts.OnePage),
             .. SortedSetRangeCommands.All,
@@ -142,18 +142,4 @@ internal static class SortedSetCommands
 
     private static Reply PopMany(Collection set, bool isLow, long count) =>
         Reply.Of(Take(set, isLow, count).Select(static member => Reply.Of(NamesAndScores([member]))));
-
-    private static Reply Draw(Keyspace keys, Words request)
-    {
-        if (request.Count == 2)
-        {
-            return Reply.OrNull(ElementChoice.Draw(keys, Find(keys, request), 1).FirstOrDefault()?.Name);
-        }
-
-        var count = ElementChoice.DrawsOf(request, 2);
-        var withScores = request.Count == 4;
-        return request.Count > 4 || (withScores && !request.Is(3, "WITHSCORES"u8))
-            ? Errors.Syntax
-            : Members(ElementChoice.Draw(keys, Find(keys, request), count, itemsEach: withScores ? 2 : 1), withScores);
-    }
 }

@@ -28,10 +28,28 @@ internal static class ElementChoice
         return next.ReplyWith(Reply.Of(omitsValues ? SetCommands.Names(matching) : show(matching)));
     }
 
+    /// <summary>Runs <c>HRANDFIELD</c> or <c>ZRANDMEMBER</c>. <paramref name="show"/>: the names with their values or scores.</summary>
+    public static Reply Pick(Keyspace keys, Words request, KeyType type, Func<IEnumerable<Element>, IEnumerable<Reply>> show)
+    {
+        if (request.Count == 2)
+        {
+            return Reply.OrNull(Draw(keys, keys.Find(request.Key(1), type), 1).FirstOrDefault()?.Name);
+        }
+
+        var (count, inPairs) = (DrawsOf(request), request.Count == 4);
+        if (request.Count > 4 || (inPairs && !request.Is(3, type == KeyType.Hash ? "WITHVALUES"u8 : "WITHSCORES"u8)))
+        {
+            return Errors.Syntax;
+        }
+
+        var drawn = Draw(keys, keys.Find(request.Key(1), type), count, itemsEach: inPairs ? 2 : 1);
+        return inPairs ? new Reply.Pairs([.. show(drawn)]) : Reply.Of(SetCommands.Names(drawn));
+    }
+
     /// <summary>Returns the count of a command that draws elements.</summary>
     /// <exception cref="CommandException">It is no number, or asks for more than a reply can have.</exception>
-    public static long DrawsOf(Words request, int index) =>
-        request.Integer(index) is >= -DrawsMax and var count ? count : throw new CommandException("ERR value is out of range");
+    public static long DrawsOf(Words request) =>
+        request.Integer(2) is >= -DrawsMax and var count ? count : throw new CommandException("ERR value is out of range");
 
     /// <summary>
     /// Draws so many different elements, or all; for a negative count that many, of which some may be the same.

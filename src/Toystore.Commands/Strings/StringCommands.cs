@@ -280,7 +280,7 @@ internal static class StringCommands
         ) ?? Reply.Ok;
     }
 
-    // Not atomic below level 6: another client may write one of the keys between the reads and the writes.
+    // Only a leader makes this atomic. Elsewhere, another client may write one of the keys between the reads and the writes.
     private static async ValueTask<Reply> SetManyIfAbsentAsync(IKeys keys, Words request)
     {
         if (request.Count % 2 == 0)

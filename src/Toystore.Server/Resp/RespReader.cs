@@ -1,6 +1,6 @@
 using System.Buffers;
-using System.Buffers.Text;
 using System.Runtime.InteropServices;
+using Toystore.Commands;
 
 namespace Toystore.Server.Resp;
 
@@ -210,7 +210,7 @@ internal sealed class RespReader(int bulkBytesMax) : IDisposable
 
     private void BeginArray(ReadOnlySpan<byte> line, bool isStranger)
     {
-        if (!TryReadNumber(line[1..], out var count) || count > ArgumentsMax)
+        if (!Arguments.TryInteger(line[1..], out var count) || count > ArgumentsMax)
         {
             throw new RespException("invalid multibulk length");
         }
@@ -230,7 +230,7 @@ internal sealed class RespReader(int bulkBytesMax) : IDisposable
             throw new RespException($"expected '$', got '{(line.IsEmpty ? '\r' : (char)line[0])}'");
         }
 
-        if (!TryReadNumber(line[1..], out var length) || length < 0 || length > Math.Max(ReadableBytesMax, bulkBytesMax))
+        if (!Arguments.TryInteger(line[1..], out var length) || length < 0 || length > Math.Max(ReadableBytesMax, bulkBytesMax))
         {
             throw new RespException("invalid bulk length");
         }
@@ -272,9 +272,4 @@ internal sealed class RespReader(int bulkBytesMax) : IDisposable
         _bulk = NoBulk;
         return true;
     }
-
-    private static bool TryReadNumber(ReadOnlySpan<byte> text, out long number) =>
-        Utf8Parser.TryParse(text, out number, out var used)
-        && used == text.Length
-        && text is not [(byte)'+', ..] and not [(byte)'0', _, ..] and not [(byte)'-', (byte)'0', ..];
 }

@@ -25,15 +25,8 @@ internal static class MemoryFile
     /// <summary>Writes records into a directory that must not exist yet.</summary>
     /// <exception cref="StoreException">The directory exists already, or the records cannot be written; nothing of them is
     /// left.</exception>
-    public static void Write(string directory, int level, IEnumerable<MemoryRecord> records)
-    {
-        if (Path.Exists(directory))
-        {
-            throw new StoreException($"{directory} already exists: a checkpoint creates its own directory.");
-        }
-
-        var partial = Path.TrimEndingDirectorySeparator(directory) + ".partial";
-        try
+    public static void Write(string directory, int level, IEnumerable<MemoryRecord> records) =>
+        DurableFile.WriteCheckpoint(directory, partial =>
         {
             Directory.CreateDirectory(partial);
             using (var file = new FileStream(Path.Combine(partial, FileName), FileMode.Create, FileAccess.Write))
@@ -43,15 +36,7 @@ internal static class MemoryFile
             }
 
             DirectorySync.Sync(partial);
-            Directory.Move(partial, directory);
-            DirectorySync.SyncNameOf(directory);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            Remove(partial);
-            throw new StoreException($"The checkpoint {directory} could not be made: {e.Message}", e);
-        }
-    }
+        });
 
     /// <summary>Passes the records of a directory to <paramref name="put"/> one by one, and returns the level of the store.</summary>
     /// <exception cref="StoreException">The directory is damaged, is not a checkpoint, or has a level that this program does not
@@ -159,18 +144,6 @@ internal static class MemoryFile
         if (!condition)
         {
             throw new StoreException($"The checkpoint {directory} is damaged.");
-        }
-    }
-
-    private static void Remove(string partial)
-    {
-        try
-        {
-            Directory.Delete(partial, recursive: true);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // The disk that refused the copy may refuse this too.
         }
     }
 }

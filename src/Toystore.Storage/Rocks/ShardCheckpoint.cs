@@ -9,15 +9,7 @@ internal static unsafe class ShardCheckpoint
     /// Makes the copy. Blocks on the disk. The level is read after the shards are copied, so that it covers everything in them.
     /// </summary>
     /// <exception cref="StoreException">The copy failed; nothing of it is left.</exception>
-    public static void Write(Shard[] shards, Func<int> level, string directory)
-    {
-        if (Path.Exists(directory))
-        {
-            throw new StoreException($"{directory} already exists: a checkpoint creates its own directory.");
-        }
-
-        var partial = Path.TrimEndingDirectorySeparator(directory) + ".partial";
-        try
+    public static void Write(Shard[] shards, Func<int> level, string directory) => DurableFile.WriteCheckpoint(directory, partial =>
         {
             if (Directory.Exists(partial))
             {
@@ -32,15 +24,7 @@ internal static unsafe class ShardCheckpoint
             }
 
             Layout.Write(partial, level(), shards.Length, creating: false);
-            Directory.Move(partial, directory);
-            DirectorySync.SyncNameOf(directory);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or StoreException)
-        {
-            Remove(partial);
-            throw new StoreException($"The checkpoint {directory} could not be made: {e.Message}", e);
-        }
-    }
+        });
 
     private static void Write(nint database, string directory)
     {
@@ -55,18 +39,6 @@ internal static unsafe class ShardCheckpoint
         if (text is not null)
         {
             throw new StoreException(NativeError.Take(text).Message ?? directory);
-        }
-    }
-
-    private static void Remove(string partial)
-    {
-        try
-        {
-            Directory.Delete(partial, recursive: true);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // The disk that refused the copy may refuse this too. The next checkpoint of that name deletes the remains.
         }
     }
 }

@@ -121,7 +121,7 @@ internal sealed class SimulatedStore : IStore
     /// <inheritdoc/>
     public ValueTask<StoreRead> GetAsync(StoreKey key, CancellationToken cancellationToken)
     {
-        RequireKey(key);
+        key.RequireValid();
         ObjectDisposedException.ThrowIf(_disposing, this);
         if (cancellationToken.IsCancellationRequested)
         {
@@ -151,7 +151,7 @@ internal sealed class SimulatedStore : IStore
     /// <inheritdoc/>
     public bool TryPeek(in StoreKey key, Span<byte> into, out int length)
     {
-        RequireKey(key);
+        key.RequireValid();
         length = 0;
         if (
             _disposing
@@ -174,7 +174,7 @@ internal sealed class SimulatedStore : IStore
         var involved = 0U;
         foreach (ref readonly var change in batch.Changes)
         {
-            RequireKey(change.Key);
+            change.Key.RequireValid();
             involved |= 1U << ShardOf(change.Key.Slot);
         }
 
@@ -208,7 +208,7 @@ internal sealed class SimulatedStore : IStore
     /// <inheritdoc/>
     public ValueTask<StoreWrite> DropSlotAsync(StorePlace place, CancellationToken cancellationToken)
     {
-        RequirePlace(place);
+        place.RequireValid();
         ObjectDisposedException.ThrowIf(_disposing, this);
         if (cancellationToken.IsCancellationRequested)
         {
@@ -324,18 +324,6 @@ internal sealed class SimulatedStore : IStore
         }
 
         await _disposed.Task;
-    }
-
-    private static void RequireKey(in StoreKey key)
-    {
-        Invariant.Require(key.Key.Length > 0, "a record has a key");
-        RequirePlace(key.Place);
-    }
-
-    private static void RequirePlace(in StorePlace place)
-    {
-        Invariant.Require(place.Slot.Index < Slot.Count, "a slot is one of 16384");
-        Invariant.Require(place.Area == StoreArea.Hints == (place.Target != default), "hints, and nothing else, are kept for somebody");
     }
 
     /// <summary>True if a write of a key has been handed in, and has not ended.</summary>

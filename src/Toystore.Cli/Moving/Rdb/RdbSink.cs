@@ -162,14 +162,7 @@ internal sealed class RdbSink : IKeySink
     private void Reopen(KeyPart.Page page)
     {
         var (file, before) = (_file.Stream, _open);
-        using var spool = new FileStream(
-            Path.GetTempFileName(),
-            FileMode.Open,
-            FileAccess.ReadWrite,
-            FileShare.None,
-            1 << 16,
-            FileOptions.DeleteOnClose
-        );
+        using var spool = NewFile.Scratch();
         file.Position = before.SizeAt;
         _output.WideLength(before.Size);
         file.Position = before.SizeAt;
