@@ -1,12 +1,12 @@
 namespace Toystore.Simulation.Mutations;
 
 /// <summary>
-/// The first seeds for mutations that few seeds find, so that a campaign can skip the earlier ones. A campaign prints new entries when a
+/// The seeds that found the mutations that few seeds find, so that a campaign can begin there. A campaign prints new entries when a
 /// change has moved them. If a mutation escapes, run <c>--mutations NAME --seeds 2000</c>.
 /// </summary>
 internal static class FoundLate
 {
-    private static readonly Dictionary<string, int> Seeds = new()
+    private static readonly Dictionary<string, ulong> Seeds = new()
     {
         ["accusations-are-swallowed"] = 5,
         ["actor-outlives-data"] = 3_001_288,
@@ -191,5 +191,5 @@ internal static class FoundLate
 
     /// <summary>The same mutation, hunted from the seed on that finds it.</summary>
     public static Mutation Aim(Mutation mutation) =>
-        Seeds.TryGetValue(mutation.Name, out var seed) ? mutation with { From = seed } : mutation;
+        Seeds.TryGetValue(mutation.Name, out var seed) ? mutation with { FoundIn = seed } : mutation;
 }

@@ -5,16 +5,10 @@ using System.Text.Json;
 namespace Toystore.Simulation.Mutations;
 
 /// <summary>
-/// Runs so many seeds from <paramref name="first"/> on with a mutation chosen (none if null) until one fails; tells how each ended, and
-/// gives the one that failed, if any did.
+/// Runs seeds in order with a mutation chosen (none if null), until one fails. Tells how each ended, and returns the one that failed, if
+/// any did.
 /// </summary>
-internal delegate Task<SeedVerdict?> Hunt(
-    string? mutation,
-    int first,
-    int seeds,
-    Action<SeedVerdict> ended,
-    CancellationToken cancellationToken
-);
+internal delegate Task<SeedVerdict?> Hunt(string? mutation, ulong[] seeds, Action<SeedVerdict> ended, CancellationToken cancellationToken);
 
 /// <summary>
 /// Hunts in processes of their own, because a mutation may crash one or run for ever. A process is reused only if it still runs a clean
@@ -28,8 +22,7 @@ internal sealed class Hunter(string program, TimeSpan patience) : IDisposable
     /// <summary>As <see cref="Mutations.Hunt"/> says.</summary>
     public async Task<SeedVerdict?> HuntAsync(
         string? mutation,
-        int first,
-        int seeds,
+        ulong[] seeds,
         Action<SeedVerdict> ended,
         CancellationToken cancellationToken
     )
@@ -38,7 +31,7 @@ internal sealed class Hunter(string program, TimeSpan patience) : IDisposable
         var isWell = false;
         try
         {
-            var found = await FollowAsync(process, mutation, first, seeds, ended, cancellationToken);
+            var found = await FollowAsync(process, mutation, seeds, ended, cancellationToken);
             isWell = found?.Kind is not (SeedVerdict.Crashed or SeedVerdict.Hung) && await RunsAsBeforeAsync(process, cancellationToken);
             return found;
         }
@@ -83,25 +76,24 @@ internal sealed class Hunter(string program, TimeSpan patience) : IDisposable
     private async Task<bool> RunsAsBeforeAsync(Process process, CancellationToken cancellationToken)
     {
         var verdict = default(SeedVerdict);
-        await FollowAsync(process, mutation: null, first: 1, seeds: 1, ended => verdict = ended, cancellationToken);
+        await FollowAsync(process, mutation: null, seeds: [1], ended => verdict = ended, cancellationToken);
         return verdict is { Kind: null } && verdict == (_clean ??= verdict);
     }
 
     private async Task<SeedVerdict?> FollowAsync(
         Process process,
         string? mutation,
-        int first,
-        int seeds,
+        ulong[] seeds,
         Action<SeedVerdict> ended,
         CancellationToken cancellationToken
     )
     {
         var words = "";
-        var seed = (ulong)first - 1;
+        var done = 0;
         var found = default(SeedVerdict);
         try
         {
-            await process.StandardInput.WriteLineAsync(SeedHunt.Order(mutation, first, seeds).AsMemory(), cancellationToken);
+            await process.StandardInput.WriteLineAsync(SeedHunt.Order(mutation, seeds).AsMemory(), cancellationToken);
             await process.StandardInput.FlushAsync(cancellationToken);
             while (
                 await process.StandardOutput.ReadLineAsync(cancellationToken).AsTask().WaitAsync(patience, cancellationToken) is { } line
@@ -118,7 +110,7 @@ internal sealed class Hunter(string program, TimeSpan patience) : IDisposable
                     continue;
                 }
 
-                seed = verdict.Seed;
+                done++;
                 ended(verdict);
                 found = verdict.Kind is null ? null : verdict;
             }
@@ -136,7 +128,7 @@ internal sealed class Hunter(string program, TimeSpan patience) : IDisposable
 
         SeedVerdict Failed(string kind, string message)
         {
-            var verdict = new SeedVerdict(seed + 1, kind, null, message, 0);
+            var verdict = new SeedVerdict(seeds[Math.Min(done, seeds.Length - 1)], kind, null, message, 0);
             ended(verdict);
             return verdict;
         }

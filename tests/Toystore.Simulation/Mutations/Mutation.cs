@@ -1,3 +1,5 @@
+using Toystore.Simulation.Worlds;
+
 namespace Toystore.Simulation.Mutations;
 
 /// <summary>
@@ -9,14 +11,30 @@ namespace Toystore.Simulation.Mutations;
 /// <param name="Edits">Where it is planted.</param>
 internal sealed record Mutation(string Name, string Sentence, params IReadOnlyList<Edit> Edits)
 {
+    private const int VariantsMax = 100;
+
     /// <summary>Why it need not be found: it is hunted when it is named, and for the table. Null for all that must be.</summary>
     public string? MayEscape { get; init; }
 
     /// <summary>The multiplier for its number of seeds, for bugs that need a rare coincidence.</summary>
     public int Rarity { get; init; } = 1;
 
-    /// <summary>The first seed to try. If hundreds of seeds miss the bug, it is set just below the first one that finds it.</summary>
+    /// <summary>The first seed of its theme.</summary>
     public int From { get; init; } = 1;
+
+    /// <summary>The seed that found it last (<see cref="FoundLate"/>); null if the first few seeds do.</summary>
+    public ulong? FoundIn { get; init; }
+
+    /// <summary>
+    /// Returns the seeds to try, in order. A change of timing makes a seed lose its bug, but its variants have the shape and the faults
+    /// that the bug needs, so they come before the other seeds.
+    /// </summary>
+    public ulong[] Seeds(int count)
+    {
+        var variants = FoundIn is { } found ? Enumerable.InfiniteSequence(found, SimulationRun.VariantStep).Take(VariantsMax) : [];
+        var first = FoundIn is { } last ? (last % SimulationRun.VariantStep) + 1 : (ulong)From;
+        return [.. variants.Concat(Enumerable.InfiniteSequence(first, step: 1UL)).Take(count)];
+    }
 }
 
 /// <summary>A search and replacement in a source file.</summary>

@@ -86,7 +86,7 @@ internal sealed class MutationCampaign(TextWriter output)
         {
             var began = Stopwatch.GetTimestamp();
             var seeds = 0;
-            var found = await hunt(mutations[i].Name, mutations[i].From, options.Seeds * mutations[i].Rarity, _ => seeds++, stopping);
+            var found = await hunt(mutations[i].Name, mutations[i].Seeds(options.Seeds * mutations[i].Rarity), _ => seeds++, stopping);
             hunted[i] = new Hunted(mutations[i], found, seeds, Stopwatch.GetElapsedTime(began));
             lock (output)
             {
@@ -123,7 +123,8 @@ internal sealed class MutationCampaign(TextWriter output)
         foreach (var one in hunted)
         {
             var seeds = one.Found is null ? $"not in {one.Seeds}" : one.Seeds.ToString(CultureInfo.InvariantCulture);
-            seeds = one.Mutation.From == 1 ? seeds : $"{seeds}, from {one.Mutation.From} on";
+            var first = one.Mutation.Seeds(1)[0];
+            seeds = first == 1 ? seeds : $"{seeds}, from {first} on";
             table.Append(
                 $"| `{one.Mutation.Name}` | {one.Mutation.Sentence} | {seeds} | {one.Found?.Kind ?? one.Mutation.MayEscape} | {one.Found?.Oracle} |\n"
             );
@@ -158,8 +159,7 @@ internal sealed class MutationCampaign(TextWriter output)
         string? problem = null;
         var failed = await hunt(
             null,
-            1,
-            seeds,
+            [.. Enumerable.Sequence(1UL, (ulong)seeds, step: 1UL)],
             verdict =>
             {
                 if (verdict.Kind is null && original(verdict.Seed).Hash != verdict.Hash)

@@ -13,8 +13,7 @@ internal static class SeedHunt
     public const string End = "end";
 
     /// <summary>Returns the line of input that orders a hunt.</summary>
-    public static string Order(string? mutation, int first, int seeds) =>
-        string.Create(CultureInfo.InvariantCulture, $"{first} {first + seeds - 1} {mutation}");
+    public static string Order(string? mutation, ulong[] seeds) => $"{mutation} {string.Join(' ', seeds)}";
 
     /// <summary>
     /// Reads the hunts, a line each, and runs the seeds of each in order until one fails. Prints how every seed ended, a line of JSON each.
@@ -28,23 +27,22 @@ internal static class SeedHunt
         while (orders.ReadLine() is { } order)
         {
             var words = order.Split(' ');
-            choose(words[2]);
+            choose(words[0]);
             RegionPlan.ForgetTopologies();
-            var (seed, last, isWell) = (
-                ulong.Parse(words[0], CultureInfo.InvariantCulture),
-                ulong.Parse(words[1], CultureInfo.InvariantCulture),
-                true
-            );
-            for (; seed <= last && isWell; seed++)
+            foreach (var seed in words[1..].Select(static word => ulong.Parse(word, CultureInfo.InvariantCulture)))
             {
                 var result = run(seed);
-                isWell = result.Kind == FailureKind.None;
+                var isWell = result.Kind == FailureKind.None;
                 output.WriteLine(
                     JsonSerializer.Serialize(
                         new SeedVerdict(seed, isWell ? null : result.Kind.ToString(), result.Oracle, result.Message, result.Hash)
                     )
                 );
                 output.Flush();
+                if (!isWell)
+                {
+                    break;
+                }
             }
 
             output.WriteLine(End);

@@ -6,11 +6,14 @@ namespace Toystore.Simulation.Worlds;
 /// <summary>One run of one seed.</summary>
 internal static class SimulationRun
 {
+    /// <summary>Seeds that differ by a multiple of this are <em>variants</em>: only their shape and their faults are the same.</summary>
+    public const ulong VariantStep = 1_000_000_000;
+
     /// <summary>Runs a seed to its end, or to the first thing that is wrong. Everything happens on the calling thread.</summary>
     public static RunResult Run(ulong seed, RunOptions? options = null)
     {
-        var shape = Shape.Draw(seed);
-        var faults = options?.Faults ?? FaultSchedule.Draw(seed, shape);
+        var shape = Shape.Draw(seed % VariantStep);
+        var faults = options?.Faults ?? FaultSchedule.Draw(seed % VariantStep, shape);
         var world = new World(seed, shape, options?.Listener);
         var scenario = new Scenario(world, faults);
         try

@@ -21,6 +21,16 @@ public sealed class SeedTests
     public void A_seed_passes_without_faults() => AssertPasses(1, reaches: ["is up"], faults: []);
 
     [Fact]
+    public void A_variant_has_the_shape_and_the_faults_of_its_seed_and_runs_differently()
+    {
+        var (seed, variant) = (SimulationRun.Run(2), SimulationRun.Run(2 + SimulationRun.VariantStep));
+
+        Assert.Equal(seed.Shape, variant.Shape);
+        Assert.Equal(seed.Faults.Select(static fault => $"{fault}"), variant.Faults.Select(static fault => $"{fault}"));
+        Assert.NotEqual(seed.Hash, variant.Hash);
+    }
+
+    [Fact]
     public void A_replay_that_misses_its_branch_fails_and_says_how_to_find_another_seed() =>
         Assert.EndsWith(
             "--first 1 --reaches \"is up\" --reaches \"Warning 1320:\"",

@@ -53,24 +53,33 @@ public sealed class MutationCampaignTests : IDisposable
     [Fact]
     public async Task A_mutation_can_set_its_first_seed_and_get_more_seeds()
     {
-        var given = new ConcurrentDictionary<string, (int First, int Seeds)>();
-        await RunAsync([Early, Never with { Rarity = 4, From = 70 }], (name, first, seeds, ended, stopping) =>
+        var given = new ConcurrentDictionary<string, (ulong First, int Seeds)>();
+        await RunAsync([Early, Never with { Rarity = 4, From = 70 }], (name, seeds, ended, stopping) =>
         {
-            given[name ?? "none"] = (first, seeds);
-            return Scripted(name, first, seeds, ended, stopping);
+            given[name ?? "none"] = (seeds[0], seeds.Length);
+            return Scripted(name, seeds, ended, stopping);
         });
 
-        Assert.Equal(((1, 500), (70, 2000)), (given["found-early"], given["found-never"]));
+        Assert.Equal(((1UL, 500), (70UL, 2000)), (given["found-early"], given["found-never"]));
+    }
+
+    [Fact]
+    public void The_variants_of_the_seed_that_found_a_mutation_come_before_the_next_seeds()
+    {
+        var seeds = (Never with { From = 5, FoundIn = 2_000_000_070 }).Seeds(102);
+
+        Assert.Equal([2_000_000_070, 3_000_000_070], seeds[..2]);
+        Assert.Equal([101_000_000_070, 71, 72], seeds[^3..]);
     }
 
     [Fact]
     public async Task A_first_seed_is_suggested_for_a_mutation_that_took_many_seeds()
     {
-        await RunAsync([Early, Never], (name, first, seeds, ended, stopping) =>
+        await RunAsync([Early, Never], (name, seeds, ended, stopping) =>
         {
             if (name != Never.Name)
             {
-                return Scripted(name, first, seeds, ended, stopping);
+                return Scripted(name, seeds, ended, stopping);
             }
 
             Array.ForEach<ulong>([1, 2, 3, 4, 5], seed => ended(new SeedVerdict(seed, null, null, null, 0)));
@@ -84,7 +93,7 @@ public sealed class MutationCampaignTests : IDisposable
     [Fact]
     public async Task The_copy_must_pass_while_no_mutation_is_chosen()
     {
-        var code = await RunAsync([Early], (_, _, _, ended, _) => Failed(new SeedVerdict(1, "Stuck", null, "it waits", 0), ended));
+        var code = await RunAsync([Early], (_, _, ended, _) => Failed(new SeedVerdict(1, "Stuck", null, "it waits", 0), ended));
 
         Assert.Equal(MutationCampaign.CouldNotRun, code);
         Assert.Contains("With no mutation chosen seed 1 fails in the copy (Stuck): it waits", Output, StringComparison.Ordinal);
@@ -139,13 +148,12 @@ public sealed class MutationCampaignTests : IDisposable
     // A scripted hunt, which finds a bug at its third seed or not at all.
     private static Task<SeedVerdict?> Scripted(
         string? mutation,
-        int first,
-        int seeds,
+        ulong[] seeds,
         Action<SeedVerdict> ended,
         CancellationToken cancellationToken
     )
     {
-        for (var seed = (ulong)first; seed < (ulong)(first + seeds); seed++)
+        foreach (var seed in seeds)
         {
             if (mutation == Early.Name && seed == 3)
             {

@@ -14,7 +14,7 @@ public sealed class SeedHuntTests : IDisposable
     public void The_seeds_of_each_hunt_run_in_order_until_one_fails()
     {
         var chosen = new List<string>();
-        using var orders = new StringReader($"{SeedHunt.Order("first", 2, 4)}\n{SeedHunt.Order(null, 7, 2)}\n");
+        using var orders = new StringReader($"{SeedHunt.Order("first", [2, 3, 4, 5])}\n{SeedHunt.Order(null, [7, 8])}\n");
         SeedHunt.Run(orders, chosen.Add, seed => Result(seed, seed == 3 ? FailureKind.LostWrite : FailureKind.None), _output);
 
         Assert.Equal(["first", ""], chosen);
@@ -27,7 +27,7 @@ public sealed class SeedHuntTests : IDisposable
     [Fact]
     public void A_message_of_several_lines_is_still_one_line()
     {
-        using var orders = new StringReader(SeedHunt.Order("one", 1, 1));
+        using var orders = new StringReader(SeedHunt.Order("one", [1]));
         SeedHunt.Run(orders, _ => { }, seed => Result(seed, FailureKind.LostWrite), _output);
 
         Assert.Contains("\"Kind\":\"LostWrite\"", Lines[0], StringComparison.Ordinal);
@@ -40,7 +40,7 @@ public sealed class SeedHuntTests : IDisposable
         var verdicts = new List<SeedVerdict>();
         using var hunter = new Hunter("there-is-no-such-program.dll", TimeSpan.FromMinutes(1));
 
-        var found = await hunter.HuntAsync(null, 1, 5, verdicts.Add, TestContext.Current.CancellationToken);
+        var found = await hunter.HuntAsync(null, [1, 2], verdicts.Add, TestContext.Current.CancellationToken);
 
         Assert.Equal((1UL, SeedVerdict.Crashed), (found!.Seed, found.Kind));
         Assert.Equal([found], verdicts);
