@@ -7,7 +7,8 @@ namespace Toystore.Commands;
 /// Finds many of the keys that scripts use without naming them, in one run. Ending the run at the first key that is not open would cost
 /// a loop over n keys n runs and n quorum reads in turn. So scripts go on for a while as if such keys did not exist. Then all that they
 /// have done is undone, and all those keys are asked for at once. A wrong guess costs a needless read, and never changes a reply.
-/// Listings are guessed in the same way, for a loop that calls <c>KEYS</c> with many patterns.
+/// Nothing is guessed as long as the <see cref="Opener"/> can open the keys at once. Listings are guessed in the same way, for a loop that
+/// calls <c>KEYS</c> with many patterns.
 /// </content>
 internal sealed partial class Keyspace
 {
@@ -27,6 +28,9 @@ internal sealed partial class Keyspace
 
     /// <summary>True if the present job may use keys of any slot, as at the hub.</summary>
     public bool SpansSlots { get; set; }
+
+    /// <summary>Opens a key in the middle of a script, or returns false if that takes waiting; null if it always does.</summary>
+    public Func<Key, bool>? Opener { get; set; }
 
     /// <summary>True if the present run rests on a guess, and will be undone.</summary>
     public bool HasGuessed => _guessed is { Count: > 0 } || _unlisted is not null;
@@ -103,6 +107,21 @@ internal sealed partial class Keyspace
         catch (CommandException end) when (HasGuessed)
         {
             return end.Reply;
+        }
+    }
+
+    // After a guess, a script may ask for keys that it does not need.
+    private void OpenOrGuess(Key[] missing)
+    {
+        var opened = 0;
+        while (opened < missing.Length && _guessed is not null && !HasGuessed && Opener?.Invoke(missing[opened]) == true)
+        {
+            opened++;
+        }
+
+        if (opened < missing.Length)
+        {
+            Guess(missing[opened..]);
         }
     }
 

@@ -236,7 +236,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
         {
             if (!_open.ContainsKey(key))
             {
-                Guess([.. keys.ToArray().Where(each => !_open.ContainsKey(each)).Distinct()]);
+                OpenOrGuess([.. keys.ToArray().Where(each => !_open.ContainsKey(each)).Distinct()]);
             }
         }
     }
@@ -256,7 +256,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
             NoteLookup(key);
             if (!_open.TryGetValue(key, out var open))
             {
-                Guess([key]);
+                OpenOrGuess([key]);
             }
 
             return open ?? _open[key];

@@ -46,6 +46,10 @@ internal sealed record Script(string Digest, LuaFunction Main, bool? DeclaresWri
         return Cache[LuaString.Of(source.ToArray())] = script;
     }
 
+    /// <summary>Returns the digest of a source without compiling it. That is quick if it was compiled lately.</summary>
+    public static string DigestOfSource(ReadOnlyMemory<byte> source) =>
+        Cache.TryGetValue(LuaString.Of(source), out var script) ? script.Digest : DigestOf(source.Span);
+
     /// <summary>Returns the SHA-1 of bytes, in lower-case hexadecimal digits.</summary>
 #pragma warning disable CA5350 // The protocol names scripts by SHA-1; nothing is protected by it.
     public static string DigestOf(ReadOnlySpan<byte> bytes) => Convert.ToHexStringLower(SHA1.HashData(bytes));

@@ -34,6 +34,11 @@ internal static class JobCodec
         $"ERR The reply exceeds {BytesMax >> 20} MiB, the limit between nodes; nothing was done. Ask for it in parts."
     );
 
+    /// <summary>
+    /// The answer to a batch that cannot be decoded, also for lack of a script. Nothing of it has run. Its text is part of the peer protocol.
+    /// </summary>
+    public static readonly PeerReply.Failed Unreadable = new("the jobs cannot be read by this release");
+
     // The causes that the first word of an error stands for, unless its sentence says more.
     private static readonly ErrorCause[] CausesOfWords =
     [
@@ -67,10 +72,11 @@ internal static class JobCodec
         Alone,
     }
 
-    /// <summary>Encodes jobs.</summary>
-    public static ReadOnlyMemory<byte> Encode(JobBatch batch)
+    /// <summary>Encodes jobs. <paramref name="digests"/>: those that take the place of scripts (<see cref="ScriptDigests"/>).</summary>
+    public static ReadOnlyMemory<byte> Encode(JobBatch batch, Dictionary<WordList, string>? digests = null)
     {
-        var bytes = new ArrayBufferWriter<byte>((int)batch.Jobs.Sum(static job => job.Bytes + BytesBesideWords));
+        var saved = digests?.Sum(static each => each.Key[1].Length - each.Value.Length) ?? 0;
+        var bytes = new ArrayBufferWriter<byte>((int)batch.Jobs.Sum(static job => job.Bytes + BytesBesideWords) - saved);
         var to = new ByteWriter(bytes);
         var flags = (batch.IsToFallback ? ToFallback : 0) | (batch.IsLastResort ? LastResort : 0) | (batch.IsShared ? IsShared : 0);
         to.U8((byte)(flags | (batch.Receipt is null ? 0 : HasReceipt) | (batch.IsInRegion ? InRegion : 0)));
@@ -83,7 +89,7 @@ internal static class JobCodec
         to.Count(batch.Jobs.Length);
         foreach (var job in batch.Jobs)
         {
-            Write(to, job);
+            Write(to, job, digests);
         }
 
         if (batch.IsShared)
@@ -94,8 +100,8 @@ internal static class JobCodec
         return bytes.WrittenMemory;
     }
 
-    /// <summary>Decodes jobs, whose words are slices of the bytes; null if these are unsound, or name a command that is not here.</summary>
-    public static JobBatch? DecodeJobs(ReadOnlyMemory<byte> bytes)
+    /// <summary>Decodes jobs, as slices of the bytes; null if these are unsound, or name an unknown command or script.</summary>
+    public static JobBatch? DecodeJobs(ReadOnlyMemory<byte> bytes, ScriptDigests? scripts = null)
     {
         var from = new ByteReader(bytes);
         var flags = from.U8(max: ToFallback | LastResort | HasReceipt | IsShared | InRegion);
@@ -105,7 +111,7 @@ internal static class JobCodec
         var jobs = new Job[from.Count(bytesEach: 4)];
         for (var index = 0; index < jobs.Length && !from.HasFailed; index++)
         {
-            jobs[index] = ReadJob(ref from);
+            jobs[index] = ReadJob(ref from, scripts);
         }
 
         var isShared = (flags & IsShared) != 0;
@@ -213,7 +219,7 @@ internal static class JobCodec
         }
     }
 
-    private static void Write(ByteWriter to, Job job)
+    private static void Write(ByteWriter to, Job job, Dictionary<WordList, string>? digests)
     {
         var hasDatabases = false;
         for (var index = 0; index < job.Commands.Count; index++)
@@ -237,11 +243,7 @@ internal static class JobCodec
                 to.U8((byte)request.Database);
             }
 
-            to.Count(request.Count);
-            foreach (var word in request.All)
-            {
-                Write(to, word.Span);
-            }
+            Write(to, request, digests?.GetValueOrDefault(request));
         }
 
         to.Count(job.Watched.Count);
@@ -259,7 +261,22 @@ internal static class JobCodec
         }
     }
 
-    private static Job ReadJob(ref ByteReader from)
+    private static void Write(ByteWriter to, WordList request, string? digest)
+    {
+        to.Count(request.Count);
+        if (digest is not null)
+        {
+            Write(to, ScriptDigests.NameOf(request));
+            Write(to, Encoding.ASCII.GetBytes(digest));
+        }
+
+        for (var word = digest is null ? 0 : 2; word < request.Count; word++)
+        {
+            Write(to, request.Word(word));
+        }
+    }
+
+    private static Job ReadJob(ref ByteReader from, ScriptDigests? scripts)
     {
         var flags = from.U8(max: OfTransaction | OfUser | HasDatabases | WantsFootprint | ((int)JobOrder.All << OrderShift));
         var user = (flags & OfUser) != 0 ? from.Ascii() : null;
@@ -274,8 +291,8 @@ internal static class JobCodec
                 words[word] = ReadBytes(ref from);
             }
 
-            from.Require(words.Length > 0 && StoreCommands.Find(words[0].Span)?.Takes(words.Length) == true);
             commands[index] = new WordList(words) { Database = database };
+            from.Require(words.Length > 0 && (scripts?.TryResolve(words) ?? true) && commands[index].Command?.Takes(words.Length) == true);
         }
 
         var watched = new (Key, long)[from.Count(bytesEach: 11)];

@@ -50,6 +50,9 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     /// <summary>True if the replies so far hold only if the owners agree.</summary>
     public bool NeedsOwners { get; private set; }
 
+    /// <summary>True if the work reads its keys from this node's copies alone where it can (<see cref="SaveReadIfPossible"/>).</summary>
+    public bool SavesReads => _digests is not null;
+
     /// <summary>False if the work may read its keys without holding them (<see cref="RoundHolds.AreNeededBy"/>).</summary>
     public bool NeedsHolds { get; set; } = true;
 
@@ -168,23 +171,23 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     {
         var slot = SlotOf(key);
         var hold = HoldIn(slot);
-        var isHeld = hold != default;
-        var mustWait =
-            isHeld && cluster.Owns(slot) && !parts.Coordination.Replica.Holds.TryHold(new StoreKey(StoreArea.Data, slot, key), hold);
-
-        // A vote proves the holds of its owner and of the leader, so those two have to be enough.
-        var mayReadAlone = !mustWait && (!isHeld || DigestReads.HoldersNeeded(cluster, slot) == 2);
-        if (_digests is not null && AllSlotsMaySaveRead() && mayReadAlone && reads.BeginAlone(key, slot) is { Record: { } own } read)
+        var mustWait = !TryHoldHere(key, slot, hold);
+        if (!mustWait && TrySaveRead(key, slot, hold) is { } saved)
         {
-            _digests.Add(new KeyDigest(key, own.Digest));
-            NeedsOwners = true;
-            _holds?.NoteSavedRead(own, parts.Coordination.Time);
-            return read with { MustNotExpire = _holds?.ChecksExpiries == true };
+            return saved;
         }
 
         _holds?.HasAskedOthers = true;
-        var begun = mustWait ? default : reads.Begin(key, slot, deadline, mayReadDisk: SpansSlots || isHeld, hold);
+        var begun = mustWait ? default : reads.Begin(key, slot, deadline, mayReadDisk: SpansSlots || hold != default, hold);
         return begun with { Hold = hold, MustNotExpire = _holds?.ChecksExpiries == true };
+    }
+
+    /// <summary>Holds and reads a key as <see cref="BeginRead"/> does, if no other owner has to be asked; returns null otherwise.</summary>
+    public DigestRead? TryReadAlone(Key key)
+    {
+        var slot = SlotOf(key);
+        var hold = HoldIn(slot);
+        return TryHoldHere(key, slot, hold) ? TrySaveRead(key, slot, hold) : null;
     }
 
     /// <summary>Takes the result of a read. Returns false if the work must not use the key.</summary>
@@ -246,6 +249,33 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
         _holds ??= new RoundHolds(parts.Coordination.Replica.Holds.NewName(), slot);
         _holds.Add(slot);
         return new HoldName(_holds.Name, LeadOf(slot)?.Ballot ?? default);
+    }
+
+    // Returns false if the key's hold has to wait for a plain write.
+    private bool TryHoldHere(Key key, Slot slot, HoldName hold) =>
+        hold == default || !cluster.Owns(slot) || parts.Coordination.Replica.Holds.TryHold(new StoreKey(StoreArea.Data, slot, key), hold);
+
+    private DigestRead? TrySaveRead(Key key, Slot slot, HoldName hold)
+    {
+        // A vote proves the holds of its owner and of the leader, so those two have to be enough.
+        var mayReadAlone = hold == default || DigestReads.HoldersNeeded(cluster, slot) == 2;
+        if (_digests is null || !AllSlotsMaySaveRead() || !mayReadAlone || PeekSettled(key, slot) is not { } own)
+        {
+            return null;
+        }
+
+        _digests.Add(new KeyDigest(key, own.Digest));
+        NeedsOwners = true;
+        _holds?.NoteSavedRead(own, parts.Coordination.Time);
+        return new DigestRead(own) { MustNotExpire = _holds?.ChecksExpiries == true };
+    }
+
+    // Returns null if the record is not in memory, or if this node's disk is still writing a newer one. The round would then run in vain,
+    // again and again, until the disk has caught up.
+    private Container? PeekSettled(Key key, Slot slot)
+    {
+        var place = new StoreKey(StoreArea.Data, slot, key);
+        return parts.Coordination.Replica.IsBeingWritten(place) ? null : parts.Coordination.Replica.PeekKnown(place);
     }
 
     private async ValueTask<Ending> DraftAsync(WriteSet set)

@@ -24,6 +24,11 @@ internal readonly struct JobExecution(Authority authority, Keyspace keys, JobCha
     /// <summary>Runs a job. <paramref name="isBrief"/>: true on a thread that serves sockets, where a long job is cut short.</summary>
     public JobOutcome Run(Job job, ulong seed, bool isBrief, QueryResults? results = null)
     {
+        if (job.IsScriptOrTransaction)
+        {
+            authority.Parts.Coordination.Counters.CountScriptRun();
+        }
+
         var before = keys.Journal.Count;
         var foreign = job.Foreign.Count == 0 ? [] : ForeignKeysOf(job, authority, keys);
         try
@@ -75,6 +80,7 @@ internal readonly struct JobExecution(Authority authority, Keyspace keys, JobCha
         finally
         {
             keys.KeysRead = null;
+            keys.Opener = null;
             keys.Regions = RegionLayout.None;
             keys.UseResults(null);
             foreach (var key in foreign)

@@ -108,7 +108,8 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
             }
 
             var before = Keys.Journal.Count;
-            var run = _attempts.IsLong ? await RunAsideAsync(job) : Execution.Run(job, _attempts.Seed, isBrief: true, _attempts.Results);
+            var run = _attempts.IsLong ? await RunAsideAsync(job) : RunHere(request, job);
+            await opened.FinishOpeningAsync();
             outcome = run.Kind switch
             {
                 // Running this job here would hold up all slots of the batch.
@@ -247,6 +248,12 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
     {
         request.NoteQueries(state);
         return new JobQueries(Parts, job, Deadline.After(deadline.Remaining(Time) * 3 / 4, Time), state);
+    }
+
+    private JobOutcome RunHere(JobRequest request, Job job)
+    {
+        Keys.Opener = authority.SavesReads && job.IsScriptOrTransaction ? Missed.OpenerFor(request, job) : null;
+        return Execution.Run(job, _attempts.Seed, isBrief: true, _attempts.Results);
     }
 
     private async Task<JobOutcome> RunAsideAsync(Job job)

@@ -41,6 +41,9 @@ internal sealed partial class Leader : ILeader
     /// <summary>The ballots that this node holds.</summary>
     public Leads Leads => _parts.Leads;
 
+    /// <summary>The scripts that this node has sent to leaders, and has been sent as one.</summary>
+    public ScriptDigests Scripts { get; } = new();
+
     /// <summary>The job that gives borrowed slots back, and drops unused snapshots.</summary>
     public LeaderUpkeep Upkeep { get; }
 
@@ -66,9 +69,9 @@ internal sealed partial class Leader : ILeader
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<PeerReply> AnswerAsync(PeerRequest.RunJobs request, LeaderRole role, ulong since, Deadline deadline)
     {
-        if (JobCodec.DecodeJobs(request.Jobs) is not { } batch)
+        if (JobCodec.DecodeJobs(request.Jobs, Scripts) is not { } batch)
         {
-            return new PeerReply.Failed("the jobs cannot be read by this release");
+            return JobCodec.Unreadable;
         }
 
         if (batch.Receipt?.IsTooOld(_coordination.Time.GetUtcNow()) == true)

@@ -19,6 +19,8 @@ internal sealed class MissedKeys(Authority authority, OpenedKeys opened, JobChan
 
     private const int RunsInAnyCase = 4; // so that a stall of the machine is not taken for a job that never has its keys
 
+    private Func<Key, bool>? _opener;
+    private (JobRequest Request, Job Job) _running; // for the opener
     private KeyScout? _scout;
     private bool _hasKeptOpenKeys;
     private int _misses; // of the job that is running
@@ -39,6 +41,13 @@ internal sealed class MissedKeys(Authority authority, OpenedKeys opened, JobChan
 
     /// <summary>Lets the running job's time for opening keys begin again at its next miss.</summary>
     public void RenewTime() => _openUntil = null;
+
+    /// <summary>Returns the <see cref="Keyspace.Opener"/> for the next run of a job.</summary>
+    public Func<Key, bool> OpenerFor(JobRequest request, Job job)
+    {
+        _running = (request, job);
+        return _opener ??= TryOpenAtOnce;
+    }
 
     /// <summary>
     /// Opens the keys that a job has missed. Returns <see cref="JobOutcome.Runnable"/>, or else the job's outcome. <paramref name="seed"/>:
@@ -66,6 +75,31 @@ internal sealed class MissedKeys(Authority authority, OpenedKeys opened, JobChan
     }
 
     private static List<Key> KeysOutside(Slot slot, IReadOnlyList<Key> keys) => [.. keys.Where(key => Slot.Of(key) != slot)];
+
+    // Leaves every key that needs a decision to CheckMissing.
+    private bool TryOpenAtOnce(Key key)
+    {
+        var (request, job) = _running;
+        var slot = Slot.Of(key);
+        var mayUse = !ElementKeys.Has(key.Span) && (slot == request.SlotOf(job) || authority.LetsSpanSlots(job));
+        if (
+            !mayUse
+            || authority.Admit(request, job, slot) is not Admission.Admitted
+            || !authority.TryEnter(slot)
+            || !opened.TryOpenAtOnce(key)
+        )
+        {
+            return false;
+        }
+
+        Parts.Coordination.NoteCacheUse(key);
+        if (authority.LetsSpanSlots(job))
+        {
+            authority.NoteUse([key]);
+        }
+
+        return true;
+    }
 
     // Tells the cache which collections a job needs in its next round. A script may need any open one, unless other slots share the round.
     private void KeepCollections(JobRequest request, Job job, IReadOnlyList<Key> missing)
@@ -114,7 +148,7 @@ internal sealed class MissedKeys(Authority authority, OpenedKeys opened, JobChan
             }
         }
 
-        if (opened.ExcessOf(missing) is { } excess)
+        if (opened.ExcessOf(missing.Count) is { } excess)
         {
             // The keys of a later job may fit once it has a round to itself.
             var isFirst = ReferenceEquals(job, requests[0].Jobs.FirstOrDefault());

@@ -35,6 +35,8 @@ internal sealed class OpenedKeys(
 
     private HashSet<Key>? _begunKeys; // the keys of the reads under way, once there are several
     private HashSet<Key>? _unopened; // they are still being loaded, or their slot has changed
+    private (Key Key, Task<StoredKey?> Opened)? _unfinished; // the open that a run has begun, and could not wait for
+    private int _openedAtOnce;
     private long _openedBytes;
     private bool _mayWrite;
     private TimeSpan _ballotWait;
@@ -170,12 +172,58 @@ internal sealed class OpenedKeys(
         return true;
     }
 
+    /// <summary>
+    /// Opens a key of an entered slot in the middle of a run, from this node's copy alone. Returns false if that takes waiting, or if a limit
+    /// is reached. <see cref="FinishOpeningAsync"/> has to follow the run.
+    /// </summary>
+    public bool TryOpenAtOnce(Key key)
+    {
+        var hasRoom = _openedAtOnce < KeysOfWaveMax && ExcessOf(missing: 1) is null; // a wave is as much as may hold up the thread
+        var isInTrouble = Certainty < Certainty.Strict || _unfinished is not null || _unopened?.Contains(key) == true;
+        if (!hasRoom || isInTrouble || authority.TryReadAlone(key) is not { } read)
+        {
+            return false;
+        }
+
+        _openedAtOnce++;
+        var opening = Parts.Opener.OpenAsync(authority, key, read, keys.Now, deadline, _loadWait);
+        if (!opening.IsCompletedSuccessfully)
+        {
+            _unfinished = (key, opening.AsTask());
+            return false;
+        }
+
+        // The job's quorum was checked before its run, so a less certain key has to wait for the next check.
+        var stored = opening.Result;
+        if (stored is not { Certainty: Certainty.Strict })
+        {
+            _unfinished = (key, Task.FromResult(stored));
+            return false;
+        }
+
+        Add(key, stored);
+        return true;
+    }
+
+    /// <summary>Waits for the open that <see cref="TryOpenAtOnce"/> has left unfinished, so that no key is opened twice at a time.</summary>
+    [AsyncMethodBuilder(typeof(PooledBuilder))]
+    public async ValueTask FinishOpeningAsync()
+    {
+        if (_unfinished is var (key, opening))
+        {
+            _unfinished = null;
+            var began = Time.GetTimestamp();
+            Add(key, await opening);
+            LoadTime += Time.GetElapsedTime(began);
+        }
+    }
+
     /// <summary>True if one of these keys cannot be opened in this round.</summary>
     public bool HasFailedToOpen(IReadOnlyList<Key> missing) => _unopened?.Overlaps(missing) == true;
 
-    /// <summary>Returns the error for a job that needs more keys than fit into memory; null if they may fit.</summary>
-    public Reply.Error? ExcessOf(IReadOnlyList<Key> missing) =>
-        keys.Keys.Count + missing.Count > Keyspace.KeysMax
+    /// <summary>Returns the error for a job that needs so many more keys, if they do not fit into memory; null if they may.</summary>
+    public Reply.Error? ExcessOf(int missing) =>
+        keys.Keys.Count + missing > Keyspace.KeysMax
             ? new Reply.Error($"ERR A command, a transaction or a script may use at most {Keyspace.KeysMax} keys.")
         : _openedBytes > OpenedBytesMax
             ? Errors.Of(

@@ -299,11 +299,17 @@ internal sealed partial class JobRouter
     {
         var node = search.Choice.Node!.Value;
         Array.ForEach(batch.Jobs, static job => job.Footprint?.Clear()); // of earlier attempts
-        var request = new PeerRequest.RunJobs(slot, JobCodec.Encode(batch)) { AcceptsStale = batch.AcceptsStale };
+        var digests = _parts.Peers.Health(node).Version >= ScriptDigests.VersionMin ? _leader.Scripts.Choose(node, batch.Jobs) : null;
 
         // The receipt of a change in several write sets has no replies, and a new leader could cut that change short.
         var canBeRepeated = CanBeRepeated(batch) && !(batch.Receipt is not null && LargeChange.HasTime(deadline, _parts.Time));
-        var reply = await search.CallAsync(request, canBeRepeated, isPoll);
+        var reply = await search.CallAsync(RequestOf(slot, batch, digests), canBeRepeated, isPoll);
+        if (digests is not null && reply is PeerReply.Failed(var detail) && detail == JobCodec.Unreadable.Detail)
+        {
+            // The leader has restarted, or evicted a script.
+            reply = await search.CallAsync(RequestOf(slot, batch, digests: null), canBeRepeated, isPoll);
+        }
+
         switch (reply)
         {
             case PeerReply.Ran(var bytes) { Times: var times }
@@ -321,6 +327,9 @@ internal sealed partial class JobRouter
                 return batch.IsWrite ? Attempt.Answered(await RepliesOfLostAsync(batch, ProblemOf(node, reply))) : Attempt.NotRun(reply);
         }
     }
+
+    private static PeerRequest.RunJobs RequestOf(Slot slot, JobBatch batch, Dictionary<WordList, string>? digests) =>
+        new(slot, JobCodec.Encode(batch, digests)) { AcceptsStale = batch.AcceptsStale };
 
     // The jobs of a batch, and how they are sent. Slot: that of the receipt, whose leader is asked unless the batch is for the hub.
     private readonly record struct Sending(Job[] Jobs, Slot Slot)

@@ -20,6 +20,7 @@ internal sealed class NodeCounters
     private long _hits;
     private long _misses;
     private long _expired;
+    private long _scriptRuns;
 
     public long Reads => Interlocked.Read(ref _reads);
 
@@ -54,6 +55,11 @@ internal sealed class NodeCounters
     public long Misses => Interlocked.Read(ref _misses);
 
     public long Expired => Interlocked.Read(ref _expired);
+
+    /// <summary>The runs of scripts and transactions, including those that were undone.</summary>
+    public long ScriptRuns => Interlocked.Read(ref _scriptRuns);
+
+    public void CountScriptRun() => Interlocked.Increment(ref _scriptRuns);
 
     public void CountLookups((int Hits, int Misses) lookups)
     {

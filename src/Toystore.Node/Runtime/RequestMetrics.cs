@@ -49,6 +49,12 @@ internal sealed class RequestMetrics
             "Commands that this node ran without a vote, because a majority of their owners was out of reach."
         );
         meter.CreateObservableCounter(
+            "toystore.script.runs",
+            () => counters.ScriptRuns,
+            "{run}",
+            "Runs of scripts and transactions at this node, including those that were undone to open more keys."
+        );
+        meter.CreateObservableCounter(
             "toystore.request.stale",
             () => counters.StaleReads,
             "{read}",

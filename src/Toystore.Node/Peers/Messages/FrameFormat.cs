@@ -35,7 +35,7 @@ internal static class FrameFormat
     public const ushort VersionToGreet = 1;
 
     /// <summary>The newest version that this release speaks.</summary>
-    public const ushort VersionMax = 12; // released, so it must not change
+    public const ushort VersionMax = 13;
 
     /// <summary>The longest frame accepted before the handshake is over, in bytes.</summary>
     public const int HelloBytesMax = 8 * 1024;

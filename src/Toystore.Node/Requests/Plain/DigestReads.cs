@@ -67,16 +67,6 @@ internal sealed class DigestReads(CoordinationParts parts, ClusterSnapshot clust
             : default;
     }
 
-    /// <summary>
-    /// Begins a read that asks nobody, because a proposal is going to carry its digest. It has no result if the record is not in memory, or
-    /// if this node's disk is still writing a newer one. The round would then run in vain, again and again, until the disk has caught up.
-    /// </summary>
-    public DigestRead BeginAlone(Key key, Slot slot)
-    {
-        var place = new StoreKey(StoreArea.Data, slot, key);
-        return parts.Replica.IsBeingWritten(place) ? default : new DigestRead(parts.Replica.PeekKnown(place));
-    }
-
     /// <summary>Asks for the digests. Completes when they have arrived, or are late.</summary>
     public ValueTask AskAsync()
     {

@@ -63,6 +63,9 @@ internal sealed class Link
     /// <summary>Whether the sender hears nothing from the other node, neither here nor through membership.</summary>
     public bool IsSilent { get; set; }
 
+    /// <summary>The version of the peer protocol that the sender believes to speak here.</summary>
+    public ushort Version { get; set; } = FrameFormat.VersionMax;
+
     /// <summary>All that is asked from now on waits.</summary>
     public void Hold() => _gate ??= new TaskCompletionSource();
 

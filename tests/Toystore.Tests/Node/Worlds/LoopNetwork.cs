@@ -86,7 +86,7 @@ internal sealed class LoopNetwork(LoopFabric fabric, NodeId self) : IPeerNetwork
         {
             IsSilent = link.IsSilent,
             IgnoresPings = link.IsSilent || link.HasRefused,
-            Version = FrameFormat.VersionMax,
+            Version = link.Version,
         };
     }
 

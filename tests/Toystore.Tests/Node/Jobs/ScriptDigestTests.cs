@@ -1,0 +1,121 @@
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Node.Jobs;
+using Toystore.Node.Peers.Messages;
+using Toystore.Tests.Node.Collections;
+using Toystore.Tests.Node.Voting;
+using Toystore.Tests.Node.Worlds;
+
+namespace Toystore.Tests.Node.Jobs;
+
+/// <summary>Scripts on their way to a leader (docs/protocols/rounds.md). Node 1 leads the key, and the client asks node 4.</summary>
+public sealed class ScriptDigestTests
+{
+    private const int SourceBytes = 10_000;
+
+    private static readonly string Push = Padded("return redis.call('rpush', KEYS[1], ARGV[1])");
+    private static readonly string Length = Padded("return redis.call('llen', KEYS[1])");
+
+    [Fact]
+    public void A_source_travels_to_a_leader_only_once() =>
+        Run(
+            async (cluster, list) =>
+            {
+                Assert.Equal(["1", "2"], [await PushAsync(cluster, list, "a"), await PushAsync(cluster, list, "b")]);
+                Assert.Equal([true, false], HaveSources(cluster));
+            }
+        );
+
+    [Fact]
+    public void A_read_only_script_stays_read_only_under_its_digest() =>
+        Run(
+            async (cluster, list) =>
+            {
+                await PushAsync(cluster, list, "a");
+                Assert.Equal("ERR", await AskAsync(cluster, "eval_ro", Push, list, "b"));
+                Assert.Equal([true, false], HaveSources(cluster));
+                Assert.Equal("[a]", await cluster.AskAsync(4, $"lrange {list} 0 -1"));
+            }
+        );
+
+    [Fact]
+    public void A_leader_of_version_12_always_gets_the_source() =>
+        Run(
+            async (cluster, list) =>
+            {
+                cluster.Link(4, 1).Version = 12;
+                Assert.Equal(["1", "2"], [await PushAsync(cluster, list, "a"), await PushAsync(cluster, list, "b")]);
+                Assert.Equal([true, true], HaveSources(cluster));
+            }
+        );
+
+    [Fact]
+    public void A_leader_that_has_restarted_gets_the_source_again_and_no_job_overtakes_the_script() =>
+        Run(
+            async (cluster, list) =>
+            {
+                await PushAsync(cluster, list, "a");
+                await RestartLeaderAsync(cluster, list);
+                await Task.WhenAll(PushAsync(cluster, list, "b"), cluster.AskAsync(4, $"rpush {list} c"), PushAsync(cluster, list, "d"));
+                Assert.Equal([false, true], HaveSources(cluster)[..2]);
+                Assert.Equal("[a b c d]", await cluster.AskAsync(4, $"lrange {list} 0 -1"));
+            }
+        );
+
+    [Fact]
+    public void A_transaction_runs_once_and_whole_if_its_leader_lacks_its_last_script() =>
+        Run(
+            async (cluster, list) =>
+            {
+                await AskAsync(cluster, "eval", Length, list);
+                await RestartLeaderAsync(cluster, list);
+                var job = new Job([Words.Of("eval", Push, 1, list, "a").Kept(), Words.Of("eval", Length, 1, list).Kept()])
+                {
+                    IsTransaction = true,
+                };
+                Assert.Equal("[1 1]", Asking.Text(await cluster.Nodes[4].Engine.Commands.RunAsync(job)));
+                Assert.Equal(2, HaveSources(cluster).Count);
+            }
+        );
+
+    [Fact]
+    public void A_batch_with_a_digest_is_unreadable_for_a_node_that_knows_no_digests()
+    {
+        var (scripts, leader) = (new ScriptDigests(), new NodeId(1));
+        var batch = new JobBatch([new Job([Words.Of("eval", Push, 1, "list", "a").Kept()])], IsToFallback: false);
+        Assert.Null(scripts.Choose(leader, batch.Jobs));
+        Assert.Null(JobCodec.DecodeJobs(JobCodec.Encode(batch, scripts.Choose(leader, batch.Jobs))));
+    }
+
+    private static string Padded(string script) => script.PadRight(SourceBytes);
+
+    private static Task<string> PushAsync(TestCluster cluster, Key list, string item) => AskAsync(cluster, "eval", Push, list, item);
+
+    private static async Task<string> AskAsync(TestCluster cluster, string command, string script, Key key, params string[] arguments) =>
+        Asking.Text(await cluster.Nodes[4].Engine.Commands.RunAsync(Words.Of([command, script, 1, key, .. arguments]).Kept()));
+
+    private static List<bool> HaveSources(TestCluster cluster) =>
+        [
+            .. cluster
+                .Fabric.Sent.Select(static sent => sent.Request)
+                .OfType<PeerRequest.RunJobs>()
+                .Select(static sent => sent.Jobs.Length > SourceBytes),
+        ];
+
+    private static async Task RestartLeaderAsync(TestCluster cluster, Key list)
+    {
+        await cluster.StopAsync(1);
+        await cluster.StartAsync(1);
+        await cluster.PassAsync(15_000);
+        await cluster.AskAsync(4, $"lrem {list} 0 nothing");
+        cluster.Fabric.Sent.Clear();
+    }
+
+    private static void Run(Func<TestCluster, Key, Task> scenario) => TestCluster.Run(VotingWorld.Five, async cluster =>
+        {
+            var list = cluster.KeyOf(1, 2, 3);
+            await cluster.AskAsync(1, $"lpop {list}");
+            cluster.Fabric.Sent.Clear();
+            await scenario(cluster, list);
+        });
+}
