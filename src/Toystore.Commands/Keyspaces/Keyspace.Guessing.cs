@@ -110,11 +110,13 @@ internal sealed partial class Keyspace
         }
     }
 
-    // After a guess, a script may ask for keys that it does not need.
+    // After a guess, a script may ask for keys that it does not need. After a listing, a key has to be open from the start of the run, so
+    // that the listing shows it as the script finds it.
     private void OpenOrGuess(Key[] missing)
     {
+        var mayOpen = _guessed is not null && !HasGuessed && _results?.HasListings != true;
         var opened = 0;
-        while (opened < missing.Length && _guessed is not null && !HasGuessed && Opener?.Invoke(missing[opened]) == true)
+        while (mayOpen && opened < missing.Length && Opener?.Invoke(missing[opened]) == true)
         {
             opened++;
         }

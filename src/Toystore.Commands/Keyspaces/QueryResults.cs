@@ -24,6 +24,9 @@ internal sealed class QueryResults(long bytesMax)
     private readonly Dictionary<(Key Key, long Version, string Names), bool> _upToDate = [];
     private Query.Counts? _counts;
 
+    /// <summary>True if the job has listed keys.</summary>
+    public bool HasListings => _listings.Count > 0;
+
     /// <summary>Prepares for a run that begins with these open keys.</summary>
     public void BeginRun(IEnumerable<Key> open)
     {

@@ -154,6 +154,9 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     /// <summary>Notes that a job for several slots uses these keys.</summary>
     public virtual void NoteUse(ReadOnlySpan<Key> keys) { }
 
+    /// <summary>Notes that a job has turned out to use a slot that the work has entered.</summary>
+    public virtual void NoteFound(Slot slot) { }
+
     /// <summary>Lets the reads use this node's copies alone, if the proposal can check them. Call it at most once.</summary>
     public void SaveReadIfPossible()
     {
@@ -187,7 +190,13 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     {
         var slot = SlotOf(key);
         var hold = HoldIn(slot);
-        return TryHoldHere(key, slot, hold) ? TrySaveRead(key, slot, hold) : null;
+        var read = TryHoldHere(key, slot, hold) ? TrySaveRead(key, slot, hold) : null;
+        if (read is null && hold != default)
+        {
+            _holds!.UncountKey(); // its next read counts it
+        }
+
+        return read;
     }
 
     /// <summary>Takes the result of a read. Returns false if the work must not use the key.</summary>

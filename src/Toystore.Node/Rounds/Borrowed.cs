@@ -133,6 +133,9 @@ internal sealed class Borrowed(LeaderParts parts, ClusterSnapshot cluster, Round
     }
 
     /// <inheritdoc/>
+    public override void NoteFound(Slot slot) => (_found ??= []).Add(slot);
+
+    /// <inheritdoc/>
     public override void Release()
     {
         foreach (var slot in Unusable)

@@ -96,6 +96,7 @@ internal sealed class MissedKeys(Authority authority, OpenedKeys opened, JobChan
         if (authority.LetsSpanSlots(job))
         {
             authority.NoteUse([key]);
+            authority.NoteFound(slot);
         }
 
         return true;

@@ -65,6 +65,9 @@ internal sealed class RoundHolds(ulong name, Slot first)
         }
     }
 
+    /// <summary>Takes back the count of the last key that was added. Its slot stays.</summary>
+    public void UncountKey() => _keys--;
+
     /// <summary>Notes a record that the other owners hold only once the proposal arrives.</summary>
     public void NoteSavedRead(Container record, TimeProvider time)
     {

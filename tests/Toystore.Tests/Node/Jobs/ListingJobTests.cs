@@ -1,4 +1,5 @@
 using Toystore.Commands;
+using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Tests.Node.Collections;
@@ -32,6 +33,24 @@ public sealed class ListingJobTests
 
             Assert.InRange(cluster.Fabric.Sent.Count(static sent => sent.Request is PeerRequest.ScanKeys), 1, 8);
             Assert.Equal("[[other] 1]", await EvalAsync(cluster, 2, "return {redis.call('keys', '*'), redis.call('dbsize')}"));
+        });
+
+    [Fact]
+    public void A_script_does_not_list_a_key_that_it_finds_deleted() => TestCluster.Run(Shape, async cluster =>
+        {
+            const string Sum =
+                "local sum = 0 for _, key in ipairs(redis.call('keys', 'n:*')) do sum = sum + redis.call('get', key) end return sum";
+            await cluster.AskAsync(0, "mset n:{a}1 1 n:{a}2 2");
+            Assert.Equal("3", await EvalAsync(cluster, 0, Sum, "{a}"));
+            cluster.Link(0, 1).Distance = TimeSpan.FromMilliseconds(20);
+            cluster.Link(0, 2).Distance = TimeSpan.FromMilliseconds(20);
+
+            // The owners have listed both keys, and their answers are under way.
+            var script = EvalAsync(cluster, 0, Sum, "{a}");
+            await cluster.PassAsync(30);
+            await cluster[1].DeleteAsync("n:{a}1", new WriteOptions { Policy = ConflictPolicy.LastWriteWins, W = 3 });
+
+            Assert.Equal("2", await script);
         });
 
     [Fact]
