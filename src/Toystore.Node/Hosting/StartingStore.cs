@@ -78,32 +78,22 @@ internal sealed class StartingStore(ToystoreNode node, TimeSpan timeout, TimePro
         IReadOnlyList<CollectionElement> elements,
         ElementWriteOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => WriteAsync(_ => node.AddElementsAsync(key, type, elements, options, cancellationToken), IsUnavailable, timeout, cancellationToken);
+    ) => WriteAsync(_ => node.AddElementsAsync(key, type, elements, options, cancellationToken), timeout, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<ElementWriteOutcome> RemoveElementsAsync(
         Key key,
         IReadOnlyList<ReadOnlyMemory<byte>> names,
         CancellationToken cancellationToken = default
-    ) => WriteAsync(_ => node.RemoveElementsAsync(key, names, cancellationToken), IsUnavailable, timeout, cancellationToken);
+    ) => WriteAsync(_ => node.RemoveElementsAsync(key, names, cancellationToken), timeout, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<CommandOutcome> ExecuteAsync(KeyCommand command, CancellationToken cancellationToken = default) =>
-        WriteAsync(
-            _ => node.ExecuteAsync(command, cancellationToken),
-            static outcome => outcome is CommandOutcome.NotDone { Reason: NotDoneReason.Unavailable },
-            timeout,
-            cancellationToken
-        );
+        WriteAsync(_ => node.ExecuteAsync(command, cancellationToken), timeout, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default) =>
-        WriteAsync(
-            _ => node.RunAsync(request, cancellationToken),
-            static outcome => outcome is CommandOutcome.NotDone { Reason: NotDoneReason.Unavailable },
-            timeout,
-            cancellationToken
-        );
+        WriteAsync(_ => node.RunAsync(request, cancellationToken), timeout, cancellationToken);
 
     /// <inheritdoc/>
     public async ValueTask<long> PublishAsync(string channel, ReadOnlyMemory<byte> message, CancellationToken cancellationToken = default)
@@ -112,28 +102,20 @@ internal sealed class StartingStore(ToystoreNode node, TimeSpan timeout, TimePro
         return await node.PublishAsync(channel, message, cancellationToken);
     }
 
-    private static bool IsUnavailable(ElementWriteOutcome outcome) =>
-        outcome is ElementWriteOutcome.NotDone { Reason: NotDoneReason.Unavailable };
+    private static bool IsUnavailable(object? outcome) =>
+        outcome
+            is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable }
+                or ElementWriteOutcome.NotDone { Reason: NotDoneReason.Unavailable }
+                or CommandOutcome.NotDone { Reason: NotDoneReason.Unavailable };
 
     private ValueTask<WriteOutcome> WriteAsync(
         Func<WriteOptions, ValueTask<WriteOutcome>> write,
         WriteOptions? options,
         CancellationToken cancellationToken
-    ) =>
-        WriteAsync(
-            left => write((options ?? new()) with { Timeout = left }),
-            static outcome => outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable },
-            options?.Timeout ?? timeout,
-            cancellationToken
-        );
+    ) => WriteAsync(left => write((options ?? new()) with { Timeout = left }), options?.Timeout ?? timeout, cancellationToken);
 
     // Retries a write that was not done: a node that has just started may not have met the other owners yet.
-    private async ValueTask<T> WriteAsync<T>(
-        Func<TimeSpan, ValueTask<T>> write,
-        Func<T, bool> isUnavailable,
-        TimeSpan limit,
-        CancellationToken cancellationToken
-    )
+    private async ValueTask<T> WriteAsync<T>(Func<TimeSpan, ValueTask<T>> write, TimeSpan limit, CancellationToken cancellationToken)
     {
         var (began, isEarly) = (time.GetTimestamp(), node.IsStarting);
         var left = await WaitAsync(limit, cancellationToken);
@@ -141,7 +123,7 @@ internal sealed class StartingStore(ToystoreNode node, TimeSpan timeout, TimePro
         {
             var outcome = await write(left);
             left = limit - time.GetElapsedTime(began) - BetweenTries;
-            if (!isEarly || left < Least || !isUnavailable(outcome))
+            if (!isEarly || left < Least || !IsUnavailable(outcome))
             {
                 return outcome;
             }
