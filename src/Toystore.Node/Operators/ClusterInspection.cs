@@ -14,39 +14,15 @@ internal sealed class ClusterInspection(
     TimeProvider time
 ) : IClusterInspection
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private readonly MemberCalls _calls = new(peers, time);
 
     /// <inheritdoc/>
     public async ValueTask<HistoryReport> HistoryAsync(TimeSpan last, CancellationToken cancellationToken = default)
     {
-        var snapshot = cluster();
-        var deadline = Deadline.After(Patience, time);
-        var asked = snapshot
-            .Topology.Members.ToArray()
-            .Select(member =>
-                (
-                    member.Id,
-                    Reply: member.Id == snapshot.Self
-                        ? Task.FromResult<PeerReply>(new PeerReply.History(memory.Of(last)))
-                        : peers.CallAsync(member.Id, snapshot.Epoch, new PeerRequest.AskHistory(last), deadline, cancellationToken).AsTask()
-                )
-            )
-            .ToList();
-        var (members, unknown) = (new List<NodeHistory>(), new List<string>());
-        foreach (var (id, reply) in asked)
-        {
-            if (await reply is PeerReply.History(var node))
-            {
-                members.Add(node);
-            }
-            else
-            {
-                unknown.Add(id.ToString());
-            }
-        }
-
-        cancellationToken.ThrowIfCancellationRequested();
-        return new HistoryReport(members, unknown);
+        var request = new PeerRequest.AskHistory(last);
+        var replies = await _calls.AskAsync(cluster(), _ => true, request, () => new PeerReply.History(memory.Of(last)), cancellationToken);
+        var (answers, unknown) = MemberCalls.Split<PeerReply.History>(replies);
+        return new HistoryReport(answers.ConvertAll(static answer => answer.Node), unknown);
     }
 
     /// <inheritdoc/>

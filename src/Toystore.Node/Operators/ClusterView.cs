@@ -25,8 +25,7 @@ internal sealed class ClusterView(
 {
     private const int DifferingMax = 16;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
-
+    private readonly MemberCalls _calls = new(peers, time);
     private volatile RangesOfRing? _ranges; // clients ask for the ring far more often than it changes
 
     /// <inheritdoc/>
@@ -37,28 +36,15 @@ internal sealed class ClusterView(
     public async ValueTask<ClusterStatus> StatusAsync(bool onlyNear, CancellationToken cancellationToken)
     {
         var snapshot = cluster();
-        var deadline = Deadline.After(Patience, time);
-        var asked = snapshot
-            .Topology.Members.ToArray()
-            .Where(member => !onlyNear || snapshot.IsNear(member.Id))
-            .Select(member =>
-                (
-                    Member: member,
-                    Reply: member.Id == snapshot.Self
-                        ? Task.FromResult<PeerReply>(new PeerReply.Status(self()))
-                        : peers.CallAsync(member.Id, snapshot.Epoch, PeerRequest.HowAreYou.Instance, deadline, cancellationToken).AsTask()
-                )
-            )
-            .ToList();
-        var answers = new List<(Member Member, NodeStatus? Node)>();
-        foreach (var (member, reply) in asked)
-        {
-            answers.Add((member, (await reply as PeerReply.Status)?.Node));
-        }
-
+        var replies = await _calls.AskAsync(
+            snapshot,
+            member => !onlyNear || snapshot.IsNear(member.Id),
+            PeerRequest.HowAreYou.Instance,
+            () => new PeerReply.Status(self()),
+            cancellationToken
+        );
+        var answers = replies.ConvertAll<(Member Member, NodeStatus? Node)>(each => (each.Member, (each.Reply as PeerReply.Status)?.Node));
         var members = answers.ConvertAll(answer => StatusOf(snapshot, answer.Member, answer.Node, answers));
-
-        cancellationToken.ThrowIfCancellationRequested();
         var wanted = snapshot.Topology.Quorums;
         var atHome = snapshot.Topology.Members.ToArray().Count(member => member.Region == snapshot.Topology.Regions.Home);
         var kept = wanted.ForOwners(Math.Clamp(onlyNear ? members.Count : atHome, 1, wanted.Copies));
@@ -172,34 +158,15 @@ internal sealed class ClusterView(
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(number ?? 0, Slot.Count, nameof(number));
         var snapshot = cluster();
         var slot = number is { } index ? new Slot((ushort)index) : default(Slot?);
-        var request = new PeerRequest.Repair(begins, slot);
-        var deadline = Deadline.After(Patience, time);
-        var asked = snapshot
-            .Topology.Members.ToArray()
-            .Where(member => slot is not { } one || snapshot.Ring.Whole.IsOwner(one, member.Id))
-            .Select(member =>
-                (
-                    member.Id,
-                    Reply: member.Id == snapshot.Self
-                        ? Task.FromResult<PeerReply>(new PeerReply.Repair(repairs.Look(slot, begins)))
-                        : peers.CallAsync(member.Id, snapshot.Epoch, request, deadline, cancellationToken).AsTask()
-                )
-            )
-            .ToList();
-        var (members, unknown) = (new List<NodeRepair>(), new List<string>());
-        foreach (var (id, reply) in asked)
-        {
-            if (await reply is PeerReply.Repair(var node))
-            {
-                members.Add(node);
-            }
-            else
-            {
-                unknown.Add(id.ToString());
-            }
-        }
-
-        cancellationToken.ThrowIfCancellationRequested();
+        var replies = await _calls.AskAsync(
+            snapshot,
+            member => slot is not { } one || snapshot.Ring.Whole.IsOwner(one, member.Id),
+            new PeerRequest.Repair(begins, slot),
+            () => new PeerReply.Repair(repairs.Look(slot, begins)),
+            cancellationToken
+        );
+        var (answers, unknown) = MemberCalls.Split<PeerReply.Repair>(replies);
+        var members = answers.ConvertAll(static answer => answer.Node);
         var pairs = members
             .SelectMany(member =>
                 member
