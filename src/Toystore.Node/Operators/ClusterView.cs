@@ -334,16 +334,7 @@ internal sealed class ClusterView(
     private static bool AreAlike(in SlotPlacement one, in SlotPlacement other) =>
         one.Stage == other.Stage && one.Readable.SequenceEqual(other.Readable) && one.New.SequenceEqual(other.New);
 
-    private static string[] Names(ReadOnlySpan<NodeId> nodes)
-    {
-        var names = new string[nodes.Length];
-        for (var i = 0; i < names.Length; i++)
-        {
-            names[i] = nodes[i].ToString();
-        }
-
-        return names;
-    }
+    private static string[] Names(ReadOnlySpan<NodeId> nodes) => Array.ConvertAll(nodes.ToArray(), static node => node.ToString());
 
     /// <summary>The ranges of slots with the same owners, in one ring.</summary>
     private sealed record RangesOfRing(Ring Ring, IReadOnlyList<SlotRange> Ranges);
