@@ -130,9 +130,7 @@ public sealed partial class ToystoreNode
     }
 
     private Publisher RequirePublisher() =>
-        Publisher is { } publisher && !IsGone
-            ? publisher
-            : throw new ToystoreException(Problem ?? "The node is starting.") { IsTransient = true };
+        Publisher is { } publisher && !IsGone ? publisher : throw new ToystoreException(WhyNotRunning) { IsTransient = true };
 
     private void EndIfStopped(ChannelInbox inbox)
     {

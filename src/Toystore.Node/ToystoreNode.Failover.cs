@@ -16,7 +16,7 @@ public sealed partial class ToystoreNode
 
     /// <inheritdoc/>
     public string? WriteProblem =>
-        _node is not { Up.IsCompletedSuccessfully: true, Departure: null } ? Problem ?? "The node is starting."
+        _node is not { Up.IsCompletedSuccessfully: true, Departure: null } ? WhyNotRunning
         : IsWitness ? WitnessRefusal
         : _quorum?.Problem;
 

@@ -12,7 +12,7 @@ public sealed partial class ToystoreNode
 
     private IClusterKeys Keys => (IClusterKeys?)Running?.Keys ?? Waiting;
 
-    private WaitingView Waiting => new(Node, Problem ?? "The node is starting.");
+    private WaitingView Waiting => new(Node, WhyNotRunning);
 
     /// <inheritdoc/>
     public ValueTask<ClusterStatus> StatusAsync(CancellationToken cancellationToken = default) =>

@@ -89,7 +89,7 @@ public sealed partial class ToystoreNode
         var hasFiles = !_options.Audit.ToLog && _options is { DataDirectory.Length: > 0 };
         var files = hasFiles ? new AuditFiles(Path.Combine(_options.DataDirectory, "audit")) : null;
         Access = new NodeAccess(new AuditLog(_options.NodeId, _options.Audit, files, time, loggers.CreateLogger(AuditLog.Category)), time);
-        Backup = new BackupParts(() => Running, () => Problem ?? "The node is starting.", Clock);
+        Backup = new BackupParts(() => Running, () => WhyNotRunning, Clock);
     }
 
     /// <summary>Raised when the running node learns that it has left the cluster, or was removed.</summary>
@@ -151,6 +151,8 @@ public sealed partial class ToystoreNode
     // The engine, once it takes requests.
     private NodeEngine? Running => _node is { Up.IsCompletedSuccessfully: true } node ? node.Engine : null;
 
+    private string WhyNotRunning => Problem ?? "The node is starting.";
+
     private NodeLifetime Node =>
         _node ?? throw new InvalidOperationException("The Toystore node is not running: it starts and stops with the host.");
 
@@ -162,8 +164,7 @@ public sealed partial class ToystoreNode
 
     /// <summary>The slow, hot and big keys of the whole cluster.</summary>
     /// <exception cref="ToystoreException">The node is not up.</exception>
-    internal ClusterInsight Insight =>
-        Running?.Insight ?? throw new ToystoreException(Problem ?? "The node is starting.") { IsTransient = true };
+    internal ClusterInsight Insight => Running?.Insight ?? throw new ToystoreException(WhyNotRunning) { IsTransient = true };
 
     /// <summary>The cluster for backups and restores, and this node's own backups.</summary>
     internal BackupParts Backup { get; }
@@ -173,6 +174,9 @@ public sealed partial class ToystoreNode
 
     /// <summary>Completes when the running node knows whether its disk has a topology, or has failed to start.</summary>
     internal Task Loaded => _node is { } node ? Task.WhenAny(node.Agreement.Loaded, Settled) : Task.CompletedTask;
+
+    /// <inheritdoc cref="TopologyAgreement.IdTaken"/>
+    internal Task<NodeId> IdTaken => Node.Agreement.IdTaken;
 
     /// <summary>The listeners to channels at this node, also while it does not run.</summary>
     internal Listeners Listeners { get; } = new();
