@@ -25,11 +25,11 @@ internal sealed partial class ExchangeLoop
         await GreetAsync(_others);
         if (_others.Length == 0)
         {
-            await _marks.BeginAloneAsync();
+            await marks.BeginAloneAsync();
         }
 
-        await _introductions.RoundIsOverAsync();
-        if (_introductions.IsDecided && _introduced.TrySetResult())
+        await introductions.RoundIsOverAsync();
+        if (introductions.IsDecided && _introduced.TrySetResult())
         {
             // It is decided now whether this disk is an older copy of itself, so its tide may rise, and the others may hear of it.
             await RaiseTideAsync();
@@ -38,13 +38,13 @@ internal sealed partial class ExchangeLoop
 
     private async Task GreetAsync(IEnumerable<NodeId> others)
     {
-        var hello = _introductions.Hello;
+        var hello = introductions.Hello;
         await Task.WhenAll(
             others.Select(async other =>
             {
-                if (await _run.AskAsync(other, hello, Stopping) is RoundsAnswer.Marked marked)
+                if (await run.AskAsync(other, hello, Stopping) is RoundsAnswer.Marked marked)
                 {
-                    await _introductions.HearAsync(other, marked);
+                    await introductions.HearAsync(other, marked);
                 }
             })
         );
@@ -52,31 +52,31 @@ internal sealed partial class ExchangeLoop
 
     private async Task RaiseTideAsync()
     {
-        _tideFrom = Later(_timing.BetweenTides);
-        if (await _life.RaiseTideAsync())
+        _tideFrom = Later(timing.BetweenTides);
+        if (await life.RaiseTideAsync())
         {
-            await GreetAsync(_others.Where(other => _health(other).State != PeerState.Refusing));
+            await GreetAsync(_others.Where(other => health(other).State != PeerState.Refusing));
         }
     }
 
     // A member that does not answer makes the round void, so none begins while one is away.
     private async Task ReportAsync()
     {
-        if (_others.Any(other => _health(other).State == PeerState.Refusing))
+        if (_others.Any(other => health(other).State == PeerState.Refusing))
         {
             return;
         }
 
-        var round = new ReportRound(_cluster().Topology);
-        var goal = _rounds.Goal;
+        var round = new ReportRound(cluster().Topology);
+        var goal = rounds.Goal;
         var reports = await Task.WhenAll(
             _others.Select(async other =>
-                (From: other, Answer: await _run.AskAsync(other, new RoundsRequest.Report(goal), Stopping) as RoundsAnswer.Reported)
+                (From: other, Answer: await run.AskAsync(other, new RoundsRequest.Report(goal), Stopping) as RoundsAnswer.Reported)
             )
         );
-        if (await _rounds.ReportAsync(goal) is { } own)
+        if (await rounds.ReportAsync(goal) is { } own)
         {
-            round.Add(_cluster().Self, own.Report);
+            round.Add(cluster().Self, own.Report);
         }
 
         foreach (var (from, answer) in reports)
@@ -89,7 +89,7 @@ internal sealed partial class ExchangeLoop
 
         if (round.IsComplete)
         {
-            _rounds.Complete(round);
+            rounds.Complete(round);
             await RaiseAloneAsync();
         }
     }
@@ -97,15 +97,15 @@ internal sealed partial class ExchangeLoop
     // Exchanges look after the slots that this node shares with others.
     private async Task RaiseAloneAsync()
     {
-        var alone = _rounds.OwnedAlone();
+        var alone = rounds.OwnedAlone();
         if (alone.Count > 0)
         {
-            var now = _stillness.Look(alone);
-            await _rounds.RaiseAloneAsync(alone);
+            var now = stillness.Look(alone);
+            await rounds.RaiseAloneAsync(alone);
             _aloneSeen = now.Sum == _aloneSeen.Sum ? _aloneSeen : now;
         }
     }
 
     private bool IsQuietAlone() =>
-        _rounds.OwnedAlone() is var alone && (alone.Count == 0 ? _courses.Count > 0 : _stillness.Holds(alone, _aloneSeen));
+        rounds.OwnedAlone() is var alone && (alone.Count == 0 ? _courses.Count > 0 : stillness.Holds(alone, _aloneSeen));
 }

@@ -24,7 +24,7 @@ internal sealed partial class ExchangeLoop(
     KnownSlots known,
     DiskLife life,
     Stillness stillness,
-    HintStore results,
+    HintStore hints,
     ExchangeResults exchanges,
     Replica replica,
     Func<NodeId, PeerHealth> health,
@@ -37,23 +37,6 @@ internal sealed partial class ExchangeLoop(
 {
     private const int InVainMax = 5;
 
-    private readonly Func<ClusterSnapshot> _cluster = cluster;
-    private readonly ExchangeClient _run = run;
-    private readonly RoundsService _rounds = rounds;
-    private readonly Marks _marks = marks;
-    private readonly Introductions _introductions = introductions;
-    private readonly KnownSlots _known = known;
-    private readonly DiskLife _life = life;
-    private readonly Stillness _stillness = stillness;
-    private readonly HintStore _results = results;
-    private readonly ExchangeResults _exchanges = exchanges;
-    private readonly Replica _replica = replica;
-    private readonly Func<NodeId, PeerHealth> _health = health;
-    private readonly Func<NodeId, bool> _isBringing = isBringing;
-    private readonly HealingTiming _timing = timing;
-    private readonly NodeRandom _random = random;
-    private readonly TimeProvider _time = time;
-    private readonly ILogger _logger = logger;
     private readonly Lock _lock = new(); // guards the fields of the courses, and their replacement
     private volatile NodeId[] _others = OthersIn(cluster());
     private volatile IReadOnlyDictionary<NodeId, Course> _courses = exchanges.Others.ToDictionary(
@@ -79,12 +62,12 @@ internal sealed partial class ExchangeLoop(
     /// <summary>Starts the loop.</summary>
     public override void Start()
     {
-        _results.Missed += Miss;
-        _replica.FoundGarbled += FoundGarbled;
-        _reportFrom = Later(_timing.BetweenReports);
+        hints.Missed += Miss;
+        replica.FoundGarbled += FoundGarbled;
+        _reportFrom = Later(timing.BetweenReports);
         foreach (var (other, course) in _courses)
         {
-            course.From = Later(_timing.BetweenExchanges);
+            course.From = Later(timing.BetweenExchanges);
             if (Check.Awaits(other) && Check.From.Timestamp < course.From.Timestamp)
             {
                 course.From = Check.From;
@@ -103,16 +86,16 @@ internal sealed partial class ExchangeLoop(
         lock (_lock)
         {
             var courses = new Dictionary<NodeId, Course>();
-            foreach (var (other, shared) in _exchanges.Others)
+            foreach (var (other, shared) in exchanges.Others)
             {
                 if (!_courses.TryGetValue(other, out var course))
                 {
-                    course = new Course { Shared = shared, From = Later(_timing.Soon) };
+                    course = new Course { Shared = shared, From = Later(timing.Soon) };
                 }
                 else if (course.Shared != shared)
                 {
                     (course.Shared, course.Seen, course.InVain, course.WasInVain) = (shared, default, 0, false);
-                    course.From = _known.WantedFrom(other, shared).Count > 0 ? Deadline.After(TimeSpan.Zero, _time) : course.From;
+                    course.From = known.WantedFrom(other, shared).Count > 0 ? Deadline.After(TimeSpan.Zero, time) : course.From;
                 }
 
                 courses.Add(other, course);
@@ -136,8 +119,8 @@ internal sealed partial class ExchangeLoop(
     /// <summary>Stops the loop, and ends what is under way.</summary>
     public override async ValueTask DisposeAsync()
     {
-        _results.Missed -= Miss;
-        _replica.FoundGarbled -= FoundGarbled;
+        hints.Missed -= Miss;
+        replica.FoundGarbled -= FoundGarbled;
         await base.DisposeAsync();
     }
 
@@ -148,7 +131,7 @@ internal sealed partial class ExchangeLoop(
 
     private void FoundGarbled(Key key)
     {
-        foreach (var owner in _cluster().Ring.AllOwners(Slot.Of(key)))
+        foreach (var owner in cluster().Ring.AllOwners(Slot.Of(key)))
         {
             Soon(owner);
         }
@@ -161,31 +144,31 @@ internal sealed partial class ExchangeLoop(
             if (_courses.TryGetValue(other, out var course))
             {
                 course.IsWanted = true;
-                if (course.From.Remaining(_time) > _timing.Soon)
+                if (course.From.Remaining(time) > timing.Soon)
                 {
-                    course.From = Later(_timing.Soon);
+                    course.From = Later(timing.Soon);
                 }
             }
         }
     }
 
     // A time between half of the span and all of it from now.
-    private Deadline Later(TimeSpan span) => Deadline.After(span * (0.5 + (_random.Below(1024) / 2048.0)), _time);
+    private Deadline Later(TimeSpan span) => Deadline.After(span * (0.5 + (random.Below(1024) / 2048.0)), time);
 
     /// <inheritdoc/>
     protected override async Task WorkAsync()
     {
         await Task.Yield();
-        await _introductions.Ready;
-        while (!await _marks.LoadAsync(Stopping))
+        await introductions.Ready;
+        while (!await marks.LoadAsync(Stopping))
         {
-            await Task.Delay(_timing.Tick, _time, Stopping);
+            await Task.Delay(timing.Tick, time, Stopping);
         }
 
         _isLoaded = true;
         while (true)
         {
-            if (!_introductions.IsDecided)
+            if (!introductions.IsDecided)
             {
                 await BeginAsync();
             }
@@ -194,7 +177,7 @@ internal sealed partial class ExchangeLoop(
                 continue;
             }
 
-            using var timer = _time.CreateTimer(static wake => ((Signal)wake!).Set(), Wakeup, Rest(), Timeout.InfiniteTimeSpan);
+            using var timer = time.CreateTimer(static wake => ((Signal)wake!).Set(), Wakeup, Rest(), Timeout.InfiniteTimeSpan);
             await Wakeup.WaitAsync();
             Stopping.ThrowIfCancellationRequested();
         }
@@ -203,29 +186,29 @@ internal sealed partial class ExchangeLoop(
     // True if an exchange brought data that this node lacked: there may be more, so the loop goes on without a pause.
     private async Task<bool> TurnAsync()
     {
-        if (_life.HasWrittenSinceTide && _tideFrom.HasPassed(_time))
+        if (life.HasWrittenSinceTide && _tideFrom.HasPassed(time))
         {
             await RaiseTideAsync();
         }
 
         if (
-            _greetFrom.HasPassed(_time)
-            && _others.Where(other => !_introductions.HasAnswered(other) && _health(other).State != PeerState.Refusing).ToList()
+            _greetFrom.HasPassed(time)
+            && _others.Where(other => !introductions.HasAnswered(other) && health(other).State != PeerState.Refusing).ToList()
                 is { Count: > 0 } strangers
         )
         {
-            _greetFrom = Later(_timing.AfterFailure);
+            _greetFrom = Later(timing.AfterFailure);
             await GreetAsync(strangers);
         }
 
-        if (_cluster().AwaitsRaise)
+        if (cluster().AwaitsRaise)
         {
             return false;
         }
 
-        if (_reportFrom.HasPassed(_time))
+        if (_reportFrom.HasPassed(time))
         {
-            _reportFrom = Later(_timing.BetweenReports);
+            _reportFrom = Later(timing.BetweenReports);
             if (!IsQuiet())
             {
                 await ReportAsync();
@@ -233,9 +216,9 @@ internal sealed partial class ExchangeLoop(
         }
 
         // Other regions wait while this one brings missing data, so that little is left to cross a long link.
-        var (cluster, courses) = (_cluster(), _courses);
-        return await ExchangeDueAsync(courses.Where(each => cluster.IsNear(each.Key)))
-            || await ExchangeDueAsync(courses.Where(each => !cluster.IsNear(each.Key)));
+        var (now, courses) = (cluster(), _courses);
+        return await ExchangeDueAsync(courses.Where(each => now.IsNear(each.Key)))
+            || await ExchangeDueAsync(courses.Where(each => !now.IsNear(each.Key)));
     }
 
     private async Task<bool> ExchangeDueAsync(IEnumerable<KeyValuePair<NodeId, Course>> courses)
@@ -259,10 +242,10 @@ internal sealed partial class ExchangeLoop(
         lock (_lock)
         {
             // An owner whose time has come and that was not asked is away, or hints are on their way to it: every tick checks that.
-            var rest = _timing.Tick;
+            var rest = timing.Tick;
             foreach (var course in _courses.Values.Where(course => course.InVain is > 0 and <= InVainMax))
             {
-                rest = course.From.Remaining(_time) is var left && left > TimeSpan.Zero && left < rest ? left : rest;
+                rest = course.From.Remaining(time) is var left && left > TimeSpan.Zero && left < rest ? left : rest;
             }
 
             return rest;
@@ -271,7 +254,7 @@ internal sealed partial class ExchangeLoop(
 
     private bool IsDue(NodeId other, Course course)
     {
-        var isAway = _health(other).State == PeerState.Refusing;
+        var isAway = health(other).State == PeerState.Refusing;
         lock (_lock)
         {
             if (isAway)
@@ -284,19 +267,19 @@ internal sealed partial class ExchangeLoop(
             {
                 course.WasAway = false;
                 course.IsWanted = true;
-                course.From = Later(_timing.Soon);
+                course.From = Later(timing.Soon);
             }
 
-            if (course.OrderFrom.HasPassed(_time) && _exchanges.IsOrdered(other))
+            if (course.OrderFrom.HasPassed(time) && exchanges.IsOrdered(other))
             {
                 course.IsWanted = true;
                 course.From = course.OrderFrom;
             }
 
             // Slots that this node does not know do not wait for their turn.
-            if (!course.From.HasPassed(_time))
+            if (!course.From.HasPassed(time))
             {
-                return course.InVain == 0 && course.From.Remaining(_time) > _timing.Soon && IsWanted(other);
+                return course.InVain == 0 && course.From.Remaining(time) > timing.Soon && IsWanted(other);
             }
 
             if (!IsQuiet(course))
@@ -305,7 +288,7 @@ internal sealed partial class ExchangeLoop(
             }
 
             course.Rested++;
-            course.From = Later(_timing.BetweenExchanges);
+            course.From = Later(timing.BetweenExchanges);
             return false;
         }
     }
@@ -314,13 +297,13 @@ internal sealed partial class ExchangeLoop(
     // time; and it would bring back what this node has purged before the others. The wait is limited, since there may always be some hints.
     private bool IsBehindHints(NodeId other, Course course)
     {
-        if (_exchanges.IsOrdered(other) || IsWanted(other) || Check.Awaits(other) || !_isBringing(other))
+        if (exchanges.IsOrdered(other) || IsWanted(other) || Check.Awaits(other) || !isBringing(other))
         {
             return false;
         }
 
-        course.HintsUntil ??= Deadline.After(_timing.BehindHints, _time);
-        return !course.HintsUntil.Value.HasPassed(_time);
+        course.HintsUntil ??= Deadline.After(timing.BehindHints, time);
+        return !course.HintsUntil.Value.HasPassed(time);
     }
 
     private bool IsQuiet()
@@ -332,24 +315,24 @@ internal sealed partial class ExchangeLoop(
     }
 
     private bool IsQuiet(Course course) =>
-        !course.IsWanted && course.Rested < _timing.QuietTurns - 1 && _stillness.Holds(course.Shared, course.Seen);
+        !course.IsWanted && course.Rested < timing.QuietTurns - 1 && stillness.Holds(course.Shared, course.Seen);
 
     // Compares the slots that operators have ordered, one after the other.
     private async Task ExchangeOrderedAsync(NodeId other, Course course)
     {
-        while (!course.WasAway && course.OrderFrom.HasPassed(_time) && _exchanges.OrderedSlot(other) is { } slot)
+        while (!course.WasAway && course.OrderFrom.HasPassed(time) && exchanges.OrderedSlot(other) is { } slot)
         {
             if (await RunAsync(other, slot) is not { Problem: null, Unfinished.Count: 0 })
             {
-                course.OrderFrom = Later(_timing.Soon);
+                course.OrderFrom = Later(timing.Soon);
             }
         }
     }
 
     private async Task<ExchangeResult?> RunAsync(NodeId other, Slot? slot)
     {
-        var result = await _run.RunAsync(other, _exchanges.Begin(other, slot), Stopping);
-        _exchanges.End(other, slot, result);
+        var result = await run.RunAsync(other, exchanges.Begin(other, slot), Stopping);
+        exchanges.End(other, slot, result);
         return result;
     }
 
@@ -357,14 +340,14 @@ internal sealed partial class ExchangeLoop(
     private async Task<bool> ExchangeAsync(NodeId other, Course course)
     {
         // The other owner may be refilling from this one, and must not count an older disk for that.
-        if (_introductions.MayRevealRollback(other))
+        if (introductions.MayRevealRollback(other))
         {
             await GreetAsync([other]);
-            if (!_introductions.HasAnyAnswer)
+            if (!introductions.HasAnyAnswer)
             {
                 lock (_lock)
                 {
-                    course.From = Later(_timing.Soon);
+                    course.From = Later(timing.Soon);
                     course.OrderFrom = course.From;
                 }
 
@@ -372,17 +355,17 @@ internal sealed partial class ExchangeLoop(
             }
         }
 
-        var now = _stillness.Look(course.Shared);
-        var mayVerify = Check.From.HasPassed(_time);
+        var now = stillness.Look(course.Shared);
+        var mayVerify = Check.From.HasPassed(time);
         lock (_lock)
         {
             (course.IsWanted, course.Rested, course.HintsUntil) = (false, 0, null);
         }
 
         // Slots that this node does not know come first, and alone.
-        var wanted = _known.LacksAny && !course.WasInVain ? _known.WantedFrom(other, _rounds.SharedWith(other)) : new SlotSet();
+        var wanted = known.LacksAny && !course.WasInVain ? known.WantedFrom(other, rounds.SharedWith(other)) : new SlotSet();
         IReadOnlyList<ExchangeResult> results =
-            wanted.Count > 0 ? await _run.RefillAsync(other, wanted, Stopping)
+            wanted.Count > 0 ? await run.RefillAsync(other, wanted, Stopping)
             : await RunAsync(other, null) is { } one ? [one]
             : [];
         if (mayVerify && Check.Awaits(other))
@@ -403,32 +386,32 @@ internal sealed partial class ExchangeLoop(
                 wanted.Count > 0 || !isWhole || results[0].Repairs.Any(repair => repair.IsPhantom) ? default
                 : now.Sum == course.Seen.Sum ? course.Seen
                 : now;
-            course.OrderFrom = Later(results.Count == 0 && !isNext ? _timing.AfterFailure : _timing.Soon);
+            course.OrderFrom = Later(results.Count == 0 && !isNext ? timing.AfterFailure : timing.Soon);
             course.From = Later(
                 hasBrought ? TimeSpan.Zero
-                : course.InVain is > 0 and <= InVainMax ? _timing.Soon / (1 << (InVainMax - course.InVain + 1))
-                : isNext ? _timing.Soon
-                : results.Count == 0 ? _timing.AfterFailure
-                : isWhole ? _timing.BetweenExchanges
-                : _timing.Soon
+                : course.InVain is > 0 and <= InVainMax ? timing.Soon / (1 << (InVainMax - course.InVain + 1))
+                : isNext ? timing.Soon
+                : results.Count == 0 ? timing.AfterFailure
+                : isWhole ? timing.BetweenExchanges
+                : timing.Soon
             );
         }
 
         if (results.FirstOrDefault(result => result.Problem is not null) is { Problem: { } problem })
         {
-            Log.EndedEarly(_logger, other, problem);
+            Log.EndedEarly(logger, other, problem);
         }
 
         var repairs = results.SelectMany(result => result.Repairs).ToList();
         if (repairs.Exists(repair => repair.KeysSent + repair.KeysReceived > 0))
         {
-            Log.Repaired(_logger, other, repairs.Sum(repair => repair.KeysSent), repairs.Sum(repair => repair.KeysReceived), repairs.Count);
+            Log.Repaired(logger, other, repairs.Sum(repair => repair.KeysSent), repairs.Sum(repair => repair.KeysReceived), repairs.Count);
         }
 
         // An owner whose disk cannot sync settles slots that never count, and must not keep the other regions waiting.
         return wanted.Count > 0
             && results.Any(result => result.Settled.Count > 0)
-            && (_cluster().Region is null || _known.WantedFrom(other, wanted).Count < wanted.Count);
+            && (cluster().Region is null || known.WantedFrom(other, wanted).Count < wanted.Count);
     }
 
     // An owner whose disk stores nothing settles no slot in which it lacks a write. Its data is all that the check needs, though.
@@ -437,7 +420,7 @@ internal sealed partial class ExchangeLoop(
         var isSettled = Check.NoteSettled(other, results.Select(static result => result.Settled));
         if (!isSettled && !isRefill && results.Count > 0)
         {
-            isSettled = Check.NoteSettled(other, [await _run.TakeAsync(other, Check.UnsettledWith(other), Stopping)]);
+            isSettled = Check.NoteSettled(other, [await run.TakeAsync(other, Check.UnsettledWith(other), Stopping)]);
         }
 
         if (isSettled && await CopyVotes(other))
@@ -446,7 +429,7 @@ internal sealed partial class ExchangeLoop(
         }
     }
 
-    private bool IsWanted(NodeId other) => _known.LacksAny && _known.WantedFrom(other, _rounds.SharedWith(other)).Count > 0;
+    private bool IsWanted(NodeId other) => known.LacksAny && known.WantedFrom(other, rounds.SharedWith(other)).Count > 0;
 
     /// <summary>The state of the exchanges with one owner.</summary>
     private sealed class Course
