@@ -1,5 +1,3 @@
-using Toystore.Core.Bytes;
-
 namespace Toystore.Node.Peers.Messages;
 
 internal abstract partial record PeerRequest
@@ -8,8 +6,6 @@ internal abstract partial record PeerRequest
     public sealed record Caches(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
         internal override FrameType Type => FrameType.AskCaches;
-
-        internal static PeerRequest Parse(ref ByteReader from) => new Caches(from.Bytes());
     }
 }
 
@@ -19,7 +15,5 @@ internal abstract partial record PeerReply
     public sealed record Caches(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
         internal override FrameType Type => FrameType.TellCaches;
-
-        internal static PeerReply Parse(ref ByteReader from) => new Caches(from.Bytes());
     }
 }

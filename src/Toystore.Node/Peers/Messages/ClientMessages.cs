@@ -65,8 +65,6 @@ internal abstract partial record PeerRequest
     public sealed record Watch(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
         internal override FrameType Type => FrameType.AskWatch;
-
-        internal static PeerRequest Parse(ref ByteReader from) => new Watch(from.Bytes());
     }
 
     /// <summary>
@@ -158,8 +156,6 @@ internal abstract partial record PeerReply
     public sealed record Watch(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
         internal override FrameType Type => FrameType.TellWatch;
-
-        internal static PeerReply Parse(ref ByteReader from) => new Watch(from.Bytes());
     }
 
     /// <summary>The sources of scripts; none unless they were asked for.</summary>

@@ -14,8 +14,6 @@ internal abstract partial record PeerRequest
     public sealed record ExchangeMembers(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
         internal override FrameType Type => FrameType.ExchangeMembers;
-
-        internal static PeerRequest Parse(ref ByteReader from) => new ExchangeMembers(from.Bytes());
     }
 
     /// <summary>
@@ -25,8 +23,6 @@ internal abstract partial record PeerRequest
     public sealed record KeyLetter(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
         internal override FrameType Type => FrameType.AskKeys;
-
-        internal static PeerRequest Parse(ref ByteReader from) => new KeyLetter(from.Bytes());
     }
 
     /// <summary>
@@ -36,8 +32,6 @@ internal abstract partial record PeerRequest
     public sealed record Register(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
         internal override FrameType Type => FrameType.AskRegister;
-
-        internal static PeerRequest Parse(ref ByteReader from) => new Register(from.Bytes());
     }
 
     /// <summary>
@@ -75,24 +69,18 @@ internal abstract partial record PeerReply
     public sealed record Members(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
         internal override FrameType Type => FrameType.Members;
-
-        internal static PeerReply Parse(ref ByteReader from) => new Members(from.Bytes());
     }
 
     /// <summary>The answer to an order about the keys of the cluster: a <see cref="Core.Membership.KeyAnswer"/>, sealed.</summary>
     public sealed record KeyLetter(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
         internal override FrameType Type => FrameType.TellKeys;
-
-        internal static PeerReply Parse(ref ByteReader from) => new KeyLetter(from.Bytes());
     }
 
     /// <summary>The answer of an acceptor: a <see cref="RegisterReply"/>.</summary>
     public sealed record Register(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
         internal override FrameType Type => FrameType.TellRegister;
-
-        internal static PeerReply Parse(ref ByteReader from) => new Register(from.Bytes());
     }
 
     /// <summary>

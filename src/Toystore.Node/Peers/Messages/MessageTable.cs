@@ -17,13 +17,13 @@ internal static class MessageTable
         new(FrameType.ScanKeys, PeerRequest.ScanKeys.Parse),
         new(FrameType.HowAreYou, (ref _) => PeerRequest.HowAreYou.Instance),
         new(FrameType.Probe, (ref _) => PeerRequest.Probe.Instance),
-        new(FrameType.ExchangeMembers, PeerRequest.ExchangeMembers.Parse) { KeepsBytes = true },
-        new(FrameType.AskKeys, PeerRequest.KeyLetter.Parse),
+        new(FrameType.ExchangeMembers, Opaque<PeerRequest>(bytes => new PeerRequest.ExchangeMembers(bytes))) { KeepsBytes = true },
+        new(FrameType.AskKeys, Opaque<PeerRequest>(bytes => new PeerRequest.KeyLetter(bytes))),
         new(FrameType.ReadKept, PeerRequest.ReadKept.Parse),
         new(FrameType.AskRoom, PeerRequest.AskRoom.Parse),
-        new(FrameType.AskRounds, PeerRequest.Rounds.Parse) { KeepsBytes = true },
+        new(FrameType.AskRounds, Opaque<PeerRequest>(bytes => new PeerRequest.Rounds(bytes))) { KeepsBytes = true },
         new(FrameType.AskRepair, PeerRequest.Repair.Parse),
-        new(FrameType.AskRegister, PeerRequest.Register.Parse) { KeepsBytes = true },
+        new(FrameType.AskRegister, Opaque<PeerRequest>(bytes => new PeerRequest.Register(bytes))) { KeepsBytes = true },
         new(FrameType.AskTopology, PeerRequest.AskTopology.Parse),
         new(FrameType.AskEntry, PeerRequest.Enter.Parse),
         new(FrameType.AskHistory, PeerRequest.AskHistory.Parse),
@@ -33,9 +33,9 @@ internal static class MessageTable
         new(FrameType.ReadValue, PeerRequest.ReadValue.Parse),
         new(FrameType.Publish, PeerRequest.Publish.Parse) { KeepsBytes = true },
         new(FrameType.AskChannels, PeerRequest.AskChannels.Parse),
-        new(FrameType.AskWatch, PeerRequest.Watch.Parse) { KeepsBytes = true },
-        new(FrameType.AskCaches, PeerRequest.Caches.Parse) { KeepsBytes = true },
-        new(FrameType.AskInsight, PeerRequest.Insight.Parse) { KeepsBytes = true },
+        new(FrameType.AskWatch, Opaque<PeerRequest>(bytes => new PeerRequest.Watch(bytes))) { KeepsBytes = true },
+        new(FrameType.AskCaches, Opaque<PeerRequest>(bytes => new PeerRequest.Caches(bytes))) { KeepsBytes = true },
+        new(FrameType.AskInsight, Opaque<PeerRequest>(bytes => new PeerRequest.Insight(bytes))) { KeepsBytes = true },
         new(FrameType.AskScripts, PeerRequest.Scripts.Parse),
         new(FrameType.SentinelClient, PeerRequest.SentinelClient.Parse),
         new(FrameType.StorePlain, PeerRequest.StorePlain.Parse) { KeepsBytes = true },
@@ -67,14 +67,14 @@ internal static class MessageTable
         new(FrameType.Overloaded, (ref _) => PeerReply.Overloaded.Instance),
         new(FrameType.Failed, PeerReply.Failed.Parse),
         new(FrameType.Here, (ref _) => PeerReply.Here.Instance),
-        new(FrameType.Members, PeerReply.Members.Parse) { KeepsBytes = true },
-        new(FrameType.TellKeys, PeerReply.KeyLetter.Parse),
+        new(FrameType.Members, Opaque<PeerReply>(bytes => new PeerReply.Members(bytes))) { KeepsBytes = true },
+        new(FrameType.TellKeys, Opaque<PeerReply>(bytes => new PeerReply.KeyLetter(bytes))),
         new(FrameType.Room, PeerReply.Room.Parse),
-        new(FrameType.TellRounds, PeerReply.Rounds.Parse) { KeepsBytes = true },
+        new(FrameType.TellRounds, Opaque<PeerReply>(bytes => new PeerReply.Rounds(bytes))) { KeepsBytes = true },
         new(FrameType.TooLow, PeerReply.TooLow.Parse),
         new(FrameType.Stale, PeerReply.Stale.Parse),
         new(FrameType.TellRepair, PeerReply.Repair.Parse),
-        new(FrameType.TellRegister, PeerReply.Register.Parse) { KeepsBytes = true },
+        new(FrameType.TellRegister, Opaque<PeerReply>(bytes => new PeerReply.Register(bytes))) { KeepsBytes = true },
         new(FrameType.TellTopology, PeerReply.Topology.Parse),
         new(FrameType.TellEntry, PeerReply.Entered.Parse),
         new(FrameType.TellHistory, PeerReply.History.Parse),
@@ -84,9 +84,9 @@ internal static class MessageTable
         new(FrameType.HeldValue, PeerReply.HeldValue.Parse) { KeepsBytes = true },
         new(FrameType.Published, PeerReply.Published.Parse),
         new(FrameType.Channels, PeerReply.Channels.Parse),
-        new(FrameType.TellWatch, PeerReply.Watch.Parse) { KeepsBytes = true },
-        new(FrameType.TellCaches, PeerReply.Caches.Parse) { KeepsBytes = true },
-        new(FrameType.TellInsight, PeerReply.Insight.Parse) { KeepsBytes = true },
+        new(FrameType.TellWatch, Opaque<PeerReply>(bytes => new PeerReply.Watch(bytes))) { KeepsBytes = true },
+        new(FrameType.TellCaches, Opaque<PeerReply>(bytes => new PeerReply.Caches(bytes))) { KeepsBytes = true },
+        new(FrameType.TellInsight, Opaque<PeerReply>(bytes => new PeerReply.Insight(bytes))) { KeepsBytes = true },
         new(FrameType.TellScripts, PeerReply.Scripts.Parse),
         new(FrameType.Ran, PeerReply.Ran.Parse) { KeepsBytes = true },
         new(FrameType.TellAccess, PeerReply.Access.Parse),
@@ -100,6 +100,10 @@ internal static class MessageTable
 
     /// <summary>Returns how replies of this type are read; null for a type that this release does not know.</summary>
     public static Row<PeerReply>? Reply(FrameType type) => Replies[(byte)type];
+
+    // An opaque message is nothing but its bytes, so it needs no Parse of its own.
+    private static Reading<T> Opaque<T>(Func<ReadOnlyMemory<byte>, T> create)
+        where T : class => (ref ByteReader reader) => create(reader.Bytes());
 
     private static Row<T>?[] ByType<T>(params ReadOnlySpan<Row<T>> rows)
         where T : class

@@ -13,8 +13,6 @@ internal abstract partial record PeerRequest
     public sealed record Rounds(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
         internal override FrameType Type => FrameType.AskRounds;
-
-        internal static PeerRequest Parse(ref ByteReader from) => new Rounds(from.Bytes());
     }
 
     /// <summary>
@@ -47,8 +45,6 @@ internal abstract partial record PeerReply
     public sealed record Rounds(ReadOnlyMemory<byte> Message) : Opaque(Message)
     {
         internal override FrameType Type => FrameType.TellRounds;
-
-        internal static PeerReply Parse(ref ByteReader from) => new Rounds(from.Bytes());
     }
 
     /// <summary>The state of a node's repairs.</summary>
