@@ -41,24 +41,10 @@ internal abstract partial record PeerRequest
         {
             to.U8((byte)Kind);
             to.Bytes(Pattern.Span);
-            to.U32((uint)Names.Count);
-            foreach (var name in Names)
-            {
-                to.Bytes(name.Span);
-            }
+            to.ByteStrings(Names);
         }
 
-        internal static PeerRequest Parse(ref ByteReader from)
-        {
-            var (kind, pattern) = (from.ChannelKind(), from.Bytes());
-            var names = new ReadOnlyMemory<byte>[from.Length(bytesEach: 4)];
-            for (var index = 0; index < names.Length && !from.HasFailed; index++)
-            {
-                names[index] = from.Bytes();
-            }
-
-            return new AskChannels(kind, pattern, names);
-        }
+        internal static PeerRequest Parse(ref ByteReader from) => new AskChannels(from.ChannelKind(), from.Bytes(), from.ByteStrings());
     }
 
     /// <summary>Asks for changes of watched keys (docs/protocols/watch.md). Answered by <see cref="PeerReply.Watch"/>.</summary>
@@ -165,24 +151,8 @@ internal abstract partial record PeerReply
 
         internal override long PayloadBound => 8 + Sources.Sum(static source => 4L + source.Length);
 
-        internal override void Write(FrameWriter to)
-        {
-            to.U32((uint)Sources.Count);
-            foreach (var source in Sources)
-            {
-                to.Bytes(source.Span);
-            }
-        }
+        internal override void Write(FrameWriter to) => to.ByteStrings(Sources);
 
-        internal static PeerReply Parse(ref ByteReader from)
-        {
-            var sources = new ReadOnlyMemory<byte>[from.Length(bytesEach: 4)];
-            for (var index = 0; index < sources.Length && !from.HasFailed; index++)
-            {
-                sources[index] = from.Bytes();
-            }
-
-            return new Scripts(sources);
-        }
+        internal static PeerReply Parse(ref ByteReader from) => new Scripts(from.ByteStrings());
     }
 }

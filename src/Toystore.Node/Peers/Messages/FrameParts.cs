@@ -37,6 +37,17 @@ internal static class FrameParts
 
     public static ReadOnlyMemory<byte> Bytes(this ref ByteReader from) => from.Memory(from.Length(bytesEach: 1));
 
+    public static ReadOnlyMemory<byte>[] ByteStrings(this ref ByteReader from)
+    {
+        var strings = new ReadOnlyMemory<byte>[from.Length(bytesEach: 4)];
+        for (var index = 0; index < strings.Length && !from.HasFailed; index++)
+        {
+            strings[index] = from.Bytes();
+        }
+
+        return strings;
+    }
+
     public static string Text(this ref ByteReader from)
     {
         var bytes = from.Take(from.Length(bytesEach: 1));

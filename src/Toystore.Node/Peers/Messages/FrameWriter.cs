@@ -156,6 +156,15 @@ internal sealed class FrameWriter : IBufferWriter<byte>
         bytes.CopyTo(Next(bytes.Length));
     }
 
+    public void ByteStrings(IReadOnlyList<ReadOnlyMemory<byte>> strings)
+    {
+        U32((uint)strings.Count);
+        foreach (var bytes in strings)
+        {
+            Bytes(bytes.Span);
+        }
+    }
+
     /// <summary>Writes a length of 32 bits, and the text as UTF-8.</summary>
     public void Text(ReadOnlySpan<char> text)
     {
