@@ -71,8 +71,11 @@ internal sealed partial class TopologyAgreement
         var topology = known.Edition.Topology;
         NodeId[] others = [.. MembersOf(topology).Except(present).GroupBy(topology.RegionOf).SelectMany(region => SomeOf([.. region]))];
         var words = await _calls.WordsAsync(present.Concat(others), tells: false, cancellationToken);
-        return words.Where(word => word.Value.Disk != default).ToDictionary(word => word.Key, word => word.Value.Disk);
+        return DisksIn(words);
     }
+
+    private static Dictionary<NodeId, DiskId> DisksIn(Dictionary<NodeId, RegisterWord> words) =>
+        words.Where(word => word.Value.Disk != default).ToDictionary(word => word.Key, word => word.Value.Disk);
 
     private IEnumerable<NodeId> SomeOf(NodeId[] members)
     {

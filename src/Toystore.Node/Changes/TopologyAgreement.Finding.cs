@@ -143,7 +143,7 @@ internal sealed partial class TopologyAgreement
         Decree First(IReadOnlyList<AcceptorName> promised)
         {
             var topology = _setup.Topology;
-            var disks = words.Where(word => word.Value.Disk != default).ToDictionary(word => word.Key, word => word.Value.Disk);
+            var disks = DisksIn(words);
             foreach (var (node, disk) in promised)
             {
                 disks[node] = disk;
@@ -188,27 +188,29 @@ internal sealed partial class TopologyAgreement
 
     // True if all other members have reported their newest decree, and too few acceptors are left to decide on another one: see the remarks
     // of the class.
-    private bool IsUndecidable(Current known, Dictionary<NodeId, RegisterWord> words)
-    {
-        var left = known
-            .Decree.Acceptors.ToArray()
-            .Count(name => name == Acceptor.Name || (words.TryGetValue(name.Node, out var word) && word.Disk == name.Disk));
-        return left < Instance.Majority(known.Decree.Acceptors.Length)
-            && MembersOf(known.Edition.Topology)
-                .All(member =>
-                    member == _setup.Self || (words.TryGetValue(member, out var word) && word.Disk != default && !IsNews(word.Newest))
-                );
-    }
+    private bool IsUndecidable(Current known, Dictionary<NodeId, RegisterWord> words) =>
+        AcceptorsLeft(known.Decree, words).Count() < Instance.Majority(known.Decree.Acceptors.Length)
+        && OthersIn(known.Edition.Topology)
+            .All(member => words.TryGetValue(member, out var word) && word.Disk != default && !IsNews(word.Newest));
+
+    // The acceptors that answer, and still have the disk that the decree names.
+    private IEnumerable<NodeId> AcceptorsLeft(Decree decree, Dictionary<NodeId, RegisterWord> words) =>
+        decree
+            .Acceptors.ToArray()
+            .Where(name => name == Acceptor.Name || (words.TryGetValue(name.Node, out var word) && word.Disk == name.Disk))
+            .Select(name => name.Node);
 
     private string Away(Dictionary<NodeId, RegisterWord> words)
     {
-        var away = MembersOf(_setup.Topology).Where(seed => seed != _setup.Self && !words.ContainsKey(seed)).ToArray();
+        var away = OthersIn(_setup.Topology).Where(seed => !words.ContainsKey(seed)).ToArray();
         return away.Length == 0
             ? "no other member has it"
             : $"{string.Join(", ", away)} cannot be reached{(_network.Peers.Health(away[0]).Problem is { } why ? $" ({why.TrimEnd('.')})" : "")}";
     }
 
     private static string Names(Decree decree) => string.Join(", ", decree.Acceptors.ToArray().Select(name => name.Node));
+
+    private NodeId[] OthersIn(Topology topology) => Array.FindAll(MembersOf(topology), member => member != _setup.Self);
 
     private static NodeId[] MembersOf(Topology topology) => Array.ConvertAll(topology.Members.ToArray(), member => member.Id);
 }

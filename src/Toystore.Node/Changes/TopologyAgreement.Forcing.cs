@@ -51,7 +51,7 @@ internal sealed partial class TopologyAgreement
             return new ForceOutcome(objection);
         }
 
-        var disks = words.Where(word => word.Value.Disk != default).ToDictionary(word => word.Key, word => word.Value.Disk);
+        var disks = DisksIn(words);
         var epoch = new Epoch(Lineage(known.Decree.Epoch.Lineage), known.Decree.Epoch.Number + 1);
         var gone = lost.Count == 0 ? "" : $"; lost: {string.Join(", ", lost.Order())}";
         var edition = known.Edition.Next(
@@ -80,8 +80,7 @@ internal sealed partial class TopologyAgreement
             return $"The newest topology that {_setup.Self} knows is {known.Decree.Epoch}, not {expected}. Check it again before you force it.";
         }
 
-        var members = MembersOf(known.Edition.Topology);
-        if (lost.Except(members).ToArray() is { Length: > 0 } strangers)
+        if (lost.Except(MembersOf(known.Edition.Topology)).ToArray() is { Length: > 0 } strangers)
         {
             return $"Not in the cluster: {List(strangers)}. Name only members.";
         }
@@ -91,10 +90,7 @@ internal sealed partial class TopologyAgreement
             return $"Named as lost, but answering: {List(living)}.";
         }
 
-        if (
-            members.Where(member => member != _setup.Self && !words.ContainsKey(member) && !lost.Contains(member)).ToArray() is
-            { Length: > 0 } silent
-        )
+        if (OthersIn(known.Edition.Topology).Except(words.Keys).Except(lost).ToArray() is { Length: > 0 } silent)
         {
             return $"Not answering, and not named as lost: {List(silent)}. They may have a newer topology. Start them, and name as lost only those that will never come back.";
         }
@@ -107,11 +103,7 @@ internal sealed partial class TopologyAgreement
             return $"{ahead} knows {newer}, which is newer. If you have to force a topology, force that one, on that node.";
         }
 
-        var left = known
-            .Decree.Acceptors.ToArray()
-            .Where(name => name == Acceptor.Name || (words.TryGetValue(name.Node, out var word) && word.Disk == name.Disk))
-            .Select(name => name.Node)
-            .ToArray();
+        var left = AcceptorsLeft(known.Decree, words).ToArray();
         return left.Length >= Instance.Majority(known.Decree.Acceptors.Length)
             ? $"Enough acceptors are up ({List(left)}): nothing has to be forced. Make the change as usual."
             : null;

@@ -89,7 +89,7 @@ internal sealed partial class TopologyAgreement
     private async Task<TimeSpan> GossipAsync()
     {
         var (decree, edition) = (_current!.Decree, _current.Edition);
-        var others = MembersOf(edition.Topology).Where(member => member != _setup.Self).ToArray();
+        var others = OthersIn(edition.Topology);
         if (others.Length > 0)
         {
             var other = others[_random.Below(others.Length)];

@@ -20,7 +20,7 @@ internal sealed partial class TopologyAgreement
         await Task.Yield();
         try
         {
-            var others = MembersOf(_current!.Edition.Topology).Where(member => member != _setup.Self).ToArray();
+            var others = OthersIn(_current!.Edition.Topology);
             Shuffle(others);
             var (told, knew) = (0, 0);
             while (told < others.Length && knew < HaveItToo && Epoch == decree.Epoch)
