@@ -156,21 +156,18 @@ internal sealed class HostedAcceptor(NodeId self, SeedList? seeds, IStore store,
         }
 
         RegisterReply? reply = null;
-        await InTurnAsync(
-            record =>
+        var isTaken = await InTurnAsync(record =>
+        {
+            if (request is RegisterRequest.Prepare or RegisterRequest.Accept && !MayVote)
             {
-                if (request is RegisterRequest.Prepare or RegisterRequest.Accept && !MayVote)
-                {
-                    return null;
-                }
+                return null;
+            }
 
-                var (answer, next) = (record.Flags.HasFlag(Flags.FoundsNothing) ? _joining : _founding).Handle(record.State, request);
-                reply = answer;
-                return next is null ? record : new Record(next, IsSeedsFirst(record, next) ? Flags.None : record.Flags);
-            },
-            () => reply = null
-        );
-        return reply;
+            var (answer, next) = (record.Flags.HasFlag(Flags.FoundsNothing) ? _joining : _founding).Handle(record.State, request);
+            reply = answer;
+            return next is null ? record : new Record(next, IsSeedsFirst(record, next) ? Flags.None : record.Flags);
+        });
+        return isTaken ? reply : null;
     }
 
     /// <summary>
@@ -229,17 +226,11 @@ internal sealed class HostedAcceptor(NodeId self, SeedList? seeds, IStore store,
         return new DiskId(drawn);
     }
 
-    private async ValueTask<bool> InTurnAsync(Func<Record, Record?> next, Action? failed = null)
+    private async ValueTask<bool> InTurnAsync(Func<Record, Record?> next)
     {
         using var turn = _turns.Take();
         await turn.Begun;
-        var isTaken = _record is { } record && next(record) is { } wanted && (ReferenceEquals(wanted, record) || await WriteAsync(wanted));
-        if (!isTaken)
-        {
-            failed?.Invoke();
-        }
-
-        return isTaken;
+        return _record is { } record && next(record) is { } wanted && (ReferenceEquals(wanted, record) || await WriteAsync(wanted));
     }
 
     private static byte[] Encode(Record record)
