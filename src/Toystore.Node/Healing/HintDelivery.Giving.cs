@@ -27,27 +27,18 @@ internal sealed partial class HintDelivery
         return PageEnd.Done;
     }
 
-    private async Task<bool> DropIfTooOldAsync(StoreRecord record)
+    private async Task DropIfTooOldAsync(StoreRecord record)
     {
         var (target, slot) = (record.Key.Target, record.Key.Slot);
         if (HintFormat.Decode(record.Key, record.Bytes) is not { } hint)
         {
             await hintStore.LoseAsync(record);
-            return true;
         }
-
-        if (hint.Counts || UnixTime.From(time.GetUtcNow()) - hint.Since <= limits.AgeMax)
-        {
-            return false;
-        }
-
-        if (await hintStore.RemoveAsync(record))
+        else if (!hint.Counts && UnixTime.From(time.GetUtcNow()) - hint.Since > limits.AgeMax && await hintStore.RemoveAsync(record))
         {
             logger.TooOld(1, target, slot);
             hintStore.Miss(target, slot);
         }
-
-        return true;
     }
 
     private async Task<PageEnd> DeliverAsync(NodeId target, Course course, IReadOnlyList<StoreRecord> page)
