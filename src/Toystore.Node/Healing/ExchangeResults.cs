@@ -22,10 +22,7 @@ internal sealed class ExchangeResults
     public ExchangeResults(TimeProvider time, IEnumerable<(NodeId Other, SlotSet Shared)> others)
     {
         _time = time;
-        foreach (var (other, shared) in others)
-        {
-            _pages.Add(other, new Page(shared));
-        }
+        Follow(others);
     }
 
     /// <summary>Follows a newer topology, which has these other owners, and these slots that this node owns together with each.</summary>
