@@ -24,7 +24,7 @@ internal static class LoginPage
     /// <summary>Logs the browser in, or out if the form has no secret, and sends it to the page again.</summary>
     public static async Task TakeAsync(HttpContext context, DoorAccess access, Origin origin)
     {
-        var body = RequestBody.IsTooLarge(context.Request, BodyBytesMax) ? null : await RequestBody.ReadAsync(context, BodyBytesMax);
+        var body = await RequestBody.ReadAsync(context, BodyBytesMax);
         var form = QueryHelpers.ParseQuery(Encoding.UTF8.GetString(body ?? []));
         if (form.TryGetValue("secret", out var given))
         {

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http;
 using Toystore.Server.Access;
@@ -45,19 +44,7 @@ internal sealed class AccessRoutes(IClusterAccess access, Caller caller)
     }
 
     private static async ValueTask<T?> ReadAsync<T>(HttpContext context, JsonTypeInfo<T> type)
-        where T : class
-    {
-        try
-        {
-            return !RequestBody.IsTooLarge(context.Request, BodyBytesMax) && await RequestBody.ReadAsync(context, BodyBytesMax) is { } body
-                ? JsonSerializer.Deserialize(body, type)
-                : null;
-        }
-        catch (JsonException)
-        {
-            return null; // the message could contain a part of a password
-        }
-    }
+        where T : class => await RequestBody.ReadAsync(context, BodyBytesMax) is { } body ? RequestBody.Parse(body, type) : null;
 
     private static string? Unknown(IQueryCollection query, params string[] names) =>
         query.FirstOrDefault(each => !names.Contains(each.Key) || each.Value.Count > 1).Key is { } wrong

@@ -67,8 +67,7 @@ internal sealed class BackupRoutes(GuardedBackup backup, ValueRooms rooms)
     }
 
     private static async Task<byte[]> ReadAsync(HttpContext context, int bytesMax) =>
-        (RequestBody.IsTooLarge(context.Request, bytesMax) ? null : await RequestBody.ReadAsync(context, bytesMax))
-        ?? throw new BackupException($"The body has more than {bytesMax} bytes.");
+        await RequestBody.ReadAsync(context, bytesMax) ?? throw new BackupException($"The body has more than {bytesMax} bytes.");
 
     private static async Task<T> ReadAsync<T>(HttpContext context, JsonTypeInfo<T> type) =>
         JsonSerializer.Deserialize(await ReadAsync(context, QuestionBytesMax), type) ?? throw new JsonException("It is null.");

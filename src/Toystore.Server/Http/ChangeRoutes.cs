@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 
 namespace Toystore.Server.Http;
@@ -50,22 +49,13 @@ internal sealed class ChangeRoutes(IClusterChanges changes, HttpDoorOptions opti
 
     private async ValueTask ChangeAsync(HttpContext context, bool isPlan)
     {
-        if (RequestBody.IsTooLarge(context.Request, BodyBytesMax) || await RequestBody.ReadAsync(context, BodyBytesMax) is not { } body)
+        if (await RequestBody.ReadAsync(context, BodyBytesMax) is not { } body)
         {
             await Answer.Problem(context, Problem.TooLarge(BodyBytesMax));
             return;
         }
 
-        ChangeOrder? order = null;
-        try
-        {
-            order = JsonSerializer.Deserialize(body, HttpJson.Default.ChangeOrder);
-        }
-        catch (JsonException)
-        {
-            // answered below, like any other invalid body
-        }
-
+        var order = RequestBody.Parse(body, HttpJson.Default.ChangeOrder);
         if (order is not { Changes.Count: > 0 } || order.Changes.Any(change => change is not { What: not null }))
         {
             await Answer.Problem(context, NoOrder);

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 
 namespace Toystore.Server.Http;
@@ -29,22 +28,13 @@ internal sealed class ClusterKeyRoutes(IClusterKeys keys, HttpDoorOptions option
 
     private async ValueTask ChangeAsync(HttpContext context)
     {
-        if (RequestBody.IsTooLarge(context.Request, BodyBytesMax) || await RequestBody.ReadAsync(context, BodyBytesMax) is not { } body)
+        if (await RequestBody.ReadAsync(context, BodyBytesMax) is not { } body)
         {
             await Answer.Problem(context, Problem.TooLarge(BodyBytesMax));
             return;
         }
 
-        KeyChange? change = null;
-        try
-        {
-            change = JsonSerializer.Deserialize(body, HttpJson.Default.KeyChange);
-        }
-        catch (JsonException)
-        {
-            // The exception's message could contain a part of the key.
-        }
-
+        var change = RequestBody.Parse(body, HttpJson.Default.KeyChange);
         if (change is not { Step: not null, Key: not null })
         {
             await Answer.Problem(

@@ -1,5 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -31,12 +33,14 @@ internal static class RequestBody
         return ArrivedAsync(context.Request.BodyReader, bytesMax);
     }
 
-    /// <summary>Reads the body; null if it turns out longer than allowed.</summary>
+    /// <summary>Reads the body; null if it is announced as, or turns out, longer than allowed.</summary>
     /// <exception cref="BadHttpRequestException">The body ends early, or is not chunked correctly.</exception>
     public static ValueTask<byte[]?> ReadAsync(HttpContext context, int bytesMax)
     {
         switch (context.Request.ContentLength)
         {
+            case { } announced when announced > bytesMax:
+                return ValueTask.FromResult<byte[]?>(null);
             case 0:
                 return new ValueTask<byte[]?>([]);
             case { } length:
@@ -45,6 +49,20 @@ internal static class RequestBody
             case null:
                 LiftLimit(context, long.MaxValue);
                 return ReadToEndAsync(context.Request.BodyReader, bytesMax);
+        }
+    }
+
+    /// <summary>Parses a body as JSON; null if it is invalid. The parser's message is dropped, since it could quote a secret.</summary>
+    public static T? Parse<T>(byte[] body, JsonTypeInfo<T> type)
+        where T : class
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(body, type);
+        }
+        catch (JsonException)
+        {
+            return null;
         }
     }
 

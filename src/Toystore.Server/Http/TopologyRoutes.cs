@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 
 namespace Toystore.Server.Http;
@@ -40,22 +39,13 @@ internal sealed class TopologyRoutes(IClusterTopology topology, HttpDoorOptions 
 
     private async ValueTask ForceAsync(HttpContext context)
     {
-        if (RequestBody.IsTooLarge(context.Request, BodyBytesMax) || await RequestBody.ReadAsync(context, BodyBytesMax) is not { } body)
+        if (await RequestBody.ReadAsync(context, BodyBytesMax) is not { } body)
         {
             await Answer.Problem(context, Problem.TooLarge(BodyBytesMax));
             return;
         }
 
-        ForceOrder? order = null;
-        try
-        {
-            order = JsonSerializer.Deserialize(body, HttpJson.Default.ForceOrder);
-        }
-        catch (JsonException)
-        {
-            // answered below, like any other invalid body
-        }
-
+        var order = RequestBody.Parse(body, HttpJson.Default.ForceOrder);
         if (order is not { Epoch: not null })
         {
             await Answer.Problem(
