@@ -35,7 +35,7 @@ internal sealed class AccessRoutes(IClusterAccess access, Caller caller)
             "users" when HttpMethods.IsPost(method) => OrderAsync(context),
             "users" when !reads => Answer.Problem(context, Problem.MethodNotAllowed("GET, HEAD, POST")),
             "me" or "may" or "audit" when !reads => Answer.Problem(context, Problem.MethodNotAllowed("GET, HEAD")),
-            "users" => ListAsync(context),
+            "users" => Answer.Report(context, access.UsersAsync(context.RequestAborted), HttpJson.Default.UsersReport),
             "me" => Answer.Json(context, Me(), HttpJson.Default.UserStatus),
             "may" => MayAsync(context),
             "audit" => AuditAsync(context),
@@ -55,9 +55,6 @@ internal sealed class AccessRoutes(IClusterAccess access, Caller caller)
         caller.Identity != Identity.Trusted && caller.Access.Now.Section.Find(caller.Name) is { } user
             ? new UserStatus(user.Name, [.. user.Flags], [], [.. user.RightRules])
             : new UserStatus(caller.Name, ["on"], [], ["~*", "&*", "+@all"]);
-
-    private async ValueTask ListAsync(HttpContext context) =>
-        await Answer.Json(context, await access.UsersAsync(context.RequestAborted), HttpJson.Default.UsersReport);
 
     private async ValueTask OrderAsync(HttpContext context) =>
         await (

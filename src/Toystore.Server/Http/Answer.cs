@@ -48,6 +48,10 @@ internal static class Answer
         return Bytes(context, JsonSerializer.SerializeToUtf8Bytes(document, type));
     }
 
+    /// <summary>Waits for a report, and writes it as JSON.</summary>
+    public static async ValueTask Report<T>(HttpContext context, ValueTask<T> report, JsonTypeInfo<T> type) =>
+        await Json(context, await report, type);
+
     public static ValueTask Text(HttpContext context, int status, ReadOnlyMemory<byte> utf8)
     {
         context.Response.StatusCode = status;

@@ -24,7 +24,7 @@ internal sealed class ChangeRoutes(IClusterChanges changes, HttpDoorOptions opti
     /// <summary>Answers a GET with the slots that move.</summary>
     public ValueTask HandleMoves(HttpContext context) =>
         HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method)
-            ? MovesAsync(context)
+            ? Answer.Report(context, changes.MovesAsync(context.RequestAborted), HttpJson.Default.MovesReport)
             : Answer.Problem(context, Problem.MethodNotAllowed("GET, HEAD"));
 
     private static bool TryReadPlan(ReadOnlySpan<char> query, out bool isPlan)
@@ -43,9 +43,6 @@ internal sealed class ChangeRoutes(IClusterChanges changes, HttpDoorOptions opti
 
         return true;
     }
-
-    private async ValueTask MovesAsync(HttpContext context) =>
-        await Answer.Json(context, await changes.MovesAsync(context.RequestAborted), HttpJson.Default.MovesReport);
 
     private async ValueTask ChangeAsync(HttpContext context, bool isPlan)
     {

@@ -18,13 +18,11 @@ internal sealed class ClusterKeyRoutes(IClusterKeys keys, HttpDoorOptions option
         }
 
         var method = context.Request.Method;
-        return HttpMethods.IsGet(method) || HttpMethods.IsHead(method) ? ListAsync(context)
+        return HttpMethods.IsGet(method) || HttpMethods.IsHead(method)
+                ? Answer.Report(context, keys.KeysAsync(context.RequestAborted), HttpJson.Default.KeysReport)
             : HttpMethods.IsPost(method) ? ChangeAsync(context)
             : Answer.Problem(context, Problem.MethodNotAllowed("GET, HEAD, POST"));
     }
-
-    private async ValueTask ListAsync(HttpContext context) =>
-        await Answer.Json(context, await keys.KeysAsync(context.RequestAborted), HttpJson.Default.KeysReport);
 
     private async ValueTask ChangeAsync(HttpContext context)
     {

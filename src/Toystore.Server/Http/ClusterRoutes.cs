@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Http;
-using Toystore.Core;
 
 namespace Toystore.Server.Http;
 
@@ -54,27 +53,15 @@ internal sealed class ClusterRoutes(
 
         if (!ofKey)
         {
-            return path is "status" ? StatusAsync(context)
-                : path is "ring" ? RingAsync(context)
-                : HintsAsync(context);
+            return path is "status" ? Answer.Report(context, cluster.StatusAsync(context.RequestAborted), HttpJson.Default.ClusterStatus)
+                : path is "ring" ? Answer.Report(context, cluster.RingAsync(context.RequestAborted), HttpJson.Default.RingStatus)
+                : Answer.Report(context, cluster.HintsAsync(context.RequestAborted), HttpJson.Default.HintsReport);
         }
 
         return
             RequestParameters.TryRead(context.Request.Headers, target.Query, Parameters.Key, out var parameters, out var problem)
             && parameters.TryReadKey(path[5..], out var key, out problem)
-            ? PlacementAsync(context, key)
+            ? Answer.Report(context, cluster.PlacementAsync(key, context.RequestAborted), HttpJson.Default.KeyPlacement)
             : Answer.Problem(context, Problem.Invalid(problem));
     }
-
-    private async ValueTask StatusAsync(HttpContext context) =>
-        await Answer.Json(context, await cluster.StatusAsync(context.RequestAborted), HttpJson.Default.ClusterStatus);
-
-    private async ValueTask RingAsync(HttpContext context) =>
-        await Answer.Json(context, await cluster.RingAsync(context.RequestAborted), HttpJson.Default.RingStatus);
-
-    private async ValueTask HintsAsync(HttpContext context) =>
-        await Answer.Json(context, await cluster.HintsAsync(context.RequestAborted), HttpJson.Default.HintsReport);
-
-    private async ValueTask PlacementAsync(HttpContext context, Key key) =>
-        await Answer.Json(context, await cluster.PlacementAsync(key, context.RequestAborted), HttpJson.Default.KeyPlacement);
 }

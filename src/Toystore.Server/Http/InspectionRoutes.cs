@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
-using Toystore.Core;
 
 namespace Toystore.Server.Http;
 
@@ -28,14 +27,14 @@ internal sealed class InspectionRoutes(IClusterInspection inspection)
         if (path is "history")
         {
             return TryReadLast(target.Query, out var last, out problem)
-                ? HistoryAsync(context, last)
+                ? Answer.Report(context, inspection.HistoryAsync(last, context.RequestAborted), HttpJson.Default.HistoryReport)
                 : Answer.Problem(context, Problem.Invalid(problem));
         }
 
         return
             RequestParameters.TryRead(context.Request.Headers, target.Query, Parameters.Key, out var parameters, out problem)
             && parameters.TryReadKey(path[Copies.Length..], out var key, out problem)
-            ? CopiesAsync(context, key)
+            ? Answer.Report(context, inspection.CopiesAsync(key, context.RequestAborted), HttpJson.Default.CopiesReport)
             : Answer.Problem(context, Problem.Invalid(problem));
     }
 
@@ -62,10 +61,4 @@ internal sealed class InspectionRoutes(IClusterInspection inspection)
 
         return true;
     }
-
-    private async ValueTask HistoryAsync(HttpContext context, TimeSpan last) =>
-        await Answer.Json(context, await inspection.HistoryAsync(last, context.RequestAborted), HttpJson.Default.HistoryReport);
-
-    private async ValueTask CopiesAsync(HttpContext context, Key key) =>
-        await Answer.Json(context, await inspection.CopiesAsync(key, context.RequestAborted), HttpJson.Default.CopiesReport);
 }

@@ -16,16 +16,10 @@ internal sealed class NodeRoutes(INodeDrain? drain)
         }
 
         var method = context.Request.Method;
-        if (HttpMethods.IsGet(method) || HttpMethods.IsHead(method))
-        {
-            return ReportAsync(context, drain.DrainReportAsync(context.RequestAborted));
-        }
-
-        return HttpMethods.IsPost(method) ? ReportAsync(context, drain.DrainAsync(context.RequestAborted))
-            : HttpMethods.IsDelete(method) ? ReportAsync(context, drain.ResumeAsync(context.RequestAborted))
+        var (aborted, type) = (context.RequestAborted, HttpJson.Default.DrainReport);
+        return HttpMethods.IsGet(method) || HttpMethods.IsHead(method) ? Answer.Report(context, drain.DrainReportAsync(aborted), type)
+            : HttpMethods.IsPost(method) ? Answer.Report(context, drain.DrainAsync(aborted), type)
+            : HttpMethods.IsDelete(method) ? Answer.Report(context, drain.ResumeAsync(aborted), type)
             : Answer.Problem(context, Problem.MethodNotAllowed("GET, HEAD, POST, DELETE"));
     }
-
-    private static async ValueTask ReportAsync(HttpContext context, ValueTask<DrainReport> report) =>
-        await Answer.Json(context, await report, HttpJson.Default.DrainReport);
 }

@@ -20,8 +20,8 @@ internal sealed class TopologyRoutes(IClusterTopology topology, HttpDoorOptions 
             case "" or "/history":
                 return !HttpMethods.IsGet(method) && !HttpMethods.IsHead(method)
                         ? Answer.Problem(context, Problem.MethodNotAllowed("GET, HEAD"))
-                    : path is "" ? ShowAsync(context)
-                    : HistoryAsync(context);
+                    : path is "" ? Answer.Report(context, topology.TopologyAsync(context.RequestAborted), HttpJson.Default.TopologyReport)
+                    : Answer.Report(context, topology.TopologyHistoryAsync(context.RequestAborted), HttpJson.Default.TopologyHistory);
             case "/force":
                 return !HttpMethods.IsPost(method) ? Answer.Problem(context, Problem.MethodNotAllowed("POST"))
                     : options.ChangesFromElsewhere || FromHere.Is(context) ? ForceAsync(context)
@@ -30,12 +30,6 @@ internal sealed class TopologyRoutes(IClusterTopology topology, HttpDoorOptions 
                 return Answer.Problem(context, Problem.NoSuchPath);
         }
     }
-
-    private async ValueTask ShowAsync(HttpContext context) =>
-        await Answer.Json(context, await topology.TopologyAsync(context.RequestAborted), HttpJson.Default.TopologyReport);
-
-    private async ValueTask HistoryAsync(HttpContext context) =>
-        await Answer.Json(context, await topology.TopologyHistoryAsync(context.RequestAborted), HttpJson.Default.TopologyHistory);
 
     private async ValueTask ForceAsync(HttpContext context)
     {
