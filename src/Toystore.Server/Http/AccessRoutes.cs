@@ -78,7 +78,7 @@ internal sealed class AccessRoutes(IClusterAccess access, Caller caller)
         var report = await access.ChangeUsersAsync(order, CancellationToken.None);
         await (
             report.Done ? Answer.Json(context, report, HttpJson.Default.UserChangeReport)
-            : report.Unknown ? Answer.Problem(context, Problem.Unknown(report.Summary, null, null))
+            : report.Unknown ? Answer.Problem(context, Problem.Unknown(report.Summary))
             : Answer.Problem(context, Problem.UsersUnchanged(report.Summary))
         );
     }

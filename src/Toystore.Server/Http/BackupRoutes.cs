@@ -54,7 +54,7 @@ internal sealed class BackupRoutes(GuardedBackup backup, ValueRooms rooms)
         {
             await Answer.Problem(
                 context,
-                problem.IsTransient ? Problem.Unavailable(problem.Message, null, null) : Problem.Invalid(problem.Message)
+                problem.IsTransient ? Problem.Unavailable(problem.Message) : Problem.Invalid(problem.Message)
             );
         }
         catch (JsonException problem)

@@ -250,7 +250,7 @@ internal sealed class HttpDoor(
         }
         catch (OperationCanceledException) when (!context.Response.HasStarted)
         {
-            await Answer.Problem(context, Problem.Unavailable("The node is stopping. Ask another one.", null, null));
+            await Answer.Problem(context, Problem.Unavailable("The node is stopping. Ask another one."));
         }
         catch (Exception exception) when (!context.Response.HasStarted)
         {

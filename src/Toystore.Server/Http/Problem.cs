@@ -77,24 +77,15 @@ internal sealed class Problem(string name, int status, string title, string deta
         "This node has no authentication, so it only accepts requests for localhost or an IP address, to prevent DNS rebinding. Use one of those, or start the node with TOYSTORE_TOKEN."
     );
 
-    public static readonly Problem KeysFromElsewhere = new(
-        "not-from-here",
-        403,
-        "Local requests only",
+    public static readonly Problem KeysFromElsewhere = NotFromHere(
         "The cluster's keys can only be shown and changed on a node's own machine: run toystore keys there, with --node and the node's listening address."
     );
 
-    public static readonly Problem ForcedFromElsewhere = new(
-        "not-from-here",
-        403,
-        "Local requests only",
+    public static readonly Problem ForcedFromElsewhere = NotFromHere(
         "The topology can only be forced on a node's own machine: run toystore topology force there, with --node and the node's listening address."
     );
 
-    public static readonly Problem ChangedFromElsewhere = new(
-        "not-from-here",
-        403,
-        "Local requests only",
+    public static readonly Problem ChangedFromElsewhere = NotFromHere(
         "The cluster can only be changed on a node's own machine: run toystore cluster there, with --node and the node's listening address. A plan (plan=true) can be requested from any machine."
     );
 
@@ -203,7 +194,7 @@ internal sealed class Problem(string name, int status, string title, string deta
         outcome switch
         {
             ElementReadOutcome.Invalid { IsWrongType: true } wrong => WrongType($"{wrong.Problem} Values are at /v1/keys/{{key}}."),
-            ElementReadOutcome.Unavailable(var detail) => Unavailable(detail, null, null),
+            ElementReadOutcome.Unavailable(var detail) => Unavailable(detail),
             _ => Of(outcome.AsFailure()),
         };
 
@@ -212,7 +203,7 @@ internal sealed class Problem(string name, int status, string title, string deta
         outcome switch
         {
             ElementWriteOutcome.Invalid { IsWrongType: true } wrong => WrongType(wrong.Problem),
-            ElementWriteOutcome.Unknown(var detail) => Unknown(detail, null, null),
+            ElementWriteOutcome.Unknown(var detail) => Unknown(detail),
             _ => Of(outcome.AsFailure()),
         };
 
@@ -223,18 +214,18 @@ internal sealed class Problem(string name, int status, string title, string deta
     public static Problem Of(ListOutcome outcome) =>
         outcome switch
         {
-            ListOutcome.Unavailable unavailable => Unavailable(unavailable.Detail, null, null),
+            ListOutcome.Unavailable unavailable => Unavailable(unavailable.Detail),
             ListOutcome.Overloaded overloaded => Overloaded(overloaded.RetryAfter),
             ListOutcome.Invalid invalid => Invalid(invalid.Problem),
             _ => throw new Core.InvariantException($"{outcome} is not a problem"),
         };
 
     /// <summary>Returns the problem of a write that may have been done.</summary>
-    public static Problem Unknown(string detail, int? needed, int? got) =>
+    public static Problem Unknown(string detail, int? needed = null, int? got = null) =>
         new("unknown", 504, "It is not known whether the write was done", detail) { Needed = needed, Got = got };
 
     /// <summary>Returns the problem of a request that too few owners answered.</summary>
-    public static Problem Unavailable(string detail, int? needed, int? got) =>
+    public static Problem Unavailable(string detail, int? needed = null, int? got = null) =>
         new("unavailable", 503, "Too few owners of the key can be reached", detail)
         {
             Needed = needed,
@@ -257,7 +248,7 @@ internal sealed class Problem(string name, int status, string title, string deta
     private static Problem Of(WriteOutcome.NotDone notDone) =>
         notDone.Reason switch
         {
-            NotDoneReason.Unavailable => Unavailable(notDone.Detail, null, null),
+            NotDoneReason.Unavailable => Unavailable(notDone.Detail),
             NotDoneReason.Overloaded => Overloaded(TimeSpan.FromSeconds(1), notDone.Detail),
             NotDoneReason.DiskFull => new("disk-full", 503, "The disks are full", notDone.Detail)
             {
@@ -277,6 +268,8 @@ internal sealed class Problem(string name, int status, string title, string deta
     /// <summary>The problem of a request for whose large body there is no memory, because others are being received.</summary>
     public static Problem NoRoomForBody =>
         Overloaded(TimeSpan.FromSeconds(1), "Too many large values are being received. Retry after the time in Retry-After.");
+
+    private static Problem NotFromHere(string detail) => new("not-from-here", 403, "Local requests only", detail);
 
     private static Problem Overloaded(
         TimeSpan retryAfter,

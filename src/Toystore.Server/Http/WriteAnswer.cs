@@ -8,9 +8,7 @@ internal static class WriteAnswer
 {
     /// <summary>The problem of a write that the node gave up half-way, for example because it is stopping.</summary>
     public static readonly Problem GivenUp = Problem.Unknown(
-        "The node stopped before it knew the outcome. Read the key to see what it holds now, and then decide whether to write again.",
-        null,
-        null
+        "The node stopped before it knew the outcome. Read the key to see what it holds now, and then decide whether to write again."
     );
 
     private static readonly string[] Counts = [.. Enumerable.Range(0, 10).Select(count => count.ToString(CultureInfo.InvariantCulture))];
