@@ -160,6 +160,23 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
             IsPlain = static _ => true,
         };
 
+    /// <summary>
+    /// Returns a function like <paramref name="read"/> that does not throw, and answers <paramref name="ifInvalid"/> for a request with a
+    /// mistake. The run of such a request reports the mistake, and writes nothing.
+    /// </summary>
+    public static Func<Words, T> Tolerant<T>(Func<Words, T> read, T ifInvalid) =>
+        request =>
+        {
+            try
+            {
+                return read(request);
+            }
+            catch (CommandException)
+            {
+                return ifInvalid;
+            }
+        };
+
     /// <summary>Returns the command with <see cref="MayGrow"/> set.</summary>
     public StoreCommand Grows() => this with { MayGrow = true };
 

@@ -30,7 +30,7 @@ internal static class FieldExpiryCommands
             {
                 Events = EventRule.SetsFields,
                 MayGrow = true,
-                IsAtomic = FieldOptions.DependsOnFields,
+                IsAtomic = Tolerant(FieldOptions.DependsOnFields, ifInvalid: false),
             },
         ];
 

@@ -100,17 +100,9 @@ internal sealed class FieldOptions
     }
 
     /// <summary>True if what a request for <c>HSETEX</c> writes depends on the fields that are there.</summary>
-    public static bool DependsOnFields(Words request)
-    {
-        try
-        {
-            return OfGetOrSet(request, DateTimeOffset.UnixEpoch) is { Condition: not null } or { NamesExpiry: true, ExpiresAt: null };
-        }
-        catch (CommandException)
-        {
-            return false; // the run reports the mistake, and writes nothing
-        }
-    }
+    /// <exception cref="CommandException">An argument is wrong.</exception>
+    public static bool DependsOnFields(Words request) =>
+        OfGetOrSet(request, DateTimeOffset.UnixEpoch) is { Condition: not null } or { NamesExpiry: true, ExpiresAt: null };
 
     private static CommandException Unknown(Words request, int index) => new($"ERR unknown argument: {Errors.Shown(request.Text(index))}");
 

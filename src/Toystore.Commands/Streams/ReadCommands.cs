@@ -77,27 +77,20 @@ internal static class ReadCommands
         {
             KeyFirst = 0,
             KeyLast = 0,
-            FindKeys = ReadOptions.KeysOf,
+            FindKeys = Tolerant(static request => ReadOptions.Of(request).Keys, ifInvalid: Enumerable.Empty<int>()),
             WaitsFor = static request => ReadOptions.Of(request).Wait,
-            FindAwaited = AwaitedBy,
+            FindAwaited = Tolerant(AwaitedBy, ifInvalid: new Awaited([])),
             AcrossSlotsAsync = static (runner, request) => InTurnAsync(runner, request, new ReplyLimit()),
         };
 
     // A consumer that asks for its pending entries, or gives a wrong ID, has its reply at once.
     private static Awaited AwaitedBy(Words request)
     {
-        try
-        {
-            var options = ReadOptions.Of(request);
-            return options.Group == 0 ? new Awaited(options.Keys)
-                : options.Keys.All(key => options.IdOf(request, key) is null)
-                    ? new Awaited(options.Keys, request.Text(options.Group), options.ClaimsAfterMs)
-                : new Awaited([]);
-        }
-        catch (CommandException)
-        {
-            return new Awaited([]);
-        }
+        var options = ReadOptions.Of(request);
+        return options.Group == 0 ? new Awaited(options.Keys)
+            : options.Keys.All(key => options.IdOf(request, key) is null)
+                ? new Awaited(options.Keys, request.Text(options.Group), options.ClaimsAfterMs)
+            : new Awaited([]);
     }
 
     private static Reply Read(Keyspace keys, Words request)

@@ -27,19 +27,6 @@ internal sealed record ReadOptions
     /// <summary>The indexes of the keys.</summary>
     public IEnumerable<int> Keys => Enumerable.Range(FirstKey, Streams);
 
-    /// <summary>Returns the indexes of a request's keys; none if <see cref="Of"/> refuses it.</summary>
-    public static IEnumerable<int> KeysOf(Words request)
-    {
-        try
-        {
-            return Of(request).Keys;
-        }
-        catch (CommandException)
-        {
-            return [];
-        }
-    }
-
     /// <summary>Parses a request, except for its keys and IDs.</summary>
     /// <exception cref="CommandException">An option is wrong or missing.</exception>
     public static ReadOptions Of(Words request)

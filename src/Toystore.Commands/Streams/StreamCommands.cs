@@ -11,12 +11,12 @@ internal static class StreamCommands
             {
                 Events = EventRule.AddsEntry,
                 MayGrow = true,
-                IsAtomic = static request => IsAtomic(request, isAdding: true),
+                IsAtomic = Tolerant(static request => IsAtomic(request, isAdding: true), ifInvalid: false),
             },
             Merges("xdel", -3, Delete),
             Merges("xtrim", -4, Trim) with
             {
-                IsAtomic = static request => IsAtomic(request, isAdding: false),
+                IsAtomic = Tolerant(static request => IsAtomic(request, isAdding: false), ifInvalid: false),
             },
             Atomic("xsetid", -3, SetId).Grows(),
             Reads("xlen", 2, static (keys, request) => Reply.Of(Find(keys, request)?.Entries.Count ?? 0)),
@@ -35,15 +35,8 @@ internal static class StreamCommands
     // Only that side knows what groups have pending, too.
     private static bool IsAtomic(Words request, bool isAdding)
     {
-        try
-        {
-            var options = Trimming.Read(request, isAdding);
-            return options.LooksAtGroups || (isAdding && options.End < request.Count && !request.Is(options.End, "*"u8));
-        }
-        catch (CommandException)
-        {
-            return false; // the run reports the mistake, and writes nothing
-        }
+        var options = Trimming.Read(request, isAdding);
+        return options.LooksAtGroups || (isAdding && options.End < request.Count && !request.Is(options.End, "*"u8));
     }
 
     private static Reply Add(Keyspace keys, Words request)

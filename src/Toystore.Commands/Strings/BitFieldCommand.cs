@@ -27,25 +27,13 @@ internal static class BitFieldCommand
                 MayGrow = true,
                 IsAtomic = Writes,
                 OnlyReads = static request => !Writes(request),
-                PadsTo = PadsTo,
+                PadsTo = Tolerant(static request => EndOfWrites(Read(request)) / 8, ifInvalid: 0L),
             },
             Reads("bitfield_ro", -2, static (keys, request) => Run(keys, request, mayWrite: false)),
         ];
 
     private static bool Writes(Words request) =>
         Enumerable.Range(2, request.Count - 2).Any(index => request.Is(index, "SET"u8) || request.Is(index, "INCRBY"u8));
-
-    private static long PadsTo(Words request)
-    {
-        try
-        {
-            return EndOfWrites(Read(request)) / 8;
-        }
-        catch (CommandException)
-        {
-            return 0; // the run reports the mistake, and writes nothing
-        }
-    }
 
     private static long EndOfWrites(List<Operation> operations) =>
         operations.Select(static each => each.Verb == Verb.Get ? 0 : each.Field.End).DefaultIfEmpty().Max();
