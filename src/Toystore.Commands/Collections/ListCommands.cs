@@ -22,13 +22,13 @@ internal static class ListCommands
             Atomic("lpop", -2, static (keys, request) => Pop(keys, request, isLeft: true)),
             Atomic("rpop", -2, static (keys, request) => Pop(keys, request, isLeft: false)),
             Popping
-                .Blocking("blpop", KeyType.List, static list => [new Reply.Bulk(Take(list, isLeft: true, 1)[0].Value)])
+                .Blocking("blpop", KeyType.List, static list => [new Reply.Bulk(list.Pop(isLow: true, 1)[0].Value)])
                 .Announces("lpop"),
             Popping
-                .Blocking("brpop", KeyType.List, static list => [new Reply.Bulk(Take(list, isLeft: false, 1)[0].Value)])
+                .Blocking("brpop", KeyType.List, static list => [new Reply.Bulk(list.Pop(isLow: false, 1)[0].Value)])
                 .Announces("rpop"),
             .. Popping.OfMany("lmpop", KeyType.List, ("LEFT", "RIGHT"), ("lpop", "rpop"), static (list, isLeft, count) =>
-                Values(Take(list, isLeft, count))
+                Values(list.Pop(isLeft, count))
             ),
             Moving("rpoplpush", 3, static _ => (false, true), waits: false),
             Moving("brpoplpush", 4, static _ => (false, true), waits: true),
@@ -73,18 +73,6 @@ internal static class ListCommands
         return Reply.Of(list.Count);
     }
 
-    private static List<Element> Take(Collection list, bool isLeft, long count)
-    {
-        var taken = new List<Element>();
-        while (taken.Count < count && list.Count > 0)
-        {
-            taken.Add(list.ByName[isLeft ? 0 : list.Count - 1]);
-            list.Remove(taken[^1].Name.Span);
-        }
-
-        return taken;
-    }
-
     private static Reply Pop(Keyspace keys, Words request, bool isLeft)
     {
         if (request.Count > 3)
@@ -93,7 +81,7 @@ internal static class ListCommands
         }
 
         var count = request.Count == 3 ? request.AtLeast(2, 0, Errors.NotPositive) : 1;
-        var taken = Find(keys, request) is { } list ? Take(list, isLeft, count) : null;
+        var taken = Find(keys, request) is { } list ? list.Pop(isLeft, count) : null;
         return request.Count == 2 ? Reply.OrNull(taken?[0].Value)
             : taken is null ? Reply.NullArray.Instance
             : Values(taken);
@@ -158,8 +146,8 @@ internal static class ListCommands
         if (Find(keys, request) is { } list)
         {
             var (first, end) = list.ByName.Between(start, stop);
-            Take(list, isLeft: false, list.Count - end);
-            Take(list, isLeft: true, first);
+            list.Pop(isLow: false, list.Count - end);
+            list.Pop(isLow: true, first);
         }
 
         return Reply.Ok;
@@ -238,7 +226,7 @@ internal static class ListCommands
         }
 
         var target = keys.FindOrCreate(request.Key(2), KeyType.List);
-        var item = Take(source, ends.FromLeft, 1)[0].Value;
+        var item = source.Pop(ends.FromLeft, 1)[0].Value;
         Push(keys, target, item.Span, ends.ToLeft);
         return new Reply.Bulk(item);
     }

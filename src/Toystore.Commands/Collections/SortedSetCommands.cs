@@ -21,8 +21,8 @@ internal static class SortedSetCommands
             Atomic("zincrby", 4, Add).Announces("zincr").Grows(),
             Atomic("zpopmin", -2, static (keys, request) => Pop(keys, request, isLow: true)),
             Atomic("zpopmax", -2, static (keys, request) => Pop(keys, request, isLow: false)),
-            Popping.Blocking("bzpopmin", KeyType.SortedSet, static set => NamesAndScores(Take(set, isLow: true, 1))).Announces("zpopmin"),
-            Popping.Blocking("bzpopmax", KeyType.SortedSet, static set => NamesAndScores(Take(set, isLow: false, 1))).Announces("zpopmax"),
+            Popping.Blocking("bzpopmin", KeyType.SortedSet, static set => NamesAndScores(set.Pop(isLow: true, 1))).Announces("zpopmin"),
+            Popping.Blocking("bzpopmax", KeyType.SortedSet, static set => NamesAndScores(set.Pop(isLow: false, 1))).Announces("zpopmax"),
             .. Popping.OfMany("zmpop", KeyType.SortedSet, ("MIN", "MAX"), ("zpopmin", "zpopmax"), PopMany),
             Reads("zcard", 2, static (keys, request) => Reply.Of(Find(keys, request)?.Count ?? 0)),
             Reads("zscore", 3, static (keys, request) => ScoreOf(Find(keys, request), request.Word(2))),
@@ -116,18 +116,6 @@ internal static class SortedSetCommands
         return hasScore ? Reply.Of([rank, new Reply.Double(member.Score)]) : rank;
     }
 
-    private static List<Element> Take(Collection? set, bool isLow, long count)
-    {
-        var taken = new List<Element>();
-        while (taken.Count < count && set is { Count: > 0 })
-        {
-            taken.Add(set.ByScore[isLow ? 0 : set.Count - 1]);
-            set.Remove(taken[^1].Name.Span);
-        }
-
-        return taken;
-    }
-
     private static Reply Pop(Keyspace keys, Words request, bool isLow)
     {
         if (request.Count > 3)
@@ -136,10 +124,10 @@ internal static class SortedSetCommands
         }
 
         var count = request.Count == 3 ? request.AtLeast(2, 0, Errors.NotPositive) : 1;
-        var taken = Take(Find(keys, request), isLow, count);
+        var taken = Find(keys, request)?.Pop(isLow, count) ?? [];
         return request.Count == 3 ? Members(taken, withScores: true) : Reply.Of(NamesAndScores(taken));
     }
 
     private static Reply PopMany(Collection set, bool isLow, long count) =>
-        Reply.Of(Take(set, isLow, count).Select(static member => Reply.Of(NamesAndScores([member]))));
+        Reply.Of(set.Pop(isLow, count).Select(static member => Reply.Of(NamesAndScores([member]))));
 }

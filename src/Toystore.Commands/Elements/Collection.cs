@@ -84,6 +84,20 @@ internal sealed partial class Collection(KeyType type)
         return true;
     }
 
+    /// <summary>Removes and returns up to so many elements from one end of a list or a sorted set. A list's left end is low.</summary>
+    public List<Element> Pop(bool isLow, long count)
+    {
+        var taken = new List<Element>();
+        while (taken.Count < count && Count > 0)
+        {
+            var order = type == KeyType.List ? ByName : ByScore;
+            taken.Add(order[isLow ? 0 : Count - 1]);
+            Remove(taken[^1].Name.Span);
+        }
+
+        return taken;
+    }
+
     /// <summary>
     /// Exchanges an element for another of the same name, without telling anybody: to load it, or to undo a change.
     /// <paramref name="before"/> must be the result of <see cref="FindStored"/> for that name.

@@ -145,8 +145,7 @@ internal static class DumpCommands
         void Put(CollectionElement element)
         {
             var name = source.Type == CollectionType.List ? ListPosition.AtEnd(keys, collection, isLeft: false) : element.Name.Span;
-            var value =
-                source.Type == CollectionType.SortedSet ? Element.ValueOf(element.Score == 0 ? 0 : element.Score) : element.Value.Span;
+            var value = ElementCommands.StoredValue(element, source.Type).Span;
             if (!(element.ExpiresAt <= keys.Now) && !collection.Put(name, value, element.ExpiresAt is { } at ? UnixTime.From(at) : null))
             {
                 throw new CommandException(BadFormat);
