@@ -180,6 +180,15 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
     /// <summary>Returns the command with <see cref="MayGrow"/> set.</summary>
     public StoreCommand Grows() => this with { MayGrow = true };
 
+    /// <summary>Returns the command with another <see cref="KeyLast"/>.</summary>
+    public StoreCommand KeysUpTo(int last) => this with { KeyLast = last };
+
+    /// <summary>Returns the command with no keys at fixed places.</summary>
+    public StoreCommand WithoutKeys() => this with { KeyFirst = 0, KeyLast = 0 };
+
+    /// <summary>Returns the command with only those keys that a function finds among its arguments (<see cref="FindKeys"/>).</summary>
+    public StoreCommand FindsKeys(Func<Words, IEnumerable<int>> find) => WithoutKeys() with { FindKeys = find };
+
     /// <summary>Returns the command with the <see cref="Cost"/> of looking at the whole content of its keys.</summary>
     public StoreCommand Scans() => Costs(CommandCosts.WholeKeys);
 

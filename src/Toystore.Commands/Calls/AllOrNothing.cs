@@ -137,11 +137,9 @@ internal static class AllOrNothing
 
     // Being atomic keeps the transaction from running as a pipeline in a partition.
     private static StoreCommand Marker(string name, int arity) =>
-        ForNodes(Reads(name, arity, static (_, _) => Reply.Ok)) with
+        ForNodes(Reads(name, arity, static (_, _) => Reply.Ok)).WithoutKeys() with
         {
             IsAtomic = static _ => true,
-            KeyFirst = 0,
-            KeyLast = 0,
         };
 
     private static bool IsMarker(Words request) => ReferenceEquals(request.Command, Expect) || ReferenceEquals(request.Command, Commit);

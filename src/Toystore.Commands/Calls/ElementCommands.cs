@@ -32,10 +32,7 @@ internal static class ElementCommands
                         IsAtomic = static _ => true,
                     },
                     Merges("toy.add", -7, Add).Announces(EventRule.AddsElements),
-                    Merges(AddExpiring, -8, Add) with
-                    {
-                        Events = EventRule.AddsElements,
-                    },
+                    Merges(AddExpiring, -8, Add).Announces(EventRule.AddsElements),
                     Merges("toy.remove", -3, Remove).Announces(EventRule.RemovesElements),
                 ]
         ).Select(command => command with { Users = CommandUsers.Nodes });

@@ -26,13 +26,7 @@ internal static class SetCommands
             Reads("smembers", 2, static (keys, request) => Members(Find(keys, request)?.All ?? [])),
             Reads("srandmember", -2, Draw),
             Reads("sscan", -3, static (keys, request) => ElementChoice.Scan(keys, request, KeyType.Set, Names)).Costs(CommandCosts.OnePage),
-            Reads("sintercard", -3, CountCommon) with
-            {
-                Cost = CommandCosts.WholeKeys,
-                KeyFirst = 0,
-                KeyLast = 0,
-                FindKeys = static request => request.CountedKeys(1),
-            },
+            Reads("sintercard", -3, CountCommon).Scans().FindsKeys(static request => request.CountedKeys(1)),
             .. Combining("sunion", Union),
             .. Combining("sinter", Intersection),
             .. Combining("sdiff", Difference),
@@ -132,19 +126,11 @@ internal static class SetCommands
 
     private static IEnumerable<StoreCommand> Combining(string name, Combination combine) =>
         [
-            Reads(name, -2, (keys, request) => Members([.. combine(keys, Sets(keys, request, 1, request.Count))])) with
-            {
-                Cost = CommandCosts.WholeKeys,
-                KeyLast = -1,
-            },
-            Merges($"{name}store", -3, (keys, request) =>
-                Store(keys, request, [.. combine(keys, Sets(keys, request, 2, request.Count))])
-            ) with
-            {
-                Cost = CommandCosts.WholeKeys,
-                MayGrow = true,
-                KeyLast = -1,
-            },
+            Reads(name, -2, (keys, request) => Members([.. combine(keys, Sets(keys, request, 1, request.Count))])).Scans().KeysUpTo(-1),
+            Merges($"{name}store", -3, (keys, request) => Store(keys, request, [.. combine(keys, Sets(keys, request, 2, request.Count))]))
+                .Scans()
+                .Grows()
+                .KeysUpTo(-1),
         ];
 
     private static List<Collection?> Sets(Keyspace keys, Words request, int first, int end) =>

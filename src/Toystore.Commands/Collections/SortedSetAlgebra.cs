@@ -25,13 +25,7 @@ internal static class SortedSetAlgebra
         ];
 
     private static StoreCommand Reading(string name, Func<Keyspace, Words, Reply> run) =>
-        Reads(name, -3, run) with
-        {
-            Cost = CommandCosts.WholeKeys,
-            KeyFirst = 0,
-            KeyLast = 0,
-            FindKeys = static request => request.CountedKeys(1),
-        };
+        Reads(name, -3, run).Scans().FindsKeys(static request => request.CountedKeys(1));
 
     private static IEnumerable<StoreCommand> Combining(string name, Combination combine, Options options)
     {

@@ -13,11 +13,7 @@ internal static class SortedSetRangeCommands
             Returning("zrevrangebyscore", RangeKind.Scores, isReversed: true),
             Returning("zrangebylex", RangeKind.Names, isReversed: false),
             Returning("zrevrangebylex", RangeKind.Names, isReversed: true),
-            Merges("zrangestore", -5, Store) with
-            {
-                MayGrow = true,
-                KeyLast = 2,
-            },
+            Merges("zrangestore", -5, Store).Grows().KeysUpTo(2),
             Reads("zcount", 4, static (keys, request) => Count(keys, request, RangeKind.Scores)),
             Reads("zlexcount", 4, static (keys, request) => Count(keys, request, RangeKind.Names)),
             Merges("zremrangebyrank", 4, static (keys, request) => Remove(keys, request, RangeKind.Ranks)),

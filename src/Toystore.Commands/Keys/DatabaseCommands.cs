@@ -23,11 +23,9 @@ internal static class DatabaseCommands
                 Events = EventRule.Move,
             },
             // A script goes on in the database that it has selected.
-            Reads("select", 2, Select) with
+            Reads("select", 2, Select).WithoutKeys() with
             {
                 Users = CommandUsers.Scripts,
-                KeyFirst = 0,
-                KeyLast = 0,
             },
         ];
 

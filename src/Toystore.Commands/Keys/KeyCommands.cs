@@ -11,17 +11,8 @@ internal static class KeyCommands
 
     public static IEnumerable<StoreCommand> All =>
         [
-            WritesPlainly("del", -2, DeleteAsync) with
-            {
-                KeyLast = -1,
-                TreatsKeysApart = true,
-            },
-            WritesPlainly("unlink", -2, DeleteAsync) with
-            {
-                Events = EventRule.Named("del"),
-                KeyLast = -1,
-                TreatsKeysApart = true,
-            },
+            Deletes("del"),
+            Deletes("unlink").Announces("del"),
             ReadsEach("exists", CountAsync),
             ReadsEach("touch", CountAsync),
             ReadsAnywhere("type", 2, TypeAsync),
@@ -37,18 +28,8 @@ internal static class KeyCommands
             {
                 IsAtomic = static _ => false,
             },
-            WritesAnywhere("rename", 3, (keys, request) => RenameAsync(keys, request, onlyIfAbsent: false)) with
-            {
-                Events = EventRule.Rename,
-                IsAtomicAcrossSlots = true,
-                KeyLast = 2,
-            },
-            WritesAnywhere("renamenx", 3, (keys, request) => RenameAsync(keys, request, onlyIfAbsent: true)) with
-            {
-                Events = EventRule.Rename,
-                IsAtomicAcrossSlots = true,
-                KeyLast = 2,
-            },
+            Renames("rename", onlyIfAbsent: false),
+            Renames("renamenx", onlyIfAbsent: true),
             WritesAnywhere("copy", -3, CopyAsync) with
             {
                 MergesAlone = static request => Enumerable.Range(3, request.Count - 3).Any(word => request.Is(word, "REPLACE"u8)),
@@ -59,6 +40,16 @@ internal static class KeyCommands
                 KeyLast = 2,
             },
         ];
+
+    private static StoreCommand Deletes(string name) => WritesPlainly(name, -2, DeleteAsync) with { KeyLast = -1, TreatsKeysApart = true };
+
+    private static StoreCommand Renames(string name, bool onlyIfAbsent) =>
+        WritesAnywhere(name, 3, (keys, request) => RenameAsync(keys, request, onlyIfAbsent)) with
+        {
+            Events = EventRule.Rename,
+            IsAtomicAcrossSlots = true,
+            KeyLast = 2,
+        };
 
     // Without a condition, the expiry of a collection merges. That of a string turns out to be atomic when the command runs.
     private static StoreCommand Expires(string name, bool isSeconds, bool isFromNow) =>

@@ -160,11 +160,7 @@ internal static class NodeCommands
     public static Words ToExpire(Key key, Update.Expire expire) => Words.Of(Expire, key, NumberOf(expire.At), (int)expire.Rule);
 
     private static StoreCommand OfSlot(string name, int arity) =>
-        Reads(name, arity, static (_, request) => Errors.Unknown(request)) with
-        {
-            KeyFirst = 0,
-            KeyLast = 0,
-        };
+        Reads(name, arity, static (_, request) => Errors.Unknown(request)).WithoutKeys();
 
     private static Reply Watch(Keyspace keys, Words request)
     {

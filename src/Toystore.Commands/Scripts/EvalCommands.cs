@@ -19,11 +19,8 @@ internal static class EvalCommands
                     StoreCommand.Reads("eval_ro", -3, static (keys, request) => Evaluate(keys, request, mayWrite: false)),
                 ]
         ).Select(command =>
-            command with
+            command.FindsKeys(static request => request.CountedKeys(2)) with
             {
-                KeyFirst = 0,
-                KeyLast = 0,
-                FindKeys = static request => request.CountedKeys(2),
                 IsScript = true,
                 Users = CommandUsers.Clients,
             }

@@ -73,11 +73,8 @@ internal static class ReadCommands
     public static TimeSpan? ReadyIn(Reply reply) => reply is Reply.Array([_, Reply.Integer(var ms)]) ? TimeSpan.FromMilliseconds(ms) : null;
 
     private static StoreCommand OfSeveral(StoreCommand command) =>
-        command with
+        command.FindsKeys(Tolerant(static request => ReadOptions.Of(request).Keys, ifInvalid: Enumerable.Empty<int>())) with
         {
-            KeyFirst = 0,
-            KeyLast = 0,
-            FindKeys = Tolerant(static request => ReadOptions.Of(request).Keys, ifInvalid: Enumerable.Empty<int>()),
             WaitsFor = static request => ReadOptions.Of(request).Wait,
             FindAwaited = Tolerant(AwaitedBy, ifInvalid: new Awaited([])),
             AcrossSlotsAsync = static (runner, request) => InTurnAsync(runner, request, new ReplyLimit()),

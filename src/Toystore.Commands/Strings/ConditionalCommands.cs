@@ -17,13 +17,11 @@ internal static class ConditionalCommands
                     keys.String(request.Key(1)) is { } value ? Reply.Of(ValueCondition.DigestOf(value.Bytes.Span)) : Reply.Null.Instance
                 )
                 .Scans(),
-            Atomic("msetex", -4, SetMany) with
+            Atomic("msetex", -4, SetMany)
+                .FindsKeys(static request => Enumerable.Range(0, PairsOf(request) ?? 0).Select(static pair => 2 + (2 * pair))) with
             {
                 Events = EventRule.Named("set"),
                 MayGrow = true,
-                KeyFirst = 0,
-                KeyLast = 0,
-                FindKeys = static request => Enumerable.Range(0, PairsOf(request) ?? 0).Select(static pair => 2 + (2 * pair)),
                 IsAtomicAcrossSlots = true,
             },
         ];

@@ -12,18 +12,8 @@ internal static class HyperLogLogCommands
     public static IEnumerable<StoreCommand> All =>
         [
             Atomic("pfadd", -2, Add).Scans().Grows(),
-            Atomic("pfmerge", -2, Merge) with
-            {
-                Cost = CommandCosts.WholeKeys,
-                Events = EventRule.Named("pfadd"),
-                MayGrow = true,
-                KeyLast = -1,
-            },
-            Reads("pfcount", -2, Count) with
-            {
-                Cost = CommandCosts.WholeKeys,
-                KeyLast = -1,
-            },
+            Atomic("pfmerge", -2, Merge).Announces("pfadd").Scans().Grows().KeysUpTo(-1),
+            Reads("pfcount", -2, Count).Scans().KeysUpTo(-1),
         ];
 
     private static Reply Add(Keyspace keys, Words request)
