@@ -78,8 +78,7 @@ internal sealed class BackupClient(ToystoreHttpOptions options) : IClusterBackup
                     IsTransient = answer.Status is >= HttpStatusCode.BadGateway or HttpStatusCode.TooManyRequests or HttpStatusCode.Gone,
                     IsRejection = answer.IsRejection,
                 },
-                Sent.Nowhere(var detail) => throw new BackupException(detail) { IsTransient = true },
-                Sent.Lost(var detail) => throw new BackupException(detail) { IsTransient = true },
+                Sent.Unanswered(var detail) => throw new BackupException(detail) { IsTransient = true },
                 _ => throw new InvalidOperationException($"unknown result {sent}"),
             };
         }

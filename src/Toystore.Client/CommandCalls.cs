@@ -1,6 +1,5 @@
 using System.Collections.Frozen;
 using System.Net;
-using System.Net.Http.Headers;
 using Toystore.Core;
 
 namespace Toystore.Client;
@@ -43,26 +42,16 @@ internal static class CommandCalls
     {
         // The body of a KeyCommand has the database in its key, which earlier releases understand.
         var query = request.Database == 0 || request.IsOnOneKey ? "" : FormattableString.Invariant($"?database={request.Database}");
-        return Post(
-            node,
-            (request.IsTransaction ? "/v1/transactions" : "/v1/commands") + query,
-            body,
-            "application/json",
-            announcedBytesMin
-        );
+        var target = (request.IsTransaction ? "/v1/transactions" : "/v1/commands") + query;
+        return Requests.To(node, HttpMethod.Post, target).WithBody(body, "application/json", announcedBytesMin);
     }
 
     /// <summary>Creates the request that publishes a message.</summary>
     public static HttpRequestMessage Publish(Uri node, byte[] channel, ReadOnlyMemory<byte> message, int announcedBytesMin) =>
-        Post(node, TargetOf(channel), message, "application/octet-stream", announcedBytesMin);
+        Requests.To(node, HttpMethod.Post, TargetOf(channel)).WithBody(message, "application/octet-stream", announcedBytesMin);
 
     /// <summary>Creates the request that subscribes to a channel.</summary>
-    public static HttpRequestMessage Listen(Uri node, byte[] channel)
-    {
-        var request = Requests.To(node, HttpMethod.Get, TargetOf(channel));
-        request.Headers.Accept.ParseAdd(Sent.Streaming.Accept);
-        return request;
-    }
+    public static HttpRequestMessage Listen(Uri node, byte[] channel) => Requests.Events(node, TargetOf(channel));
 
     /// <summary>Returns the outcome of a command.</summary>
     public static CommandOutcome OutcomeOf(Sent sent, bool onlyReads) =>
@@ -98,12 +87,4 @@ internal static class CommandCalls
         || answer.Detail.StartsWith("A command takes no query parameters.", StringComparison.Ordinal);
 
     private static string TargetOf(byte[] channel) => "/v1/channels/" + KeyPath.Encode(channel);
-
-    private static HttpRequestMessage Post(Uri node, string target, ReadOnlyMemory<byte> body, string type, int announcedBytesMin)
-    {
-        var request = Requests.To(node, HttpMethod.Post, target);
-        request.Content = new ReadOnlyMemoryContent(body) { Headers = { ContentType = new MediaTypeHeaderValue(type) } };
-        request.Headers.ExpectContinue = body.Length >= announcedBytesMin ? true : null;
-        return request;
-    }
 }

@@ -1,4 +1,3 @@
-using System.Net.Http.Headers;
 using Toystore.Core;
 
 namespace Toystore.Client;
@@ -23,13 +22,8 @@ internal static class ElementCalls
     }
 
     /// <summary>Creates a write with a body of <see cref="ElementJson"/>.</summary>
-    public static HttpRequestMessage Write(Uri node, HttpMethod method, Key key, ReadOnlyMemory<byte> body, int announcedBytesMin)
-    {
-        var request = Requests.To(node, method, Requests.KeyTarget(Root, key));
-        request.Content = new ReadOnlyMemoryContent(body) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
-        request.Headers.ExpectContinue = body.Length >= announcedBytesMin ? true : null;
-        return request;
-    }
+    public static HttpRequestMessage Write(Uri node, HttpMethod method, Key key, ReadOnlyMemory<byte> body, int announcedBytesMin) =>
+        Requests.To(node, method, Requests.KeyTarget(Root, key)).WithBody(body, "application/json", announcedBytesMin);
 
     /// <summary>Returns the outcome of a read.</summary>
     public static ElementReadOutcome OfRead(Sent sent) =>

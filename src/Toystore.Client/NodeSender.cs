@@ -26,11 +26,14 @@ internal abstract record Sent
         public const string Accept = MediaType + ", application/problem+json";
     }
 
+    /// <summary>No complete answer came, for the reason in <paramref name="Detail"/>.</summary>
+    public abstract record Unanswered(string Detail) : Sent;
+
     /// <summary>No node accepted a connection: nothing has happened.</summary>
-    public sealed record Nowhere(string Detail) : Sent;
+    public sealed record Nowhere(string Detail) : Unanswered(Detail);
 
     /// <summary>A node may have received the request, but no complete answer came back.</summary>
-    public sealed record Lost(string Detail) : Sent;
+    public sealed record Lost(string Detail) : Unanswered(Detail);
 }
 
 /// <summary>

@@ -14,8 +14,7 @@ internal static class Replies
         sent switch
         {
             Sent.Answered { Answer: var answer } => WithMarks(Read(answer), answer),
-            Sent.Nowhere nowhere => new ReadOutcome.Unavailable(0, 0, nowhere.Detail),
-            Sent.Lost lost => new ReadOutcome.Unavailable(0, 0, lost.Detail),
+            Sent.Unanswered(var detail) => new ReadOutcome.Unavailable(0, 0, detail),
             _ => throw new ArgumentOutOfRangeException(nameof(sent)),
         };
 
@@ -34,8 +33,7 @@ internal static class Replies
         sent switch
         {
             Sent.Answered { Answer: var answer } => List(answer),
-            Sent.Nowhere nowhere => new ListOutcome.Unavailable(nowhere.Detail),
-            Sent.Lost lost => new ListOutcome.Unavailable(lost.Detail),
+            Sent.Unanswered(var detail) => new ListOutcome.Unavailable(detail),
             _ => throw new ArgumentOutOfRangeException(nameof(sent)),
         };
 

@@ -39,6 +39,22 @@ internal static class Requests
             )
         );
 
+    /// <summary>Creates a request for a stream of events.</summary>
+    public static HttpRequestMessage Events(Uri node, string target)
+    {
+        var request = To(node, HttpMethod.Get, target);
+        request.Headers.Accept.ParseAdd(Sent.Streaming.Accept);
+        return request;
+    }
+
+    /// <summary>Gives a request a body, which it announces first if that has at least <paramref name="announcedBytesMin"/>.</summary>
+    public static HttpRequestMessage WithBody(this HttpRequestMessage write, ReadOnlyMemory<byte> body, string type, int announcedBytesMin)
+    {
+        write.Content = new ReadOnlyMemoryContent(body) { Headers = { ContentType = new MediaTypeHeaderValue(type) } };
+        write.Headers.ExpectContinue = body.Length >= announcedBytesMin ? true : null;
+        return write;
+    }
+
     /// <summary>Creates a read of one key.</summary>
     public static HttpRequestMessage Get(Uri node, Key key, ReadOptions options)
     {
@@ -130,9 +146,7 @@ internal static class Requests
         target += options.Cursor is { } cursor ? "&cursor=" + Uri.EscapeDataString(cursor.Text ?? "-") : "";
         target += options.IncludesPresentKeys ? "&present=true" : "";
         target += options.IncludesValues ? "&values=true" : "";
-        var request = To(node, HttpMethod.Get, target);
-        request.Headers.Accept.ParseAdd(Sent.Streaming.Accept);
-        return request;
+        return Events(node, target);
     }
 
     /// <summary>Returns why HTTP headers cannot carry a write; null if they can.</summary>

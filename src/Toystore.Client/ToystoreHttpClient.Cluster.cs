@@ -151,13 +151,7 @@ public sealed partial class ToystoreHttpClient
         ArgumentNullException.ThrowIfNull(query);
         var last = query.Last is { } span ? (long)Math.Clamp(Math.Ceiling(span.TotalSeconds), 0, int.MaxValue) : default(long?);
         var target = Requests.Target("/v1/access/audit", ("user", query.User), ("last", last), ("limit", query.Limit));
-        var sent = await _sender.SendAsync(
-            node => RequestOf(node, target, null, null),
-            repeatable: true,
-            _options.ListTimeout,
-            cancellationToken
-        );
-        return Read(sent, Wire.Default.AuditReport);
+        return Read(await GetReportAsync(target, cancellationToken), Wire.Default.AuditReport);
     }
 
     /// <inheritdoc/>
@@ -195,6 +189,10 @@ public sealed partial class ToystoreHttpClient
             type
         );
 
+    // Some reports take as long as a listing.
+    private Task<Sent> GetReportAsync(string target, CancellationToken cancellationToken) =>
+        _sender.SendAsync(node => Requests.To(node, HttpMethod.Get, target), repeatable: true, _options.ListTimeout, cancellationToken);
+
     private static T Read<T>(Sent sent, JsonTypeInfo<T> type)
     {
         switch (sent)
@@ -214,10 +212,8 @@ public sealed partial class ToystoreHttpClient
 
             case Sent.Answered { Answer: var answer }:
                 throw new ClusterUnreachableException(answer.Detail) { IsRejection = answer.IsRejection };
-            case Sent.Nowhere nowhere:
-                throw new ClusterUnreachableException(nowhere.Detail);
-            case Sent.Lost lost:
-                throw new ClusterUnreachableException(lost.Detail);
+            case Sent.Unanswered(var detail):
+                throw new ClusterUnreachableException(detail);
             default:
                 throw new ArgumentOutOfRangeException(nameof(sent), sent, "No such end of a request.");
         }

@@ -33,8 +33,7 @@ public sealed partial class ToystoreHttpClient
             Sent.Answered({ ContentHeaders.ContentType.MediaType: "text/plain" } answer) =>
                 $"{answer.Node} is not ready: {Encoding.UTF8.GetString(answer.Body).Trim()}",
             Sent.Answered(var answer) => answer.Detail,
-            Sent.Nowhere(var detail) => detail,
-            Sent.Lost(var detail) => detail,
+            Sent.Unanswered(var detail) => detail,
             _ => throw new ArgumentOutOfRangeException(nameof(sent)),
         };
 

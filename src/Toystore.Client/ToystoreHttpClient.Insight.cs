@@ -41,12 +41,7 @@ public sealed partial class ToystoreHttpClient
             return report.Done;
         }
 
-        HttpRequestMessage RequestTo(Uri node)
-        {
-            var request = Requests.To(node, HttpMethod.Get, $"/v1/cluster/big?limit={rows}&prefix={KeyPath.Encode(prefix)}");
-            request.Headers.Accept.ParseAdd(Sent.Streaming.Accept);
-            return request;
-        }
+        HttpRequestMessage RequestTo(Uri node) => Requests.Events(node, $"/v1/cluster/big?limit={rows}&prefix={KeyPath.Encode(prefix)}");
 
         // A ping is an empty object.
         static BigReport? ReadEvent(ReadOnlySpan<byte> json) =>
@@ -55,12 +50,7 @@ public sealed partial class ToystoreHttpClient
 
     private async Task<T> ReportAsync<T>(string target, JsonTypeInfo<T> type, CancellationToken cancellationToken)
     {
-        var sent = await _sender.SendAsync(
-            node => Requests.To(node, HttpMethod.Get, target),
-            repeatable: true,
-            _options.ListTimeout,
-            cancellationToken
-        );
+        var sent = await GetReportAsync(target, cancellationToken);
         return sent is Sent.Answered({ Status: HttpStatusCode.NotFound } answer)
             ? throw new ClusterUnreachableException($"{answer.Node} does not support {Reports}: upgrade it.") { IsRejection = true }
             : Read(sent, type);
