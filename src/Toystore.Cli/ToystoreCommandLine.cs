@@ -126,29 +126,24 @@ internal static class ToystoreCommandLine
                 {
                     return ExitCode.Interrupted;
                 }
-                catch (Exception e)
-                    when (e is UsageException or ClusterUnreachableException { IsRejection: true } or BackupException { IsRejection: true })
+                catch (Exception problem) when (ExitCodeOf(problem) is { } exitCode)
                 {
-                    await terminal.Error.WriteLineAsync(e.Message);
-                    return ExitCode.Usage;
-                }
-                catch (Backup.NotFoundException e)
-                {
-                    await terminal.Error.WriteLineAsync(e.Message);
-                    return ExitCode.NotFound;
-                }
-                catch (IOException e) when (e is ClusterUnreachableException or BackupException { IsTransient: true })
-                {
-                    await terminal.Error.WriteLineAsync(e.Message);
-                    return ExitCode.Unavailable;
-                }
-                catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-                {
-                    await terminal.Error.WriteLineAsync(e.Message);
-                    return ExitCode.Failed;
+                    await terminal.Error.WriteLineAsync(problem.Message);
+                    return exitCode;
                 }
             }
         );
+
+    // Returns null for an exception that no verb expects.
+    private static int? ExitCodeOf(Exception problem) =>
+        problem switch
+        {
+            UsageException or ClusterUnreachableException { IsRejection: true } or BackupException { IsRejection: true } => ExitCode.Usage,
+            Backup.NotFoundException => ExitCode.NotFound,
+            ClusterUnreachableException or BackupException { IsTransient: true } => ExitCode.Unavailable,
+            IOException or UnauthorizedAccessException => ExitCode.Failed,
+            _ => null,
+        };
 
     // Finds the prefixes of keys by the names of their options and arguments, so that no verb can forget the warning.
     private static IEnumerable<string> PrefixesIn(ParseResult parsed) =>
