@@ -80,6 +80,19 @@ internal sealed class Terminal
         init => field = SafeText.Around(value);
     }
 
+    /// <summary>Prints a result: as a document for <c>--json</c>, otherwise as text.</summary>
+    public Task PrintAsync<T>(bool asJson, T document, string text) =>
+        asJson ? Json.PrintAsync(this, document) : Output.WriteLineAsync(text);
+
+    /// <summary>Writes sentences to <see cref="Error"/>, one a line.</summary>
+    public async Task WarnAsync(IEnumerable<string> sentences)
+    {
+        foreach (var sentence in sentences)
+        {
+            await Error.WriteLineAsync(sentence);
+        }
+    }
+
     /// <summary>Returns the terminal of this process.</summary>
     public static Terminal OfProcess()
     {

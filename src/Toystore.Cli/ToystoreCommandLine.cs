@@ -30,11 +30,7 @@ internal static class ToystoreCommandLine
             IEnumerable<string> problems = Typos.Meant(parsed) is { } meant
                 ? [$"Did you mean '{meant}'?"]
                 : parsed.Errors.Select(error => error.Message);
-            foreach (var problem in problems)
-            {
-                await terminal.Error.WriteLineAsync(problem);
-            }
-
+            await terminal.WarnAsync(problems);
             await terminal.Error.WriteLineAsync($"Try '{CommandPath(parsed)} --help'.");
             return ExitCode.Usage;
         }

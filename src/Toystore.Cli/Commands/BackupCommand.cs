@@ -86,11 +86,7 @@ internal static class BackupCommand
                 throw;
             }
 
-            foreach (var doubt in BackupTexts.Doubts(await finishing))
-            {
-                await terminal.Error.WriteLineAsync(doubt);
-            }
-
+            await terminal.WarnAsync(BackupTexts.Doubts(await finishing));
             return await ReportAsync(terminal, (await finishing).Summary, $"{archive}", parsed.GetValue(shared.Json));
         });
         return command;
@@ -148,7 +144,7 @@ internal static class BackupCommand
 
     private static async Task<int> ReportAsync(Terminal terminal, BackupSummary backup, string place, bool asJson)
     {
-        await (asJson ? Json.PrintAsync(terminal, backup) : terminal.Output.WriteLineAsync(BackupTexts.Made(backup, place)));
+        await terminal.PrintAsync(asJson, backup, BackupTexts.Made(backup, place));
         return backup.IncompleteSlots == 0 ? ExitCode.Done : ExitCode.Unavailable;
     }
 }

@@ -92,22 +92,16 @@ internal static class BackupPlaceCommands
                 .. BackupTexts.Doubts(backup),
                 .. restored is null ? [] : BackupTexts.Outcomes(restored, isDryRun: false).Prepend("Rehearsed in a single-node cluster:"),
             ];
-            await (
-                parsed.GetValue(shared.Json)
-                    ? Json.PrintAsync(
-                        terminal,
-                        new
-                        {
-                            Backup = backup.Summary,
-                            KeysRead = check.Progress.Keys,
-                            BytesRead = check.Progress.Bytes,
-                            problems,
-                            check.DamagedSlots,
-                            Rehearsed = restored?.Counts,
-                        }
-                    )
-                    : terminal.Output.WriteLineAsync(string.Join('\n', lines))
-            );
+            var document = new
+            {
+                Backup = backup.Summary,
+                KeysRead = check.Progress.Keys,
+                BytesRead = check.Progress.Bytes,
+                problems,
+                check.DamagedSlots,
+                Rehearsed = restored?.Counts,
+            };
+            await terminal.PrintAsync(parsed.GetValue(shared.Json), document, string.Join('\n', lines));
             return await ReportAsync(terminal, problems) is var code && code == ExitCode.Done && backup.Doubts.Any()
                 ? ExitCode.Unavailable
                 : code;
@@ -159,19 +153,13 @@ internal static class BackupPlaceCommands
             var text = isDryRun
                 ? $"{Sizes.Count(gone.Count, "backup")} would be removed."
                 : $"Freed {Sizes.Bytes(freed)}{(waiting == 0 ? "" : $"; a prune in two days, or with --now, frees {Sizes.Bytes(waiting)} more")}.";
-            await (
-                parsed.GetValue(shared.Json)
-                    ? Json.PrintAsync(
-                        terminal,
-                        new
-                        {
-                            Removed = gone,
-                            BytesFreed = freed,
-                            BytesWaiting = waiting,
-                        }
-                    )
-                    : terminal.Output.WriteLineAsync(text)
-            );
+            var document = new
+            {
+                Removed = gone,
+                BytesFreed = freed,
+                BytesWaiting = waiting,
+            };
+            await terminal.PrintAsync(parsed.GetValue(shared.Json), document, text);
             return ExitCode.Done;
         });
         return command;
@@ -203,11 +191,7 @@ internal static class BackupPlaceCommands
 
             await archive.RemoveRunAsync(name, cancellationToken);
             await archive.DeleteAsync(Archive.BackupFile(name), cancellationToken);
-            await (
-                parsed.GetValue(shared.Json)
-                    ? Json.PrintAsync(terminal, new { Removed = (string[])[name] })
-                    : terminal.Output.WriteLineAsync($"{name} was removed.")
-            );
+            await terminal.PrintAsync(parsed.GetValue(shared.Json), new { Removed = (string[])[name] }, $"{name} was removed.");
             return ExitCode.Done;
         });
         return command;
@@ -249,11 +233,7 @@ internal static class BackupPlaceCommands
 
     private static async Task<int> ReportAsync(Terminal terminal, List<string> problems)
     {
-        foreach (var problem in problems)
-        {
-            await terminal.Error.WriteLineAsync(problem);
-        }
-
+        await terminal.WarnAsync(problems);
         return problems.Count == 0 ? ExitCode.Done : ExitCode.Failed;
     }
 

@@ -166,11 +166,7 @@ internal sealed class ChangeVerb(SharedOptions shared, Terminal terminal)
             await terminal.Output.WriteLineAsync(ClusterTables.Sentence(plan));
         }
 
-        foreach (var risk in report.Plan?.Risks ?? [])
-        {
-            await terminal.Error.WriteLineAsync(risk);
-        }
-
+        await terminal.WarnAsync(report.Plan?.Risks ?? []);
         await (report.Done ? terminal.Output : terminal.Error).WriteLineAsync(report.Summary);
         return report.Done ? ExitCode.Done : ExitCode.Failed;
     }

@@ -61,11 +61,7 @@ internal static class DrainCommand
             if (isUndone)
             {
                 var resumed = await client.ResumeAsync(cancellationToken);
-                await (
-                    parsed.GetValue(shared.Json)
-                        ? Json.PrintAsync(terminal, resumed)
-                        : terminal.Output.WriteLineAsync($"{id} is ready for clients again.")
-                );
+                await terminal.PrintAsync(parsed.GetValue(shared.Json), resumed, $"{id} is ready for clients again.");
                 return ExitCode.Done;
             }
 
@@ -147,11 +143,7 @@ internal static class DrainCommand
             report = next;
         }
 
-        await (
-            isJson
-                ? Json.PrintAsync(terminal, report)
-                : terminal.Output.WriteLineAsync($"{id} has no clients any more. Stop it now, or run `toystore drain {id} --undo`.")
-        );
+        await terminal.PrintAsync(isJson, report, $"{id} has no clients any more. Stop it now, or run `toystore drain {id} --undo`.");
         return ExitCode.Done;
     }
 

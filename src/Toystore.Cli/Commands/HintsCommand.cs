@@ -60,11 +60,8 @@ internal static class HintsCommand
                 var passed = time.GetElapsedTime(begun);
                 if (!report.Kept.Any(kept => kept.OldestSeconds >= passed.TotalSeconds) && report.Unknown.Count == 0)
                 {
-                    await (
-                        parsed.GetValue(shared.Json)
-                            ? Json.PrintAsync(terminal, new { Outcome = "done", Seconds = passed.TotalSeconds })
-                            : terminal.Output.WriteLineAsync("All hints have been handed off.")
-                    );
+                    var document = new { Outcome = "done", Seconds = passed.TotalSeconds };
+                    await terminal.PrintAsync(parsed.GetValue(shared.Json), document, "All hints have been handed off.");
                     return ExitCode.Done;
                 }
 

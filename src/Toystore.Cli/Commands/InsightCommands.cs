@@ -26,7 +26,7 @@ internal static class InsightCommands
             using var client = shared.Connect(parsed);
             var report = await client.SlowAsync((int)period.TotalSeconds, RowsOf(parsed, limit), cancellationToken);
             await (parsed.GetValue(shared.Json) ? Json.PrintAsync(terminal, report) : PrintAsync(terminal, report));
-            await WarnAsync(terminal, report.Missing.Select(static member => member.Problem));
+            await terminal.WarnAsync(report.Missing.Select(static member => member.Problem));
             return ExitCode.Done;
         });
         return command;
@@ -44,7 +44,7 @@ internal static class InsightCommands
             using var client = shared.Connect(parsed);
             var report = await client.HotAsync(RowsOf(parsed, limit), cancellationToken);
             await (parsed.GetValue(shared.Json) ? Json.PrintAsync(terminal, report) : PrintAsync(terminal, report));
-            await WarnAsync(terminal, report.Missing.Select(static member => member.Problem));
+            await terminal.WarnAsync(report.Missing.Select(static member => member.Problem));
             return ExitCode.Done;
         });
         return command;
@@ -75,7 +75,7 @@ internal static class InsightCommands
             await BackupProgressBar.ShowAsync(terminal, "Scanning", scan, () => progress);
             var report = await scan;
             await (parsed.GetValue(shared.Json) ? Json.PrintAsync(terminal, report) : PrintAsync(terminal, report));
-            await WarnAsync(terminal, report.Missing.Select(static member => member.Problem).Concat(report.Caveats()));
+            await terminal.WarnAsync(report.Missing.Select(static member => member.Problem).Concat(report.Caveats()));
             return report.SlotsMissed == 0 ? ExitCode.Done : ExitCode.Unavailable;
         });
         return command;
@@ -148,14 +148,6 @@ internal static class InsightCommands
         if (rows.Count > 0)
         {
             terminal.Tables.Write(table);
-        }
-    }
-
-    private static async Task WarnAsync(Terminal terminal, IEnumerable<string> warnings)
-    {
-        foreach (var warning in warnings)
-        {
-            await terminal.Error.WriteLineAsync(warning);
         }
     }
 

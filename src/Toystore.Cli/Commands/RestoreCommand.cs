@@ -241,22 +241,16 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
                     backup.Summary.Keys == 0 ? "the backup has none. `toystore backup list` shows earlier ones." : "none has this prefix."
                 ),
         ];
-        await (
-            asJson
-                ? Json.PrintAsync(
-                    terminal,
-                    new
-                    {
-                        Backup = backup.Summary,
-                        DryRun = isDryRun,
-                        state.Counts,
-                        state.Examples,
-                        state.DamagedSlots,
-                        state.InexactSlots,
-                    }
-                )
-                : terminal.Output.WriteLineAsync(string.Join('\n', lines))
-        );
+        var document = new
+        {
+            Backup = backup.Summary,
+            DryRun = isDryRun,
+            state.Counts,
+            state.Examples,
+            state.DamagedSlots,
+            state.InexactSlots,
+        };
+        await terminal.PrintAsync(asJson, document, string.Join('\n', lines));
         string[] remarks =
         [
             .. BackupTexts.Doubts(backup),
@@ -271,11 +265,7 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
                         $"Keys created after the backup may remain in slots {BackupTexts.Ranges(state.InexactSlots)}, which are incomplete in the backup or in the cluster.",
                     ],
         ];
-        foreach (var remark in remarks)
-        {
-            await terminal.Error.WriteLineAsync(remark);
-        }
-
+        await terminal.WarnAsync(remarks);
         return state.DamagedSlots.Count > 0 || state.Counts.ContainsKey(Restored.Refused) ? ExitCode.Failed
             : remarks.Length > 0 ? ExitCode.Unavailable
             : ExitCode.Done;

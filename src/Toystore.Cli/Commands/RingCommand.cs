@@ -20,13 +20,8 @@ internal static class RingCommand
             if (key.Find(parsed) is { } asked)
             {
                 var placement = await client.PlacementAsync(asked, cancellationToken);
-                await (
-                    json
-                        ? Json.PrintAsync(terminal, placement)
-                        : terminal.Output.WriteLineAsync(
-                            $"slot {placement.Slot}, owners {string.Join(", ", placement.Owners)}, stand-ins {Names(placement.StandIns)}, leader {LeaderOf(placement)}"
-                        )
-                );
+                var nodes = $"owners {string.Join(", ", placement.Owners)}, stand-ins {Names(placement.StandIns)}";
+                await terminal.PrintAsync(json, placement, $"slot {placement.Slot}, {nodes}, leader {LeaderOf(placement)}");
                 return ExitCode.Done;
             }
 

@@ -65,11 +65,7 @@ internal static class ServeCommand
             }
 
             var (settings, problems) = new ServeSettingsReader(sources).Read(ClusterOf);
-            foreach (var problem in problems)
-            {
-                await terminal.Error.WriteLineAsync(problem);
-            }
-
+            await terminal.WarnAsync(problems);
             if (settings is null)
             {
                 return ExitCode.Usage;

@@ -61,17 +61,8 @@ internal static class UpgradeCommand
 
             if (!parsed.GetValue(finish) && !parsed.GetValue(cancel))
             {
-                if (parsed.GetValue(shared.Json))
-                {
-                    await Json.PrintAsync(terminal, new { status.Level, status.Upgrade });
-                }
-                else
-                {
-                    await terminal.Output.WriteLineAsync(
-                        status.Upgrade?.Summary ?? $"The cluster is at level {status.Level}, the newest that {status.Asked} knows."
-                    );
-                }
-
+                var text = status.Upgrade?.Summary ?? $"The cluster is at level {status.Level}, the newest that {status.Asked} knows.";
+                await terminal.PrintAsync(parsed.GetValue(shared.Json), new { status.Level, status.Upgrade }, text);
                 return ExitCode.Done;
             }
 

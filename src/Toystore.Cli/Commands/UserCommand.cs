@@ -221,7 +221,7 @@ internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
         {
             using var client = shared.Connect(parsed);
             var report = await client.MayAsync(parsed.GetValue(name)!, parsed.GetValue(right)!, parsed.GetValue(key), cancellationToken);
-            await (parsed.GetValue(shared.Json) ? Json.PrintAsync(terminal, report) : terminal.Output.WriteLineAsync(report.Summary));
+            await terminal.PrintAsync(parsed.GetValue(shared.Json), report, report.Summary);
             return report.Allowed ? ExitCode.Done : ExitCode.Failed;
         });
         return command;
@@ -246,11 +246,7 @@ internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
                 );
             }
 
-            foreach (var warning in UserFile.Warnings(changes, text.StartsWith(FirstUser.Heading, StringComparison.Ordinal)))
-            {
-                await terminal.Error.WriteLineAsync(warning);
-            }
-
+            await terminal.WarnAsync(UserFile.Warnings(changes, text.StartsWith(FirstUser.Heading, StringComparison.Ordinal)));
             return await OrderAsync(parsed, changes, null, cancellationToken);
         });
         return command;

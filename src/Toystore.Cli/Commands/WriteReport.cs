@@ -10,23 +10,17 @@ internal static class WriteReport
         if (outcome is WriteOutcome.Done done)
         {
             var durability = RequestChoices.Show(done.Durability);
-            await (
-                json
-                    ? Json.PrintAsync(
-                        terminal,
-                        new
-                        {
-                            Outcome = "done",
-                            done.Copies,
-                            done.StandIns,
-                            Durability = durability,
-                            Context = done.Context.Text,
-                        }
-                    )
-                    : terminal.Output.WriteLineAsync(
-                        $"done: copies={done.Copies}{(done.StandIns > 0 ? $" stand-ins={done.StandIns}" : "")} durability={durability} context={done.Context}"
-                    )
-            );
+            var document = new
+            {
+                Outcome = "done",
+                done.Copies,
+                done.StandIns,
+                Durability = durability,
+                Context = done.Context.Text,
+            };
+            var standIns = done.StandIns > 0 ? $" stand-ins={done.StandIns}" : "";
+            var text = $"done: copies={done.Copies}{standIns} durability={durability} context={done.Context}";
+            await terminal.PrintAsync(json, document, text);
             return exitCode;
         }
 

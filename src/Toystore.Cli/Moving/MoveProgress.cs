@@ -52,11 +52,7 @@ internal static class MoveProgress
         else
         {
             var lines = report.Remarks.Select(remark => Line("Note", remark)).Concat(leftOut.Select(lost => Line("Left out", lost)));
-            foreach (var line in stopped is null ? lines : lines.Append(stopped))
-            {
-                await terminal.Error.WriteLineAsync(line);
-            }
-
+            await terminal.WarnAsync(stopped is null ? lines : lines.Append(stopped));
             var expired = tally.Skipped == 0 ? "" : $", {tally.Skipped} expired";
             var failed = leftOut.Count == 0 ? "" : $", {leftOut.Sum(static lost => lost.Count)} LEFT OUT (listed on standard error)";
             await output.WriteLineAsync($"{(stopped is null ? "" : "STOPPED after ")}{tally.Summary(seconds)}{expired}{failed}");
