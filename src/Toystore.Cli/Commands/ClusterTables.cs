@@ -6,51 +6,38 @@ namespace Toystore.Cli.Commands;
 internal static class ClusterTables
 {
     /// <summary>Returns a table of what a plan means for each member that gets or gives copies.</summary>
-    public static Table Of(ChangePlan plan)
-    {
-        var table = new Table()
-            .Border(TableBorder.Rounded)
-            .AddColumns("node", "copies now", "copies then", "gets", "gives", "bytes to come", "disk free");
-        foreach (var member in plan.Members.Where(member => member.Gains > 0 || member.Gives > 0))
-        {
-            table.AddRow(
-                member.Id,
-                Sizes.Count(member.CopiesNow),
-                Sizes.Count(member.CopiesThen),
-                Sizes.Count(member.Gains),
-                Sizes.Count(member.Gives),
-                Sizes.Bytes(member.BytesGained),
-                member.BytesFree is { } free ? Free(free) : "?"
-            );
-        }
-
-        return table;
-    }
+    public static Table Of(ChangePlan plan) =>
+        TextTable.Of(
+            ["node", "copies now", "copies then", "gets", "gives", "bytes to come", "disk free"],
+            plan.Members.Where(member => member.Gains > 0 || member.Gives > 0),
+            static member =>
+                [
+                    member.Id,
+                    Sizes.Count(member.CopiesNow),
+                    Sizes.Count(member.CopiesThen),
+                    Sizes.Count(member.Gains),
+                    Sizes.Count(member.Gives),
+                    Sizes.Bytes(member.BytesGained),
+                    member.BytesFree is { } free ? Free(free) : "?",
+                ]
+        );
 
     /// <summary>Returns the numbers of a plan that its summary leaves out.</summary>
     public static string Sentence(ChangePlan plan) =>
         $"{Sizes.Count(plan.Copies)} {(plan.Copies == 1 ? "copy" : "copies")} to make (the minimum is {Sizes.Count(plan.LeastPossible)}); about {Sizes.Time(Math.Max(1, Math.Ceiling(plan.Seconds)))}, longer if clients keep the disks busy.";
 
     /// <summary>Returns a table of each member's progress.</summary>
-    public static Table Of(MovesReport report)
-    {
-        var table = new Table()
-            .Border(TableBorder.Rounded)
-            .AddColumns("node", "state", "copies", "still to get", "still to give", "bytes to come");
-        foreach (var member in report.Members)
-        {
-            table.AddRow(
+    public static Table Of(MovesReport report) =>
+        TextTable.Of(["node", "state", "copies", "still to get", "still to give", "bytes to come"], report.Members, static member =>
+            [
                 member.Id,
                 member.Away ? $"{member.State}, away" : member.State,
                 Sizes.Count(member.Copies),
                 Sizes.Count(member.Gains),
                 Sizes.Count(member.Gives),
-                Sizes.Bytes(member.BytesGained)
-            );
-        }
-
-        return table;
-    }
+                Sizes.Bytes(member.BytesGained),
+            ]
+        );
 
     // A store without a disk reports a huge number, which stands for no limit.
     private static string Free(long bytes) => bytes > 1L << 60 ? "no limit" : Sizes.Bytes(bytes);

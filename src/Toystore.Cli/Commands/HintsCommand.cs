@@ -78,16 +78,10 @@ internal static class HintsCommand
         return command;
     }
 
-    private static Table TableOf(HintsReport report)
-    {
-        var table = new Table().Border(TableBorder.Rounded).AddColumns("kept by", "for", "hints", "bytes", "oldest");
-        foreach (var kept in report.Kept)
-        {
-            table.AddRow(kept.Holder, kept.Target, Sizes.Count(kept.Count), Sizes.Bytes(kept.Bytes), Sizes.Time(kept.OldestSeconds));
-        }
-
-        return table;
-    }
+    private static Table TableOf(HintsReport report) =>
+        TextTable.Of(["kept by", "for", "hints", "bytes", "oldest"], report.Kept, static kept =>
+            [kept.Holder, kept.Target, Sizes.Count(kept.Count), Sizes.Bytes(kept.Bytes), Sizes.Time(kept.OldestSeconds)]
+        );
 
     private static string Sentence(HintsReport report)
     {

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text;
-using Spectre.Console;
 using Toystore.Cli.Backup;
 
 namespace Toystore.Cli.Commands;
@@ -139,15 +138,9 @@ internal static class InsightCommands
 
     private static void Print<T>(Terminal terminal, string[] columns, IReadOnlyList<T> rows, Func<T, string[]> cellsOf)
     {
-        var table = new Table().Border(TableBorder.Rounded).AddColumns(columns);
-        foreach (var row in rows)
-        {
-            table.AddRow(cellsOf(row).Select(static cell => new Text(cell))); // not markup
-        }
-
         if (rows.Count > 0)
         {
-            terminal.Tables.Write(table);
+            terminal.Tables.Write(TextTable.Of(columns, rows, cellsOf));
         }
     }
 

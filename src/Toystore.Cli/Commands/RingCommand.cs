@@ -86,16 +86,10 @@ internal static class RingCommand
         return table;
     }
 
-    private static Table Ranges(RingStatus ring)
-    {
-        var table = new Table().Border(TableBorder.Rounded).AddColumns("slots", "owners");
-        foreach (var range in ring.Ranges)
-        {
-            table.AddRow(FormattableString.Invariant($"{range.First}-{range.Last}"), string.Join(", ", range.Owners));
-        }
-
-        return table;
-    }
+    private static Table Ranges(RingStatus ring) =>
+        TextTable.Of(["slots", "owners"], ring.Ranges, static range =>
+            [FormattableString.Invariant($"{range.First}-{range.Last}"), string.Join(", ", range.Owners)]
+        );
 
     private static int SlotsIn(SlotRange range) => range.Last - range.First + 1;
 }

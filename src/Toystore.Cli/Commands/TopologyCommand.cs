@@ -65,17 +65,9 @@ internal static class TopologyCommand
                 return ExitCode.Done;
             }
 
-            var table = new Table().Border(TableBorder.Rounded).AddColumns("topology", "when (UTC)", "by", "what");
-            foreach (var decision in history.Decisions)
-            {
-                table.AddRow(
-                    new Text(decision.Epoch),
-                    new Text(decision.At.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture)),
-                    new Text(decision.By),
-                    new Text(decision.What)
-                );
-            }
-
+            var table = TextTable.Of(["topology", "when (UTC)", "by", "what"], history.Decisions, static each =>
+                [each.Epoch, each.At.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture), each.By, each.What]
+            );
             terminal.Tables.Write(table);
             return ExitCode.Done;
         });
@@ -118,28 +110,20 @@ internal static class TopologyCommand
         return command;
     }
 
-    private static Table Members(TopologyReport report)
-    {
-        var table = new Table().Border(TableBorder.Rounded).AddColumns("node", "zone", "weight", "peer", "decides", "has", "state");
-        foreach (var member in report.Members)
-        {
-            var state =
+    private static Table Members(TopologyReport report) =>
+        TextTable.Of(["node", "zone", "weight", "peer", "decides", "has", "state"], report.Members, member =>
+            [
+                member.Id,
+                member.Region is null ? member.Zone : $"{member.Region}/{member.Zone}",
+                Sizes.Count(member.Weight),
+                member.Peer,
+                member.Acceptor ? "yes" : "",
+                member.Heard ?? "?",
                 member.Away ? "away"
                 : member.Acceptor && member.NamedDisk != member.Disk ? "another disk than it was named with"
                 : member.Heard is null ? "has no topology yet"
                 : member.Heard != report.Epoch ? "has another topology"
-                : "well";
-            table.AddRow(
-                new Text(member.Id),
-                new Text(member.Region is null ? member.Zone : $"{member.Region}/{member.Zone}"),
-                new Text(Sizes.Count(member.Weight)),
-                new Text(member.Peer),
-                new Text(member.Acceptor ? "yes" : ""),
-                new Text(member.Heard ?? "?"),
-                new Text(state)
-            );
-        }
-
-        return table;
-    }
+                : "well",
+            ]
+        );
 }
