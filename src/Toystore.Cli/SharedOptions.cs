@@ -105,6 +105,10 @@ internal sealed class SharedOptions
     /// <summary>Returns a client for the nodes. The caller disposes of it.</summary>
     public ToystoreHttpClient Connect(ParseResult parsed) => new(ClientOptions(parsed));
 
+    /// <summary>Returns a client for a verb whose <c>--timeout</c> limits the whole wait, not a single request.</summary>
+    public ToystoreHttpClient ConnectToWait(ParseResult parsed) =>
+        new(ClientOptions(parsed, [.. Nodes(parsed).Select(node => node.ToUri())]));
+
     /// <summary>Returns the options of a client for the nodes, with the timeout of the command line.</summary>
     public ToystoreHttpOptions ClientOptions(ParseResult parsed)
     {

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Spectre.Console;
-using Toystore.Client;
 
 namespace Toystore.Cli.Commands;
 
@@ -50,8 +49,7 @@ internal static class HintsCommand
         );
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
-            // Here --timeout limits the whole wait, not a single request.
-            using var client = new ToystoreHttpClient(shared.ClientOptions(parsed, [.. shared.Nodes(parsed).Select(node => node.ToUri())]));
+            using var client = shared.ConnectToWait(parsed);
             var time = TimeProvider.System;
             var begun = time.GetTimestamp();
             var report = await client.HintsAsync(cancellationToken);

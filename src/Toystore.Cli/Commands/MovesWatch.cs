@@ -26,8 +26,7 @@ internal sealed class MovesWatch(SharedOptions shared, Terminal terminal, ParseR
     /// </summary>
     public async Task<int> RunAsync(string? epoch, CancellationToken cancellationToken)
     {
-        // Here --timeout limits the whole wait, not a single request.
-        using var client = new ToystoreHttpClient(shared.ClientOptions(parsed, [.. shared.Nodes(parsed).Select(node => node.ToUri())]));
+        using var client = shared.ConnectToWait(parsed);
         var end =
             !terminal.Interactive || _json
                 ? await WaitAsync(client, epoch, SayAsync, cancellationToken)

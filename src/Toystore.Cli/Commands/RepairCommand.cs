@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using Toystore.Client;
 using Toystore.Core.Placement;
 
 namespace Toystore.Cli.Commands;
@@ -71,8 +70,7 @@ internal static class RepairCommand
                 throw new UsageException("Give a slot or a key, not both.");
             }
 
-            // Here --timeout limits the whole wait, not a single request.
-            using var client = new ToystoreHttpClient(shared.ClientOptions(parsed, [.. shared.Nodes(parsed).Select(node => node.ToUri())]));
+            using var client = shared.ConnectToWait(parsed);
             var wanted = parsed.GetValue(key) is { } text
                 ? (await client.PlacementAsync(text, cancellationToken)).Slot
                 : parsed.GetValue(slot);
