@@ -53,18 +53,7 @@ internal sealed record DevCluster(
             w,
             durability,
             [new DevPolicy("", "replace"), new DevPolicy("cache:", "lww")],
-            [
-                .. Enumerable
-                    .Range(1, nodes)
-                    .Select(i => new DevMember(
-                        "n" + i.ToString("x", CultureInfo.InvariantCulture),
-                        zones == 1 ? "default" : FormattableString.Invariant($"z{((i - 1) % zones) + 1}"),
-                        1,
-                        Local(portOffset + PeerPorts + i),
-                        Local(portOffset + HttpPorts + i),
-                        Local(portOffset + RedisPorts + i)
-                    )),
-            ]
+            [.. Enumerable.Range(1, nodes).Select(i => MemberAt(i, ZoneOf(i, zones), portOffset))]
         )
         {
             StaleReads = "on",
@@ -166,14 +155,7 @@ internal sealed record DevCluster(
 
         var place = Members.Count + 1;
         var zones = Members.Select(member => member.Zone).Distinct().ToList();
-        return new DevMember(
-            "n" + place.ToString("x", CultureInfo.InvariantCulture),
-            zones[(place - 1) % zones.Count],
-            1,
-            Local(offset + PeerPorts + place),
-            Local(offset + HttpPorts + place),
-            Local(offset + RedisPorts + place)
-        )
+        return MemberAt(place, zones[(place - 1) % zones.Count], offset) with
         {
             Region = RegionNames.Except([WitnessRegion]).MinBy(region => Members.Count(member => member.Region == region)),
             Joins = string.Join(',', Members.Select(member => member.Http)),
@@ -232,6 +214,19 @@ internal sealed record DevCluster(
             throw new UsageException($"{file} is not the file of a local cluster ({e.Message}): repair it, or start over with --fresh.");
         }
     }
+
+    private static string ZoneOf(int place, int zones) =>
+        zones == 1 ? "default" : FormattableString.Invariant($"z{((place - 1) % zones) + 1}");
+
+    private static DevMember MemberAt(int place, string zone, int portOffset) =>
+        new(
+            "n" + place.ToString("x", CultureInfo.InvariantCulture),
+            zone,
+            1,
+            Local(portOffset + PeerPorts + place),
+            Local(portOffset + HttpPorts + place),
+            Local(portOffset + RedisPorts + place)
+        );
 
     private static string Local(int port) => FormattableString.Invariant($"127.0.0.1:{port}");
 }
