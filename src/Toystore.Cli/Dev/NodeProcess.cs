@@ -28,57 +28,36 @@ internal static class NodeProcess
         var id = member.Id;
         Directory.CreateDirectory(layout.NodeDirectory(id));
 
-        // On Windows, a node that the shell starts inherits neither the console nor its handles.
-        var start = new ProcessStartInfo { UseShellExecute = OperatingSystem.IsWindows(), WindowStyle = ProcessWindowStyle.Hidden };
-        string[] launcher = OperatingSystem.IsWindows()
+        List<string> words = OperatingSystem.IsWindows()
             ? [.. SelfCommand(), NodeLog.Flag, layout.LogFile(id)]
             : ["/bin/sh", "-c", Launch, layout.LogFile(id), .. SelfCommand()];
-        foreach (
-            var word in launcher.Concat([
-                "serve",
-                "--config",
-                layout.ClusterFile,
-                "--id",
-                id,
-                "--data",
-                layout.NodeDirectory(id),
-                "--dev",
-                layout.Root,
-            ])
-        )
-        {
-            Append(start, word);
-        }
-
+        words.AddRange(["serve", "--config", layout.ClusterFile, "--id", id, "--data", layout.NodeDirectory(id), "--dev", layout.Root]);
         if (member.Joins is { } others)
         {
-            foreach (
-                var word in (string[])
-                    ["--join", others, "--peer", member.Peer, "--http", member.Http, "--redis", member.Redis, "--zone", member.Zone]
-            )
-            {
-                Append(start, word);
-            }
-
+            words.AddRange(["--join", others, "--peer", member.Peer, "--http", member.Http]);
+            words.AddRange(["--redis", member.Redis, "--zone", member.Zone]);
             if (member.Region is { } region)
             {
-                Append(start, "--region");
-                Append(start, region);
+                words.AddRange(["--region", region]);
             }
         }
 
         if (cluster.SentinelPortOf(member) is { } sentinel)
         {
-            Append(start, "--sentinel-port");
-            Append(start, sentinel.ToString(CultureInfo.InvariantCulture));
+            words.AddRange(["--sentinel-port", sentinel.ToString(CultureInfo.InvariantCulture)]);
         }
 
         if (parentProcessId is { } parent)
         {
-            Append(start, "--parent-pid");
-            Append(start, parent.ToString(CultureInfo.InvariantCulture));
+            words.AddRange(["--parent-pid", parent.ToString(CultureInfo.InvariantCulture)]);
         }
 
+        // On Windows, a node that the shell starts inherits neither the console nor its handles.
+        var start = new ProcessStartInfo(words[0], words.Skip(1))
+        {
+            UseShellExecute = OperatingSystem.IsWindows(),
+            WindowStyle = ProcessWindowStyle.Hidden,
+        };
         try
         {
             using var process = Process.Start(start) ?? throw new IOException($"{id} could not be started.");
@@ -159,18 +138,6 @@ internal static class NodeProcess
         return Path.GetFileNameWithoutExtension(host).Equals("dotnet", StringComparison.OrdinalIgnoreCase)
             ? [host, Path.Combine(AppContext.BaseDirectory, "toystore.dll")]
             : [host];
-    }
-
-    private static void Append(ProcessStartInfo start, string word)
-    {
-        if (start.FileName.Length == 0)
-        {
-            start.FileName = word;
-        }
-        else
-        {
-            start.ArgumentList.Add(word);
-        }
     }
 
     private static void Send(ProcessMark process, int signal)
