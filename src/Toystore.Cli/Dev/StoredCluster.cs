@@ -122,56 +122,31 @@ internal sealed class StoredCluster(DevLayout layout, DevCluster cluster, TimePr
     {
         for (var i = 1; i <= 200; i++)
         {
-            await PutAsync(store, Numbered("plain", i), Text(Numbered("value", i)), null, cancellationToken);
+            await StoreAsync(Numbered("plain", i), Text(Numbered("value", i)));
         }
 
-        await PutAsync(store, "json", Text("""{"a":1}""") with { ContentType = "application/json" }, null, cancellationToken);
-        await PutAsync(
-            store,
-            "encoded",
-            new Value(new byte[] { 0x1f, 0x8b, 8, 0 }, "text/plain") { ContentEncoding = "gzip" },
-            null,
-            cancellationToken
-        );
-        await PutAsync(store, "local/cart", Text("milk"), null, cancellationToken);
-        await PutAsync(store, "empty", default, null, cancellationToken);
-        await PutAsync(store, "large", Large(1), null, cancellationToken);
-        await PutAsync(store, Key.From(new byte[] { (byte)'a', 0, 0xff }), Text("any bytes"), null, cancellationToken);
-        await PutAsync(store, "grüße/日本", Text("täglich"), null, cancellationToken);
-        await PutAsync(
-            store,
-            "expires",
-            Text("in 2126") with
-            {
-                ExpiresAt = new DateTimeOffset(2126, 1, 1, 0, 0, 0, TimeSpan.Zero),
-            },
-            null,
-            cancellationToken
-        );
-        await PutAsync(
-            store,
-            "requested",
-            Text("once"),
-            new WriteOptions { RequestId = new Guid(1, 2, 3, new byte[8]) },
-            cancellationToken
-        );
-        await PutAsync(store, "cache:last", Text("first"), null, cancellationToken);
-        await PutAsync(store, "cache:last", Text("last"), LastWrite, cancellationToken);
-        await PutAsync(store, "siblings", Text("one"), Beside, cancellationToken);
-        await PutAsync(store, "siblings", Large(2), Beside, cancellationToken);
-        await PutAsync(store, "siblings", Text("three") with { ContentEncoding = "br" }, Beside, cancellationToken);
-        await PutAsync(store, "replaced", Text("first"), null, cancellationToken);
-        await PutAsync(store, "replaced", Text("second"), null, cancellationToken);
-        await PutAsync(store, Key.From(Databases.Join(1, "plain/1"u8.ToArray())), Text("in database 1"), null, cancellationToken);
-        await PutAsync(
-            store,
-            "conditional",
-            Text("first"),
-            new WriteOptions { Precondition = new Precondition.Absent() },
-            cancellationToken
-        );
-        await PutAsync(store, "deleted", Text("gone"), null, cancellationToken);
+        await StoreAsync("json", Text("""{"a":1}""") with { ContentType = "application/json" });
+        await StoreAsync("encoded", new Value(new byte[] { 0x1f, 0x8b, 8, 0 }, "text/plain") { ContentEncoding = "gzip" });
+        await StoreAsync("local/cart", Text("milk"));
+        await StoreAsync("empty", default);
+        await StoreAsync("large", Large(1));
+        await StoreAsync(Key.From(new byte[] { (byte)'a', 0, 0xff }), Text("any bytes"));
+        await StoreAsync("grüße/日本", Text("täglich"));
+        await StoreAsync("expires", Text("in 2126") with { ExpiresAt = new DateTimeOffset(2126, 1, 1, 0, 0, 0, TimeSpan.Zero) });
+        await StoreAsync("requested", Text("once"), new WriteOptions { RequestId = new Guid(1, 2, 3, new byte[8]) });
+        await StoreAsync("cache:last", Text("first"));
+        await StoreAsync("cache:last", Text("last"), LastWrite);
+        await StoreAsync("siblings", Text("one"), Beside);
+        await StoreAsync("siblings", Large(2), Beside);
+        await StoreAsync("siblings", Text("three") with { ContentEncoding = "br" }, Beside);
+        await StoreAsync("replaced", Text("first"));
+        await StoreAsync("replaced", Text("second"));
+        await StoreAsync(Key.From(Databases.Join(1, "plain/1"u8.ToArray())), Text("in database 1"));
+        await StoreAsync("conditional", Text("first"), new WriteOptions { Precondition = new Precondition.Absent() });
+        await StoreAsync("deleted", Text("gone"));
         await DeleteAsync(store, "deleted", cancellationToken);
+
+        Task StoreAsync(Key key, Value value, WriteOptions? options = null) => PutAsync(store, key, value, options, cancellationToken);
     }
 
     // Writes while n3 is down.
@@ -179,16 +154,8 @@ internal sealed class StoredCluster(DevLayout layout, DevCluster cluster, TimePr
     {
         for (var i = 1; i <= 20; i++)
         {
-            await PutAsync(
-                store,
-                Numbered("missed", i),
-                Text(Numbered("missed", i)) with
-                {
-                    ContentEncoding = i % 2 == 0 ? "gzip" : null,
-                },
-                null,
-                cancellationToken
-            );
+            var value = Text(Numbered("missed", i)) with { ContentEncoding = i % 2 == 0 ? "gzip" : null };
+            await PutAsync(store, Numbered("missed", i), value, null, cancellationToken);
         }
 
         await PutAsync(store, "missed/large", Large(3), null, cancellationToken);
