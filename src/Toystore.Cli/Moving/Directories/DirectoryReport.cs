@@ -71,16 +71,8 @@ internal sealed class DirectoryReport
             return;
         }
 
-        foreach (var rename in renames)
-        {
-            await terminal.Error.WriteLineAsync($"{rename.Key}: written as {rename.File}");
-        }
-
-        foreach (var failure in failures)
-        {
-            await terminal.Error.WriteLineAsync($"{failure.File}: {failure.Reason}");
-        }
-
+        await terminal.WarnAsync(renames.Select(static rename => $"{rename.Key}: written as {rename.File}"));
+        await terminal.WarnAsync(failures.Select(static failure => $"{failure.File}: {failure.Reason}"));
         var links = Tally.Skipped == 0 ? "" : $", {Tally.Skipped} skipped (links, special files and expired collections)";
         var failed = failures.Count == 0 ? "" : $", {failures.Count} FAILED (listed on standard error)";
         await terminal.Output.WriteLineAsync($"{Tally.Summary(seconds)}{links}{failed}");
