@@ -119,11 +119,14 @@ internal static class TopologyCommand
                 member.Peer,
                 member.Acceptor ? "yes" : "",
                 member.Heard ?? "?",
-                member.Away ? "away"
-                : member.Acceptor && member.NamedDisk != member.Disk ? "another disk than it was named with"
-                : member.Heard is null ? "has no topology yet"
-                : member.Heard != report.Epoch ? "has another topology"
-                : "well",
+                StateOf(member, report),
             ]
         );
+
+    private static string StateOf(TopologyMember member, TopologyReport report) =>
+        member.Away ? "away"
+        : member.Acceptor && member.NamedDisk != member.Disk ? "another disk than it was named with"
+        : member.Heard is null ? "has no topology yet"
+        : member.Heard != report.Epoch ? "has another topology"
+        : "well";
 }

@@ -21,12 +21,8 @@ internal static class ListCommands
             Merges("ltrim", 4, Trim),
             Atomic("lpop", -2, static (keys, request) => Pop(keys, request, isLeft: true)),
             Atomic("rpop", -2, static (keys, request) => Pop(keys, request, isLeft: false)),
-            Popping
-                .Blocking("blpop", KeyType.List, static list => [new Reply.Bulk(list.Pop(isLow: true, 1)[0].Value)])
-                .Announces("lpop"),
-            Popping
-                .Blocking("brpop", KeyType.List, static list => [new Reply.Bulk(list.Pop(isLow: false, 1)[0].Value)])
-                .Announces("rpop"),
+            Popping.Blocking("blpop", KeyType.List, static list => [new Reply.Bulk(list.Pop(isLow: true, 1)[0].Value)]).Announces("lpop"),
+            Popping.Blocking("brpop", KeyType.List, static list => [new Reply.Bulk(list.Pop(isLow: false, 1)[0].Value)]).Announces("rpop"),
             .. Popping.OfMany("lmpop", KeyType.List, ("LEFT", "RIGHT"), ("lpop", "rpop"), static (list, isLeft, count) =>
                 Values(list.Pop(isLeft, count))
             ),

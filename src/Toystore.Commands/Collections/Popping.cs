@@ -42,7 +42,8 @@ internal static class Popping
         return [Form(name, counted: 1), Form($"b{name}", counted: 2) with { WaitsFor = TimeoutOf }];
 
         StoreCommand Form(string called, int counted) =>
-            StoreCommand.Atomic(called, -3 - counted, (keys, request) => Run(keys, request, counted))
+            StoreCommand
+                .Atomic(called, -3 - counted, (keys, request) => Run(keys, request, counted))
                 .FindsKeys(request => request.CountedKeys(counted)) with
             {
                 Events = new EventRule(change => IsFromLowEnd(change.Request, counted) ? events.Low : events.High),

@@ -52,10 +52,7 @@ internal sealed class BackupRoutes(GuardedBackup backup, ValueRooms rooms)
         }
         catch (BackupException problem)
         {
-            await Answer.Problem(
-                context,
-                problem.IsTransient ? Problem.Unavailable(problem.Message) : Problem.Invalid(problem.Message)
-            );
+            await Answer.Problem(context, problem.IsTransient ? Problem.Unavailable(problem.Message) : Problem.Invalid(problem.Message));
         }
         catch (JsonException problem)
         {

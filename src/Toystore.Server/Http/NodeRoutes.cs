@@ -16,10 +16,12 @@ internal sealed class NodeRoutes(INodeDrain? drain)
         }
 
         var method = context.Request.Method;
-        var (aborted, type) = (context.RequestAborted, HttpJson.Default.DrainReport);
-        return HttpMethods.IsGet(method) || HttpMethods.IsHead(method) ? Answer.Report(context, drain.DrainReportAsync(aborted), type)
-            : HttpMethods.IsPost(method) ? Answer.Report(context, drain.DrainAsync(aborted), type)
-            : HttpMethods.IsDelete(method) ? Answer.Report(context, drain.ResumeAsync(aborted), type)
+        var cancellationToken = context.RequestAborted;
+        var type = HttpJson.Default.DrainReport;
+        return HttpMethods.IsGet(method) || HttpMethods.IsHead(method)
+                ? Answer.Report(context, drain.DrainReportAsync(cancellationToken), type)
+            : HttpMethods.IsPost(method) ? Answer.Report(context, drain.DrainAsync(cancellationToken), type)
+            : HttpMethods.IsDelete(method) ? Answer.Report(context, drain.ResumeAsync(cancellationToken), type)
             : Answer.Problem(context, Problem.MethodNotAllowed("GET, HEAD, POST, DELETE"));
     }
 }

@@ -79,12 +79,21 @@ internal static class ParameterText
 
     public static bool TryRequestId(string? text, out Guid? id, [NotNullWhen(false)] out string? problem)
     {
-        id = Guid.TryParse(text.AsSpan().Trim('"'), out var guid) ? guid : null;
-        problem =
-            id is null && text is not null
-                ? $"Toystore-Request-Id (or Idempotency-Key) is '{text}'; it must be a UUID, such as 0192a3b4-5c6d-7e8f-9a0b-1c2d3e4f5a6b."
-                : null;
-        return problem is null;
+        id = null;
+        problem = null;
+        if (text is null)
+        {
+            return true;
+        }
+
+        if (Guid.TryParse(text.AsSpan().Trim('"'), out var guid))
+        {
+            id = guid;
+            return true;
+        }
+
+        problem = $"Toystore-Request-Id (or Idempotency-Key) is '{text}'; it must be a UUID, such as 0192a3b4-5c6d-7e8f-9a0b-1c2d3e4f5a6b.";
+        return false;
     }
 
     public static bool TryExpiry(
