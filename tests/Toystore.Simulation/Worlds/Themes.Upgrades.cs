@@ -32,6 +32,7 @@ internal static partial class Themes
         {
             Upgrade = new UpgradePlan(chance.Next(ClusterLevel.First, ClusterLevel.Newest), holdup),
             Settings = default, // an old level has none
+            Victim = shape.Victim % shape.Members, // the theme may have fewer members than were drawn
             LosesDisk = shape.LosesDisk && !isSmall,
             Work = shape.Work with
             {
