@@ -55,6 +55,9 @@ internal static partial class Themes
         var bank = some with
         {
             Durability = needsFsync ? WriteDurability.Fsync : some.Durability,
+
+            // A round may read all its keys at once, each with a call of its own. The last one has three keys for each account.
+            CallsMax = Math.Max(some.CallsMax, 3 * accounts),
             Work = some.Work with
             {
                 Clients = 1,

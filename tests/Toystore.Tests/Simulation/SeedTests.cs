@@ -63,6 +63,12 @@ public sealed class SeedTests
     public void The_bank_survives_flipped_bits() => AssertPasses(26_500_002, reaches: [RecordIsDamaged, "everything is mended"]);
 
     [Fact]
+    public void The_last_read_of_the_bank_fits_into_narrow_links() => AssertPasses(26_700_036, reaches: [RecordIsDamaged]);
+
+    [Fact]
+    public void A_cluster_that_its_theme_has_made_smaller_is_raised() => AssertPasses(5_500_030, reaches: ["was raised"]);
+
+    [Fact]
     public void A_node_alone_reports_damage_that_nobody_else_can_repair() => AssertPasses(6389, reaches: [RecordIsDamaged]);
 
     [Fact]
