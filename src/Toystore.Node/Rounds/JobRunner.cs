@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Toystore.Commands;
-using Toystore.Core;
 using Toystore.Core.Clocks;
 using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
