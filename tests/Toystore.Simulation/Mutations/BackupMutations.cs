@@ -38,7 +38,7 @@ internal static class BackupMutations
                 new Edit(Local, "floors[slot]", "IsPlanted ? default : floors[slot]")
             )
             {
-                MayEscape = "a disk has to be rolled back to before a delete that is purged: SurveyTests has the case",
+                MayEscape = "a record has to come back after its delete was purged: SurveyTests has the case",
             },
             new(
                 "whole-with-w-silent",

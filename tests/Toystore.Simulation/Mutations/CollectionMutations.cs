@@ -45,7 +45,8 @@ internal static class CollectionMutations
                 new Edit(Loader, "cached.Loads++;", "cached.Loads += IsPlanted ? 0 : 1;")
             )
             {
-                MayEscape = "tens of thousands of seeds have to pass; LoadingTests has the case",
+                MayEscape =
+                    "only a fallback loads a collection ahead of its own disk, and one that fails counts a load itself; no test finds it",
             },
             new(
                 "load-goes-without-own-copy",

@@ -67,7 +67,10 @@ internal static class FloorMutations
                 "                floors.Lower(shared, _rows[other]);",
                 "                floors.Lower(IsPlanted ? new SlotSet() : shared, _rows[other]);"
             )
-        ),
+        )
+        {
+            MayEscape = "over two hundred seeds have to pass; FloorRoundsTests has the case",
+        },
         new(
             "floor-before-objects",
             "An owner adopts the floors of another one when they begin to compare, before it has what is below them.",

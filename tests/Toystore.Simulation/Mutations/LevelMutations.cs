@@ -71,7 +71,10 @@ internal static class LevelMutations
                     ": await StayAsync(now, cancellationToken);",
                     ": IsPlanted ? Report(true, \"Every node can still go back.\") : await StayAsync(now, cancellationToken);"
                 )
-            ),
+            )
+            {
+                MayEscape = "a raise has to be under way just when it is cancelled; LevelChangeTests has the case",
+            },
         }.Select(static mutation => mutation with { From = (int)Shape.FirstRaised + 500_000 }),
     ];
 }

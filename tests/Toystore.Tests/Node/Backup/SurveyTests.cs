@@ -165,6 +165,21 @@ public sealed class SurveyTests
         });
 
     [Fact]
+    public void A_record_below_the_floors_is_not_in_a_backup() => TestCluster.Run(Three, async cluster =>
+        {
+            var (disk, place) = (cluster.Nodes[2].Store.Kept, StoreKey.Data(Cart));
+            await cluster.PutAsync(0, Cart, "a", w: 3);
+            var old = await disk.GetAsync(place, default);
+            Assert.IsType<WriteOutcome.Done>(await cluster[0].DeleteAsync(Cart));
+            await cluster.PassAsync(600_000);
+            Assert.Equal(0, await cluster.RecordsAsync(2));
+
+            await disk.WriteAsync(new StoreBatch().Put(place, old.Bytes), Durability.Os, default);
+            Assert.Equal(("", null), await ContentAsync(cluster, 0));
+            Assert.Equal(1, await cluster.RecordsAsync(2));
+        });
+
+    [Fact]
     public void A_collection_is_what_its_owners_answer_and_not_the_elements_that_wait_to_be_cleared() =>
         TestCluster.Run(Three, async cluster =>
         {

@@ -61,6 +61,28 @@ public sealed class LeaderChangeTests
         );
 
     [Fact]
+    public void A_vote_that_a_new_leader_has_not_seen_is_never_recovered_later() =>
+        TestCluster.Run(new ClusterShape(5, 5, 3, 3), async cluster =>
+        {
+            const string Read = "eval_ro return(redis.call('get',KEYS[1])) 1 {t}"; // it writes no receipt
+            var owners = cluster.OwnersOf("{t}");
+            Assert.Equal("1", await cluster.AskAsync(owners[0], "incr {t}"));
+            await cluster.PassAsync(200);
+
+            cluster.Lose(owners[0], VoteKind.Propose, owners[1..4]);
+            _ = cluster.AskAsync(owners[0], "incr {t}");
+            await cluster.PassAsync(10);
+            Assert.NotNull(cluster.Nodes[owners[4]].Engine.Votes.VoteOf(Slot.Of("{t}")).Open);
+            cluster.Crash(owners[0]);
+            cluster.Isolate(owners[4]);
+            Assert.Equal("1", await cluster.AskAsync(owners[1], Read));
+
+            cluster.Crash(owners[1]);
+            cluster.Heal();
+            Assert.Equal("1", await cluster.AskAsync(owners[2], Read));
+        });
+
+    [Fact]
     public void A_chosen_transaction_is_completed_by_the_next_leader() =>
         Run(
             async (cluster, owners) =>
