@@ -35,7 +35,7 @@ internal static class JobCodec
     );
 
     /// <summary>
-    /// The answer to a batch that cannot be decoded, also for lack of a script. Nothing of it has run. Its text is part of the peer protocol.
+    /// The answer to a batch that cannot be decoded, also for lack of a script. Nothing has run. Its text is part of the peer protocol.
     /// </summary>
     public static readonly PeerReply.Failed Unreadable = new("the jobs cannot be read by this release");
 

@@ -53,8 +53,8 @@ internal sealed class ScriptDigests
     }
 
     /// <summary>
-    /// Takes the words of a request that has arrived: keeps its source, or puts the source in place of its digest. Returns false if this node
-    /// lacks that.
+    /// Takes the words of a request that has arrived: keeps its source, or puts the source in place of its digest. Returns false if this
+    /// node lacks that.
     /// </summary>
     public bool TryResolve(ReadOnlyMemory<byte>[] words)
     {

@@ -173,8 +173,8 @@ internal sealed class OpenedKeys(
     }
 
     /// <summary>
-    /// Opens a key of an entered slot in the middle of a run, from this node's copy alone. Returns false if that takes waiting, or if a limit
-    /// is reached. <see cref="FinishOpeningAsync"/> has to follow the run.
+    /// Opens a key of an entered slot in the middle of a run, from this node's copy alone. Returns false if that takes waiting, or if a
+    /// limit is reached. <see cref="FinishOpeningAsync"/> has to follow the run.
     /// </summary>
     public bool TryOpenAtOnce(Key key)
     {
@@ -205,7 +205,7 @@ internal sealed class OpenedKeys(
         return true;
     }
 
-    /// <summary>Waits for the open that <see cref="TryOpenAtOnce"/> has left unfinished, so that no key is opened twice at a time.</summary>
+    /// <summary>Waits for the open that <see cref="TryOpenAtOnce"/> has left unfinished, so that no key is opened twice.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder))]
     public async ValueTask FinishOpeningAsync()
     {
