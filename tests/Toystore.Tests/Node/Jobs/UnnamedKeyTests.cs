@@ -90,7 +90,7 @@ public sealed class UnnamedKeyTests
                 await cluster.PassAsync(15_000);
                 await cluster.AskAsync(leader, $"incr {Named}");
                 await cluster.AskAsync(leader, $"incr {Named}");
-                cluster.Nodes[leader].Store.Paging = () => cluster.PassAsync(5);
+                cluster.Nodes[leader].Store.Naming = () => cluster.PassAsync(5);
                 cluster.Fabric.Sent.Clear();
                 Assert.Equal("500", await EvalAsync(cluster, "return redis.call('scard', ARGV[1])", "{a}set"));
                 var questions = cluster
