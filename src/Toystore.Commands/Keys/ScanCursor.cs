@@ -13,7 +13,7 @@ namespace Toystore.Commands;
 /// </summary>
 /// <remarks>
 /// Release 0.6.0 gives out whole positions. A scan that has got such a <em>long</em> cursor goes on with long ones, which both
-/// releases understand. The previous release takes a short cursor for the beginning, so a scan that moves there repeats names once, and
+/// releases understand. That release takes a short cursor for the beginning, so a scan that moves there repeats names once, and
 /// misses none. With 53 bits the two forms could not be told apart.
 /// </remarks>
 /// <param name="Number">The number that the client sees.</param>
