@@ -12,6 +12,10 @@ internal sealed partial class TopologyAgreement
 
     private Task _underway = Task.CompletedTask;
     private int _tries;
+    private volatile bool _lacksAcceptors; // in the last attempt to read the register
+
+    /// <summary>True if this node has a new or older disk, and is as good as down until more acceptors answer.</summary>
+    public bool HasLostDisk => _lacksAcceptors && Acceptor.MustRead;
 
     // Returns the pause before the next try.
     private async Task<TimeSpan> FindAsync()
@@ -56,6 +60,7 @@ internal sealed partial class TopologyAgreement
             return await Acceptor.TrustAsync() ? TimeSpan.Zero : _timing.BetweenTries;
         }
 
+        _lacksAcceptors = LacksAcceptors(_current.Decree, words);
         if (_underway.IsCompleted)
         {
             _underway = ReadAsync();
@@ -189,9 +194,12 @@ internal sealed partial class TopologyAgreement
     // True if all other members have reported their newest decree, and too few acceptors are left to decide on another one: see the remarks
     // of the class.
     private bool IsUndecidable(Current known, Dictionary<NodeId, RegisterWord> words) =>
-        AcceptorsLeft(known.Decree, words).Count() < Instance.Majority(known.Decree.Acceptors.Length)
+        LacksAcceptors(known.Decree, words)
         && OthersIn(known.Edition.Topology)
             .All(member => words.TryGetValue(member, out var word) && word.Disk != default && !IsNews(word.Newest));
+
+    private bool LacksAcceptors(Decree decree, Dictionary<NodeId, RegisterWord> words) =>
+        AcceptorsLeft(decree, words).Count() < Instance.Majority(decree.Acceptors.Length);
 
     // The acceptors that answer, and still have the disk that the decree names.
     private IEnumerable<NodeId> AcceptorsLeft(Decree decree, Dictionary<NodeId, RegisterWord> words) =>

@@ -49,6 +49,7 @@ internal sealed class NodeGate(IPeerNetwork network, TopologyAgreement agreement
             {
                 PeerRequest.HowAreYou => new PeerReply.Status(waiting()),
                 PeerRequest.AskHistory(var last) when memory is not null => new PeerReply.History(memory.Of(last)),
+                { SpanName: not null } when agreement.HasLostDisk => PeerReply.Unreachable.LostDisk, // to a request for a client
                 _ => PeerReply.Overloaded.Instance, // not done, but soon it may be possible
             }
         );

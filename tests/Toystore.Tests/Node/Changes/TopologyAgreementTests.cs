@@ -158,6 +158,31 @@ public sealed class TopologyAgreementTests
         });
 
     [Fact]
+    public void An_emptied_disk_that_waits_for_a_majority_does_not_say_that_it_is_overloaded() =>
+        AgreementWorld.RunFounded(3, async world =>
+        {
+            world.Crash(1);
+            world.Crash(2);
+            await world.StartEmptiedAsync(1);
+            await world.PassAsync(2000);
+            Assert.Same(PeerReply.Unreachable.LostDisk, await AskForVoteAsync());
+
+            await world.StartAsync(2);
+            await world.PassAsync(5000);
+            Assert.IsType<PeerReply.Overloaded>(await AskForVoteAsync()); // these nodes never start an engine
+
+            ValueTask<PeerReply> AskForVoteAsync() =>
+                world[0]
+                    .Network.CallAsync(
+                        world[1].Id,
+                        default,
+                        new PeerRequest.Votes(VoteKind.Propose, world[0].Id, []),
+                        Deadline.After(TimeSpan.FromSeconds(1), world.Time),
+                        CancellationToken.None
+                    );
+        });
+
+    [Fact]
     public void An_emptied_disk_does_not_found_its_cluster_again() => AgreementWorld.RunFounded(3, async world =>
         {
             var founded = world[0].Agreement.Newest!;
