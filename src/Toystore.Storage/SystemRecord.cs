@@ -13,9 +13,12 @@ public static class SystemRecord
     {
         var record = GC.AllocateUninitializedArray<byte>(RecordFrame.HeaderLength + payload.Length);
         payload.CopyTo(record.AsSpan(RecordFrame.HeaderLength));
-        RecordFrame.Seal(key, Kind, 0, record);
+        Seal(key, record);
         return record;
     }
+
+    /// <summary>Writes the header of a record whose payload is in place.</summary>
+    internal static void Seal(StoreKey key, Span<byte> record) => RecordFrame.Seal(key, Kind, 0, record);
 
     /// <summary>
     /// Reads a record back; the payload is a slice of it. Returns false if the record is damaged, lies under the wrong key, or is of

@@ -136,8 +136,8 @@ internal sealed class SlotLead(Slot slot, SlotBallot ballot, SlotVote? found, ul
     {
         if (!IsRecovered)
         {
-            Found = Found is { Open: { } open } vote ? vote with { Open = open with { Records = [], Slots = [] } } : Found;
-            _recovered = name == SlotProposal.Empty.Name ? null : name;
+            Found = Found is { Open: { } open } vote ? vote with { Open = open with { Slots = [] }, Records = default } : Found;
+            _recovered = name == ProposalHead.NameOfEmpty ? null : name;
             IsRecovered = true;
         }
 

@@ -1,3 +1,4 @@
+using Toystore.Core.Bytes;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 
@@ -7,44 +8,43 @@ namespace Toystore.Core.Voting;
 /// <param name="Ballot">The ballot under which it was cast.</param>
 /// <param name="Number">The number of the proposal under that ballot, from 1; 0 once the vote was dropped.</param>
 /// <param name="Open">The proposal; null once the vote was dropped, because a quorum has stored its records.</param>
-internal readonly record struct SlotVote(SlotBallot Ballot, ulong Number, SlotProposal? Open)
+internal readonly record struct SlotVote(SlotBallot Ballot, ulong Number, ProposalHead? Open)
 {
+    /// <summary>The <see cref="Lowest"/> of records without a new dot.</summary>
+    public static readonly HybridTime NoDot = new(ulong.MaxValue);
+
+    /// <summary>The records that an open vote stores in its slot.</summary>
+    public Entries<VotedRecord> Records { get; init; }
+
+    /// <summary>The lowest reading of a new dot in them. Marks and floors go by it.</summary>
+    public HybridTime Lowest { get; init; }
+
+    /// <summary>The same vote without its proposal and its records.</summary>
+    public SlotVote Bare => new(Ballot, Number, null);
+
+    /// <summary>The length of the keys and containers, in bytes.</summary>
+    public long Bytes => Records.Sum(static record => (long)record.Key.Length + record.Container.Length);
+
     /// <summary>Returns the vote of the higher ballot, and then of the higher number.</summary>
     public static SlotVote Later(SlotVote one, SlotVote other) =>
         (other.Ballot, other.Number).CompareTo((one.Ballot, one.Number)) > 0 ? other : one;
 }
 
-/// <summary>One slot's part of a proposal.</summary>
+/// <summary>The part of a proposal that the votes of all its slots share.</summary>
 /// <param name="Name">A random number, which stays the same when the proposal is recovered; 0 for an empty proposal.</param>
-/// <param name="Records">The records to store in this slot.</param>
-/// <param name="Lowest">The lowest reading of a new dot in them. Marks and floors go by it.</param>
-/// <param name="Slots">All slots of the proposal with their ballots; empty if it has only this one.</param>
-internal sealed record SlotProposal(ulong Name, VotedRecord[] Records, HybridTime Lowest, ProposedSlot[] Slots)
+/// <param name="Slots">All slots of the proposal with their ballots; empty if it has only one.</param>
+internal sealed record ProposalHead(ulong Name, ProposedSlot[] Slots)
 {
-    /// <summary>The <see cref="Lowest"/> of records without a new dot.</summary>
-    public static readonly HybridTime NoDot = new(ulong.MaxValue);
-
-    /// <summary>The proposal that a new leader has chosen, so that no earlier vote can be recovered any more.</summary>
-    public static readonly SlotProposal Empty = new(0, [], default, []);
-
-    /// <summary>The length of the keys and containers, in bytes.</summary>
-    public long Bytes
-    {
-        get
-        {
-            var bytes = 0L;
-            foreach (var record in Records)
-            {
-                bytes += record.Key.Length + record.Container.Length;
-            }
-
-            return bytes;
-        }
-    }
+    /// <summary>The name of the proposal that a new leader has chosen, so that no earlier vote can be recovered any more.</summary>
+    public const ulong NameOfEmpty = 0;
 }
 
 /// <summary>A record of a proposal. Its container stays encoded, since most owners only copy it.</summary>
-internal readonly record struct VotedRecord(Key Key, ReadOnlyMemory<byte> Container);
+internal readonly record struct VotedRecord(Key Key, ReadOnlyMemory<byte> Container) : IEntry<VotedRecord>
+{
+    /// <inheritdoc/>
+    public static VotedRecord Read(ref ByteReader from) => new(from.Key(), from.Memory(from.Count(bytesEach: 1)));
+}
 
 /// <summary>A slot of a proposal, and the ballot under which it was proposed there.</summary>
 internal readonly record struct ProposedSlot(Slot Slot, SlotBallot Ballot);

@@ -77,7 +77,7 @@ internal sealed partial class KnownSlots
     {
         var slot = Slot.Of(key);
         var vote = VoteOf(slot);
-        if (vote.Open is { } open && Array.Exists(open.Records, record => record.Key == key))
+        if (vote.Records.Any(record => record.Key == key))
         {
             return true;
         }

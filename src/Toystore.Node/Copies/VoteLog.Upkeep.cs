@@ -115,7 +115,7 @@ internal sealed partial class VoteLog
             writing = Write(promises, Durability.Fsync);
         }
 
-        var deletes = new StoreBatch();
+        var deletes = new StoreBatch { Expected = unused.Count };
         unused.ForEach(record => deletes.Delete(record.Place));
         if (await OutcomeOfAsync(writing) != StoreWrite.Done || await OutcomeOfAsync(Write(deletes, Durability.Fsync)) != StoreWrite.Done)
         {
@@ -149,9 +149,9 @@ internal sealed partial class VoteLog
                     (entry.Dropped, entry.DroppedOnDisk, _highest) = (dropped, dropped, Math.Max(_highest, promise.Number));
                     Adopt(stored.Key.Slot, new SlotVote(dropped, 0, null), null);
                     return true;
-                case VoteRecords.Content.Votes({ Count: > 0 } votes):
+                case VoteRecords.Content.Votes({ Length: > 0 } votes):
                     var record = AddRecord(votes, stored.Key);
-                    votes.ForEach(each => Adopt(each.Slot, each.Vote, record));
+                    Array.ForEach(votes, each => Adopt(each.Slot, each.Vote, record));
                     record.Users--;
                     return true;
                 default:

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
@@ -7,6 +8,7 @@ using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
+using Toystore.Tasks;
 
 namespace Toystore.Node.Copies;
 
@@ -28,6 +30,8 @@ internal sealed partial class VoteLog(
     TimeProvider time
 )
 {
+    private static readonly Entry Unused = new();
+
     private readonly Lock _lock = new(); // guards all fields below, and the entries and records that they hold
     private readonly List<Record> _records = []; // all that may be on the disk
     private Entry?[]? _entries; // by slot
@@ -67,7 +71,43 @@ internal sealed partial class VoteLog(
     {
         lock (_lock)
         {
-            return (_entries?[slot.Index]?.Acceptor ?? default).Admits(ballot, _fence);
+            return AcceptorOf(slot).Admits(ballot, _fence);
+        }
+    }
+
+    /// <summary>Refuses the unanswered questions whose ballots this node no longer admits.</summary>
+    public void RefuseOutvoted(SlotQuestion[] questions, SlotAnswer?[] answers)
+    {
+        lock (_lock)
+        {
+            for (var index = 0; index < answers.Length; index++)
+            {
+                if (answers[index] is null && !AcceptorOf(questions[index].Slot).Admits(questions[index].Vote.Ballot, _fence))
+                {
+                    answers[index] = SlotAnswer.Of(VoteVerdict.Outvoted);
+                }
+            }
+        }
+    }
+
+    /// <summary>
+    /// Finds the records that the unanswered questions ask to store: their own, or those of this node's open vote. Refuses a question if
+    /// there are neither.
+    /// </summary>
+    public void FindChosen(SlotQuestion[] questions, SlotAnswer?[] answers, Span<Entries<VotedRecord>> records)
+    {
+        lock (_lock)
+        {
+            for (var index = 0; index < answers.Length; index++)
+            {
+                var asked = questions[index].Vote;
+                var vote = asked.Open is null ? AcceptorOf(questions[index].Slot).Vote : asked;
+                records[index] = vote.Records;
+                if (vote.Open is null || vote.Ballot != asked.Ballot || vote.Number != asked.Number)
+                {
+                    answers[index] ??= SlotAnswer.Of(VoteVerdict.Outvoted);
+                }
+            }
         }
     }
 
@@ -117,7 +157,7 @@ internal sealed partial class VoteLog(
     {
         lock (_lock)
         {
-            return _entries?[slot.Index]?.Acceptor.Vote ?? default;
+            return AcceptorOf(slot).Vote;
         }
     }
 
@@ -157,54 +197,88 @@ internal sealed partial class VoteLog(
         promised.ForEach(index => _entries![request.Each[index].Slot.Index]!.HasStoredPromise = true);
     }
 
-    /// <summary>Votes for the proposals of the given questions, and fills in their answers.</summary>
-    public async ValueTask VoteAsync(PeerRequest.Votes request, List<int> questions, bool usesReserve, SlotAnswer?[] answers)
+    /// <summary>Votes for the proposals of the unanswered questions that may use the reserve, or may not. Fills in their answers.</summary>
+    [AsyncMethodBuilder(typeof(PooledBuilder))]
+    public async ValueTask VoteAsync(PeerRequest.Votes request, bool usesReserve, SlotAnswer?[] answers)
     {
         var canWrite = request.Durability == Durability.Fsync || await life.NoteUnsyncedAsync();
-        var votes = new List<(Slot Slot, SlotVote Vote)>(questions.Count);
+        SlotQuestion[] votes;
         Record record;
         lock (_lock)
         {
-            foreach (var index in questions)
+            var count = 0;
+            for (var index = 0; index < answers.Length; index++)
             {
-                var question = request.Each[index];
-                answers[index] = !canWrite ? SlotAnswer.Of(VoteVerdict.ReadOnly) : RefusalOf(question);
-                if (answers[index] is null)
+                if (IsOpen(index))
                 {
-                    votes.Add((question.Slot, question.Vote));
+                    answers[index] = !canWrite ? SlotAnswer.Of(VoteVerdict.ReadOnly) : RefusalOf(request.Each[index]);
+                    count += answers[index] is null ? 1 : 0;
                 }
             }
 
-            if (votes.Count == 0)
+            if (count == 0)
             {
                 return;
             }
 
+            votes = count == answers.Length ? request.Each : Open(count);
             record = AddRecord(votes); // with the check of the mark, so that no report comes between the two
         }
 
         var written = await WriteAsync(record, votes, request.Durability, usesReserve);
         lock (_lock)
         {
-            foreach (var index in questions)
+            for (var index = 0; index < answers.Length; index++)
             {
-                answers[index] ??= SlotAnswer.Of(written != StoreWrite.Done ? VerdictOf(written) : Cast(request, index, record));
+                if (IsOpen(index))
+                {
+                    answers[index] = SlotAnswer.Of(written != StoreWrite.Done ? VerdictOf(written) : Cast(request, index, record));
+                }
             }
 
             record.Users--;
         }
+
+        bool IsOpen(int index) => request.Each[index].Options.HasFlag(VoteOptions.UsesReserve) == usesReserve && answers[index] is null;
+
+        SlotQuestion[] Open(int count)
+        {
+            var open = new SlotQuestion[count];
+            for (int index = 0, next = 0; next < count; index++)
+            {
+                if (IsOpen(index))
+                {
+                    open[next++] = request.Each[index];
+                }
+            }
+
+            return open;
+        }
     }
 
     /// <summary>Drops the votes of proposals that a quorum has stored.</summary>
-    public void Finish(ReadOnlySpan<FinishedProposal> finished)
+    public void Finish(Entries<FinishedProposal> finished)
     {
         lock (_lock)
         {
             foreach (var (slot, ballot, number) in finished)
             {
-                var entry = EntryOf(slot);
-                entry.Acceptor.Finish(ballot, number);
-                Keep(entry, entry.Record);
+                Finish(slot, ballot, number);
+            }
+        }
+    }
+
+    /// <summary>Drops the votes of a proposal of this node, in the slots that it owns.</summary>
+    public void Finish(ReadOnlySpan<SlotQuestion> rows, ClusterSnapshot begun)
+    {
+        lock (_lock)
+        {
+            foreach (ref readonly var row in rows)
+            {
+                if (begun.Owns(row.Slot))
+                {
+                    Finish(row.Slot, row.Vote.Ballot, row.Vote.Number);
+                }
             }
         }
     }
@@ -223,8 +297,9 @@ internal sealed partial class VoteLog(
     }
 
     /// <summary>Adopts other owners' votes where they are later than this node's. Returns false if the disk did not store them.</summary>
-    public async ValueTask<bool> AdoptAsync(List<(Slot Slot, SlotVote Vote)> votes)
+    public async ValueTask<bool> AdoptAsync(List<(Slot Slot, SlotVote Vote)> others)
     {
+        SlotQuestion[] votes = [.. others.Select(static each => new SlotQuestion(each.Slot, each.Vote))];
         Record record;
         lock (_lock)
         {
@@ -234,7 +309,7 @@ internal sealed partial class VoteLog(
         var isStored = await WriteAsync(record, votes, Durability.Fsync, usesReserve: true) == StoreWrite.Done;
         lock (_lock)
         {
-            foreach (var (slot, vote) in isStored ? votes : [])
+            foreach (var (slot, vote, _) in isStored ? votes : [])
             {
                 Adopt(slot, vote, record);
             }
@@ -268,11 +343,11 @@ internal sealed partial class VoteLog(
         };
 
     // Requires the lock, as do all other methods below that await nothing.
-    private SlotAnswer? RefusalOf(SlotQuestion question) =>
+    private SlotAnswer? RefusalOf(in SlotQuestion question) =>
         !EntryOf(question.Slot).Acceptor.Admits(question.Vote.Ballot, _fence) ? SlotAnswer.Of(VoteVerdict.Outvoted)
         : question.Options.HasFlag(VoteOptions.IsRecovered) ? null
         : !marks.TakesNew ? SlotAnswer.Of(VoteVerdict.Busy)
-        : question.Vote.Open!.Lowest <= marks.Mark ? SlotAnswer.Of(VoteVerdict.TooLow)
+        : question.Vote.Lowest <= marks.Mark ? SlotAnswer.Of(VoteVerdict.TooLow)
         : null;
 
     // A vote that is on the disk and is not cast may be found by the next process, so this is no refusal. A recovery concludes
@@ -289,6 +364,13 @@ internal sealed partial class VoteLog(
         (entry.Leader, _highest) = (request.Leader, Math.Max(_highest, vote.Ballot.Number));
         Keep(entry, record);
         return VoteVerdict.Yes;
+    }
+
+    private void Finish(Slot slot, SlotBallot ballot, ulong number)
+    {
+        var entry = EntryOf(slot);
+        entry.Acceptor.Finish(ballot, number);
+        Keep(entry, entry.Record);
     }
 
     private void Adopt(Slot slot, SlotVote vote, Record? record)
@@ -308,6 +390,8 @@ internal sealed partial class VoteLog(
         entry.Record?.Users += 1;
     }
 
+    private ref readonly SlotAcceptor AcceptorOf(Slot slot) => ref (_entries?[slot.Index] ?? Unused).Acceptor;
+
     private Entry EntryOf(Slot slot) => (_entries ??= new Entry?[Slot.Count])[slot.Index] ??= new Entry();
 
     private static void PutPromise(StoreBatch batch, Slot slot, Entry entry)
@@ -316,7 +400,7 @@ internal sealed partial class VoteLog(
         batch.Put(VoteRecords.PromisePlace(slot), VoteRecords.OfPromise(slot, entry.Acceptor.Promise, entry.Dropped));
     }
 
-    private Record AddRecord(List<(Slot Slot, SlotVote Vote)> votes, StoreKey? place = null)
+    private Record AddRecord(SlotQuestion[] votes, StoreKey? place = null)
     {
         _recordNumber = _recordNumber == 0 ? random.Next() : _recordNumber + 1;
         var record = new Record(place ?? VoteRecords.VotesPlace(votes[0].Slot, _recordNumber), votes, time.GetTimestamp());
@@ -329,10 +413,15 @@ internal sealed partial class VoteLog(
         return record;
     }
 
-    private ValueTask<StoreWrite> WriteAsync(Record record, List<(Slot, SlotVote)> votes, Durability durability, bool usesReserve) =>
-        OutcomeOfAsync(
-            Write(new StoreBatch { MakesRoom = usesReserve }.Put(record.Place, VoteRecords.Of(record.Place, votes)), durability)
-        );
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<StoreWrite> WriteAsync(Record record, SlotQuestion[] votes, Durability durability, bool usesReserve)
+    {
+        var encoded = VoteRecords.Of(record.Place, votes);
+        var bytes = store.CopiesBatches ? encoded.Written : encoded.Written.ToArray();
+        var written = await OutcomeOfAsync(Write(new StoreBatch { MakesRoom = usesReserve }.Put(record.Place, bytes), durability));
+        encoded.Release();
+        return written;
+    }
 
     private ValueTask<StoreWrite> Write(StoreBatch batch, Durability durability)
     {
@@ -346,6 +435,7 @@ internal sealed partial class VoteLog(
         }
     }
 
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private static async ValueTask<StoreWrite> OutcomeOfAsync(ValueTask<StoreWrite> writing)
     {
         try
@@ -368,13 +458,14 @@ internal sealed partial class VoteLog(
         public volatile bool HasStoredPromise; // only ever set, so it needs no lock
     }
 
-    private sealed class Record(StoreKey place, List<(Slot Slot, SlotVote Vote)> votes, long writtenAt)
+    private sealed class Record(StoreKey place, SlotQuestion[] votes, long writtenAt)
     {
         public StoreKey Place => place;
 
-        public Slot[] Slots { get; } = [.. votes.Select(static each => each.Slot)];
+        public Slot[] Slots { get; } = Array.ConvertAll(votes, static each => each.Slot);
 
-        public HybridTime Lowest { get; } = votes.Min(static each => each.Vote.Open?.Lowest ?? SlotProposal.NoDot);
+        public HybridTime Lowest { get; } = 
+            new(votes.Aggregate(SlotVote.NoDot.Value, static (low, each) => each.Vote.Open is null ? low : Math.Min(low, each.Vote.Lowest.Value)));
 
         public long OpenSince { get; set; } = writtenAt;
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using Toystore.Core;
 using Toystore.Core.Bytes;
 using Toystore.Core.Placement;
@@ -48,24 +49,24 @@ internal static class VoteRecords
         return SystemRecord.Encode(PromisePlace(slot), bytes.WrittenSpan);
     }
 
-    /// <summary>Encodes open votes.</summary>
-    public static byte[] Of(StoreKey place, List<(Slot Slot, SlotVote Vote)> votes)
+    /// <summary>Encodes open votes, in a pooled buffer.</summary>
+    public static FrameWriter Of(StoreKey place, SlotQuestion[] votes)
     {
-        var bytes = new FrameWriter(); // for its pooled buffer
+        var bytes = new FrameWriter();
         var to = new ByteWriter(bytes);
-        var lists = new SlotLists();
-        to.Reserve((int)votes.Sum(static each => VoteParts.SizeBound(each.Vote)));
+        var codec = new VoteCodec();
+        to.Reserve((int)votes.Sum(static each => VoteCodec.ShareBound(each.Vote)));
+        to.Take(RecordFrame.HeaderLength);
         to.U8(Version);
-        to.Count(votes.Count);
-        foreach (var (slot, vote) in votes)
+        to.Count(votes.Length);
+        foreach (ref readonly var each in votes.AsSpan())
         {
-            to.U16(slot.Index);
-            to.Vote(vote, lists);
+            to.U16(each.Slot.Index);
+            codec.Write(to, each.Vote);
         }
 
-        var record = SystemRecord.Encode(place, bytes.Written.Span);
-        bytes.Release();
-        return record;
+        SystemRecord.Seal(place, MemoryMarshal.AsMemory(bytes.Written).Span);
+        return bytes;
     }
 
     /// <summary>Decodes a record of any kind; null if it is damaged.</summary>
@@ -92,12 +93,12 @@ internal static class VoteRecords
         return bytes;
     }
 
-    private static List<(Slot, SlotVote)> ReadVotes(ref ByteReader from)
+    private static SlotQuestion[] ReadVotes(ref ByteReader from)
     {
-        var (votes, lists) = (new List<(Slot, SlotVote)>(), new List<ProposedSlot[]>());
-        for (var left = from.Count(bytesEach: 5); left > 0; left--)
+        var (votes, codec) = (new SlotQuestion[from.Count(bytesEach: 5)], new VoteCodec());
+        for (var index = 0; index < votes.Length; index++)
         {
-            votes.Add((from.VotedSlot(), from.Vote(lists)));
+            votes[index] = new SlotQuestion(from.VotedSlot(), codec.Read(ref from));
         }
 
         return votes;
@@ -113,6 +114,6 @@ internal static class VoteRecords
         public sealed record Promise(SlotBallot Ballot, SlotBallot Dropped) : Content;
 
         /// <summary>The votes of one message.</summary>
-        public sealed record Votes(List<(Slot Slot, SlotVote Vote)> Each) : Content;
+        public sealed record Votes(SlotQuestion[] Each) : Content;
     }
 }

@@ -28,7 +28,7 @@ namespace Toystore.Node.Rounds;
 /// <param name="claim">The result of the round's attempt to lead that slot.</param>
 internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Slot home, Claim claim)
 {
-    private List<KeyDigest>? _digests; // null unless keys are read from this node's copies alone
+    private List<ProposalEntry>? _savedReads; // null unless keys are read from this node's copies alone
     private bool _mustVote; // even without records
     private RoundHolds? _holds; // null until a key is held
 
@@ -51,7 +51,7 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     public bool NeedsOwners { get; private set; }
 
     /// <summary>True if the work reads its keys from this node's copies alone where it can (<see cref="SaveReadIfPossible"/>).</summary>
-    public bool SavesReads => _digests is not null;
+    public bool SavesReads => _savedReads is not null;
 
     /// <summary>False if the work may read its keys without holding them (<see cref="RoundHolds.AreNeededBy"/>).</summary>
     public bool NeedsHolds { get; set; } = true;
@@ -158,11 +158,11 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     public virtual void NoteFound(Slot slot) { }
 
     /// <summary>Lets the reads use this node's copies alone, if the proposal can check them. Call it at most once.</summary>
-    public void SaveReadIfPossible()
+    public void SaveReadIfPossible(int keys = 1)
     {
         if (CanVote && (SpansSlots || (claim.Lead is { } lead && MaySaveReadUnder(lead))))
         {
-            _digests = new(1);
+            _savedReads = new(keys);
         }
     }
 
@@ -236,8 +236,8 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     /// <summary>Ends the authority, once the work is done with its keys.</summary>
     public virtual void Release() { }
 
-    /// <summary>Adds the work's ballots to a proposal. <paramref name="digests"/>: the saved reads.</summary>
-    protected abstract void AddBallots(Proposal proposal, KeyDigest[]? digests);
+    /// <summary>Adds the work's ballots to a proposal.</summary>
+    protected abstract void AddBallots(Proposal proposal);
 
     /// <summary>True unless a slot that the work has entered since it began rules out a saved read.</summary>
     protected virtual bool AllSlotsMaySaveRead() => true;
@@ -268,12 +268,12 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     {
         // A vote proves the holds of its owner and of the leader, so those two have to be enough.
         var mayReadAlone = hold == default || DigestReads.HoldersNeeded(cluster, slot) == 2;
-        if (_digests is null || !AllSlotsMaySaveRead() || !mayReadAlone || PeekSettled(key, slot) is not { } own)
+        if (_savedReads is null || !AllSlotsMaySaveRead() || !mayReadAlone || PeekSettled(key, slot) is not { } own)
         {
             return null;
         }
 
-        _digests.Add(new KeyDigest(key, own.Digest));
+        _savedReads.Add(new ProposalEntry(slot, key, own));
         NeedsOwners = true;
         _holds?.NoteSavedRead(own, parts.Coordination.Time);
         return new DigestRead(own) { MustNotExpire = _holds?.ChecksExpiries == true };
@@ -296,7 +296,7 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
 
     private Proposal NewProposal(Deadline deadline)
     {
-        var proposal = new Proposal(deadline) { IsShared = this is SharedBallots };
+        var proposal = new Proposal(deadline) { IsShared = this is SharedBallots, Reads = _savedReads };
         if (_mustVote)
         {
             proposal.IsVoted = true;
@@ -304,8 +304,8 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
         }
 
         _holds?.AddTo(proposal);
-        AddBallots(proposal, _digests?.ToArray());
-        _digests = null; // if a large change takes several proposals, the first one outdates them
+        AddBallots(proposal);
+        _savedReads = null; // if a large change takes several proposals, the first one outdates them
         return proposal;
     }
 }

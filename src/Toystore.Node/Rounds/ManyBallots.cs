@@ -111,9 +111,8 @@ internal abstract class ManyBallots : Authority
 
     /// <inheritdoc/>
     /// <remarks>A slot that was given up counts only if a job may have used it before. It would block the others (rule 8).</remarks>
-    protected override void AddBallots(Proposal proposal, KeyDigest[]? digests)
+    protected override void AddBallots(Proposal proposal)
     {
-        var bySlot = _entered.Count > 1 ? digests?.ToLookup(static digest => Slot.Of(digest.Key)) : null;
         proposal.Parts.EnsureCapacity(_entered.Count);
         foreach (var lead in _entered)
         {
@@ -122,7 +121,7 @@ internal abstract class ManyBallots : Authority
                 continue;
             }
 
-            proposal.Add(lead, bySlot is null ? digests : [.. bySlot[lead.Slot]]);
+            proposal.Add(lead);
         }
     }
 

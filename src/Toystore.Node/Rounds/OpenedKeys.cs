@@ -87,14 +87,14 @@ internal sealed class OpenedKeys(
         authority.NeedsHolds = requests.Exists(RoundHolds.AreNeededBy) || HasHeadToRepair(requests);
         _loadWait = requests[0].IsShared ? WorkQueues.SharedWaitMax : null;
         _mayWrite = requests.Exists(static request => request.IsWrite);
+        var expected = Math.Min(requests.Sum(static request => request.Jobs.Length + 1), KeysOfWaveMax); // a key for each job, and a receipt
         if (requests.Exists(static request => request.WantsVote) && !MayMeetOtherOwners(requests))
         {
-            authority.SaveReadIfPossible();
+            authority.SaveReadIfPossible(expected);
         }
 
-        var slots = Math.Min(requests.Sum(static request => request.IsShared ? request.Slots.Count : 0), KeysOfWaveMax);
-        begun.EnsureCapacity(slots + 1); // a key in each, and a receipt
-        keys.Expect(slots + 1);
+        begun.EnsureCapacity(expected);
+        keys.Expect(expected);
         foreach (var request in requests)
         {
             if (request.Receipt is { } receipt && authority.TryEnter(receipt.Slot))

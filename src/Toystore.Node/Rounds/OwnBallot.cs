@@ -12,5 +12,5 @@ internal sealed class OwnBallot(LeaderParts parts, ClusterSnapshot cluster, Slot
     protected override bool IsAtomicWithoutVote { get; } = Leads.IsSoleOwner(cluster, lead.Slot);
 
     /// <inheritdoc/>
-    protected override void AddBallots(Proposal proposal, KeyDigest[]? digests) => proposal.Add(Claim.Lead!, digests);
+    protected override void AddBallots(Proposal proposal) => proposal.Add(Claim.Lead!);
 }

@@ -94,7 +94,7 @@ internal sealed class RoundHolds(ulong name, Slot first)
         Dictionary<NodeId, List<SlotQuestion>>? releases = null;
         if (_slots is null)
         {
-            if (pending?.HasPartIn(first) != true)
+            if (pending is null || !HasPartIn(pending, first))
             {
                 Release(first);
             }
@@ -116,6 +116,8 @@ internal sealed class RoundHolds(ulong name, Slot first)
             }
         }
 
+        static bool HasPartIn(Proposal proposal, Slot slot) => proposal.Parts.Exists(part => part.Slot == slot);
+
         void Release(Slot slot)
         {
             foreach (var owner in cluster.Ring.AllOwners(slot))
@@ -128,7 +130,7 @@ internal sealed class RoundHolds(ulong name, Slot first)
                 {
                     releases ??= [];
                     releases.TryAdd(owner, []);
-                    releases[owner].Add(new SlotQuestion(slot, default) { Holds = [name] });
+                    releases[owner].Add(new SlotQuestion(slot, default) { Terms = new QuestionTerms { Holds = [name] } });
                 }
             }
         }

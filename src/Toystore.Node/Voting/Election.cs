@@ -157,15 +157,17 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
             return;
         }
 
-        var (calls, number) = (new SlotCalls(parts, cluster, new PeerRequest.Votes(VoteKind.Promise, leader, [])), parts.Log.NextNumber());
-        foreach (var each in slots)
+        var (questions, number) = (new SlotQuestion[slots.Count], parts.Log.NextNumber());
+        foreach (var (row, each) in slots.Index())
         {
             Invariant.Require(cluster.Owns(each.Slot), "only an owner takes a ballot (rule 1)");
             each.Ballot = new SlotBallot(cluster.Topology.SinceOf(each.Slot), number, parts.Coordination.Random.Next());
-            each.FirstCall = calls.AddForOwners(
-                new SlotQuestion(each.Slot, new SlotVote(each.Ballot, 0, null)) { Released = each.Released }
-            );
+            each.Row = row;
+            var terms = each.Released == default ? QuestionTerms.None : new QuestionTerms { Released = each.Released };
+            questions[row] = new SlotQuestion(each.Slot, new SlotVote(each.Ballot, 0, null)) { Terms = terms };
         }
+
+        var calls = new SlotCalls(parts, cluster, new PeerRequest.Votes(VoteKind.Promise, leader, questions));
 
         // A busy rival may have used up the time. Owners that miss the rest are not even slow.
         var isHurried = deadline.Remaining(parts.Time) < parts.Coordination.Limits.Timeout / 2;
@@ -183,11 +185,11 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
     {
         var owners = cluster.Ring.Owners(slot.Slot);
         var needed = OwnersNeeded.Promises(cluster, slot.Slot).Most;
-        var (agreed, awaited) = calls.Tally(slot.FirstCall, owners.Length);
+        var (agreed, awaited) = calls.Positions(slot.Row);
         for (var position = 0; position < owners.Length; position++)
         {
             // The next try is quicker than the answer of an owner that may be down.
-            if (calls[slot.FirstCall + position]?.Verdict is VoteVerdict.Outvoted or VoteVerdict.Led && !AwaitsReachable(owners, awaited))
+            if (calls[slot.Row, position]?.Verdict is VoteVerdict.Outvoted or VoteVerdict.Led && !AwaitsReachable(owners, awaited))
             {
                 return true;
             }
@@ -206,8 +208,8 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
         var tally = new SlotTally(OwnersNeeded.Votes(cluster, slot.Slot).Begin());
         for (var position = 0; position < owners.Length; position++)
         {
-            tally.Add(position, calls[slot.FirstCall + position]?.Verdict);
-            switch (calls[slot.FirstCall + position])
+            tally.Add(position, calls[slot.Row, position]?.Verdict);
+            switch (calls[slot.Row, position])
             {
                 case { Verdict: VoteVerdict.Yes } answer:
                     (found, promises) = (SlotVote.Later(found, answer.Vote), promises + 1);
@@ -236,7 +238,7 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
         }
         else if (!tally.Has(VoteVerdict.Outvoted) && !tally.Has(VoteVerdict.Led))
         {
-            slot.Claim = parts.RefusalOf(cluster, slot.Slot, tally.Reason, position => calls[slot.FirstCall + position]?.Verdict);
+            slot.Claim = parts.RefusalOf(cluster, slot.Slot, tally.Reason, position => calls[slot.Row, position]?.Verdict);
         }
     }
 
@@ -248,7 +250,7 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
         public NodeId Via; // an owner that hears the rival
         public NodeId Released;
         public SlotBallot Ballot;
-        public int FirstCall;
+        public int Row;
         public Claim Claim;
     }
 }

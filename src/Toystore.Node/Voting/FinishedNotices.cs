@@ -1,5 +1,8 @@
+using System.Buffers;
 using System.Runtime.InteropServices;
 using Toystore.Core;
+using Toystore.Core.Bytes;
+using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
@@ -16,23 +19,23 @@ internal sealed class FinishedNotices(CoordinationParts parts)
     private static readonly TimeSpan DelayMax = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _lock = new(); // guards both fields below
-    private readonly Dictionary<NodeId, List<FinishedProposal>> _waiting = [];
+    private readonly Dictionary<NodeId, Notices> _waiting = [];
     private bool _isSending;
 
     /// <summary>Adds notices for the other owners of a proposal's slots.</summary>
-    public void Add(ClusterSnapshot cluster, Proposal proposal)
+    public void Add(ClusterSnapshot cluster, ReadOnlySpan<SlotQuestion> rows)
     {
         bool beginsSending;
         lock (_lock)
         {
             var wasSending = _isSending;
-            foreach (var part in proposal.Parts)
+            foreach (ref readonly var row in rows)
             {
-                foreach (var owner in cluster.Ring.AllOwners(part.Slot))
+                foreach (var owner in cluster.Ring.AllOwners(row.Slot))
                 {
                     if (owner != cluster.Self)
                     {
-                        (CollectionsMarshal.GetValueRefOrAddDefault(_waiting, owner, out _) ??= []).Add(part.Finished);
+                        (CollectionsMarshal.GetValueRefOrAddDefault(_waiting, owner, out _) ??= new()).Add(row);
                         _isSending = true;
                     }
                 }
@@ -48,18 +51,11 @@ internal sealed class FinishedNotices(CoordinationParts parts)
     }
 
     /// <summary>Takes the notices for an owner.</summary>
-    public FinishedProposal[] Take(NodeId owner)
+    public Entries<FinishedProposal> Take(NodeId owner)
     {
         lock (_lock)
         {
-            if (_waiting.GetValueOrDefault(owner) is not { Count: > 0 } waiting)
-            {
-                return [];
-            }
-
-            FinishedProposal[] taken = [.. waiting];
-            waiting.Clear();
-            return taken;
+            return _waiting.GetValueOrDefault(owner)?.Take() ?? default;
         }
     }
 
@@ -67,7 +63,7 @@ internal sealed class FinishedNotices(CoordinationParts parts)
     public void Send(NodeId owner)
     {
         var cluster = parts.Cluster.Now;
-        if (Take(owner) is { Length: > 0 } finished && cluster.Ring.Member(owner) is not null && !parts.IsClosed)
+        if (Take(owner) is { IsEmpty: false } finished && cluster.Ring.Member(owner) is not null && !parts.IsClosed)
         {
             var notice = new PeerRequest.Votes(VoteKind.Store, cluster.Self, []) { Finished = finished };
             var epoch = cluster.AtLeastRaised(default);
@@ -87,5 +83,30 @@ internal sealed class FinishedNotices(CoordinationParts parts)
         }
 
         Array.ForEach(owners, Send);
+    }
+
+    // The notices for one owner, encoded.
+    private sealed class Notices
+    {
+        private readonly ArrayBufferWriter<byte> _entries = new();
+        private int _count;
+
+        public void Add(in SlotQuestion row)
+        {
+            var to = new ByteWriter(_entries);
+            to.U16(row.Slot.Index);
+            to.Ballot(row.Vote.Ballot);
+            to.Number(row.Vote.Number);
+            _count++;
+        }
+
+        public Entries<FinishedProposal> Take()
+        {
+            Span<byte> count = stackalloc byte[Varint.BytesMax];
+            byte[] list = _count == 0 ? [] : [.. count[..Varint.Write(count, (ulong)_count)], .. _entries.WrittenSpan];
+            _entries.ResetWrittenCount();
+            _count = 0;
+            return new Entries<FinishedProposal>(list);
+        }
     }
 }

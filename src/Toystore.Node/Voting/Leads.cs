@@ -65,7 +65,7 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
     public bool TakeWanted(Slot slot) => _wanted.ContainsKey(slot) && _wanted.TryRemove(slot, out _);
 
     /// <summary>Returns a proposer for proposals under this node's leads.</summary>
-    public Proposer NewProposer(ClusterSnapshot cluster) => new(parts, cluster, SettleAsync, EndIdleLeads);
+    public Proposer NewProposer(ClusterSnapshot cluster) => new(parts, cluster, this);
 
     /// <summary>True if another node may lead a slot, so that operations that merge have to ask it before they run here.</summary>
     public bool MayBeLedElsewhere(ClusterSnapshot cluster, Slot slot) =>
@@ -197,9 +197,11 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
         }
     }
 
-    // A rival that has taken one slot unasked may have taken them all. New ballots come in batches, but stale ones would fail one by one.
-    // A slot in use keeps its ballot, since its work may be between two write sets.
-    private void EndIdleLeads()
+    /// <summary>
+    /// Ends the idle ballots after a rival has taken one slot unasked, since it may have taken them all. New ballots come in batches, but
+    /// stale ones would fail one by one. A slot in use keeps its ballot, since its work may be between two write sets.
+    /// </summary>
+    public void EndIdleLeads()
     {
         foreach (var lead in All)
         {
@@ -265,7 +267,7 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
 
     private Proposal RecoveryOf(SlotLead lead, SlotLead[] plan, Deadline deadline)
     {
-        var proposal = new Proposal(Later(deadline, plan.Sum(static each => each.Found!.Value.Open!.Bytes)))
+        var proposal = new Proposal(Later(deadline, plan.Sum(static each => each.Found!.Value.Bytes)))
         {
             Name = plan.Length == 0 ? 0 : lead.Found!.Value.Open!.Name,
             IsVoted = true,
@@ -275,7 +277,6 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
         foreach (var each in plan.Length == 0 ? [lead] : plan)
         {
             proposal.Add(each);
-            proposal.Parts[^1].Recover(plan.Length == 0 ? SlotProposal.Empty : each.Found!.Value.Open!);
         }
 
         if (plan.Length > 0)
@@ -292,8 +293,8 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
     private Deadline Later(Deadline deadline, long bytes) =>
         new(Math.Max(deadline.Timestamp, Deadline.After(parts.Coordination.Limits.TimeoutOf(4 * bytes), parts.Time).Timestamp));
 
-    // Rule 6: takes new ballots in the slots of a proposal that has failed. Their recovery completes it, or shows that it is void.
-    private async Task<ProposalFate> SettleAsync(Proposal proposal)
+    /// <summary>Takes new ballots for a proposal that has failed. Their recovery completes it, or shows that it is void (rule 6).</summary>
+    public async Task<ProposalFate> SettleAsync(Proposal proposal)
     {
         Invariant.Require(proposal.Parts.TrueForAll(static part => part.Lead.HasEnded), "a failed proposal ends its ballots (rule 6)");
         var slots = proposal.Parts.ConvertAll(static part => part.Slot);
@@ -301,7 +302,7 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
         {
             var cluster = parts.Coordination.Cluster.Now;
             var claims = await ClaimUntilAsync(cluster, slots, asHub: queues.IsBorrowed(slots[0]), proposal.Deadline);
-            var fates = proposal.Parts.ConvertAll(part => claims[part.Slot].Lead?.FateOf(proposal.Name, part.Vote.Ballot));
+            var fates = proposal.Parts.ConvertAll(part => claims[part.Slot].Lead?.FateOf(proposal.Name, part.Lead.Ballot));
             if (fates.Contains(ProposalFate.Stored) || fates.Contains(ProposalFate.NeverChosen))
             {
                 return fates.Contains(ProposalFate.Stored) ? ProposalFate.Stored : ProposalFate.NeverChosen;

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Core.Quorum;
 using Toystore.Core.Versions;
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
@@ -20,6 +19,7 @@ namespace Toystore.Node.Voting;
 /// <param name="deadline">The deadline of the outcome.</param>
 internal sealed class Proposal(Deadline deadline)
 {
+    private List<ProposalEntry>? _records;
     private Proposal? _absorbedBy;
 
     /// <summary>The deadline of the outcome.</summary>
@@ -34,11 +34,20 @@ internal sealed class Proposal(Deadline deadline)
     /// <summary>The part of each slot.</summary>
     public List<ProposalPart> Parts { get; } = new(1);
 
+    /// <summary>The records that were read from this node's copies alone; null if there are none.</summary>
+    public List<ProposalEntry>? Reads { get; set; }
+
+    /// <summary>The questions to vote, one for each part, once it is <see cref="Seal"/>ed.</summary>
+    public ArraySegment<SlotQuestion> Rows { get; private set; }
+
+    /// <summary>The row of its first part in the calls that are under way.</summary>
+    public int FirstRow { get; set; }
+
     /// <summary>A random number that names the proposal; 0 if it has no records.</summary>
     public ulong Name { get; set; }
 
     /// <summary>True if it changes anything. Otherwise it has no name, and a recovery cannot tell it from other empty proposals.</summary>
-    public bool HasRecords => Name != SlotProposal.Empty.Name;
+    public bool HasRecords => Name != ProposalHead.NameOfEmpty;
 
     /// <summary>True if the owners vote on it, although it may have no records.</summary>
     public bool IsVoted { get; set; }
@@ -49,7 +58,7 @@ internal sealed class Proposal(Deadline deadline)
     /// <summary>True if an owner proposes it for several of its slots, any of which a rival may have taken by itself.</summary>
     public bool IsShared { get; init; }
 
-    /// <inheritdoc cref="SlotQuestion.HoldBy"/>
+    /// <inheritdoc cref="QuestionTerms.HoldBy"/>
     public UnixTime? HoldBy { get; set; }
 
     /// <summary>The rounds that hold its keys (<see cref="HoldName.Round"/>).</summary>
@@ -83,25 +92,11 @@ internal sealed class Proposal(Deadline deadline)
     /// <summary>The receiver of the outcome.</summary>
     public ICommitListener Listener { get; set; } = null!;
 
-    /// <summary>Adds a slot. <paramref name="digests"/>: the records that were read from this node's copies alone.</summary>
-    public void Add(SlotLead lead, KeyDigest[]? digests = null)
+    /// <summary>Adds a slot. A recovery with a <see cref="Name"/> proposes the records of the vote that the lead has found.</summary>
+    public void Add(SlotLead lead)
     {
         Invariant.Require(IsRecovery || lead.IsRecovered, "a leader recovers its slot before it runs anything (rule 4)");
-        Parts.Add(new ProposalPart(lead) { Digests = digests ?? [] });
-    }
-
-    /// <summary>True if a slot is among its parts.</summary>
-    public bool HasPartIn(Slot slot)
-    {
-        foreach (var part in Parts)
-        {
-            if (part.Slot == slot)
-            {
-                return true;
-            }
-        }
-
-        return false;
+        Parts.Add(new ProposalPart(lead));
     }
 
     /// <summary>
@@ -110,7 +105,8 @@ internal sealed class Proposal(Deadline deadline)
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<LocalWrite> DraftAsync(CoordinationParts parts, ClusterSnapshot cluster, WriteSet set)
     {
-        var (draft, bySlot) = (default(LocalWrite), Parts.Count > 1 ? Parts.ToDictionary(static part => part.Lead.Slot) : null);
+        var draft = default(LocalWrite);
+        _records = new(set.Places.Length);
         for (var index = 0; index < set.Places.Length; index++)
         {
             var (place, write) = (set.Places[index], set.Writes[index]);
@@ -123,9 +119,7 @@ internal sealed class Proposal(Deadline deadline)
 
             set.Dots[index] = draft.Newest;
             Context = draft.Result.Context;
-            var target = bySlot?[place.Slot] ?? Parts[0];
-            Invariant.Require(target.Slot == place.Slot, "a vote has only the records of its own slot (rule 8)");
-            target.Add(place.Key, draft.Result, draft.Newest.Time);
+            _records.Add(new ProposalEntry(place.Slot, place.Key, draft.Result, draft.Newest.Time));
             NeedsRoom |=
                 write.Value is not null
                 && (write.Kind != ValueKind.Collection || write.Packed is { Added.IsEmpty: false })
@@ -140,7 +134,7 @@ internal sealed class Proposal(Deadline deadline)
     /// <summary>Adds a record that a quorum holds already, so that it is stored again with the W and the durability of a retry.</summary>
     public void Repeat(CoordinationParts parts, Key key, Container record, WriteOptions options)
     {
-        Parts[0].Add(key, record, SlotProposal.NoDot);
+        _records = [new ProposalEntry(Parts[0].Slot, key, record, SlotVote.NoDot)];
         Begin(parts, options);
     }
 
@@ -150,7 +144,8 @@ internal sealed class Proposal(Deadline deadline)
     public void Absorb(Proposal other)
     {
         Invariant.Require(Parts.Count == 1 && other.Parts.Count == 1, "only writes of one slot share a proposal (rule 13)");
-        Parts[0].Absorb(other.Parts[0]);
+        (_records ??= []).AddRange(other._records ?? []);
+        (Reads ??= []).AddRange(other.Reads ?? []);
         (Name, IsVoted, NeedsRoom) = (Math.Max(Name, other.Name), IsVoted || other.IsVoted, NeedsRoom || other.NeedsRoom);
         W = other.W > (W ?? 0) ? other.W : W;
         Durability = other.Durability == WriteDurability.Fsync ? other.Durability : Durability;
@@ -160,6 +155,40 @@ internal sealed class Proposal(Deadline deadline)
         HoldBy = HoldBy is null || other.HoldBy < HoldBy ? other.HoldBy : HoldBy;
         other._absorbedBy = this;
     }
+
+    /// <summary>
+    /// Makes the block: one buffer with all records and digests, and a row for each slot that refers to its own. Each vote gets the latest
+    /// number of its own lead.
+    /// </summary>
+    public void Seal(ArraySegment<SlotQuestion> rows)
+    {
+        var options =
+            IsRecovery ? VoteOptions.IsRecovered | VoteOptions.UsesReserve
+            : NeedsRoom ? VoteOptions.None
+            : VoteOptions.UsesReserve;
+        var checking = Reads is null ? null : new QuestionTerms { Holds = Holds, HoldBy = HoldBy };
+        var head = IsVoted ? new ProposalHead(Name, Parts.Count > 1 && HasRecords ? ListSlots() : []) : null;
+        var block = new BlockWriter(Parts, _records, Reads);
+        for (var index = 0; index < rows.Count; index++)
+        {
+            var lead = Parts[index].Lead;
+            var vote = head is null ? new SlotVote(lead.Ballot, 0, null) : block.WithRecords(lead.Slot, new SlotVote(lead.Ballot, lead.Number, head));
+            if (IsRecovery)
+            {
+                // No floor rises while the records are a vote again.
+                vote = vote with { Records = HasRecords ? lead.Found!.Value.Records : default, Lowest = default };
+            }
+
+            var digests = block.DigestsOf(lead.Slot);
+            rows[index] = new SlotQuestion(lead.Slot, vote, options) { Digests = digests, Terms = digests.IsEmpty ? QuestionTerms.None : checking! };
+        }
+
+        Invariant.Require(block.HasAllRecords, "a vote has only the records of its own slot (rule 8)");
+        Rows = rows;
+        _records = null;
+    }
+
+    private ProposedSlot[] ListSlots() => [.. Parts.Select(static part => new ProposedSlot(part.Slot, part.Lead.Ballot))];
 
     private static async Task<LocalWrite> InTimeAsync(Task<LocalWrite> drafting, Deadline deadline, TimerWheel wheel) =>
         await Alarm.EndsBeforeAsync(drafting, deadline, wheel) ? await drafting : LocalWrite.Refused(CopyRefusal.TooLate);
@@ -197,56 +226,18 @@ internal enum Prospect : byte
 }
 
 /// <summary>One slot's part of a <see cref="Proposal"/>.</summary>
-/// <param name="lead">The ballot under which the slot was read.</param>
-internal sealed class ProposalPart(SlotLead lead)
+/// <param name="Lead">The ballot under which the slot was read.</param>
+internal record struct ProposalPart(SlotLead Lead)
 {
-    private List<VotedRecord>? _records;
-    private HybridTime _lowest = SlotProposal.NoDot;
-
-    /// <summary>The ballot under which the slot was read.</summary>
-    public SlotLead Lead => lead;
-
     /// <summary>The slot.</summary>
-    public Slot Slot => lead.Slot;
+    public Slot Slot { get; } = Lead.Slot;
 
-    /// <summary>The records that were read from this node's copies alone.</summary>
-    public KeyDigest[] Digests { get; set; } = [];
+    /// <summary>The owners that each step needs, once the proposal has begun.</summary>
+    public OwnersNeeded Needed { get; set; }
 
-    /// <summary>The vote that the owners are asked for, once it is <see cref="Seal"/>ed.</summary>
-    public SlotVote Vote { get; private set; } = new(lead.Ballot, 0, null);
-
-    /// <summary>The notice that lets owners drop that vote.</summary>
-    public FinishedProposal Finished => new(Slot, Vote.Ballot, Vote.Number);
-
-    /// <summary>The number of the slot's owners, once the proposal has begun.</summary>
-    public int Owners { get; set; }
-
-    /// <summary>The quorum that each step needs, without any answers.</summary>
-    public WriteQuorum Quorum { get; set; }
-
-    /// <summary>The number of the first question to its owners, in the calls that are under way.</summary>
-    public int FirstCall { get; set; }
-
-    /// <summary>Adds a record. <paramref name="minted"/>: the reading of its new dot.</summary>
-    public void Add(Key key, Container container, HybridTime minted)
-    {
-        var bytes = new byte[ContainerCodec.SizeOf(container)];
-        ContainerCodec.Write(container, bytes);
-        (_records ??= new(1)).Add(new VotedRecord(key, bytes));
-        _lowest = minted < _lowest ? minted : _lowest;
-    }
-
-    /// <summary>Takes the records of the vote that its lead has found. No floor rises while they are a vote again.</summary>
-    public void Recover(SlotProposal found) => (_records, _lowest) = ([.. found.Records], default);
-
-    /// <summary>Takes in the records and digests of another part.</summary>
-    public void Absorb(ProposalPart other)
-    {
-        (_records ??= []).AddRange(other._records ?? []);
-        (_lowest, Digests) = (other._lowest < _lowest ? other._lowest : _lowest, [.. Digests, .. other.Digests]);
-    }
-
-    /// <summary>Makes the vote, under the lead's latest number.</summary>
-    public void Seal(ulong name, ProposedSlot[] slots) =>
-        Vote = new SlotVote(lead.Ballot, lead.Number, new SlotProposal(name, _records is null ? [] : [.. _records], _lowest, slots));
+    /// <summary>True while this node waits for another owner's vote before it casts its own.</summary>
+    public bool IsOwnVoteHeld { get; set; }
 }
+
+/// <summary>A record that a <see cref="Proposal"/> stores, or has read. <paramref name="Minted"/>: the reading of its new dot.</summary>
+internal readonly record struct ProposalEntry(Slot Slot, Key Key, Container Record, HybridTime Minted = default);

@@ -17,8 +17,7 @@ internal sealed partial class Proposer
         var open = new List<Proposal>(chosen);
         try
         {
-            var (calls, due) = (CallsFor(VoteKind.Store, chosen), BeginStep(chosen));
-            chosen.ForEach(proposal => AskToStore(votes, calls, proposal));
+            var (calls, due) = (AskToStore(votes, chosen), BeginStep(chosen));
             if (Followers.MayExist(cluster))
             {
                 chosen.ForEach(SendToFollowers);
@@ -27,12 +26,15 @@ internal sealed partial class Proposer
             for (calls.Send(due); open.Count > 0; )
             {
                 var (arrivals, areOver, now) = (calls.Arrivals, calls.AreOver, parts.Time.GetTimestamp());
-                open.RemoveAll(proposal => TryAnswer(calls, proposal, !areOver && now < proposal.Due.Timestamp));
+                Keep(open, new Look(this, calls, areOver, now), static (proposal, at) => !at.Self.TryAnswer(at.Calls, proposal, at.MayWait(proposal)));
                 await NextAsync(calls, arrivals, open);
             }
 
             await calls.UntilAsync(due);
-            chosen.ForEach(proposal => BringMissed(calls, proposal, due));
+            foreach (var proposal in chosen)
+            {
+                BringMissed(calls, proposal, due);
+            }
         }
         catch (Exception problem) when (open.Count > 0)
         {
@@ -41,35 +43,52 @@ internal sealed partial class Proposer
     }
 
     // An owner that has voted has the records already.
-    private void AskToStore(SlotCalls votes, SlotCalls calls, Proposal proposal)
+    private SlotCalls AskToStore(SlotCalls votes, List<Proposal> chosen)
     {
-        var holds = proposal.IsPartial ? [] : proposal.Holds;
-        foreach (var part in proposal.Parts)
+        var table = TableFor(chosen);
+        foreach (var proposal in chosen)
         {
-            Invariant.Require(TallyOf(votes, part).HasQuorum, "no record enters a copy before it is chosen (rule 2)");
-            var (whole, bare) = (default(SlotQuestion), default(SlotQuestion));
-            var (vote, first) = (part.FirstCall, int.MaxValue);
-            foreach (var owner in cluster.Ring.AllOwners(part.Slot))
+            var terms = new QuestionTerms { Holds = proposal.IsPartial ? [] : proposal.Holds, IsKnown = proposal.IsKnown };
+            var row = proposal.FirstRow;
+            foreach (ref readonly var voted in proposal.Rows.AsSpan())
             {
-                var question =
-                    votes[vote++]?.Verdict == VoteVerdict.Yes && owner != cluster.Self
-                        ? bare ??= new SlotQuestion(part.Slot, part.Vote with { Open = null }) { Holds = holds }
-                        : whole ??= new SlotQuestion(part.Slot, part.Vote) { IsKnown = proposal.IsKnown, Holds = holds };
-                first = Math.Min(first, calls.Add(owner, question));
+                table[row++] = new SlotQuestion(voted.Slot, voted.Vote) { Terms = terms };
             }
-
-            part.FirstCall = first;
         }
+
+        var calls = CallsFor(VoteKind.Store, chosen, table);
+        foreach (var proposal in chosen)
+        {
+            var (voted, row) = (proposal.Rows.Offset, proposal.FirstRow);
+            foreach (ref var part in CollectionsMarshal.AsSpan(proposal.Parts))
+            {
+                Invariant.Require(votes.Tally(voted, part.Needed.Begin()).HasQuorum, "no record enters a copy before it is chosen (rule 2)");
+                part.IsOwnVoteHeld = false;
+                var owners = cluster.Ring.AllOwners(part.Slot);
+                for (var position = 0; position < owners.Length; position++)
+                {
+                    if (votes[voted, position]?.Verdict == VoteVerdict.Yes && owners[position] != cluster.Self)
+                    {
+                        calls.OmitRecords(row, position);
+                    }
+                }
+
+                voted++;
+                row++;
+            }
+        }
+
+        return calls;
     }
 
     // Receipts go too: anti-entropy compares them, and a follower may become a voter.
     private void SendToFollowers(Proposal proposal)
     {
-        foreach (var part in proposal.Parts)
+        foreach (var row in proposal.Rows)
         {
-            foreach (var stores in part.Vote.Open!.Records.Select(record => StoreOf(record, proposal)).Chunk(ushort.MaxValue))
+            foreach (var stores in row.Vote.Records.Select(record => StoreOf(record, proposal)).Chunk(ushort.MaxValue))
             {
-                parts.Coordination.Followers.Send(cluster, part.Slot, new PeerRequest.StoreTogether(stores), proposal.IsKnown);
+                parts.Coordination.Followers.Send(cluster, row.Slot, new PeerRequest.StoreTogether(stores), proposal.IsKnown);
             }
         }
     }
@@ -78,8 +97,8 @@ internal sealed partial class Proposer
     private bool TryAnswer(SlotCalls calls, Proposal proposal, bool mayWait)
     {
         // The protocol needs only a quorum, but the client may have asked for a higher W.
-        var tally = TallyOf(calls, proposal);
-        var asked = proposal.W is null ? tally : TallyOf(calls, proposal, w: proposal.W);
+        var tally = SumOf(calls, proposal);
+        var asked = proposal.W is null ? tally : SumOf(calls, proposal, proposal.W);
         var step = tally.AfterStoring(mayWait);
         if (step == ProposalStep.Wait || asked.AfterStoring(mayWait) == ProposalStep.Wait)
         {
@@ -124,8 +143,9 @@ internal sealed partial class Proposer
         }
 
         var now = parts.Time.GetTimestamp();
-        foreach (var part in proposal.Parts)
+        for (var index = 0; index < proposal.Parts.Count; index++)
         {
+            var part = proposal.Parts[index];
             part.Lead.Confirm(now);
             if (proposal.IsVoted)
             {
@@ -134,7 +154,7 @@ internal sealed partial class Proposer
             }
 
             // An owner that has promised a rival would take no part until the next ballot.
-            if (TallyOf(calls, part).Has(VoteVerdict.Outvoted) && !proposal.IsRecovery)
+            if (TallyOf(calls, proposal, index).Has(VoteVerdict.Outvoted) && !proposal.IsRecovery)
             {
                 part.Lead.End();
             }
@@ -145,35 +165,26 @@ internal sealed partial class Proposer
 
     private void Announce(Proposal proposal)
     {
-        var own = new List<FinishedProposal>(proposal.Parts.Count);
-        foreach (var part in proposal.Parts)
-        {
-            if (cluster.Owns(part.Slot))
-            {
-                own.Add(part.Finished);
-            }
-        }
-
-        parts.Log.Finish(CollectionsMarshal.AsSpan(own));
-        parts.Notices.Add(cluster, proposal);
+        parts.Log.Finish(proposal.Rows, cluster);
+        parts.Notices.Add(cluster, proposal.Rows);
     }
 
     // Owners that have missed the records get them as they would any other write. One that is being refilled has stored them.
     private void BringMissed(SlotCalls calls, Proposal proposal, Deadline deadline)
     {
-        foreach (var part in proposal.Parts)
+        for (var index = 0; index < proposal.Parts.Count; index++)
         {
-            var call = part.FirstCall;
-            foreach (var owner in TallyOf(calls, part).HasQuorum ? cluster.Ring.AllOwners(part.Slot) : [])
+            var position = 0;
+            foreach (var owner in TallyOf(calls, proposal, index).HasQuorum ? cluster.Ring.AllOwners(proposal.Parts[index].Slot) : [])
             {
-                var verdict = calls[call++]?.Verdict;
+                var verdict = calls[proposal.FirstRow + index, position++]?.Verdict;
                 if (verdict is not (VoteVerdict.Yes or VoteVerdict.Refilling) && VotingParts.IsOther(cluster, owner))
                 {
                     PeerReply? reply =
                         verdict == VoteVerdict.Unreachable ? new PeerReply.Unreachable("")
                         : verdict == VoteVerdict.Busy ? PeerReply.Overloaded.Instance
                         : null;
-                    foreach (var record in part.Vote.Open!.Records)
+                    foreach (var record in proposal.Rows[index].Vote.Records)
                     {
                         Replication.BringMissed(
                             parts.Coordination,

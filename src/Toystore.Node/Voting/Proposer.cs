@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using Toystore.Core;
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
@@ -15,17 +16,12 @@ namespace Toystore.Node.Voting;
 /// </summary>
 /// <param name="parts">The parts.</param>
 /// <param name="cluster">The topology of the proposals' ballots.</param>
-/// <param name="settle">Finds out what has become of a proposal that has failed after a vote may have been cast.</param>
-/// <param name="deposed">Is called when a rival turns out to have taken one of this node's slots unasked.</param>
-internal sealed partial class Proposer(
-    VotingParts parts,
-    ClusterSnapshot cluster,
-    Func<Proposal, Task<ProposalFate>> settle,
-    Action deposed
-)
+/// <param name="leads">The ballots of this node.</param>
+internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluster, Leads leads)
 {
-    private readonly List<Proposal> _open = [];
+    private readonly List<Proposal> _open = new(1);
     private Dictionary<SlotLead, Proposal>? _shared; // the proposals that others of their slot may join
+    private List<Proposal>? _chosen; // by the latest votes
     private bool _isDeposed;
 
     /// <summary>
@@ -47,11 +43,26 @@ internal sealed partial class Proposer(
     public void Run()
     {
         // Step 6 of an INCR (ARCHITECTURE.md): the owners vote on the records.
-        _open.RemoveAll(proposal => !TryBegin(proposal));
+        Keep(_open, this, static (proposal, self) => self.TryBegin(proposal));
         if (_open.Count > 0)
         {
             _ = VoteAsync();
         }
+    }
+
+    // Removes the proposals that fail a test, without a closure.
+    private static void Keep<TState>(List<Proposal> proposals, TState state, Func<Proposal, TState, bool> stays)
+    {
+        var kept = 0;
+        for (var index = 0; index < proposals.Count; index++)
+        {
+            if (stays(proposals[index], state))
+            {
+                proposals[kept++] = proposals[index];
+            }
+        }
+
+        proposals.RemoveRange(kept, proposals.Count - kept);
     }
 
     private static void End(Proposal proposal, WriteAttempt attempt)
@@ -92,18 +103,9 @@ internal sealed partial class Proposer(
             return false;
         }
 
-        foreach (var part in proposal.Parts)
+        foreach (ref var part in CollectionsMarshal.AsSpan(proposal.Parts))
         {
-            part.Owners = cluster.Ring.AllOwners(part.Slot).Length;
-            part.Quorum = OwnersNeeded.Votes(cluster, part.Slot).Begin();
-        }
-
-        ProposedSlot[] slots = proposal is { Parts.Count: > 1, HasRecords: true }
-            ? [.. proposal.Parts.Select(static part => new ProposedSlot(part.Slot, part.Lead.Ballot))]
-            : [];
-        for (var index = 0; proposal.IsVoted && index < proposal.Parts.Count; index++)
-        {
-            proposal.Parts[index].Seal(proposal.Name, slots);
+            part.Needed = OwnersNeeded.Votes(cluster, part.Slot);
         }
 
         return true;
@@ -111,13 +113,24 @@ internal sealed partial class Proposer(
 
     private bool IsCurrent(SlotLead lead) => !lead.HasEnded && cluster.Topology.SinceOf(lead.Slot) == lead.Ballot.Since;
 
-    private SlotCalls CallsFor(VoteKind kind, List<Proposal> proposals)
+    // Returns an empty table with a row for each part of some proposals, and tells these where their rows begin.
+    private static SlotQuestion[] TableFor(List<Proposal> proposals)
+    {
+        var rows = 0;
+        foreach (var proposal in proposals)
+        {
+            proposal.FirstRow = rows;
+            rows += proposal.Parts.Count;
+        }
+
+        return new SlotQuestion[rows];
+    }
+
+    private SlotCalls CallsFor(VoteKind kind, List<Proposal> proposals, SlotQuestion[] table)
     {
         var isSynced = proposals.Exists(static proposal => proposal.IsVoted && proposal.Durability == WriteDurability.Fsync);
-        var message = new PeerRequest.Votes(kind, cluster.Self, []) { Durability = isSynced ? Durability.Fsync : Durability.Os };
-        var calls = new SlotCalls(parts, cluster, message);
-        calls.Expect(proposals.Sum(static proposal => proposal.Parts.Count * proposal.Parts[0].Owners));
-        return calls;
+        var message = new PeerRequest.Votes(kind, cluster.Self, table) { Durability = isSynced ? Durability.Fsync : Durability.Os };
+        return new SlotCalls(parts, cluster, message);
     }
 
     // Gives each proposal half of its time for a step, and leaves the rest for the next one or for a recovery. Returns the last deadline.
@@ -145,21 +158,20 @@ internal sealed partial class Proposer(
                 await RefuseWithoutRoomAsync();
             }
 
-            var (calls, due) = (CallsFor(VoteKind.Propose, _open), BeginStep(_open));
-            var held = Ask(calls);
+            var (calls, due) = (AskToVote(), BeginStep(_open));
             for (calls.Send(due); _open.Count > 0; )
             {
                 var (arrivals, areOver, now) = (calls.Arrivals, calls.AreOver, parts.Time.GetTimestamp());
-                if (held?.RemoveWhere(part => TryRelease(calls, part)) > 0)
+                if (ReleaseOwnVotes(calls))
                 {
                     calls.Send(due);
                     continue;
                 }
 
-                List<Proposal>? chosen = null;
-                _open.RemoveAll(proposal => TryAdvance(calls, proposal, held, !areOver && now < proposal.Due.Timestamp, ref chosen));
-                if (chosen is not null)
+                Keep(_open, new Look(this, calls, areOver, now), static (proposal, at) => !at.Self.TryAdvance(at.Calls, proposal, at.MayWait(proposal)));
+                if (_chosen is { } chosen)
                 {
+                    _chosen = null;
                     _ = StoreAsync(calls, chosen);
                 }
 
@@ -175,24 +187,18 @@ internal sealed partial class Proposer(
     // A proposal that some owners vote for and full ones refuse would be recovered into their reserve (rule 12).
     private async Task RefuseWithoutRoomAsync()
     {
-        var (growing, calls) = (_open.FindAll(static proposal => proposal.NeedsRoom), CallsFor(VoteKind.Propose, []));
-        foreach (var part in growing.SelectMany(static proposal => proposal.Parts))
+        var growing = _open.FindAll(static proposal => proposal.NeedsRoom);
+        var table = TableFor(growing);
+        foreach (var (row, part) in growing.SelectMany(static proposal => proposal.Parts).Index())
         {
-            part.FirstCall = calls.AddForOwners(
-                new SlotQuestion(part.Slot, new SlotVote(part.Lead.Ballot, 0, null), VoteOptions.NeedsRoom)
-            );
+            table[row] = new SlotQuestion(part.Slot, new SlotVote(part.Lead.Ballot, 0, null), VoteOptions.NeedsRoom);
         }
 
+        var calls = CallsFor(VoteKind.Propose, [], table);
         var due = Deadline.After(growing.Min(proposal => proposal.Deadline.Remaining(parts.Time)) / 4, parts.Time);
         calls.Send(due);
-        await calls.UntilAsync(due, () =>
-            growing.TrueForAll(proposal => proposal.Parts.TrueForAll(part => !TallyOf(calls, part).IsPending))
-        );
-        foreach (
-            var proposal in growing.Where(proposal =>
-                proposal.Parts.Exists(part => TallyOf(calls, part) is { HasQuorum: false } tally && tally.Has(VoteVerdict.Full))
-            )
-        )
+        await calls.UntilAsync(due, () => !growing.SelectMany(proposal => TalliesOf(calls, proposal)).Any(static tally => tally.IsPending));
+        foreach (var proposal in growing.Where(proposal => TalliesOf(calls, proposal).Any(static tally => !tally.HasQuorum && tally.Has(VoteVerdict.Full))))
         {
             parts.Coordinator.NoteFullDisks();
             proposal.Parts.ForEach(static part => part.Lead.Withdraw());
@@ -201,58 +207,45 @@ internal sealed partial class Proposer(
         }
     }
 
-    // Returns the parts in which this node votes only after another owner has, since a recovery could choose a proposal on its vote alone.
-    // Its own digests prove nothing, and its vote under a stale ballot would make the outcome unknown.
-    private HashSet<ProposalPart>? Ask(SlotCalls calls)
+    // In some slots this node votes only after another owner has, since a recovery could choose a proposal on its vote alone. Its own
+    // digests prove nothing, and its vote under a stale ballot would make the outcome unknown.
+    private SlotCalls AskToVote()
     {
-        HashSet<ProposalPart>? held = null;
+        var table = TableFor(_open);
         foreach (var proposal in _open)
         {
-            var options =
-                proposal.IsRecovery ? VoteOptions.IsRecovered | VoteOptions.UsesReserve
-                : proposal.NeedsRoom ? VoteOptions.None
-                : VoteOptions.UsesReserve;
+            proposal.Seal(new ArraySegment<SlotQuestion>(table, proposal.FirstRow, proposal.Parts.Count));
+        }
+
+        var calls = CallsFor(VoteKind.Propose, _open, table);
+        foreach (var proposal in _open)
+        {
             proposal.Prospect = proposal.HasRecords ? Prospect.MayBeChosen : Prospect.NotProposed;
             var mayBeStale = proposal is { HasRecords: true, IsRecovery: false } && MayHaveStaleBallot(proposal);
-            foreach (var part in proposal.Parts)
+            var row = proposal.FirstRow;
+            foreach (ref var part in CollectionsMarshal.AsSpan(proposal.Parts))
             {
-                var question = new SlotQuestion(part.Slot, part.Vote, options);
-                var isInDoubt =
-                    part.Digests.Length > 0 || (mayBeStale && cluster.Owns(part.Slot) && !Leads.IsSoleOwner(cluster, part.Slot));
-                var isHeld = proposal.IsVoted && isInDoubt;
-                var checking =
-                    part.Digests.Length > 0
-                        ? question with
-                        {
-                            Digests = part.Digests,
-                            Holds = proposal.Holds,
-                            HoldBy = proposal.HoldBy,
-                        }
-                        : question;
-                var first = int.MaxValue;
-                foreach (var owner in cluster.Ring.AllOwners(part.Slot))
+                var isInDoubt = !table[row].Digests.IsEmpty || (mayBeStale && cluster.Owns(part.Slot) && !Leads.IsSoleOwner(cluster, part.Slot));
+                part.IsOwnVoteHeld = proposal.IsVoted && isInDoubt;
+                if (part.IsOwnVoteHeld)
                 {
-                    first = Math.Min(first, owner == cluster.Self ? calls.Add(owner, question, isHeld) : calls.Add(owner, checking));
+                    calls.HoldOwn(row);
                 }
 
-                part.FirstCall = first;
-                if (isHeld)
-                {
-                    (held ??= new(proposal.Parts.Count)).Add(part);
-                }
+                row++;
             }
         }
 
-        return held;
+        return calls;
     }
 
     // A busy ballot vouches for an idle one if it has stood all the while, since a rival would have taken the busy slot first.
     private bool MayHaveStaleBallot(Proposal proposal)
     {
-        var (leadingSince, idleSince) = (long.MaxValue, long.MaxValue);
+        var (leadingSince, idleSince, now) = (long.MaxValue, long.MaxValue, parts.Time.GetTimestamp());
         foreach (var part in proposal.Parts)
         {
-            if (parts.IsConfirmedLately(part.Lead))
+            if (parts.IsConfirmedLately(part.Lead, now))
             {
                 leadingSince = Math.Min(leadingSince, part.Lead.FirstConfirmed);
             }
@@ -265,44 +258,55 @@ internal sealed partial class Proposer(
         return idleSince < (proposal.IsShared ? long.MaxValue : leadingSince);
     }
 
-    private bool TryRelease(SlotCalls calls, ProposalPart part)
+    // Returns true if another owner has just agreed in a slot where this node has waited for that.
+    private bool ReleaseOwnVotes(SlotCalls calls)
     {
-        var tally = TallyOf(calls, part);
-        var mayVote = tally.Agreed > 0 && !part.Lead.HasEnded;
-        if (mayVote && tally.IsPending)
+        var hasReleased = false;
+        foreach (var proposal in _open)
         {
-            calls.Release(part.FirstCall + cluster.PositionOfSelf(part.Slot));
+            var row = proposal.FirstRow;
+            foreach (ref var part in CollectionsMarshal.AsSpan(proposal.Parts))
+            {
+                if (part.IsOwnVoteHeld && calls.Tally(row, part.Needed.Begin()) is { Agreed: > 0 } tally && !part.Lead.HasEnded)
+                {
+                    part.IsOwnVoteHeld = false;
+                    hasReleased = true;
+                    if (tally.IsPending)
+                    {
+                        calls.ReleaseOwn(row);
+                    }
+                }
+
+                row++;
+            }
         }
 
-        return mayVote;
+        return hasReleased;
     }
 
-    private SlotTally TallyOf(SlotCalls calls, ProposalPart part, int? w = null)
+    private static SlotTally TallyOf(SlotCalls calls, Proposal proposal, int part) =>
+        calls.Tally(proposal.FirstRow + part, proposal.Parts[part].Needed.Begin());
+
+    private static IEnumerable<SlotTally> TalliesOf(SlotCalls calls, Proposal proposal) =>
+        proposal.Parts.Select((_, part) => TallyOf(calls, proposal, part));
+
+    private ProposalTally SumOf(SlotCalls calls, Proposal proposal, int? w = null)
     {
-        var tally = new SlotTally(w is null ? part.Quorum : OwnersNeeded.Votes(cluster, part.Slot, w).Begin());
-        for (var owner = 0; owner < part.Owners; owner++)
+        var sum = new ProposalTally(proposal.IsVoted, proposal.HasRecords, proposal.IsRecovery);
+        var row = proposal.FirstRow;
+        foreach (ref var part in CollectionsMarshal.AsSpan(proposal.Parts))
         {
-            tally.Add(owner, calls[part.FirstCall + owner]?.Verdict);
+            var needed = w is null ? part.Needed : OwnersNeeded.Votes(cluster, part.Slot, w);
+            sum.Add(calls.Tally(row++, needed.Begin()), part.IsOwnVoteHeld);
         }
 
-        return tally;
-    }
-
-    private ProposalTally TallyOf(SlotCalls calls, Proposal proposal, HashSet<ProposalPart>? held = null, int? w = null)
-    {
-        var tally = new ProposalTally(proposal.IsVoted, proposal.HasRecords, proposal.IsRecovery);
-        foreach (var part in proposal.Parts)
-        {
-            tally.Add(TallyOf(calls, part, w), isOwnVoteHeld: held?.Contains(part) == true);
-        }
-
-        return tally;
+        return sum;
     }
 
     // Takes the step that the votes call for. Returns false if the proposal has to wait for more of them.
-    private bool TryAdvance(SlotCalls calls, Proposal proposal, HashSet<ProposalPart>? held, bool mayWait, ref List<Proposal>? chosen)
+    private bool TryAdvance(SlotCalls calls, Proposal proposal, bool mayWait)
     {
-        var tally = TallyOf(calls, proposal, held);
+        var tally = SumOf(calls, proposal);
         var step = tally.AfterVoting(mayWait);
         if (step == ProposalStep.Wait && IsQuickerToRetry(proposal, tally) && !MayWaitAfterRefusal(calls, proposal))
         {
@@ -318,18 +322,18 @@ internal sealed partial class Proposer(
             case ProposalStep.Wait:
                 return false;
             case ProposalStep.Chosen:
-                (chosen ??= []).Add(proposal);
+                (_chosen ??= new(1)).Add(proposal);
                 return true;
             case ProposalStep.Stored:
                 Finish(calls, proposal, new WriteOutcome.Done(default, tally.Copies, proposal.Durability));
                 return true;
             case ProposalStep.Refused:
-                Abandon(calls, proposal, tally, held);
+                Abandon(calls, proposal, tally);
                 proposal.Prospect = proposal.HasRecords ? Prospect.NeverChosen : Prospect.NotProposed;
                 End(proposal, tally.MayRunAgain ? WriteAttempt.StartAgain : RefusalOf(calls, proposal, tally.Reason));
                 return true;
             case ProposalStep.Recover:
-                Abandon(calls, proposal, tally, held);
+                Abandon(calls, proposal, tally);
 
                 // If a recovery shows that the proposal is void, it also shows that the owners are within reach.
                 var mayRunAgain = tally.MayRunAgain || tally.Reason is VoteVerdict.Unreachable or VoteVerdict.Unsure;
@@ -343,12 +347,12 @@ internal sealed partial class Proposer(
     // The owners may only be slow if that is so in each of the proposal's slots.
     private WriteOutcome.NotDone RefusalOf(SlotCalls calls, Proposal proposal, VoteVerdict verdict) =>
         proposal
-            .Parts.Select(part => parts.RefusalOf(cluster, part.Slot, verdict, position => calls[part.FirstCall + position]?.Verdict))
+            .Parts.Select((part, index) => parts.RefusalOf(cluster, part.Slot, verdict, position => calls[proposal.FirstRow + index, position]?.Verdict))
             .FirstOrDefault(static each => each != Refusals.SlowOwners)
         ?? Refusals.SlowOwners;
 
     // Ends the ballots of a proposal whose vote has failed, or frees them for the next proposal.
-    private void Abandon(SlotCalls calls, Proposal proposal, in ProposalTally tally, HashSet<ProposalPart>? held)
+    private void Abandon(SlotCalls calls, Proposal proposal, in ProposalTally tally)
     {
         if (tally.Reason == VoteVerdict.Full)
         {
@@ -356,15 +360,10 @@ internal sealed partial class Proposer(
         }
 
         // A ballot that was already stale when it was lent says nothing about this node's others.
-        if (
-            !_isDeposed
-            && proposal.Parts.Exists(part =>
-                part.Lead.WasConfirmed && TallyOf(calls, part) is { HasQuorum: false, Reason: VoteVerdict.Outvoted }
-            )
-        )
+        if (!_isDeposed && proposal.Parts.Zip(TalliesOf(calls, proposal)).Any(static each => each is ({ Lead.WasConfirmed: true }, { HasQuorum: false, Reason: VoteVerdict.Outvoted })))
         {
             _isDeposed = true;
-            deposed();
+            leads.EndIdleLeads();
         }
 
         if (!tally.EndsBallots && proposal is { IsVoted: true, Parts.Count: > 1 })
@@ -372,10 +371,9 @@ internal sealed partial class Proposer(
             Announce(proposal); // the votes in its other slots can never be chosen (rule 8)
         }
 
-        foreach (var part in proposal.Parts)
+        foreach (var (part, row) in proposal.Parts.Zip(proposal.Rows))
         {
-            held?.Remove(part);
-            part.Lead.MustRead = part.Digests.Length > 0;
+            part.Lead.MustRead = !row.Digests.IsEmpty;
             if (tally.EndsBallots)
             {
                 part.Lead.End();
@@ -396,7 +394,7 @@ internal sealed partial class Proposer(
                 OwnersNeeded.Votes(cluster, proposal.Parts[0].Slot),
                 OwnersNeeded.Votes(cluster, proposal.Parts[0].Slot, proposal.W)
             );
-            var fate = await settle(proposal);
+            var fate = await leads.SettleAsync(proposal);
             proposal.Prospect = fate == ProposalFate.NeverChosen ? Prospect.NeverChosen : Prospect.MayBeChosen;
             End(
                 proposal,
@@ -409,5 +407,11 @@ internal sealed partial class Proposer(
         {
             Fail([proposal], problem);
         }
+    }
+
+    // The state of some calls at one moment.
+    private readonly record struct Look(Proposer Self, SlotCalls Calls, bool AreOver, long Now)
+    {
+        public bool MayWait(Proposal proposal) => !AreOver && Now < proposal.Due.Timestamp;
     }
 }

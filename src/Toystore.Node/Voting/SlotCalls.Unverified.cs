@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Toystore.Core;
 using Toystore.Core.Voting;
 using Toystore.Node.Peers.Messages;
@@ -18,12 +17,12 @@ internal sealed partial class SlotCalls
     private async Task CountWithOthersAsync(List<int> numbers, Deadline deadline)
     {
         Interlocked.Exchange(ref _nextAnswer, null)?.TrySetResult(); // other unverified owners may be waiting for this one
-        await AwaitOthersAsync(numbers, ExtraOwner.Due(parts.Coordination, deadline.Remaining(parts.Time) / 2));
+        await AwaitOthersAsync(numbers, ExtraOwner.Due(_parts.Coordination, deadline.Remaining(_parts.Time) / 2));
         foreach (var number in numbers)
         {
-            if (_calls[number].Withheld is { } agreement)
+            if (_calls[number].Stage == CallStage.Withheld)
             {
-                Volatile.Write(ref CollectionsMarshal.AsSpan(_calls)[number].Answer, Corrected(number, agreement));
+                Note(number, Corrected(number, Received(number)!), CallStage.Answered);
             }
         }
     }
@@ -47,9 +46,9 @@ internal sealed partial class SlotCalls
                 return;
             }
 
-            if (!await Alarm.EndsBeforeAsync(next.Task, due, parts.Coordination.Wheel))
+            if (!await Alarm.EndsBeforeAsync(next.Task, due, _parts.Coordination.Wheel))
             {
-                AwaitedOwners(numbers).Distinct().ToList().ForEach(owner => ExtraOwner.GiveUp(parts.Coordination, owner));
+                AwaitedOwners(numbers).Distinct().ToList().ForEach(owner => ExtraOwner.GiveUp(_parts.Coordination, owner));
                 return;
             }
         }
@@ -57,25 +56,15 @@ internal sealed partial class SlotCalls
 
     private IEnumerable<NodeId> AwaitedOwners(List<int> numbers) =>
         numbers
-            .Where(number => _calls[number].Withheld is not null)
+            .Where(number => _calls[number].Stage == CallStage.Withheld)
             .SelectMany(OfSameSlot)
-            .Where(number => !_calls[number].IsHeld && Received(number) is null)
+            .Where(number => _calls[number].Stage is CallStage.Due or CallStage.Sent)
             .Select(number => _calls[number].To)
-            .Where(parts.Coordination.Leaders.CanReach);
+            .Where(_parts.Coordination.Leaders.CanReach);
 
-    // The questions to the owners of a slot are beside each other.
-    private IEnumerable<int> OfSameSlot(int number)
-    {
-        var (slot, first) = (_calls[number].Question.Slot, number);
-        while (first > 0 && _calls[first - 1].Question.Slot == slot)
-        {
-            first--;
-        }
+    private IEnumerable<int> OfSameSlot(int number) => Enumerable.Range(_firstCall[_calls[number].Row], CallsOf(_calls[number].Row).Length);
 
-        return Enumerable.Range(first, _calls.Count - first).TakeWhile(other => _calls[other].Question.Slot == slot);
-    }
-
-    private SlotAnswer? Received(int number) => this[number] ?? Volatile.Read(ref CollectionsMarshal.AsSpan(_calls)[number].Withheld);
+    private SlotAnswer? Received(int number) => AnswerFrom(CallStage.Withheld, number);
 
     // Returns the answer that the owner would have given if it knew what the slot's other owners know.
     private SlotAnswer Corrected(int number, SlotAnswer agreement)

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Runtime.InteropServices;
 using Toystore.Core;
 using Toystore.Core.Quorum;
 using Toystore.Core.Voting;
@@ -11,20 +10,56 @@ using Toystore.Tasks;
 namespace Toystore.Node.Voting;
 
 /// <summary>
-/// The same kind of question to the owners of many slots, this node included, in one message to each. All questions are added before the
-/// first is sent. For one use, and one waiter at a time.
+/// Sends a table of questions to the owners of their slots, this node included, in one message to each. It keeps a verdict for each row of
+/// the table and each position in that slot's list of owners. For one use, and one waiter at a time.
 /// </summary>
-/// <param name="parts">The parts.</param>
-/// <param name="cluster">The topology under which the owners are asked.</param>
-/// <param name="message">The message, without questions.</param>
-internal sealed partial class SlotCalls(VotingParts parts, ClusterSnapshot cluster, PeerRequest.Votes message) : Gathering
+internal sealed partial class SlotCalls : Gathering
 {
     private const long MessageBytesMax = 32 << 20;
 
-    private readonly List<Call> _calls = [];
+    private readonly VotingParts _parts;
+    private readonly ClusterSnapshot _cluster;
+    private readonly PeerRequest.Votes _message;
+    private readonly int[] _firstCall; // of each row, and then the number of all calls
+    private readonly Call[] _calls;
+    private readonly SlotAnswer?[]? _shown; // by call; null if the owners answer with verdicts alone
+    private SlotQuestion[]? _bare; // the table without records
     private int _underway;
     private int _arrivals;
     private volatile bool _isDue;
+
+    /// <summary>Prepares the calls. <paramref name="only"/>: the one node to ask, at position 0; <c>default</c> for all owners.</summary>
+    public SlotCalls(VotingParts parts, ClusterSnapshot cluster, PeerRequest.Votes message, NodeId only = default)
+    {
+        _parts = parts;
+        _cluster = cluster;
+        _message = message;
+        _firstCall = new int[message.Each.Length + 1];
+        for (var row = 0; row < message.Each.Length; row++)
+        {
+            _firstCall[row + 1] = _firstCall[row] + (only == default ? cluster.Ring.AllOwners(message.Each[row].Slot).Length : 1);
+        }
+
+        _calls = new Call[_firstCall[^1]];
+        _shown = message.Kind is VoteKind.Propose or VoteKind.Store ? null : new SlotAnswer?[_calls.Length];
+        for (var row = 0; row < message.Each.Length; row++)
+        {
+            var number = _firstCall[row];
+            foreach (var owner in only == default ? cluster.Ring.AllOwners(message.Each[row].Slot) : new(in only))
+            {
+                _calls[number++] = new Call(owner, row, cluster.IsMember(owner) ? CallStage.Due : CallStage.Answered);
+            }
+        }
+    }
+
+    private enum CallStage : byte
+    {
+        Held,
+        Due,
+        Sent,
+        Withheld, // the agreement of an unverified owner, before it counts
+        Answered,
+    }
 
     /// <summary>The number of messages that have ended.</summary>
     public int Arrivals => Volatile.Read(ref _arrivals);
@@ -32,8 +67,8 @@ internal sealed partial class SlotCalls(VotingParts parts, ClusterSnapshot clust
     /// <summary>True if no message is under way.</summary>
     public bool AreOver => Volatile.Read(ref _underway) == 0;
 
-    /// <summary>Returns the answer to a question, by its number; null while there is none.</summary>
-    public SlotAnswer? this[int number] => Volatile.Read(ref CollectionsMarshal.AsSpan(_calls)[number].Answer);
+    /// <summary>Returns the answer of an owner; null while there is none.</summary>
+    public SlotAnswer? this[int row, int position] => AnswerFrom(CallStage.Answered, _firstCall[row] + position);
 
     /// <summary>Returns the answer that stands for a reply which has none.</summary>
     public static SlotAnswer AnswerOf(PeerReply reply) =>
@@ -47,53 +82,22 @@ internal sealed partial class SlotCalls(VotingParts parts, ClusterSnapshot clust
             }
         );
 
-    /// <summary>Allocates memory for so many questions at once.</summary>
-    public void Expect(int questions) => _calls.EnsureCapacity(questions);
+    /// <summary>Keeps a row from this node until <see cref="ReleaseOwn"/>.</summary>
+    public void HoldOwn(int row) => MoveOwn(row, CallStage.Due, CallStage.Held);
 
-    /// <summary>
-    /// Adds a question, and returns its number. One that <paramref name="isHeld"/> is sent only after <see cref="Release"/>.
-    /// </summary>
-    public int Add(NodeId to, SlotQuestion question, bool isHeld = false)
-    {
-        var answer = cluster.IsMember(to) ? null : SlotAnswer.Of(VoteVerdict.Unreachable);
-        _calls.Add(
-            new Call(to, question)
-            {
-                Answer = answer,
-                IsHeld = isHeld,
-                IsDue = !isHeld && answer is null,
-            }
-        );
-        return _calls.Count - 1;
-    }
+    /// <summary>Lets the next <see cref="Send"/> give this node a row that was held.</summary>
+    public void ReleaseOwn(int row) => MoveOwn(row, CallStage.Held, CallStage.Due);
 
-    /// <summary>Adds a question for each owner of its slot, in their order. Returns the number of the first.</summary>
-    public int AddForOwners(SlotQuestion question, bool holdsOwn = false)
-    {
-        var first = _calls.Count;
-        foreach (var owner in cluster.Ring.AllOwners(question.Slot))
-        {
-            Add(owner, question, holdsOwn && owner == cluster.Self);
-        }
+    /// <summary>Sends an owner a row without its records.</summary>
+    public void OmitRecords(int row, int position) => _calls[_firstCall[row] + position].IsBare = true;
 
-        return first;
-    }
-
-    /// <summary>Lets the next <see cref="Send"/> send a question that was held.</summary>
-    public void Release(int number)
-    {
-        ref var call = ref CollectionsMarshal.AsSpan(_calls)[number];
-        call.IsHeld = false;
-        call.IsDue = true;
-    }
-
-    /// <summary>Returns the positions of a slot's owners by their answers, given the number of the first of their questions.</summary>
-    public (OwnerSet Agreed, OwnerSet Awaited) Tally(int first, int owners)
+    /// <summary>Returns the positions of a row's owners by their answers.</summary>
+    public (OwnerSet Agreed, OwnerSet Awaited) Positions(int row)
     {
         var (agreed, awaited) = (default(OwnerSet), default(OwnerSet));
-        for (var position = 0; position < owners; position++)
+        for (var position = 0; position < CallsOf(row).Length; position++)
         {
-            if (this[first + position] is not { } answer)
+            if (this[row, position] is not { } answer)
             {
                 awaited.Add(position);
             }
@@ -106,14 +110,27 @@ internal sealed partial class SlotCalls(VotingParts parts, ClusterSnapshot clust
         return (agreed, awaited);
     }
 
+    /// <summary>Counts the verdicts of a row's owners towards a quorum.</summary>
+    public SlotTally Tally(int row, WriteQuorum quorum)
+    {
+        var tally = new SlotTally(quorum);
+        var position = 0;
+        foreach (ref var call in CallsOf(row))
+        {
+            tally.Add(position++, call.Stage == CallStage.Answered ? call.Verdict : null);
+        }
+
+        return tally;
+    }
+
     /// <summary>Sends the questions that are due. This node's come last, so that its disk and the network work at the same time.</summary>
     public void Send(Deadline deadline)
     {
         for (var pass = 0; pass < 2; pass++)
         {
-            for (var number = 0; number < _calls.Count; number++)
+            for (var number = 0; number < _calls.Length; number++)
             {
-                if (_calls[number].IsDue && (pass > 0 || _calls[number].To != cluster.Self))
+                if (_calls[number].Stage == CallStage.Due && (pass > 0 || _calls[number].To != _cluster.Self))
                 {
                     Interlocked.Increment(ref _underway);
                     _ = SendAsync(_calls[number].To, Together(number), deadline);
@@ -129,19 +146,20 @@ internal sealed partial class SlotCalls(VotingParts parts, ClusterSnapshot clust
     public async ValueTask NextAsync(int arrivals, Deadline due)
     {
         _isDue = false;
-        parts.Coordination.Wheel.Schedule(this, due);
+        _parts.Coordination.Wheel.Schedule(this, due);
         while (Arrivals == arrivals && !AreOver && !_isDue)
         {
             await WaitAsync();
         }
 
-        parts.Coordination.Wheel.Cancel(this);
+        _parts.Coordination.Wheel.Cancel(this);
     }
 
     /// <summary>Completes when all messages have ended, when their answers are enough, or when the time is up.</summary>
+    [AsyncMethodBuilder(typeof(PooledBuilder))]
     public async ValueTask UntilAsync(Deadline due, Func<bool>? areEnough = null)
     {
-        for (var seen = Arrivals; !AreOver && areEnough?.Invoke() != true && !due.HasPassed(parts.Time); seen = Arrivals)
+        for (var seen = Arrivals; !AreOver && areEnough?.Invoke() != true && !due.HasPassed(_parts.Time); seen = Arrivals)
         {
             await NextAsync(seen, due);
         }
@@ -153,16 +171,40 @@ internal sealed partial class SlotCalls(VotingParts parts, ClusterSnapshot clust
         SignalElsewhere();
     }
 
+    private Span<Call> CallsOf(int row) => _calls.AsSpan(_firstCall[row].._firstCall[row + 1]);
+
+    private SlotAnswer? AnswerFrom(CallStage stage, int number) =>
+        _calls[number].Stage < stage ? null : _shown?[number] ?? SlotAnswer.Of(_calls[number].Verdict);
+
+    private void Note(int number, SlotAnswer answer, CallStage stage)
+    {
+        _shown?[number] = answer;
+        _calls[number].Verdict = answer.Verdict;
+        _calls[number].Stage = stage;
+    }
+
+    private void MoveOwn(int row, CallStage from, CallStage to)
+    {
+        foreach (ref var call in CallsOf(row))
+        {
+            if (call.To == _cluster.Self && call.Stage == from)
+            {
+                call.Stage = to;
+            }
+        }
+    }
+
     private List<int> Together(int first)
     {
-        var calls = CollectionsMarshal.AsSpan(_calls);
-        var numbers = new List<int>(calls.Length / cluster.Topology.Members.Length);
+        var numbers = new List<int>(_calls.Length / _cluster.Topology.Members.Length);
         var bytes = 0L;
-        for (var number = first; number < calls.Length && bytes < MessageBytesMax; number++)
+        for (var number = first; number < _calls.Length && bytes < MessageBytesMax; number++)
         {
-            if (calls[number].IsDue && calls[number].To == calls[first].To)
+            ref var call = ref _calls[number];
+            if (call.Stage == CallStage.Due && call.To == _calls[first].To)
             {
-                (calls[number].IsDue, bytes) = (false, bytes + calls[number].Question.SizeBound);
+                call.Stage = CallStage.Sent;
+                bytes += call.IsBare ? 0 : _message.Each[call.Row].SizeBound;
                 numbers.Add(number);
             }
         }
@@ -170,31 +212,44 @@ internal sealed partial class SlotCalls(VotingParts parts, ClusterSnapshot clust
         return numbers;
     }
 
-    private async Unawaited SendAsync(NodeId to, List<int> numbers, Deadline deadline)
+    // The owners that get all rows in one form share that table.
+    private SlotQuestion[] QuestionsOf(List<int> numbers)
     {
-        var (each, since) = (new SlotQuestion[numbers.Count], 0UL);
-        for (var index = 0; index < each.Length; index++)
+        var bare = 0;
+        foreach (var number in numbers)
         {
-            each[index] = _calls[numbers[index]].Question;
-            since = Math.Max(since, each[index].Vote.Ballot.Since);
+            bare += _calls[number].IsBare ? 1 : 0;
         }
 
-        var (request, epoch) = (message with { Each = each }, cluster.AtLeastRaised(cluster.Epoch with { Number = since }));
-        var isOwnUnverified = to == cluster.Self && parts.Coordination.Check.IsUnverified;
-        var reply =
-            to == cluster.Self
-                ? await parts.Voter.AnswerAsync(request)
-                : await parts.Coordination.Peers.CallAsync(
-                    to,
-                    epoch,
-                    request with
-                    {
-                        Finished = parts.Notices.Take(to),
-                    },
-                    deadline,
-                    CancellationToken.None
-                );
-        var isWithheld = (isOwnUnverified || reply.IsUnverified) && message.Kind is VoteKind.Promise or VoteKind.Propose;
+        var isWhole = numbers.Count == _message.Each.Length;
+        return isWhole && bare == 0 ? _message.Each
+            : isWhole && bare == numbers.Count ? _bare ??= CopyOf(numbers)
+            : CopyOf(numbers);
+    }
+
+    private SlotQuestion[] CopyOf(List<int> numbers)
+    {
+        var each = new SlotQuestion[numbers.Count];
+        for (var index = 0; index < each.Length; index++)
+        {
+            ref var call = ref _calls[numbers[index]];
+            ref var question = ref _message.Each[call.Row];
+            each[index] = call.IsBare ? question with { Vote = question.Vote.Bare } : question;
+        }
+
+        return each;
+    }
+
+    private async Unawaited SendAsync(NodeId to, List<int> numbers, Deadline deadline)
+    {
+        var isOwn = to == _cluster.Self;
+        var request = _message with { Each = QuestionsOf(numbers), Finished = isOwn ? default : _parts.Notices.Take(to) };
+        var epoch = _cluster.AtLeastRaised(_cluster.Epoch with { Number = request.Since });
+        var isOwnUnverified = isOwn && _parts.Coordination.Check.IsUnverified;
+        var reply = isOwn
+            ? await _parts.Voter.AnswerAsync(request)
+            : await _parts.Coordination.Peers.CallAsync(to, epoch, request, deadline, CancellationToken.None);
+        var isWithheld = (isOwnUnverified || reply.IsUnverified) && _message.Kind is VoteKind.Promise or VoteKind.Propose;
         Distribute(to, numbers, reply, isWithheld);
         if (isWithheld)
         {
@@ -212,38 +267,35 @@ internal sealed partial class SlotCalls(VotingParts parts, ClusterSnapshot clust
         var votes = reply is PeerReply.Votes given && given.Each.Length == numbers.Count ? given : null;
         if (votes is not null)
         {
-            parts.Log.Observe(votes.Highest);
+            _parts.Log.Observe(votes.Highest);
         }
 
-        var calls = CollectionsMarshal.AsSpan(_calls);
         for (var index = 0; index < numbers.Count; index++)
         {
             var answer = votes?.Each[index] ?? AnswerOf(reply);
             if (answer.Verdict == VoteVerdict.TooLow)
             {
-                parts.Coordination.Replica.Adopt(votes!.Mark);
+                _parts.Coordination.Replica.Adopt(votes!.Mark);
             }
             else if (
                 answer.Verdict == VoteVerdict.Overtaken
-                && from != cluster.Self
-                && ReferenceEquals(cluster, parts.Coordination.Cluster.Now)
+                && from != _cluster.Self
+                && ReferenceEquals(_cluster, _parts.Coordination.Cluster.Now)
             )
             {
-                parts.Coordination.Cluster.HeardOf(from, cluster.Epoch with { Number = cluster.Epoch.Number + 1 });
+                _parts.Coordination.Cluster.HeardOf(from, _cluster.Epoch with { Number = _cluster.Epoch.Number + 1 });
             }
 
-            ref var call = ref calls[numbers[index]];
-            Volatile.Write(ref withholdsYes && answer.Verdict == VoteVerdict.Yes ? ref call.Withheld : ref call.Answer, answer);
+            Note(numbers[index], answer, withholdsYes && answer.Verdict == VoteVerdict.Yes ? CallStage.Withheld : CallStage.Answered);
         }
     }
 
-    private struct Call(NodeId to, SlotQuestion question)
+    private struct Call(NodeId to, int row, CallStage stage)
     {
         public readonly NodeId To = to;
-        public readonly SlotQuestion Question = question;
-        public SlotAnswer? Answer;
-        public SlotAnswer? Withheld; // the agreement of an unverified owner, before it counts
-        public bool IsHeld;
-        public bool IsDue;
+        public readonly int Row = row;
+        public VoteVerdict Verdict = VoteVerdict.Unreachable; // of a node that is no member
+        public volatile CallStage Stage = stage; // written after the verdict, and read before it
+        public bool IsBare;
     }
 }

@@ -56,8 +56,7 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : Backgr
         }
 
         var slots = parts.Log.Highest == 0 ? [] : shared.ToArray();
-        var calls = new SlotCalls(parts, cluster, new PeerRequest.Votes(VoteKind.Copy, cluster.Self, []));
-        Array.ForEach(slots, slot => calls.Add(member, QuestionOf(cluster, slot)));
+        var calls = new SlotCalls(parts, cluster, RequestFor(cluster, slots), only: member);
         var deadline = Soon;
         calls.Send(deadline);
         await calls.UntilAsync(deadline);
@@ -65,7 +64,7 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : Backgr
         for (var number = 0; number < slots.Length; number++)
         {
             var own = parts.Log.VoteOf(slots[number]);
-            if (calls[number] is not { Verdict: VoteVerdict.Yes or VoteVerdict.Refilling } answer)
+            if (calls[number, 0] is not { Verdict: VoteVerdict.Yes or VoteVerdict.Refilling } answer)
             {
                 areAll = false;
             }
@@ -79,8 +78,12 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : Backgr
         return (later.Count == 0 || await parts.Log.AdoptAsync(later)) && areAll;
     }
 
-    private static SlotQuestion QuestionOf(ClusterSnapshot cluster, Slot slot) =>
-        new(slot, new SlotVote(new SlotBallot(cluster.Topology.SinceOf(slot), 1, 0), 0, null));
+    private static PeerRequest.Votes RequestFor(ClusterSnapshot cluster, Slot[] slots) =>
+        new(
+            VoteKind.Copy,
+            cluster.Self,
+            Array.ConvertAll(slots, slot => new SlotQuestion(slot, new SlotVote(new SlotBallot(cluster.Topology.SinceOf(slot), 1, 0), 0, null)))
+        );
 
     /// <inheritdoc/>
     protected override async Task WorkAsync()
@@ -200,16 +203,20 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : Backgr
         Func<Slot, int> answersNeeded
     )
     {
-        var calls = new SlotCalls(parts, cluster, new PeerRequest.Votes(VoteKind.Copy, cluster.Self, []) { Fence = fence });
-        var firsts = Array.ConvertAll(slots, slot => calls.AddForOwners(QuestionOf(cluster, slot), holdsOwn: true));
+        var calls = new SlotCalls(parts, cluster, RequestFor(cluster, slots) with { Fence = fence });
+        for (var row = 0; row < slots.Length; row++)
+        {
+            calls.HoldOwn(row);
+        }
+
         var deadline = Soon;
         calls.Send(deadline);
         await calls.UntilAsync(deadline);
         var (copied, votes) = (new SlotSet(), new List<(Slot, SlotVote)>());
-        foreach (var (slot, first) in slots.Zip(firsts))
+        foreach (var (row, slot) in slots.Index())
         {
             if (
-                LatestOf(cluster, calls, slot, first, lost.Contains(slot), answersNeeded(slot)) is { } latest
+                LatestOf(cluster, calls, slot, row, lost.Contains(slot), answersNeeded(slot)) is { } latest
                 && copied.Add(slot)
                 && latest != default
             )
@@ -222,13 +229,13 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : Backgr
     }
 
     // Returns null unless all other owners have answered or, if the slot needs no fence, enough readable ones that have their votes.
-    private static SlotVote? LatestOf(ClusterSnapshot cluster, SlotCalls calls, Slot slot, int first, bool isLost, int needed)
+    private static SlotVote? LatestOf(ClusterSnapshot cluster, SlotCalls calls, Slot slot, int row, bool isLost, int needed)
     {
         var owners = cluster.Ring.AllOwners(slot);
         var (latest, readable, counted, areAll) = (default(SlotVote), cluster.Ring.Owners(slot).Length, 0, true);
         for (var position = 0; position < owners.Length; position++)
         {
-            if (calls[first + position] is { Verdict: VoteVerdict.Yes or VoteVerdict.Refilling } answer)
+            if (calls[row, position] is { Verdict: VoteVerdict.Yes or VoteVerdict.Refilling } answer)
             {
                 latest = SlotVote.Later(latest, answer.Vote);
                 counted += answer.Verdict == VoteVerdict.Yes && position < readable ? 1 : 0;

@@ -13,27 +13,29 @@ internal sealed partial class Voter
 {
     // Answers the questions that this node refuses. All keys are held before the first is read, so that they are read at one moment.
     [AsyncMethodBuilder(typeof(PooledBuilder))]
-    private async ValueTask CheckReadsAsync(SlotQuestion[] questions, MissingVotes missing, SlotAnswer?[] answers)
+    private async ValueTask CheckReadsAsync(SlotQuestion[] questions, SlotAnswer?[] answers)
     {
         // A round without records stores nothing that would end its holds, and needs them only during this check.
         var check = Array.Exists(questions, HoldsOnlyToRead) ? parts.Replica.Holds.NewName() : 0;
+        log.RefuseOutvoted(questions, answers);
+        HoldAll(questions, answers, check);
         for (var index = 0; index < questions.Length; index++)
         {
-            var question = questions[index];
-            answers[index] ??= RefusalOf(question, missing);
-            if (
-                answers[index] is null
-                && question.Holds is [var round, ..]
-                && !TryHold(question, HoldsOnlyToRead(question) ? check : round)
-            )
+            foreach (var (key, read) in answers[index] is null ? questions[index].Digests : default)
             {
-                answers[index] = SlotAnswer.Of(VoteVerdict.Differs);
-            }
-        }
+                var place = new StoreKey(StoreArea.Data, questions[index].Slot, key);
+                if (!parts.Replica.TryReadDigest(place, out var digest, out _, out var unknowing))
+                {
+                    var held = await parts.Replica.ReadWithoutValuesAsync(key, CancellationToken.None);
+                    (digest, unknowing) = (held.Container.Digest, held.Unknowing || held.Trouble != RecordTrouble.None);
+                }
 
-        for (var index = 0; index < questions.Length; index++)
-        {
-            answers[index] ??= await MatchesAsync(questions[index]) ? null : SlotAnswer.Of(VoteVerdict.Differs);
+                if (unknowing || digest != read)
+                {
+                    answers[index] = SlotAnswer.Of(VoteVerdict.Differs);
+                    break;
+                }
+            }
         }
 
         if (check != 0)
@@ -42,20 +44,42 @@ internal sealed partial class Voter
         }
     }
 
-    private static bool HoldsOnlyToRead(SlotQuestion question) => question is { Holds.Length: > 0, Vote.Open: null or { Name: 0 } };
+    private static bool HoldsOnlyToRead(SlotQuestion question) => question is { Terms.Holds.Length: > 0, Vote.Open: null or { Name: 0 } };
 
-    private bool TryHold(SlotQuestion question, ulong round)
+    private void HoldAll(SlotQuestion[] questions, SlotAnswer?[] answers, ulong check)
+    {
+        var keys = new Prefetching(parts.Store);
+        for (var index = 0; index < questions.Length; index++)
+        {
+            ref readonly var question = ref questions[index];
+            if (answers[index] is not null || question.Digests.IsEmpty)
+            {
+                continue;
+            }
+
+            // The leader reads again if this disk is unverified.
+            if (parts.Check.IsUnverified || (question.Terms.Holds is [var round, ..] && !TryHold(question, HoldsOnlyToRead(question) ? check : round, ref keys)))
+            {
+                answers[index] = SlotAnswer.Of(VoteVerdict.Differs);
+            }
+        }
+
+        keys.Flush();
+    }
+
+    private bool TryHold(in SlotQuestion question, ulong round, ref Prefetching keys)
     {
         var hold = new HoldName(round, question.Vote.Ballot);
         foreach (var (key, _) in question.Digests)
         {
+            keys.Add(key);
             if (!parts.Replica.Holds.TryHoldForVote(new StoreKey(StoreArea.Data, question.Slot, key), hold))
             {
                 return false;
             }
         }
 
-        return question.HoldBy is not { } expiry || UnixTime.From(parts.Time.GetUtcNow()) < expiry;
+        return question.Terms.HoldBy is not { } expiry || UnixTime.From(parts.Time.GetUtcNow()) < expiry;
     }
 
     // Confirms a round's reads in all its slots or in none. Two owners that each confirmed some would do so at different moments.
@@ -69,25 +93,29 @@ internal sealed partial class Voter
                 parts.Replica.Holds.Release(questions[index].Slot, check);
                 if (answers[index] is not null)
                 {
-                    (refused ??= []).Add(questions[index].Holds[0]);
+                    (refused ??= []).Add(questions[index].Terms.Holds[0]);
                 }
             }
         }
 
         for (var index = 0; refused is not null && index < questions.Length; index++)
         {
-            if (questions[index].Holds is [var round, ..] && refused.Contains(round))
+            if (questions[index].Terms.Holds is [var round, ..] && refused.Contains(round))
             {
                 answers[index] ??= SlotAnswer.Of(VoteVerdict.Differs);
             }
         }
     }
 
-    private void Release(SlotQuestion question)
+    // Ends the holds that the questions name; with answers, only those of the questions that have none yet.
+    private void Release(SlotQuestion[] questions, SlotAnswer?[]? answers)
     {
-        foreach (var round in question.Holds)
+        for (var index = 0; index < questions.Length; index++)
         {
-            parts.Replica.Holds.Release(question.Slot, round);
+            foreach (var round in answers?[index] is null ? questions[index].Terms.Holds : [])
+            {
+                parts.Replica.Holds.Release(questions[index].Slot, round);
+            }
         }
     }
 }

@@ -1,3 +1,5 @@
+using System.Buffers;
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
@@ -14,94 +16,98 @@ namespace Toystore.Node.Voting;
 /// <content>Merges the records of chosen proposals into this node's copies, those of each slot together.</content>
 internal sealed partial class Voter
 {
-    private readonly Replica.Group?[] _spareGroups = new Replica.Group?[2]; // by durability
+    private const int SpareGroupsMax = 16;
+    private const int SpareWritesMax = 1024; // of a group that is used again
+
+    private readonly ConcurrentQueue<Replica.Group>[] _spareGroups = [new(), new()]; // by durability
 
     [AsyncMethodBuilder(typeof(PooledBuilder))]
     private async ValueTask StoreAsync(ClusterSnapshot cluster, PeerRequest.Votes request, MissingVotes missing, SlotAnswer?[] answers)
     {
-        var chosen = new SlotProposal?[answers.Length];
+        var chosen = ArrayPool<Entries<VotedRecord>>.Shared.Rent(answers.Length);
+        var writes = ArrayPool<SlotWrite>.Shared.Rent(answers.Length);
+        log.FindChosen(request.Each, answers, chosen);
+        NoteStoring(request.Each, answers, chosen);
+        var spares = _spareGroups[(int)request.Durability];
+        var group = spares.TryDequeue(out var spare) ? spare : new Replica.Group(parts.Replica, request.Durability);
+        group.Expect(answers.Length, cluster);
+        await BeginWrites(request, answers, chosen, group, writes);
         for (var index = 0; index < answers.Length; index++)
         {
-            chosen[index] = answers[index] is null ? ChosenOf(request.Each[index]) : null;
-            answers[index] ??= chosen[index] is null ? SlotAnswer.Of(VoteVerdict.Outvoted) : null;
-            if (chosen[index] is not null && request.Each[index].Vote.Open is not null)
+            if (answers[index] is null)
             {
-                known.NoteStoring(request.Each[index].Slot, request.Each[index].Vote);
+                // A group has no reserve on a full disk.
+                var verdict =
+                    writes[index].Merging is { } merging ? await merging
+                    : group[writes[index].InGroup] == StoreWrite.Done ? VoteVerdict.Yes
+                    : await MergeAsync(request.Each[index], chosen[index], request.Durability);
+                answers[index] = verdict == VoteVerdict.Yes ? null : SlotAnswer.Of(verdict);
             }
         }
 
-        var (group, joined) = (RentGroup(cluster, request), new int[answers.Length]);
-        for (var index = 0; index < answers.Length; index++)
-        {
-            joined[index] =
-                chosen[index]?.Records is [var (key, container)]
-                && group.TryJoin(new StoreKey(StoreArea.Data, request.Each[index].Slot, key), container.Span)
-                    ? group.Count - 1
-                    : -1;
-        }
-
-        var grouped = BeginWrites(request, chosen, group, joined, out var merging);
-        await grouped;
-        for (var index = 0; index < answers.Length; index++)
-        {
-            if (chosen[index] is not { } proposal)
-            {
-                continue;
-            }
-
-            // A group has no reserve on a full disk.
-            var question = request.Each[index];
-            var verdict =
-                joined[index] < 0 ? await merging![index]
-                : group[joined[index]] == StoreWrite.Done ? VoteVerdict.Yes
-                : await MergeAsync(question, proposal, request.Durability);
-            if (verdict == VoteVerdict.Yes)
-            {
-                Release(question);
-            }
-
-            // The records are stored in any case. They count for the leader only if no refill or successor can have missed them (rule 3).
-            answers[index] = SlotAnswer.Of(
-                verdict != VoteVerdict.Yes ? verdict
-                : missing.Lost.Contains(question.Slot) ? VoteVerdict.Refilling
-                : log.Admits(question.Slot, question.Vote.Ballot) ? VoteVerdict.Yes
-                : VoteVerdict.Outvoted
-            );
-        }
-
+        Release(request.Each, answers);
+        CountStored(request.Each, missing, answers);
+        ArrayPool<Entries<VotedRecord>>.Shared.Return(chosen, clearArray: true);
+        ArrayPool<SlotWrite>.Shared.Return(writes, clearArray: true);
         group.Clear();
-        _spareGroups[(int)request.Durability] = group;
+        if (answers.Length <= SpareWritesMax && spares.Count < SpareGroupsMax)
+        {
+            spares.Enqueue(group);
+        }
     }
 
-    private Replica.Group RentGroup(ClusterSnapshot cluster, PeerRequest.Votes request)
+    private void NoteStoring(SlotQuestion[] questions, SlotAnswer?[] answers, Entries<VotedRecord>[] chosen)
     {
-        var group = Interlocked.Exchange(ref _spareGroups[(int)request.Durability], null)
-            ?? new Replica.Group(parts.Replica, request.Durability);
-        group.Expect(request.Each.Length, cluster);
-        return group;
+        var keys = new Prefetching(parts.Store);
+        for (var index = 0; index < answers.Length; index++)
+        {
+            if (answers[index] is null && questions[index].Vote.Open is not null)
+            {
+                known.NoteStoring(questions[index].Slot, questions[index].Vote);
+            }
+
+            foreach (var (key, _) in chosen[index])
+            {
+                keys.Add(key);
+            }
+        }
+
+        keys.Flush();
     }
 
-    // Begins the merges of the slots that are not in the group, and then the group's write, which takes them along in its sync.
+    // The records are stored in any case. They count for the leader only if no refill or successor can have missed them (rule 3).
+    private void CountStored(SlotQuestion[] questions, MissingVotes missing, SlotAnswer?[] answers)
+    {
+        RefuseLost(questions, missing, answers);
+        log.RefuseOutvoted(questions, answers);
+        foreach (ref var answer in answers.AsSpan())
+        {
+            answer ??= SlotAnswer.Of(VoteVerdict.Yes);
+        }
+    }
+
+    // Begins the merges of the slots that cannot join the group, and then the group's write, which takes them along in its sync.
     private ValueTask BeginWrites(
         PeerRequest.Votes request,
-        SlotProposal?[] chosen,
+        SlotAnswer?[] answers,
+        Entries<VotedRecord>[] chosen,
         Replica.Group group,
-        int[] joined,
-        out Task<VoteVerdict>[]? merging
+        SlotWrite[] writes
     )
     {
-        merging = null;
+        for (var index = 0; index < answers.Length; index++)
+        {
+            var hasJoined = answers[index] is null && TryJoin(group, request.Each[index].Slot, chosen[index]);
+            writes[index] = new SlotWrite { InGroup = hasJoined ? group.Count - 1 : -1 };
+        }
+
         using (GatheredWrites.Begin())
         {
-            for (var index = 0; index < chosen.Length; index++)
+            for (var index = 0; index < answers.Length; index++)
             {
-                if (joined[index] < 0 && chosen[index] is { } proposal)
+                if (answers[index] is null && writes[index].InGroup < 0)
                 {
-                    (merging ??= new Task<VoteVerdict>[chosen.Length])[index] = MergeAsync(
-                        request.Each[index],
-                        proposal,
-                        request.Durability
-                    );
+                    writes[index].Merging = MergeAsync(request.Each[index], chosen[index], request.Durability);
                 }
             }
 
@@ -109,20 +115,28 @@ internal sealed partial class Voter
         }
     }
 
-    private async Task<VoteVerdict> MergeAsync(SlotQuestion question, SlotProposal proposal, Durability durability)
+    private static bool TryJoin(Replica.Group group, Slot slot, Entries<VotedRecord> records)
     {
-        var (places, arrived) = (new StoreKey[proposal.Records.Length], new Arrived[proposal.Records.Length]);
+        var only = records.GetEnumerator();
+        return records.Count == 1
+            && only.MoveNext()
+            && group.TryJoin(new StoreKey(StoreArea.Data, slot, only.Current.Key), only.Current.Container.Span);
+    }
+
+    private async Task<VoteVerdict> MergeAsync(SlotQuestion question, Entries<VotedRecord> records, Durability durability)
+    {
+        var (places, arrived) = (new StoreKey[records.Count], new Arrived[records.Count]);
         var arrival = new Arrival(IsForeign: false, Newest: default, Stamp: 0) { Since = question.Vote.Ballot.Since };
-        for (var index = 0; index < places.Length; index++)
+        var index = 0;
+        foreach (var (key, bytes) in records)
         {
-            var (key, bytes) = proposal.Records[index];
             if (Slot.Of(key) != question.Slot || !ContainerCodec.TryRead(bytes, out var container, out _))
             {
                 return VoteVerdict.Unsure;
             }
 
             places[index] = new StoreKey(StoreArea.Data, question.Slot, key);
-            arrived[index] = new Arrived(container, arrival) { UsesReserve = true };
+            arrived[index++] = new Arrived(container, arrival) { UsesReserve = true };
         }
 
         if (places.Length == 0)
@@ -130,8 +144,15 @@ internal sealed partial class Voter
             return VoteVerdict.Yes;
         }
 
-        var local = await parts.Replica.MergeTogetherAsync(places, arrived, durability, question.IsKnown);
+        var local = await parts.Replica.MergeTogetherAsync(places, arrived, durability, question.Terms.IsKnown);
         Invariant.Require(local.Each[0].Refusal != CopyRefusal.TooLow, "marks never refuse chosen records (rule 9)");
         return local.Each[0].Refusal == CopyRefusal.Overtaken ? VoteVerdict.Overtaken : VoteLog.VerdictOf(await local.FinishAsync());
+    }
+
+    // The way on which the records of one slot reach the disk.
+    private struct SlotWrite
+    {
+        public int InGroup; // the number of a write in the group; -1 if they are not in it
+        public Task<VoteVerdict>? Merging;
     }
 }

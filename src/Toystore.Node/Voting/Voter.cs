@@ -37,7 +37,7 @@ internal sealed partial class Voter(CoordinationParts parts, VoteLog log, KnownS
         await loaded;
         if (request.Kind == VoteKind.Release)
         {
-            Array.ForEach(request.Each, Release);
+            Release(request.Each, answers: null);
             return PeerReply.Here.Instance;
         }
 
@@ -46,7 +46,7 @@ internal sealed partial class Voter(CoordinationParts parts, VoteLog log, KnownS
             return PeerReply.Overloaded.Instance;
         }
 
-        if (request.Finished.Length > 0)
+        if (!request.Finished.IsEmpty)
         {
             log.Finish(request.Finished);
         }
@@ -80,12 +80,23 @@ internal sealed partial class Voter(CoordinationParts parts, VoteLog log, KnownS
         return new PeerReply.Votes(answers!, log.Highest, marks.Mark);
     }
 
+    private static void RefuseLost(SlotQuestion[] questions, MissingVotes missing, SlotAnswer?[] answers)
+    {
+        for (var index = 0; index < answers.Length; index++)
+        {
+            if (answers[index] is null && missing.Lost.Contains(questions[index].Slot))
+            {
+                answers[index] = SlotAnswer.Of(VoteVerdict.Refilling);
+            }
+        }
+    }
+
     private static void LimitShown(SlotAnswer?[] answers)
     {
         var bytes = 0L;
         for (var index = 0; index < answers.Length; index++)
         {
-            if (answers[index]!.Vote.Open is { } open)
+            if (answers[index]!.Vote is { Open: not null } open)
             {
                 answers[index] = bytes < ShownBytesMax ? answers[index] : SlotAnswer.Of(VoteVerdict.Busy);
                 bytes += open.Bytes;
@@ -98,7 +109,7 @@ internal sealed partial class Voter(CoordinationParts parts, VoteLog log, KnownS
         for (var index = 0; index < answers.Length; index++)
         {
             var leader = log.LeaderOf(request.Each[index].Slot);
-            if (leader != request.Leader && leader != request.Each[index].Released && Hears(leader))
+            if (leader != request.Leader && leader != request.Each[index].Terms.Released && Hears(leader))
             {
                 answers[index] ??= new SlotAnswer(VoteVerdict.Led) { Leader = leader };
             }
@@ -136,62 +147,50 @@ internal sealed partial class Voter(CoordinationParts parts, VoteLog log, KnownS
     private async ValueTask VoteAsync(PeerRequest.Votes request, MissingVotes missing, SlotAnswer?[] answers)
     {
         _heardAt[request.Leader] = parts.Time.GetTimestamp();
-        await CheckReadsAsync(request.Each, missing, answers);
-        List<int>? growing = null,
-            removing = null;
+        RefuseLost(request.Each, missing, answers);
+
+        // The digests come from the leader's own copies.
+        if (request.Leader != parts.Cluster.Now.Self && Array.Exists(request.Each, static question => !question.Digests.IsEmpty))
+        {
+            await CheckReadsAsync(request.Each, answers);
+        }
+
+        var (anyGrows, anyRemoves) = AnswerWithoutVotes(request.Each, answers);
+
+        // Two records, so that a push which finds no room does not fail the pops beside it.
+        var first = anyGrows ? log.VoteAsync(request, usesReserve: false, answers) : default;
+        await (anyRemoves ? log.VoteAsync(request, usesReserve: true, answers) : default);
+        await first;
+    }
+
+    // Answers the questions that have no proposal. Returns whether any of the others needs room, and whether any does not.
+    private (bool AnyGrows, bool AnyRemoves) AnswerWithoutVotes(SlotQuestion[] questions, SlotAnswer?[] answers)
+    {
+        var (anyGrows, anyRemoves) = (false, false);
         for (var index = 0; index < answers.Length; index++)
         {
-            var question = request.Each[index];
+            ref readonly var question = ref questions[index];
             if (answers[index] is not null)
             {
                 continue;
             }
 
-            if (question.Vote.Open is null)
+            if (question.Options.HasFlag(VoteOptions.NeedsRoom) && parts.Store.State.Writable == StoreWrite.Full)
+            {
+                answers[index] = SlotAnswer.Of(VoteVerdict.Full);
+            }
+            else if (question.Vote.Open is null)
             {
                 // After the digests: they are those of the slot under this ballot only if it still stands.
                 answers[index] = SlotAnswer.Of(log.Admits(question.Slot, question.Vote.Ballot) ? VoteVerdict.Yes : VoteVerdict.Outvoted);
             }
             else
             {
-                (question.Options.HasFlag(VoteOptions.UsesReserve) ? removing ??= [] : growing ??= new(answers.Length)).Add(index);
+                anyRemoves |= question.Options.HasFlag(VoteOptions.UsesReserve);
+                anyGrows |= !question.Options.HasFlag(VoteOptions.UsesReserve);
             }
         }
 
-        // Two records, so that a push which finds no room does not fail the pops beside it.
-        var first = growing is null ? default : log.VoteAsync(request, growing, usesReserve: false, answers);
-        await (removing is null ? default : log.VoteAsync(request, removing, usesReserve: true, answers));
-        await first;
+        return (anyGrows, anyRemoves);
     }
-
-    private SlotAnswer? RefusalOf(SlotQuestion question, MissingVotes missing) =>
-        missing.Lost.Contains(question.Slot) ? SlotAnswer.Of(VoteVerdict.Refilling)
-        : question.Digests.Length > 0 && !log.Admits(question.Slot, question.Vote.Ballot) ? SlotAnswer.Of(VoteVerdict.Outvoted)
-        : question.Digests.Length > 0 && parts.Check.IsUnverified ? SlotAnswer.Of(VoteVerdict.Differs) // the leader reads again
-        : question.Options.HasFlag(VoteOptions.NeedsRoom) && parts.Store.State.Writable == StoreWrite.Full ? SlotAnswer.Of(VoteVerdict.Full)
-        : null;
-
-    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<bool> MatchesAsync(SlotQuestion question)
-    {
-        foreach (var (key, read) in question.Digests)
-        {
-            if (!parts.Replica.TryReadDigest(new StoreKey(StoreArea.Data, question.Slot, key), out var digest, out _, out var unknowing))
-            {
-                var held = await parts.Replica.ReadWithoutValuesAsync(key, CancellationToken.None);
-                (digest, unknowing) = (held.Container.Digest, held.Unknowing || held.Trouble != RecordTrouble.None);
-            }
-
-            if (unknowing || digest != read)
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
-
-    // The proposal of a question to store: its own, or that of the open vote.
-    private SlotProposal? ChosenOf(SlotQuestion question) =>
-        question.Vote.Open ?? (log.VoteOf(question.Slot) is var vote && vote with { Open = null } == question.Vote ? vote.Open : null);
 }

@@ -30,7 +30,8 @@ internal sealed record VotingParts(CoordinationParts Coordination, Coordinator C
     public TimeProvider Time => Coordination.Time;
 
     /// <summary>True if a quorum has confirmed a ballot so recently that a rival is unlikely to have replaced it.</summary>
-    public bool IsConfirmedLately(SlotLead lead) => lead.WasConfirmed && Time.GetElapsedTime(lead.LastConfirmed) < Voter.HeardLately;
+    public bool IsConfirmedLately(SlotLead lead, long? now = null) =>
+        lead.WasConfirmed && Time.GetElapsedTime(lead.LastConfirmed, now ?? Time.GetTimestamp()) < Voter.HeardLately;
 
     /// <summary>Returns the refusal of an atomic operation if too few owners of its slot can be reached; null if enough can.</summary>
     public WriteOutcome.NotDone? TooFew(ClusterSnapshot cluster, Slot slot) =>

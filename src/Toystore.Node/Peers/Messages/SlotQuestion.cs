@@ -1,5 +1,7 @@
 using Toystore.Core;
+using Toystore.Core.Bytes;
 using Toystore.Core.Placement;
+using Toystore.Core.Versions;
 using Toystore.Core.Voting;
 
 namespace Toystore.Node.Peers.Messages;
@@ -55,17 +57,30 @@ internal enum VoteOptions : byte
     All = 31,
 }
 
-/// <summary>One slot's part of a <see cref="PeerRequest.Votes"/>.</summary>
+/// <summary>One slot's row in the table of a <see cref="PeerRequest.Votes"/>. Its records and digests stay encoded.</summary>
 /// <param name="Slot">The slot.</param>
 /// <param name="Vote">The ballot, with the number and the proposal where they matter.</param>
 /// <param name="Options">The options.</param>
-internal sealed record SlotQuestion(Slot Slot, SlotVote Vote, VoteOptions Options = VoteOptions.None)
+internal readonly record struct SlotQuestion(Slot Slot, SlotVote Vote, VoteOptions Options = VoteOptions.None)
 {
+    /// <summary>The records as the leader has read them from its own copies. Another owner whose records differ does not agree.</summary>
+    public Entries<KeyDigest> Digests { get; init; }
+
+    /// <summary>The details that it shares with the other rows of its proposal.</summary>
+    public QuestionTerms Terms { get; init; } = QuestionTerms.None;
+
+    /// <summary>An upper bound for its length in a message, in bytes.</summary>
+    public long SizeBound => 20 + (20 * Terms.Holds.Length) + VoteCodec.ShareBound(Vote) + Digests.Bytes.Length;
+}
+
+/// <summary>The details that many <see cref="SlotQuestion"/>s share.</summary>
+internal sealed record QuestionTerms
+{
+    /// <summary>The terms without any detail.</summary>
+    public static readonly QuestionTerms None = new();
+
     /// <summary>The last leader, if it has given the slot up; <c>default</c> otherwise.</summary>
     public NodeId Released { get; init; }
-
-    /// <summary>The records as the leader has read them from its own copies. An owner whose records differ does not agree.</summary>
-    public KeyDigest[] Digests { get; init; } = [];
 
     /// <summary>
     /// The rounds whose holds a store or a release ends (<see cref="HoldName.Round"/>). With digests, the first one holds their keys.
@@ -77,28 +92,21 @@ internal sealed record SlotQuestion(Slot Slot, SlotVote Vote, VoteOptions Option
 
     /// <summary>See <see cref="Copies.Replica.ApplyTogetherAsync"/>. Only for the leader's own copies, and never sent.</summary>
     public Predicate<Key>? IsKnown { get; init; }
-
-    /// <summary>An upper bound for its length in a message, in bytes.</summary>
-    public long SizeBound
-    {
-        get
-        {
-            var bytes = 20 + (20 * Holds.Length) + VoteParts.SizeBound(Vote);
-            foreach (var (key, _) in Digests)
-            {
-                bytes += key.Length + 12;
-            }
-
-            return bytes;
-        }
-    }
 }
 
 /// <summary>The digest of a key's record.</summary>
-internal readonly record struct KeyDigest(Key Key, ulong Digest);
+internal readonly record struct KeyDigest(Key Key, ulong Digest) : IEntry<KeyDigest>
+{
+    /// <inheritdoc/>
+    public static KeyDigest Read(ref ByteReader from) => new(from.Key(), from.U64());
+}
 
 /// <summary>A proposal whose records a quorum has stored.</summary>
-internal readonly record struct FinishedProposal(Slot Slot, SlotBallot Ballot, ulong Number);
+internal readonly record struct FinishedProposal(Slot Slot, SlotBallot Ballot, ulong Number) : IEntry<FinishedProposal>
+{
+    /// <inheritdoc/>
+    public static FinishedProposal Read(ref ByteReader from) => new(from.VotedSlot(), from.Ballot(), from.Number());
+}
 
 /// <summary>The answer to a <see cref="SlotQuestion"/>.</summary>
 internal sealed record SlotAnswer(VoteVerdict Verdict)

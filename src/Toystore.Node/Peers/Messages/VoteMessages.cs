@@ -24,12 +24,26 @@ internal abstract partial record PeerRequest
         public ulong Fence { get; init; }
 
         /// <summary>Proposals that a quorum has stored, so that their votes can be dropped.</summary>
-        public FinishedProposal[] Finished { get; init; } = [];
+        public Entries<FinishedProposal> Finished { get; init; }
+
+        /// <summary>The number of the last topology in which one of the slots has changed.</summary>
+        public ulong Since => Each.Aggregate(0UL, static (since, each) => Math.Max(since, each.Vote.Ballot.Since));
 
         internal override FrameType Type => FrameType.AskVotes;
 
-        internal override long PayloadBound =>
-            32 + (40L * Finished.Length) + Each.Sum(static each => each.SizeBound) + SlotListsBound(Each.Select(static each => each.Vote));
+        internal override long PayloadBound
+        {
+            get
+            {
+                var (bytes, votes) = (32L + Finished.Bytes.Length, new VoteCodec());
+                foreach (ref readonly var each in Each.AsSpan())
+                {
+                    bytes += each.SizeBound + votes.ListBound(each.Vote);
+                }
+
+                return bytes;
+            }
+        }
 
         internal override string? SpanName =>
             Kind switch
@@ -42,37 +56,25 @@ internal abstract partial record PeerRequest
         internal override void Write(FrameWriter frame)
         {
             var to = new ByteWriter(frame);
-            var lists = new SlotLists();
+            var votes = new VoteCodec();
             to.U8((byte)Kind);
             to.U64(Leader.Value);
             to.U8((byte)Durability);
             to.Number(Fence);
-            to.Count(Finished.Length);
-            foreach (var (slot, ballot, number) in Finished)
-            {
-                to.U16(slot.Index);
-                to.Ballot(ballot);
-                to.Number(number);
-            }
-
+            Finished.Write(to);
             to.Count(Each.Length);
-            foreach (var each in Each)
+            foreach (ref readonly var each in Each.AsSpan())
             {
+                var terms = each.Terms;
                 to.U16(each.Slot.Index);
-                to.U8((byte)((int)each.Options | (each.Holds.Length > 0 ? NamesHolds : 0)));
-                to.Vote(each.Vote, lists);
-                to.Number(each.Released.Value);
-                to.Count(each.Digests.Length);
-                foreach (var (key, digest) in each.Digests)
+                to.U8((byte)((int)each.Options | (terms.Holds.Length > 0 ? NamesHolds : 0)));
+                votes.Write(to, each.Vote);
+                to.Number(terms.Released.Value);
+                each.Digests.Write(to);
+                if (terms.Holds.Length > 0)
                 {
-                    to.Key(key);
-                    to.U64(digest);
-                }
-
-                if (each.Holds.Length > 0)
-                {
-                    WriteHolds(to, each.Holds);
-                    to.Number((ulong)(each.HoldBy?.Milliseconds ?? 0));
+                    WriteHolds(to, terms.Holds);
+                    to.Number((ulong)(terms.HoldBy?.Milliseconds ?? 0));
                 }
             }
         }
@@ -81,30 +83,14 @@ internal abstract partial record PeerRequest
         {
             var (kind, leader) = ((VoteKind)from.U8((int)VoteKind.Release), new NodeId(from.U64()));
             var (durability, fence) = ((Durability)from.U8((int)Durability.Os), from.Number());
-            var finished = new FinishedProposal[from.Count(bytesEach: 4)];
-            for (var index = 0; index < finished.Length; index++)
-            {
-                finished[index] = new FinishedProposal(from.VotedSlot(), from.Ballot(), from.Number());
-            }
-
-            var (each, lists) = (new SlotQuestion[from.Count(bytesEach: 8)], new List<ProposedSlot[]>());
+            var finished = Entries<FinishedProposal>.Read(ref from);
+            var (each, votes, terms) = (new SlotQuestion[from.Count(bytesEach: 8)], new VoteCodec(), QuestionTerms.None);
             for (var index = 0; index < each.Length; index++)
             {
                 var (slot, options) = (from.VotedSlot(), from.U8((int)VoteOptions.All | NamesHolds));
-                var (vote, released) = (from.Vote(lists), new NodeId(from.Number()));
-                var digests = from.Count(bytesEach: 10) is > 0 and var count ? new KeyDigest[count] : [];
-                for (var at = 0; at < digests.Length; at++)
-                {
-                    digests[at] = new KeyDigest(from.Key(), from.U64());
-                }
-
-                each[index] = new SlotQuestion(slot, vote, (VoteOptions)options & VoteOptions.All)
-                {
-                    Released = released,
-                    Digests = digests,
-                    Holds = (options & NamesHolds) == 0 ? [] : ReadHolds(ref from, index > 0 ? each[index - 1].Holds : []),
-                    HoldBy = (options & NamesHolds) != 0 && from.Number() is > 0 and var time ? new UnixTime((long)time) : null,
-                };
+                var (vote, released, digests) = (votes.Read(ref from), new NodeId(from.Number()), Entries<KeyDigest>.Read(ref from));
+                terms = ReadTerms(ref from, released, namesHolds: (options & NamesHolds) != 0, last: terms);
+                each[index] = new SlotQuestion(slot, vote, (VoteOptions)options & VoteOptions.All) { Digests = digests, Terms = terms };
             }
 
             return new Votes(kind, leader, each)
@@ -124,7 +110,16 @@ internal abstract partial record PeerRequest
             }
         }
 
-        // The slots of a proposal name the same round, and share its array.
+        // The slots of a proposal have the same terms, and share one object.
+        private static QuestionTerms ReadTerms(ref ByteReader from, NodeId released, bool namesHolds, QuestionTerms last)
+        {
+            var holds = namesHolds ? ReadHolds(ref from, last.Holds) : [];
+            var holdBy = namesHolds && from.Number() is > 0 and var time ? new UnixTime((long)time) : default(UnixTime?);
+            return holds == last.Holds && holdBy == last.HoldBy && released == last.Released
+                ? last
+                : new QuestionTerms { Released = released, Holds = holds, HoldBy = holdBy };
+        }
+
         private static ulong[] ReadHolds(ref ByteReader from, ulong[] last)
         {
             var count = from.Count(bytesEach: 8);
@@ -174,22 +169,6 @@ internal abstract partial record PeerRequest
                 : null;
         }
     }
-
-    /// <summary>Returns an upper bound for the lists of slots in some votes, in bytes.</summary>
-    internal static long SlotListsBound(IEnumerable<SlotVote> votes)
-    {
-        var lists = new SlotLists();
-        var bytes = 0L;
-        foreach (var vote in votes)
-        {
-            if (vote.Open is { } open && lists.TryAdd(open.Slots, out _))
-            {
-                bytes += 30L * open.Slots.Length;
-            }
-        }
-
-        return bytes;
-    }
 }
 
 /// <content>The replies about ballots and votes.</content>
@@ -203,15 +182,24 @@ internal abstract partial record PeerReply
     {
         internal override FrameType Type => FrameType.TellVotes;
 
-        internal override long PayloadBound =>
-            32
-            + Each.Sum(static each => each.IsBare ? 1 : 48 + VoteParts.SizeBound(each.Vote))
-            + PeerRequest.SlotListsBound(Each.Select(static each => each.Vote));
+        internal override long PayloadBound
+        {
+            get
+            {
+                var (bytes, votes) = (32L, new VoteCodec());
+                foreach (var each in Each)
+                {
+                    bytes += each.IsBare ? 1 : 48 + VoteCodec.ShareBound(each.Vote) + votes.ListBound(each.Vote);
+                }
+
+                return bytes;
+            }
+        }
 
         internal override void Write(FrameWriter frame)
         {
             var to = new ByteWriter(frame);
-            var lists = new SlotLists();
+            var votes = new VoteCodec();
             to.Number(Highest);
             to.U64(Mark.Value);
             to.Count(Each.Length);
@@ -220,7 +208,7 @@ internal abstract partial record PeerReply
                 to.U8((byte)(((int)each.Verdict << 1) | (each.IsBare ? 0 : 1)));
                 if (!each.IsBare)
                 {
-                    to.Vote(each.Vote, lists);
+                    votes.Write(to, each.Vote);
                     to.Number(each.Leader.Value);
                     to.Ballot(each.Lent);
                     to.Number(each.Proposals);
@@ -231,7 +219,7 @@ internal abstract partial record PeerReply
         internal static PeerReply Parse(ref ByteReader from)
         {
             var (highest, mark) = (from.Number(), new HybridTime(from.U64()));
-            var (each, lists) = (new SlotAnswer[from.Count(bytesEach: 1)], new List<ProposedSlot[]>());
+            var (each, votes) = (new SlotAnswer[from.Count(bytesEach: 1)], new VoteCodec());
             for (var index = 0; index < each.Length; index++)
             {
                 var first = from.U8(((int)VoteVerdict.Unsure << 1) | 1);
@@ -241,7 +229,7 @@ internal abstract partial record PeerReply
                         ? SlotAnswer.Of(verdict)
                         : new SlotAnswer(verdict)
                         {
-                            Vote = from.Vote(lists),
+                            Vote = votes.Read(ref from),
                             Leader = new NodeId(from.Number()),
                             Lent = from.Ballot(),
                             Proposals = from.Number(),

@@ -1,0 +1,129 @@
+using Toystore.Core.Bytes;
+using Toystore.Core.Placement;
+using Toystore.Core.Versions;
+
+namespace Toystore.Core.Voting;
+
+/// <summary>
+/// Encodes or decodes the votes of one message or record (docs/protocols/wire.md). The votes of a proposal share its list of slots, which
+/// is written only with the first of them: a proposal for n slots would otherwise take n * n entries.
+/// </summary>
+internal struct VoteCodec
+{
+    private const int SlotBytesMax = 2 + VoteParts.BallotBytesMax;
+
+    // Equal lists may be different arrays, if separate elections have found the votes of one proposal.
+    private static readonly EqualityComparer<ProposedSlot[]> ByContent = EqualityComparer<ProposedSlot[]>.Create(
+        static (one, other) => one.AsSpan().SequenceEqual(other),
+        static slots => HashCode.Combine(slots.Length, slots[0], slots[^1])
+    );
+
+    private ProposedSlot[]? _first; // list number 1, which is mostly the only one
+    private Dictionary<ProposedSlot[], int>? _byReference; // so that the content of an array is compared only once
+    private Dictionary<ProposedSlot[], int>? _byContent;
+    private List<ProposedSlot[]>? _read;
+    private ProposalHead? _lastRead;
+
+    /// <summary>Returns an upper bound for the length of a vote and its slot, in bytes, with only its share of the list of slots.</summary>
+    public static long ShareBound(in SlotVote vote) => 80L + vote.Records.Bytes.Length + (vote.Open?.Slots.Length > 0 ? SlotBytesMax : 0);
+
+    /// <summary>Returns an upper bound for the length of the next vote's list of slots, in bytes; 0 unless that list is new.</summary>
+    public long ListBound(in SlotVote vote) => vote.Open is { } open && TryAdd(open.Slots, out _) ? SlotBytesMax * open.Slots.Length : 0;
+
+    /// <summary>Writes the next vote.</summary>
+    public void Write(ByteWriter to, in SlotVote vote)
+    {
+        to.Ballot(vote.Ballot);
+        to.Number(vote.Number);
+        to.Bool(vote.Open is not null);
+        if (vote.Open is { } open)
+        {
+            to.U64(open.Name);
+            to.U64(vote.Lowest.Value);
+            WriteSlots(to, open.Slots);
+            vote.Records.Write(to);
+        }
+    }
+
+    /// <summary>Reads the next vote, whose records are a slice of the bytes.</summary>
+    public SlotVote Read(ref ByteReader from)
+    {
+        var (ballot, number) = (from.Ballot(), from.Number());
+        if (!from.Bool())
+        {
+            return new SlotVote(ballot, number, null);
+        }
+
+        var (name, lowest, slots) = (from.U64(), new HybridTime(from.U64()), ReadSlots(ref from));
+        if (_lastRead?.Name != name || _lastRead.Slots != slots)
+        {
+            _lastRead = new ProposalHead(name, slots);
+        }
+
+        return new SlotVote(ballot, number, _lastRead) { Lowest = lowest, Records = Entries<VotedRecord>.Read(ref from) };
+    }
+
+    // Returns true if the list is new. Lists are numbered from 1, and an empty one has 0.
+    private bool TryAdd(ProposedSlot[] slots, out int number)
+    {
+        number = Math.Min(slots.Length, 1);
+        if (slots.Length == 0 || slots == _first)
+        {
+            return false;
+        }
+
+        if (_first is null)
+        {
+            _first = slots;
+            return true;
+        }
+
+        if ((_byReference ??= []).TryGetValue(slots, out number))
+        {
+            return false;
+        }
+
+        _byContent ??= new(ByContent) { [_first] = 1 };
+        var isNew = _byContent.TryAdd(slots, _byContent.Count + 1);
+        number = _byContent[slots];
+        _byReference[slots] = number;
+        return isNew;
+    }
+
+    // The number of a list is followed by its slots if it is new.
+    private void WriteSlots(ByteWriter to, ProposedSlot[] slots)
+    {
+        var isNew = TryAdd(slots, out var number);
+        to.Count(number);
+        if (!isNew)
+        {
+            return;
+        }
+
+        to.Count(slots.Length);
+        foreach (var (slot, ballot) in slots)
+        {
+            to.U16(slot.Index);
+            to.Ballot(ballot);
+        }
+    }
+
+    private ProposedSlot[] ReadSlots(ref ByteReader from)
+    {
+        var known = _read?.Count ?? 0;
+        var number = from.Number(limit: known + 2);
+        if (number <= known)
+        {
+            return number == 0 ? [] : _read![number - 1];
+        }
+
+        var slots = new ProposedSlot[from.Count(bytesEach: 3, max: Slot.Count)];
+        for (var index = 0; index < slots.Length; index++)
+        {
+            slots[index] = new ProposedSlot(from.VotedSlot(), from.Ballot());
+        }
+
+        (_read ??= []).Add(slots);
+        return slots;
+    }
+}
