@@ -229,7 +229,8 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
 
     // A keyspace answers at once, so its commands have ended when they return.
     private static Reply Whole(ValueTask<Reply> running) =>
-        running.AsTask().GetAwaiter().GetResult() is var reply && reply is Reply.Long many
+        (running.IsCompletedSuccessfully ? running.Result : running.AsTask().GetAwaiter().GetResult()) is var reply
+        && reply is Reply.Long many
             ? Whole(many.Others.WholeAsync(many.First))
             : reply;
 }

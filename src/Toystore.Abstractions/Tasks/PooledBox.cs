@@ -5,19 +5,8 @@ using System.Threading.Tasks.Sources;
 namespace Toystore.Tasks;
 
 /// <summary>The state of an async method while it waits, and the source of the task that its caller awaits.</summary>
-internal abstract class PooledBox<TResult> : IValueTaskSource<TResult>, IValueTaskSource
+internal abstract class PooledBox<TResult> : Resumable<TResult>, IValueTaskSource
 {
-    private ManualResetValueTaskSourceCore<TResult> _core;
-
-    /// <summary>The number of the present use. Boxes are reused, and a task is valid for one use only.</summary>
-    public short Version => _core.Version;
-
-    /// <summary>Completes the task with a result.</summary>
-    public void SetResult(TResult result) => _core.SetResult(result);
-
-    /// <summary>Completes the task with an exception.</summary>
-    public void SetException(Exception problem) => _core.SetException(problem);
-
     /// <summary>The callback that resumes the method after an await.</summary>
     public abstract Action Continuation { get; }
 
@@ -25,27 +14,20 @@ internal abstract class PooledBox<TResult> : IValueTaskSource<TResult>, IValueTa
     public abstract void Return();
 
     /// <inheritdoc/>
-    public ValueTaskSourceStatus GetStatus(short token) => _core.GetStatus(token);
-
-    /// <inheritdoc/>
-    public void OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
-        _core.OnCompleted(continuation, state, token, flags);
-
-    /// <inheritdoc/>
-    public TResult GetResult(short token)
+    public override TResult GetResult(short token)
     {
-        if (_core.GetStatus(token) == ValueTaskSourceStatus.Pending) // GetStatus throws if the task was awaited before
+        if (GetStatus(token) == ValueTaskSourceStatus.Pending) // GetStatus throws if the task was awaited before
         {
             throw new InvalidOperationException("This task has not completed. Await it, or call AsTask to block on it.");
         }
 
         try
         {
-            return _core.GetResult(token);
+            return base.GetResult(token);
         }
         finally
         {
-            _core.Reset();
+            Reset();
             Return();
         }
     }

@@ -54,7 +54,7 @@ internal struct PooledBuilder<TResult>
     {
         if (_source is PooledBox<TResult> box)
         {
-            box.SetResult(result);
+            box.Complete(result);
         }
         else
         {
@@ -67,7 +67,7 @@ internal struct PooledBuilder<TResult>
     {
         if (_source is PooledBox<TResult> box)
         {
-            box.SetException(problem);
+            box.Fail(problem);
         }
         else
         {

@@ -94,7 +94,7 @@ internal sealed class InMemoryKeys(InMemoryToystore store)
         var collection = _copies.GetValue(store.Held(key), _ => CopyOf(held));
         collection.HideExpired(UnixTime.From(now));
         collection.RemoveExpired(int.MaxValue);
-        return new KeyContent(null, collection, expiresAt?.ToDateTimeOffset());
+        return new KeyContent(collection, expiresAt?.ToDateTimeOffset());
     }
 
     private void Save(OpenKey open, Collection collection, IEnumerable<Change.OfElement> changes)

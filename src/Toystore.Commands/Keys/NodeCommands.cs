@@ -153,7 +153,7 @@ internal static class NodeCommands
             );
         }
 
-        return new KeyContent(null, collection, MomentOf(expiry));
+        return new KeyContent(collection, MomentOf(expiry));
     }
 
     /// <summary>Returns the request that changes the expiry of a key.</summary>

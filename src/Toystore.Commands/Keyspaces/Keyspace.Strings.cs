@@ -38,7 +38,7 @@ internal sealed partial class Keyspace : IKeys
             copy.Put(element.Name.Span, element.Value.Span, element.ExpiresAt);
         }
 
-        Set(key, content with { Collection = copy });
+        Set(key, new KeyContent(copy, content.ExpiresAt));
     }
 
     ValueTask<(Value? Value, Reply? Problem)> IKeys.GetAsync(Key key, bool hasRoom) =>
@@ -79,10 +79,7 @@ internal sealed partial class Keyspace : IKeys
                 key,
                 after is null || content.Type == KeyType.String
                     ? new KeyContent(after)
-                    : content with
-                    {
-                        CollectionExpiresAt = after.Value.ExpiresAt,
-                    }
+                    : new KeyContent(content.Collection, after.Value.ExpiresAt)
             );
         }
 

@@ -293,7 +293,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
         // A collection ends with its last element, and so does its expiry. One that only looks empty here has not ended.
         if (this[key] is { Content.Collection: { } emptied } open && emptied.Type == type)
         {
-            Set(key, open.IsPartial ? open.Content : new KeyContent(null, emptied));
+            Set(key, open.IsPartial ? open.Content : new KeyContent(emptied, expiresAt: null));
             return emptied;
         }
 
@@ -311,7 +311,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
         }
 
         var collection = new Collection(type);
-        Set(key, new KeyContent(null, collection));
+        Set(key, new KeyContent(collection, expiresAt: null));
         collection.OpenAs = this[key];
         return collection;
     }
@@ -333,7 +333,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     }
 
     /// <summary>Gives the collection of a key another expiry.</summary>
-    public void SetExpiry(Key key, DateTimeOffset? expiresAt) => Set(key, this[key].Content with { CollectionExpiresAt = expiresAt });
+    public void SetExpiry(Key key, DateTimeOffset? expiresAt) => Set(key, new KeyContent(this[key].Content.Collection, expiresAt));
 
     /// <summary>Has a key written as it is, for no client, unless it has changed anyway.</summary>
     public void Repair(OpenKey key)

@@ -56,17 +56,47 @@ internal class OpenKey(Key key, KeyContent found)
 }
 
 /// <summary>The content of a key: a string, a collection, or nothing. A collection without elements counts as nothing.</summary>
-/// <param name="String">The string, with its own expiry; null if there is none.</param>
-/// <param name="Collection">The collection; null if there is none.</param>
-/// <param name="CollectionExpiresAt">The expiry of the collection; null for never.</param>
-internal readonly record struct KeyContent(Value? String, Collection? Collection = null, DateTimeOffset? CollectionExpiresAt = null)
+internal readonly record struct KeyContent
 {
-    /// <summary>The type of the content.</summary>
+    private static readonly Media NoMedia = new(null, null);
+
+    // Each open key has this three times, so it is packed.
+    private readonly ReadOnlyMemory<byte> _bytes;
+    private readonly object? _kind; // the media of a string, or the collection
+    private readonly long _expiry; // one more than its ticks in UTC; 0 for never
+
+    /// <summary>Creates the content of a string; nothing for null.</summary>
+    public KeyContent(Value? value)
+    {
+        if (value is var (bytes, contentType, expiresAt))
+        {
+            _bytes = bytes;
+            _kind = value is { ContentType: null, ContentEncoding: null } ? NoMedia : new Media(contentType, value.Value.ContentEncoding);
+            _expiry = expiresAt?.UtcTicks + 1 ?? 0;
+        }
+    }
+
+    /// <summary>Creates the content of a collection.</summary>
+    public KeyContent(Collection? collection, DateTimeOffset? expiresAt)
+    {
+        _kind = collection;
+        _expiry = expiresAt?.UtcTicks + 1 ?? 0;
+    }
+
+    /// <summary>The string; null if the key has none.</summary>
+    public Value? String => _kind is Media media ? new Value(_bytes, media.Type, ExpiresAt) { ContentEncoding = media.Encoding } : null;
+
+    /// <summary>The collection, which may be empty; null if the key has none.</summary>
+    public Collection? Collection => _kind as Collection;
+
+    /// <summary>The type that commands find.</summary>
     public KeyType Type =>
-        String is not null ? KeyType.String
-        : Collection is { Count: > 0 } ? Collection.Type
+        _kind is Media ? KeyType.String
+        : Collection is { Count: > 0 } collection ? collection.Type
         : KeyType.None;
 
-    /// <summary>The expiry of the content; null for never.</summary>
-    public DateTimeOffset? ExpiresAt => String is { } value ? value.ExpiresAt : CollectionExpiresAt;
+    /// <summary>The moment at which the key expires; null for never.</summary>
+    public DateTimeOffset? ExpiresAt => _expiry == 0 ? null : new DateTimeOffset(_expiry - 1, TimeSpan.Zero);
+
+    private sealed record Media(string? Type, string? Encoding);
 }

@@ -4,7 +4,7 @@ namespace Toystore.Core.Quorum;
 
 /// <summary>A set of owners of a slot, as positions in its owner list.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public struct OwnerSet
+public record struct OwnerSet
 {
     /// <summary>The largest number of owners of a slot (N).</summary>
     public const int OwnersMax = 16;

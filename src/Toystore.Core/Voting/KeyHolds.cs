@@ -17,33 +17,35 @@ namespace Toystore.Core.Voting;
 /// </remarks>
 internal sealed class KeyHolds
 {
-    private const ulong AllKeys = 0; // in place of a round's name: the hold of a whole slot
-    private const int EndedMax = 128;
-    private const int SpareMax = 256;
-    private const int SpareKeysMax = 16;
+    private const int EndedMax = 1024;
+    private const int SpareMax = 64;
+    private const int SpareKeysMax = 1024;
 
-    private readonly Dictionary<HoldId, Hold> _holds = [];
+    private readonly Dictionary<ulong, RoundEntry> _rounds = [];
+    private readonly Dictionary<Slot, Hold> _wholeSlots = [];
     private readonly Dictionary<KeyHash, int> _holdsOfKey = [];
     private readonly Dictionary<Notice, Instant> _notices = [];
     private readonly Dictionary<KeyHash, int> _noticesOfKey = [];
     private readonly ulong[] _ended = new ulong[EndedMax]; // a ring, so that a request which was overtaken by its release holds nothing
-    private readonly Stack<Hold> _spare = [];
+    private readonly Stack<RoundEntry> _spare = [];
     private int _nextEnded;
 
-    /// <summary>The number of holds: one for each round and slot.</summary>
-    public int Count => _holds.Count;
+    private delegate void HoldVisitor(ref Hold hold, bool isWhole);
+
+    /// <summary>The number of holds: one for each round, and one for each slot that is held whole.</summary>
+    public int Count => _rounds.Count + _wholeSlots.Count;
 
     /// <summary>The number of slots that are held whole.</summary>
-    public int WholeSlots => _holds.Keys.Count(static id => id.Round == AllKeys);
+    public int WholeSlots => _wholeSlots.Count;
 
     /// <summary>The number of notices.</summary>
     public int Notices => _notices.Count;
 
     /// <summary>Returns the state of a key.</summary>
     public HoldState StateOf(Slot slot, KeyHash key) =>
-        _holds.Count == 0 ? HoldState.Free
+        Count == 0 ? HoldState.Free
         : _holdsOfKey.ContainsKey(key) ? HoldState.Held
-        : _holds.ContainsKey(new HoldId(slot, AllKeys)) ? HoldState.Unsure
+        : _wholeSlots.ContainsKey(slot) ? HoldState.Unsure
         : HoldState.Free;
 
     /// <summary>Leaves the notice of a plain write if its key is free. Returns the key's state.</summary>
@@ -100,37 +102,55 @@ internal sealed class KeyHolds
         }
     }
 
-    /// <summary>Holds a key for a round. Returns false if the round has ended in that slot.</summary>
+    /// <summary>Holds a key for a round. Returns false if the round has ended.</summary>
     public bool TryHold(Slot slot, KeyHash key, in HoldName name, Instant now)
     {
-        if (!_holds.TryGetValue(new HoldId(slot, name.Round), out var hold))
+        if (!_rounds.TryGetValue(name.Round, out var entry) && !_ended.AsSpan().Contains(name.Round))
         {
-            if (_ended.AsSpan().Contains(new HoldId(slot, name.Round).Fingerprint))
-            {
-                return false;
-            }
-
-            hold = Begin(slot, name.Round, now);
-            hold.Ballot = name.Ballot;
+            entry = _spare.TryPop(out var spare) ? spare : new RoundEntry();
+            entry.HasEnded = false;
+            _rounds.Add(name.Round, entry);
         }
 
-        hold.Keys.Add(key);
+        if (entry is not { HasEnded: false })
+        {
+            return false;
+        }
+
+        entry.Add(
+            new Hold(slot, now)
+            {
+                Key = key,
+                Ballot = name.Ballot,
+                WaitsSince = now,
+            }
+        );
         Increment(_holdsOfKey, key);
         return true;
     }
 
     /// <summary>Holds all keys of a slot, in place of holds that this owner has forgotten or missed.</summary>
-    public void HoldSlot(Slot slot, Instant now) => Begin(slot, AllKeys, now);
+    public void HoldSlot(Slot slot, Instant now) => _wholeSlots[slot] = new Hold(slot, now);
 
     /// <summary>True if a round holds any key of a slot.</summary>
-    public bool Has(Slot slot, ulong round) => _holds.ContainsKey(new HoldId(slot, round));
+    public bool Has(Slot slot, ulong round) => _rounds.TryGetValue(round, out var entry) && entry.Exists(hold => hold.Slot == slot);
 
-    /// <summary>Ends a round's hold in a slot, because its records are stored here or can never be chosen.</summary>
-    public void Release(Slot slot, ulong round)
+    /// <summary>Ends a round's holds in some slots, because its records are stored there or can never be chosen.</summary>
+    public void Release(ulong round, ReadOnlySpan<Slot> slots)
     {
-        _ended[_nextEnded] = new HoldId(slot, round).Fingerprint;
+        _ended[_nextEnded] = round;
         _nextEnded = (_nextEnded + 1) % EndedMax;
-        End(slot, round);
+        if (_rounds.TryGetValue(round, out var entry))
+        {
+            var ending = new SlotBits();
+            foreach (var slot in slots)
+            {
+                ending.Add(slot);
+            }
+
+            entry.HasEnded = true;
+            End(round, entry, ending, endedBy: null);
+        }
     }
 
     /// <summary>
@@ -139,13 +159,7 @@ internal sealed class KeyHolds
     /// </summary>
     public void NoteRecovery(Slot slot, Instant askedAt, Instant endsAt)
     {
-        foreach (var (id, hold) in _holds)
-        {
-            if (id.Slot == slot && hold.Since < askedAt)
-            {
-                hold.EndsAt = Instant.Min(hold.EndsAt, endsAt);
-            }
-        }
+        VisitAll(slot, (ref hold, _) => hold.EndsAt = hold.Since < askedAt ? Instant.Min(hold.EndsAt, endsAt) : hold.EndsAt);
     }
 
     /// <summary>
@@ -155,16 +169,11 @@ internal sealed class KeyHolds
     public bool NoteFinished(Slot slot, SlotBallot ballot, Instant endsAt)
     {
         var allEnd = true;
-        foreach (var (id, hold) in _holds)
+        VisitAll(slot, (ref hold, isWhole) =>
         {
-            if (id.Slot == slot && id.Round != AllKeys && hold.Ballot < ballot)
-            {
-                hold.EndsAt = Instant.Min(hold.EndsAt, endsAt);
-            }
-
-            allEnd &= id.Slot != slot || hold.EndsAt != Instant.Never;
-        }
-
+            hold.EndsAt = !isWhole && hold.Ballot < ballot ? Instant.Min(hold.EndsAt, endsAt) : hold.EndsAt;
+            allEnd &= hold.EndsAt != Instant.Never;
+        });
         return allEnd;
     }
 
@@ -174,18 +183,42 @@ internal sealed class KeyHolds
     /// </summary>
     public void Advance(Instant now, TimeSpan age, List<Slot> freed, List<Slot> stuck)
     {
-        foreach (var ((slot, round), hold) in _holds)
+        var (ending, asked) = (new SlotBits(), new SlotBits());
+        foreach (var slot in _wholeSlots.Keys)
         {
-            if (hold.EndsAt <= now)
+            if (Look(ref CollectionsMarshal.GetValueRefOrNullRef(_wholeSlots, slot)))
             {
-                End(slot, round);
-                freed.Add(slot);
+                _wholeSlots.Remove(slot);
+            }
+        }
+
+        foreach (var (round, entry) in _rounds)
+        {
+            foreach (ref var hold in CollectionsMarshal.AsSpan(entry))
+            {
+                Look(ref hold);
+            }
+
+            End(round, entry, ending, endedBy: now);
+        }
+
+        // Returns true if the hold ends.
+        bool Look(ref Hold hold)
+        {
+            if (hold.EndsAt <= now && ending.Add(hold.Slot))
+            {
+                freed.Add(hold.Slot);
             }
             else if (hold.EndsAt == Instant.Never && (hold.WaitsSince is not { } since || now - since >= age))
             {
                 hold.WaitsSince = now;
-                stuck.Add(slot);
+                if (asked.Add(hold.Slot))
+                {
+                    stuck.Add(hold.Slot);
+                }
             }
+
+            return hold.EndsAt <= now;
         }
     }
 
@@ -200,52 +233,65 @@ internal sealed class KeyHolds
         }
     }
 
-    private Hold Begin(Slot slot, ulong round, Instant now)
+    private void VisitAll(Slot slot, HoldVisitor visit)
     {
-        var hold = _spare.TryPop(out var spare) ? spare : new Hold();
-        hold.Since = now;
-        hold.WaitsSince = round == AllKeys ? null : now;
-        hold.EndsAt = Instant.Never;
-        _holds[new HoldId(slot, round)] = hold;
-        return hold;
-    }
-
-    private void End(Slot slot, ulong round)
-    {
-        if (!_holds.Remove(new HoldId(slot, round), out var hold))
+        if (_wholeSlots.ContainsKey(slot))
         {
-            return;
+            visit(ref CollectionsMarshal.GetValueRefOrNullRef(_wholeSlots, slot), isWhole: true);
         }
 
-        foreach (var key in hold.Keys)
+        foreach (var entry in _rounds.Values)
         {
-            Decrement(_holdsOfKey, key);
-        }
-
-        if (_spare.Count < SpareMax && hold.Keys.Count <= SpareKeysMax)
-        {
-            hold.Keys.Clear();
-            _spare.Push(hold);
+            foreach (ref var hold in CollectionsMarshal.AsSpan(entry))
+            {
+                if (hold.Slot == slot)
+                {
+                    visit(ref hold, isWhole: false);
+                }
+            }
         }
     }
 
-    private readonly record struct HoldId(Slot Slot, ulong Round)
+    // Ends the holds of a round in some slots: all of them, or those whose time has come.
+    private void End(ulong round, RoundEntry entry, in SlotBits slots, Instant? endedBy)
     {
-        // The names of rounds are random, so this is as good as unique.
-        public ulong Fingerprint => Round ^ ((ulong)Slot.Index << 32);
+        var kept = 0;
+        var holds = CollectionsMarshal.AsSpan(entry);
+        foreach (ref var hold in holds)
+        {
+            if (slots.Contains(hold.Slot) && (endedBy is not { } now || hold.EndsAt <= now))
+            {
+                Decrement(_holdsOfKey, hold.Key);
+            }
+            else
+            {
+                holds[kept++] = hold;
+            }
+        }
 
-        public override int GetHashCode() => Fingerprint.GetHashCode();
+        CollectionsMarshal.SetCount(entry, kept);
+        if (kept == 0 && _rounds.Remove(round) && _spare.Count < SpareMax && entry.Capacity <= SpareKeysMax)
+        {
+            _spare.Push(entry);
+        }
     }
 
     private readonly record struct Notice(KeyHash Key, ulong Name);
 
-    private sealed class Hold
+    // The holds of one round in all its slots, one for each time that it has held a key.
+    private sealed class RoundEntry : List<Hold>
     {
-        public readonly List<KeyHash> Keys = []; // with repeats
-        public SlotBallot Ballot; // unknown for a whole slot
-        public Instant Since;
+        public bool HasEnded; // true once it was released in some slot
+    }
+
+    private struct Hold(Slot slot, Instant since)
+    {
+        public readonly Slot Slot = slot;
+        public readonly Instant Since = since;
+        public KeyHash Key; // unknown for a whole slot, as is the ballot
+        public SlotBallot Ballot;
         public Instant? WaitsSince; // for its release or a recovery; null if a recovery is due at once
-        public Instant EndsAt;
+        public Instant EndsAt = Instant.Never;
     }
 }
 

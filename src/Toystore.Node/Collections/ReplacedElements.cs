@@ -169,7 +169,7 @@ internal sealed class ReplacedElements(CoordinationParts parts, Coordinator coor
     {
         var places = Array.ConvertAll(elements, static held => StoreKey.Data(held.Key));
         var writes = Array.ConvertAll(elements, held => TombstoneOf(held.Container));
-        var set = new WriteSet(places, writes, Options)
+        var set = new WriteSet(places, index => writes[index], Options)
         {
             IsAtomic = false,
             BeginBy = Soon,

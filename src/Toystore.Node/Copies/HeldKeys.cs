@@ -18,13 +18,15 @@ namespace Toystore.Node.Copies;
 /// </remarks>
 internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom random, TimerWheel wheel, TimeProvider time)
 {
-    private const int StripeCount = 16; // few, so that a batch finds their tables in the processor's cache
     private const int WaitsMax = 5; // how often a new hold waits while this node's disk is busy with a write of its key
     private const int SlowWriteWaitsMax = 4; // the age up to which a notice may be that of a slow write
 
-    private readonly Stripe[] _stripes = [.. Enumerable.Range(0, StripeCount).Select(static _ => new Stripe())];
-    private readonly int[] _releases = new int[Slot.Count]; // by slot; raised under its stripe's lock, before a key shows as free
+    private readonly Lock _lock = new(); // guards the holds and the waiters
+    private readonly KeyHolds _holds = new();
+    private readonly List<Waiter> _waiters = [];
+    private readonly int[] _releases = new int[Slot.Count]; // by slot; raised under the lock, before a key shows as free
     private readonly long _origin = time.GetTimestamp();
+    private volatile bool _hasHolds;
     private volatile bool _isLoaded;
 
     /// <summary>Raised when there may be a hold or a notice, after there was none. Handlers must be quick.</summary>
@@ -34,7 +36,7 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
     public Func<StoreKey, bool> IsBeingWritten { get; set; } = static _ => false;
 
     /// <summary>True if anything is held.</summary>
-    public bool AnyHolds => Array.Exists(_stripes, static stripe => stripe.HasHolds);
+    public bool AnyHolds => _hasHolds;
 
     /// <summary>The time on the clock of the holds.</summary>
     public Instant Now => new(time.GetElapsedTime(_origin).Ticks);
@@ -63,16 +65,15 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
             return HoldState.Unsure;
         }
 
-        var stripe = StripeOf(place.Slot);
-        if (!stripe.HasHolds)
+        if (!_hasHolds)
         {
             return HoldState.Free;
         }
 
         var key = StoreOrder.HashOf(place.Key);
-        lock (stripe.Lock)
+        lock (_lock)
         {
-            return stripe.Holds.StateOf(place.Slot, key);
+            return _holds.StateOf(place.Slot, key);
         }
     }
 
@@ -94,10 +95,10 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
             return HoldState.Unsure;
         }
 
-        var (stripe, key, now) = (StripeOf(place.Slot), StoreOrder.HashOf(place.Key), Now);
-        lock (stripe.Lock)
+        var (key, now) = (StoreOrder.HashOf(place.Key), Now);
+        lock (_lock)
         {
-            var state = stripe.Holds.TryNotice(place.Slot, key, name, now);
+            var state = _holds.TryNotice(place.Slot, key, name, now);
             NeedsUpkeep?.Invoke();
             return state;
         }
@@ -106,11 +107,11 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
     /// <summary>Ends a notice, once its write can be read or will not be stored. Returns true if the notice was still in place.</summary>
     public bool EndNotice(in StoreKey place, ulong name)
     {
-        var (stripe, key) = (StripeOf(place.Slot), StoreOrder.HashOf(place.Key));
-        lock (stripe.Lock)
+        var key = StoreOrder.HashOf(place.Key);
+        lock (_lock)
         {
-            var hasStood = stripe.Holds.EndNotice(key, name);
-            stripe.WakeWaiters();
+            var hasStood = _holds.EndNotice(key, name);
+            WakeWaiters(round: null);
             return hasStood;
         }
     }
@@ -125,12 +126,12 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
     /// </summary>
     public bool TryHoldForVote(in StoreKey place, in HoldName hold)
     {
-        var (stripe, key, now) = (StripeOf(place.Slot), StoreOrder.HashOf(place.Key), Now);
-        lock (stripe.Lock)
+        var (key, now) = (StoreOrder.HashOf(place.Key), Now);
+        lock (_lock)
         {
-            var isHeld = stripe.Holds.TryHold(place.Slot, key, hold, now);
-            Publish(stripe);
-            return isHeld && !stripe.Holds.HasNotices(key);
+            var isHeld = _holds.TryHold(place.Slot, key, hold, now);
+            Publish();
+            return isHeld && !_holds.HasNotices(key);
         }
     }
 
@@ -152,15 +153,18 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
     }
 
     /// <inheritdoc cref="KeyHolds.Release"/>
-    public void Release(Slot slot, ulong round)
+    public void Release(ulong round, ReadOnlySpan<Slot> slots)
     {
-        var stripe = StripeOf(slot);
-        lock (stripe.Lock)
+        lock (_lock)
         {
-            _releases[slot.Index]++;
-            stripe.Holds.Release(slot, round);
-            Publish(stripe);
-            stripe.WakeWaiters();
+            foreach (var slot in slots)
+            {
+                _releases[slot.Index]++;
+            }
+
+            _holds.Release(round, slots);
+            Publish();
+            WakeWaiters(round);
         }
     }
 
@@ -169,11 +173,10 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
     {
         foreach (var slot in slots)
         {
-            var stripe = StripeOf(slot);
-            lock (stripe.Lock)
+            lock (_lock)
             {
-                stripe.Holds.HoldSlot(slot, Now);
-                Publish(stripe);
+                _holds.HoldSlot(slot, Now);
+                Publish();
             }
         }
     }
@@ -181,20 +184,18 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
     /// <summary>Ends a slot's earlier holds after a delay. See <see cref="KeyHolds.NoteRecovery"/>.</summary>
     public void NoteRecovery(Slot slot, Instant askedAt, TimeSpan delay)
     {
-        var stripe = StripeOf(slot);
-        lock (stripe.Lock)
+        lock (_lock)
         {
-            stripe.Holds.NoteRecovery(slot, askedAt, Now + delay);
+            _holds.NoteRecovery(slot, askedAt, Now + delay);
         }
     }
 
     /// <summary>Ends a slot's holds of lower ballots after a delay. See <see cref="KeyHolds.NoteFinished"/>.</summary>
     public bool NoteFinished(Slot slot, SlotBallot ballot, TimeSpan delay)
     {
-        var stripe = StripeOf(slot);
-        lock (stripe.Lock)
+        lock (_lock)
         {
-            return stripe.Holds.NoteFinished(slot, ballot, Now + delay);
+            return _holds.NoteFinished(slot, ballot, Now + delay);
         }
     }
 
@@ -202,15 +203,11 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
     public List<Slot> Advance(TimeSpan age)
     {
         var (freed, stuck) = (new List<Slot>(), new List<Slot>());
-        foreach (var stripe in _stripes.Where(static stripe => stripe.HasHolds))
+        lock (_lock)
         {
-            lock (stripe.Lock)
-            {
-                freed.Clear();
-                stripe.Holds.Advance(Now, age, freed, stuck);
-                freed.ForEach(slot => _releases[slot.Index]++);
-                Publish(stripe);
-            }
+            _holds.Advance(Now, age, freed, stuck);
+            freed.ForEach(slot => _releases[slot.Index]++);
+            Publish();
         }
 
         return stuck;
@@ -219,40 +216,25 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
     /// <summary>Ends the notices that are older than <paramref name="age"/>. Returns true if others remain.</summary>
     public bool DropNotices(TimeSpan age)
     {
-        var anyRemain = false;
-        foreach (var stripe in _stripes)
+        lock (_lock)
         {
-            lock (stripe.Lock)
-            {
-                stripe.Holds.DropNotices(before: Now - age);
-                anyRemain |= stripe.Holds.Notices > 0;
-            }
+            _holds.DropNotices(before: Now - age);
+            return _holds.Notices > 0;
         }
-
-        return anyRemain;
     }
 
     /// <summary>Returns the number of slots that are held whole.</summary>
     public int CountUnsureSlots()
     {
-        var count = 0;
-        foreach (var stripe in _stripes)
+        lock (_lock)
         {
-            lock (stripe.Lock)
-            {
-                count += stripe.Holds.WholeSlots;
-            }
+            return _holds.WholeSlots;
         }
-
-        return count;
     }
 
     /// <summary>Returns the numbers of holds and notices.</summary>
     public IEnumerable<QueueReading> Queues() =>
-        [
-            new("holds of rounds", _stripes.Sum(static stripe => stripe.Holds.Count), null),
-            new("notices of plain writes", _stripes.Sum(static stripe => stripe.Holds.Notices), null),
-        ];
+        [new("holds of rounds", _holds.Count, null), new("notices of plain writes", _holds.Notices, null)];
 
     private bool IsUnsure(Slot slot) => !_isLoaded || known.Missing.Lost.Contains(slot);
 
@@ -261,78 +243,69 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
     private IEnumerable<Slot> SlotsWithBallots(ClusterSnapshot cluster) =>
         SlotSet.OwnedBy(cluster.Ring, cluster.Self).ToArray().Where(slot => !votes.IsUnused(slot));
 
-    private Stripe StripeOf(Slot slot) => _stripes[slot.Index % StripeCount];
-
-    // Requires the stripe's lock.
-    private void Publish(Stripe stripe)
+    // Requires the lock.
+    private void Publish()
     {
-        var hadHolds = stripe.HasHolds;
-        stripe.HasHolds = stripe.Holds.Count > 0;
-        if (stripe.HasHolds && !hadHolds)
+        var hadHolds = _hasHolds;
+        _hasHolds = _holds.Count > 0;
+        if (_hasHolds && !hadHolds)
         {
             NeedsUpkeep?.Invoke();
         }
     }
 
+    // Wakes those whose keys have no notices, and those of a round whose hold has ended. Requires the lock.
+    private void WakeWaiters(ulong? round)
+    {
+        foreach (var waiter in _waiters)
+        {
+            if (!_holds.HasNotices(waiter.Key) || (waiter.Round == round && !_holds.Has(waiter.Slot, waiter.Round)))
+            {
+                waiter.Wake();
+            }
+        }
+    }
+
     private async ValueTask<bool> AwaitNoticesAsync(StoreKey place, ulong round, TimeSpan waitMax, Func<Slot, bool> areOwnersUp)
     {
-        var (stripe, key) = (StripeOf(place.Slot), StoreOrder.HashOf(place.Key));
+        var key = StoreOrder.HashOf(place.Key);
         for (var waits = 1; ; waits++)
         {
-            await WaitAsync(stripe, new Waiter(place.Slot, key, round), waitMax);
+            await WaitAsync(new Waiter(place.Slot, key, round), waitMax);
             var mayCancel = waits == WaitsMax || !IsBeingWritten(place);
             var mayBeSlow = waits < SlowWriteWaitsMax && areOwnersUp(place.Slot); // one of them coordinates the write
-            lock (stripe.Lock)
+            lock (_lock)
             {
                 // The round may have finished without this owner. The notices are then those of later writes.
-                var isHeld = stripe.Holds.Has(place.Slot, round);
-                if (!isHeld || !stripe.Holds.HasNotices(key))
+                var isHeld = _holds.Has(place.Slot, round);
+                if (!isHeld || !_holds.HasNotices(key))
                 {
                     return isHeld;
                 }
 
-                if (mayCancel && !(mayBeSlow && stripe.Holds.HasNoticeAfter(key, Now - (SlowWriteWaitsMax * waitMax))))
+                if (mayCancel && !(mayBeSlow && _holds.HasNoticeAfter(key, Now - (SlowWriteWaitsMax * waitMax))))
                 {
-                    stripe.Holds.CancelNotices(key);
+                    _holds.CancelNotices(key);
                     return true;
                 }
             }
         }
     }
 
-    private async ValueTask WaitAsync(Stripe stripe, Waiter waiter, TimeSpan waitMax)
+    private async ValueTask WaitAsync(Waiter waiter, TimeSpan waitMax)
     {
-        lock (stripe.Lock)
+        lock (_lock)
         {
-            stripe.Waiters.Add(waiter);
-            stripe.WakeWaiters();
+            _waiters.Add(waiter);
+            WakeWaiters(waiter.Round);
         }
 
         wheel.Schedule(waiter, Deadline.After(waitMax, time));
         await waiter.WaitAsync();
         wheel.Cancel(waiter);
-        lock (stripe.Lock)
+        lock (_lock)
         {
-            stripe.Waiters.Remove(waiter);
-        }
-    }
-
-    private sealed class Stripe
-    {
-        public readonly Lock Lock = new(); // guards the holds and the waiters
-        public readonly KeyHolds Holds = new();
-        public readonly List<Waiter> Waiters = [];
-        public volatile bool HasHolds;
-
-        public void WakeWaiters()
-        {
-            foreach (var waiter in Waiters)
-            {
-                if (!Holds.HasNotices(waiter.Key) || !Holds.Has(waiter.Slot, waiter.Round))
-                {
-                    waiter.Wake();
-                }
-            }
+            _waiters.Remove(waiter);
         }
     }
 

@@ -23,7 +23,11 @@ internal sealed class KeyTurns<THeld>
     private readonly Stack<Turn> _pool = new();
     private readonly List<WriteWatch> _watches = [];
     private int _count;
+    private long _asks;
     private Bar? _bar;
+
+    /// <summary>The number of times that a turn was asked for. It rises before any write of the key begins.</summary>
+    public long Asks => Volatile.Read(ref _asks);
 
     /// <summary>The number of keys that are being changed.</summary>
     public int Count => Volatile.Read(ref _count);
@@ -42,10 +46,18 @@ internal sealed class KeyTurns<THeld>
         internal long LastFailed;
         internal Queue<TaskCompletionSource<Turn>>? Waiting;
         internal THeld? Latest;
+        internal EncodedContent? Encoded; // stands for Latest until that is needed
 
         // For the group that holds the turn: the number of its last write of the key. It is stale at any other time.
         internal int InGroup;
     }
+
+    /// <summary>The content of a write as its record. The bytes have to stay as they are until the write has ended.</summary>
+    internal readonly record struct EncodedContent(ReadOnlyMemory<byte> Record, Func<ReadOnlyMemory<byte>, THeld> Decode);
+
+    /// <summary>True if nobody has asked for the turn of a key since <see cref="Asks"/> had some value. Rarely false although so.</summary>
+    public bool IsUntouchedSince(in StoreKey place, long asks) =>
+        Volatile.Read(ref _turns[place.GetHashCode() & (Buckets - 1)].LastAsk) <= asks;
 
     /// <summary>True if a key is being changed, or written to the disk.</summary>
     public bool IsInUse(in StoreKey place)
@@ -97,7 +109,7 @@ internal sealed class KeyTurns<THeld>
                 return false;
             }
 
-            (turn.Taken, latest) = (true, turn.Latest);
+            (turn.Taken, latest) = (true, LatestOf(turn));
             return true;
         }
     }
@@ -168,21 +180,22 @@ internal sealed class KeyTurns<THeld>
     {
         lock (_lock)
         {
-            return turn.Latest;
+            return LatestOf(turn);
         }
     }
 
     /// <summary>
-    /// Ends the turn. <paramref name="written"/>: the content that was handed to the store; null if none was. Returns the number to pass to
-    /// <see cref="WriteEnded(Turn, long, bool, out bool)"/> when that write ends.
+    /// Ends the turn. <paramref name="written"/> or <paramref name="encoded"/>: the content that was handed to the store, if any was. Returns
+    /// the number to pass to <see cref="WriteEnded(Turn, long, bool, out bool)"/> when that write ends.
     /// </summary>
-    public long Leave(Turn turn, THeld? written)
+    public long Leave(Turn turn, THeld? written, EncodedContent? encoded = null)
     {
         lock (_lock)
         {
-            if (written is not null)
+            if (written is not null || encoded is not null)
             {
                 turn.Latest = written;
+                turn.Encoded = encoded;
                 turn.WritesUnderway++;
                 turn.Writes++;
             }
@@ -229,11 +242,9 @@ internal sealed class KeyTurns<THeld>
         lock (_lock)
         {
             TellWatches(turn.Place.Key);
-            if (--turn.WritesUnderway == 0)
-            {
-                turn.Latest = null;
-            }
-
+            turn.WritesUnderway--;
+            turn.Latest = turn.WritesUnderway == 0 ? null : LatestOf(turn);
+            turn.Encoded = null;
             followsFailure = FollowsFailure(turn, number, isDone);
             followsFailure |= turn.HasRotted;
             turn.HasRotted &= !isDone;
@@ -243,6 +254,8 @@ internal sealed class KeyTurns<THeld>
             return isLast;
         }
     }
+
+    private static THeld? LatestOf(Turn turn) => turn.Latest ??= turn.Encoded?.Decode(turn.Encoded.Value.Record);
 
     // Writes of a key take effect in order: once one has ended, the store has decided on all before it.
     private static bool FollowsFailure(Turn turn, long number, bool isDone)
@@ -307,6 +320,8 @@ internal sealed class KeyTurns<THeld>
     private Turn TurnOf(in StoreKey place)
     {
         var hash = place.GetHashCode();
+        Volatile.Write(ref _turns[hash & (Buckets - 1)].LastAsk, _asks + 1);
+        Volatile.Write(ref _asks, _asks + 1);
         if (Find(place, hash) is not { } turn)
         {
             turn = _pool.TryPop(out var pooled) ? pooled : new Turn();
@@ -373,6 +388,7 @@ internal sealed class KeyTurns<THeld>
     private struct Chain
     {
         public Turn? First;
+        public long LastAsk; // the value of Asks after the last one for a key of this chain
     }
 
     private sealed record Bar(Func<StoreKey, bool> Covers)

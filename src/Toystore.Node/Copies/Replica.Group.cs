@@ -187,7 +187,7 @@ internal sealed partial class Replica
 
         /// <summary>Returns the context for the answer to a client's write.</summary>
         public VersionVector SeenByWriter(int index, WriteDetails write) =>
-            write.Covers != Coverage.Seen ? Decode(_members[index]).Context : write.Seen.With(_members[index].Newest);
+            write.Covers != Coverage.Seen ? Decode(_members[index].Record).Context : write.Seen.With(_members[index].Newest);
 
         /// <summary>
         /// Returns the result of a client's write, in the form used for unbatched writes. <paramref name="ending"/>: the task that
@@ -195,7 +195,7 @@ internal sealed partial class Replica
         /// </summary>
         public LocalWrite Taken(int index, Task? ending)
         {
-            var result = Decode(_members[index]);
+            var result = Decode(_members[index].Record);
             return new LocalWrite(CopyRefusal.None, result, _members[index].Newest, StoredAsync(index, ending)) { Seen = result.Context };
         }
 
@@ -228,9 +228,9 @@ internal sealed partial class Replica
         }
 
         // The container outlives the group's memory, so it gets bytes of its own.
-        private static Container Decode(in Member member)
+        private static Container Decode(ReadOnlyMemory<byte> record)
         {
-            var isSound = ContainerCodec.TryRead(RecordFormat.ContainerIn(member.Record).ToArray(), out var container, out _);
+            var isSound = ContainerCodec.TryRead(RecordFormat.ContainerIn(record).ToArray(), out var container, out _);
             Invariant.Require(isSound, "a record that was just made can be read");
             return container;
         }
@@ -391,8 +391,10 @@ internal sealed partial class Replica
             else
             {
                 // A write that the store refuses at once leaves no trace, and nobody has seen its dot.
-                var next = member.State == State.Refused ? default(HeldContainer?) : new HeldContainer(Decode(member), Unknowing: false);
-                member.Number = replica.Turns.Leave(member.Turn, next);
+                var next = new KeyTurns<HeldContainer>.EncodedContent(member.Record, static record =>
+                    new(Decode(record), Unknowing: false)
+                );
+                member.Number = replica.Turns.Leave(member.Turn, written: null, member.State == State.Refused ? null : next);
             }
         }
 

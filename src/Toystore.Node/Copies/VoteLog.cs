@@ -464,8 +464,12 @@ internal sealed partial class VoteLog(
 
         public Slot[] Slots { get; } = Array.ConvertAll(votes, static each => each.Slot);
 
-        public HybridTime Lowest { get; } = 
-            new(votes.Aggregate(SlotVote.NoDot.Value, static (low, each) => each.Vote.Open is null ? low : Math.Min(low, each.Vote.Lowest.Value)));
+        public HybridTime Lowest { get; } =
+            new(
+                votes.Aggregate(SlotVote.NoDot.Value, static (low, each) =>
+                    each.Vote.Open is null ? low : Math.Min(low, each.Vote.Lowest.Value)
+                )
+            );
 
         public long OpenSince { get; set; } = writtenAt;
 

@@ -4,6 +4,7 @@ using Toystore.Node.Cluster;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
+using Toystore.Storage;
 using Toystore.Tasks;
 
 namespace Toystore.Node;
@@ -56,8 +57,16 @@ internal sealed partial class PeerService
             PeerRequest.CoordinateWrite write => Fence(snapshot, call, write.Key, owns: false)
                 ?? CoordinateAsync(snapshot, write, role, call),
             PeerRequest.Votes { Kind: VoteKind.Yield or VoteKind.Lend } votes => jobs.Leader.Leads.AnswerAsync(votes, call.Deadline),
-            _ => jobs.Voting.Voter.AnswerAsync((PeerRequest.Votes)request),
+            _ => VoteAsync((PeerRequest.Votes)request),
         };
+
+    private ValueTask<PeerReply> VoteAsync(PeerRequest.Votes request)
+    {
+        GatheredWrites.AreForPeer = true;
+        var answering = jobs.Voting.Voter.AnswerAsync(request); // an async method, which does not throw
+        GatheredWrites.AreForPeer = false;
+        return answering;
+    }
 
     private async ValueTask<PeerReply> CoordinateAsync(
         ClusterSnapshot snapshot,

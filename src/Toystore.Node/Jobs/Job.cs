@@ -117,7 +117,8 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     public long Bytes => Summed.Bytes;
 
     /// <summary>The keys that the job names. Words that are no valid keys are left to their commands.</summary>
-    public ReadOnlySpan<Key> Keys => Summed.Keys.AsSpan(0, Summed.KeyCount);
+    public ReadOnlySpan<Key> Keys =>
+        Summed.Keys is { } keys ? keys.AsSpan(0, Summed.KeyCount) : new ReadOnlySpan<Key>(in Summed.First)[..Summed.KeyCount];
 
     /// <summary>The slot of all keys that the job names; null if it names none, or keys of several slots.</summary>
     public Slot? OnlySlot => Summed.OnlySlot;
@@ -126,7 +127,7 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     {
         get
         {
-            if (_summary.Keys is null)
+            if (!_summary.IsMade)
             {
                 _summary = Sum();
             }
@@ -161,7 +162,7 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
 
     private Summary Sum()
     {
-        var sum = new Summary { Keys = new Key[Watched.Count + Commands.Count], IsAtomic = IsStrict || Watched.Count > 0 };
+        var sum = new Summary { IsMade = true, IsAtomic = IsStrict || Watched.Count > 0 };
         for (var index = 0; index < Watched.Count; index++)
         {
             sum.Add(Watched[index].Key);
@@ -193,7 +194,9 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
 
     private struct Summary
     {
-        public Key[] Keys;
+        public bool IsMade;
+        public Key First;
+        public Key[]? Keys; // null while there is only one
         public int KeyCount;
         public Slot? OnlySlot;
         public bool HasSeveralKeys;
@@ -204,15 +207,22 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
 
         public void Add(Key key)
         {
-            if (KeyCount == Keys.Length)
-            {
-                Array.Resize(ref Keys, 2 * KeyCount);
-            }
-
             var slot = Slot.Of(key);
             OnlySlot = KeyCount == 0 || OnlySlot == slot ? slot : null;
-            HasSeveralKeys |= KeyCount > 0 && Keys[0] != key;
-            Keys[KeyCount++] = key;
+            if (KeyCount++ == 0)
+            {
+                First = key;
+                return;
+            }
+
+            if (Keys is null || KeyCount > Keys.Length)
+            {
+                Array.Resize(ref Keys, 2 * KeyCount);
+                Keys[0] = First;
+            }
+
+            HasSeveralKeys |= First != key;
+            Keys[KeyCount - 1] = key;
         }
     }
 }

@@ -16,7 +16,9 @@ internal static class JobCodec
     /// <summary>The length from which on jobs or replies do not fit into a frame, in bytes.</summary>
     public const int BytesMax = 100 << 20;
 
-    private const int BytesBesideWords = 64; // of a usual job
+    private const int BytesBesideWords = 64; // of a usual batch
+    private const int BytesOfJob = 8; // beside its commands
+    private const int BytesOfCommand = 16; // beside the words of a usual one
     private const int ToFallback = 1;
     private const int LastResort = 2;
     private const int HasReceipt = 4;
@@ -76,7 +78,9 @@ internal static class JobCodec
     public static ReadOnlyMemory<byte> Encode(JobBatch batch, Dictionary<WordList, string>? digests = null)
     {
         var saved = digests?.Sum(static each => each.Key[1].Length - each.Value.Length) ?? 0;
-        var bytes = new ArrayBufferWriter<byte>((int)batch.Jobs.Sum(static job => job.Bytes + BytesBesideWords) - saved);
+        var bytes = new ArrayBufferWriter<byte>(
+            BytesBesideWords + (int)batch.Jobs.Sum(static job => job.Bytes + BytesOfJob + (BytesOfCommand * job.Commands.Count)) - saved
+        );
         var to = new ByteWriter(bytes);
         var flags = (batch.IsToFallback ? ToFallback : 0) | (batch.IsLastResort ? LastResort : 0) | (batch.IsShared ? IsShared : 0);
         to.U8((byte)(flags | (batch.Receipt is null ? 0 : HasReceipt) | (batch.IsInRegion ? InRegion : 0)));
@@ -236,8 +240,9 @@ internal static class JobCodec
 
         to.Bool(job.IsStrict);
         to.Count(job.Commands.Count);
-        foreach (var request in job.Commands)
+        for (var index = 0; index < job.Commands.Count; index++)
         {
+            var request = job.Commands[index];
             if (hasDatabases)
             {
                 to.U8((byte)request.Database);
@@ -295,13 +300,13 @@ internal static class JobCodec
             from.Require(words.Length > 0 && (scripts?.TryResolve(words) ?? true) && commands[index].Command?.Takes(words.Length) == true);
         }
 
-        var watched = new (Key, long)[from.Count(bytesEach: 11)];
+        var watched = from.Count(bytesEach: 11) is > 0 and var watches ? new (Key, long)[watches] : [];
         for (var index = 0; index < watched.Length; index++)
         {
             watched[index] = (from.Key(), (long)from.U64());
         }
 
-        var foreign = new (Key, Reply)[from.Count(bytesEach: 4)];
+        var foreign = from.Count(bytesEach: 4) is > 0 and var copies ? new (Key, Reply)[copies] : [];
         for (var index = 0; index < foreign.Length; index++)
         {
             foreign[index] = (from.Key(), ReadReply(ref from, depth: 0));

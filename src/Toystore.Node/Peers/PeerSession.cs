@@ -103,7 +103,11 @@ internal sealed class PeerSession
     private void Finished(ServedCall call, in FrameHeader header, int bytes, PeerReply reply)
     {
         Answer(header.RequestId, reply);
-        if (Volatile.Read(ref _receiver) != Environment.CurrentManagedThreadId)
+        if (GatheredWrites.IsWriter)
+        {
+            _sender.FlushHere(_wire);
+        }
+        else if (Volatile.Read(ref _receiver) != Environment.CurrentManagedThreadId)
         {
             _sender.Flush();
         }

@@ -53,6 +53,9 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     /// <summary>True if the work reads its keys from this node's copies alone where it can (<see cref="SaveReadIfPossible"/>).</summary>
     public bool SavesReads => _savedReads is not null;
 
+    /// <inheritdoc cref="WriteSet.ReadAloneAt"/>
+    public long? ReadAloneAt { get; private set; } = parts.Coordination.Replica.WriteCounter;
+
     /// <summary>False if the work may read its keys without holding them (<see cref="RoundHolds.AreNeededBy"/>).</summary>
     public bool NeedsHolds { get; set; } = true;
 
@@ -180,6 +183,7 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
             return saved;
         }
 
+        ReadAloneAt = null;
         _holds?.HasAskedOthers = true;
         var begun = mustWait ? default : reads.Begin(key, slot, deadline, mayReadDisk: SpansSlots || hold != default, hold);
         return begun with { Hold = hold, MustNotExpire = _holds?.ChecksExpiries == true };
@@ -255,7 +259,7 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
             return default;
         }
 
-        _holds ??= new RoundHolds(parts.Coordination.Replica.Holds.NewName(), slot);
+        _holds ??= new RoundHolds(parts.Coordination.Replica.Holds.NewName());
         _holds.Add(slot);
         return new HoldName(_holds.Name, LeadOf(slot)?.Ballot ?? default);
     }

@@ -23,13 +23,13 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
 {
     private const int RequestsMax = 256;
     private const int RepliesBytesMax = 4 << 20; // the later jobs of a batch wait for the next round
-    private const int ReusedSizeMax = 32; // entries of its lists, beyond which the work is not kept for another round
 
     private readonly Keyspace _keys = new(default, parts.Coordination.Random, parts.Limits);
     private readonly List<JobRequest> _requests = new(1);
     private readonly List<(Key Key, DigestRead Read)> _reads = new(1);
     private readonly List<UncommittedReply> _uncommitted = [];
     private RoundState _round;
+    private int _size; // the most entries that its lists have had
 
     /// <inheritdoc/>
     public override bool MayGoToOwners => _requests.TrueForAll(static request => request.Role != LeaderRole.Borrower);
@@ -244,7 +244,8 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
             }
         }
 
-        if (problem is null && _keys.Keys.Count + _keys.Journal.Count + _uncommitted.Capacity + Lines.Capacity <= ReusedSizeMax)
+        _size = Math.Max(_size, _keys.Keys.Count + _keys.Journal.Count + _uncommitted.Capacity + _reads.Capacity + Lines.Capacity);
+        if (problem is null)
         {
             _keys.Clear();
             _requests.Clear();
@@ -252,7 +253,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
             _uncommitted.Clear();
             _round = default;
             Span = null;
-            Queues!.Reuse(this);
+            Queues!.Reuse(this, _size);
         }
     }
 

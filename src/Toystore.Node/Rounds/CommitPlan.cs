@@ -74,6 +74,8 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
             }
         }
 
+        Changed.EnsureCapacity(Math.Min(keys.Keys.Count, keys.Journal.Count));
+        Writes.EnsureCapacity(Changed.Capacity + 1); // and a receipt
         Events = keys.NotesEvents ? KeyEvents.OfExpiredFields(keys) : null;
         for (var index = 0; index < keys.Journal.Count; index++)
         {
@@ -376,7 +378,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
         }
 
         var isConfirmed = IsAtomic && key.Certainty == Certainty.Strict;
-        var expiresAt = key.Content.CollectionExpiresAt is { } moment ? UnixTime.From(moment) : default(UnixTime?);
+        var expiresAt = key.Content.ExpiresAt is { } moment ? UnixTime.From(moment) : default(UnixTime?);
         var next = head with
         {
             Digest = isWhole ? cached?.Digest ?? 0 : null,

@@ -40,7 +40,7 @@ internal sealed class FootprintWrites(Keyspace keys)
             if (_soleWriters.TryGetValue(key, out var footprint) && keys.IfOpen(key) is StoredKey stored)
             {
                 var dot = set.Dots[index];
-                var packed = dot == default ? null : set.Writes[index].Packed?.At(dot);
+                var packed = dot == default ? null : set.WriteAt(index).Packed?.At(dot);
                 footprint.Changed[key] = new SoleWrite(stored.Record.Digest, DotHash.Of(dot) ^ (packed?.Digest ?? 0));
             }
         }

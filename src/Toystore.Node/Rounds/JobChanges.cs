@@ -335,21 +335,21 @@ internal sealed class JobChanges(
     {
         var all = _plan!.Writes;
         var count = receipts + WriteSetLimits.CountFitting(all, _stored + receipts, out var bytes);
-        var (places, writes) = (new StoreKey[count], new ClientWrite[count]);
+        var (places, first) = (new StoreKey[count], _stored);
         for (var index = 0; index < count; index++)
         {
             var planned = all[_stored + index];
             places[index] = planned.PlaceIn(authority.SlotOf(planned.Key));
-            writes[index] = planned.Write;
         }
 
         var storeBy = Deadline.After(Parts.Coordination.Limits.TimeoutOf(bytes + (BytesOfRecord * count)), Time);
-        return new WriteSet(places, writes, Options)
+        return new WriteSet(places, index => all[first + index].Write, Options)
         {
             IsAtomic = _isAtomic,
             BeginBy = _stored == 0 ? deadline : storeBy,
             Deadline = storeBy,
             IsKnown = isKnown,
+            ReadAloneAt = authority.ReadAloneAt,
         };
     }
 

@@ -167,7 +167,7 @@ internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadlin
 
     private List<Slot> NamedSlots()
     {
-        var slots = new List<Slot>(1);
+        var (slots, seen) = (new List<Slot>(batch.IsShared ? batch.Jobs.Length : 1), new SlotBits());
         foreach (var job in batch.Jobs)
         {
             if (job.OnlySlot == SlotOf(job) || job.Keys.IsEmpty || !job.MaySpanSlots)
@@ -187,11 +187,11 @@ internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadlin
             Add(batch.Receipt?.Slot ?? slot);
         }
 
-        return slots.Count == 1 ? slots : [.. slots.Distinct()];
+        return slots;
 
         void Add(Slot next)
         {
-            if (slots is not [.., var last] || last != next)
+            if (seen.Add(next))
             {
                 slots.Add(next);
             }

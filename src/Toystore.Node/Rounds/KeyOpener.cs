@@ -207,7 +207,7 @@ internal sealed class KeyOpener(
 
         // A read without a strict quorum may lack elements, but not because this node has failed to list its own.
         var hasFailedToLoad = !isWhole && (certainty > Certainty.Sloppy || cached is { IsLoaded: false });
-        var content = isAlive ? new KeyContent(null, collection, head.ExpiresAt?.ToDateTimeOffset()) : default;
+        var content = isAlive ? new KeyContent(collection, head.ExpiresAt?.ToDateTimeOffset()) : default;
 
         // An expired head is never swept while an earlier one without an expiry stands beside it.
         var isUnsettled = isAlive ? head.ConfirmedDigest != digest || isUntidy : record.Siblings.Length > 1;

@@ -37,7 +37,7 @@ internal sealed class Leftovers(IEnumerator<PlannedWrite> removals)
                 await Task.Yield();
                 var cluster = coordination.Cluster.Now.In(view);
                 var deadline = Deadline.After(coordination.Limits.Timeout, coordination.Time);
-                var set = new WriteSet([.. some.Select(each => each.PlaceIn(slot))], [.. some.Select(static each => each.Write)], options)
+                var set = new WriteSet([.. some.Select(each => each.PlaceIn(slot))], index => some[index].Write, options)
                 {
                     IsAtomic = false,
                     BeginBy = deadline,

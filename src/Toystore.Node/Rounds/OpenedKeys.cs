@@ -6,6 +6,7 @@ using Toystore.Core.Placement;
 using Toystore.Node.Collections;
 using Toystore.Node.Jobs;
 using Toystore.Node.Requests;
+using Toystore.Storage;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Rounds;
@@ -36,6 +37,7 @@ internal sealed class OpenedKeys(
     private HashSet<Key>? _begunKeys; // the keys of the reads under way, once there are several
     private HashSet<Key>? _unopened; // they are still being loaded, or their slot has changed
     private (Key Key, Task<StoredKey?> Opened)? _unfinished; // the open that a run has begun, and could not wait for
+    private int _expected; // named keys
     private int _openedAtOnce;
     private long _openedBytes;
     private bool _mayWrite;
@@ -87,14 +89,14 @@ internal sealed class OpenedKeys(
         authority.NeedsHolds = requests.Exists(RoundHolds.AreNeededBy) || HasHeadToRepair(requests);
         _loadWait = requests[0].IsShared ? WorkQueues.SharedWaitMax : null;
         _mayWrite = requests.Exists(static request => request.IsWrite);
-        var expected = Math.Min(requests.Sum(static request => request.Jobs.Length + 1), KeysOfWaveMax); // a key for each job, and a receipt
+        _expected = Math.Min(requests.Sum(static request => request.Jobs.Length + 1), KeysOfWaveMax); // a key for each job, and a receipt
         if (requests.Exists(static request => request.WantsVote) && !MayMeetOtherOwners(requests))
         {
-            authority.SaveReadIfPossible(expected);
+            authority.SaveReadIfPossible(_expected);
         }
 
-        begun.EnsureCapacity(expected);
-        keys.Expect(expected);
+        begun.EnsureCapacity(_expected);
+        keys.Expect(_expected);
         foreach (var request in requests)
         {
             if (request.Receipt is { } receipt && authority.TryEnter(receipt.Slot))
@@ -296,7 +298,7 @@ internal sealed class OpenedKeys(
     {
         if (begun is [var only] && _begunKeys is null && only.Key != key)
         {
-            _begunKeys = [only.Key];
+            _begunKeys = new HashSet<Key>(_expected) { only.Key };
         }
 
         if ((_begunKeys?.Add(key) ?? begun.Count == 0) && (!ElementKeys.Has(key.Span) || Receipt.IsKey(key)))
@@ -308,6 +310,13 @@ internal sealed class OpenedKeys(
     // The authority has entered all slots of the wave by now, and decides for all of them whether to save the read.
     private void BeginWanted(DigestReads reads)
     {
+        var prefetching = new Prefetching(Parts.Coordination.Store);
+        foreach (ref var each in CollectionsMarshal.AsSpan(begun))
+        {
+            prefetching.Add(each.Key);
+        }
+
+        prefetching.Flush();
         foreach (ref var each in CollectionsMarshal.AsSpan(begun))
         {
             each.Read = authority.BeginRead(reads, each.Key, deadline);

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
@@ -14,14 +15,13 @@ namespace Toystore.Node.Rounds;
 /// If there are none, or they can never be chosen, <see cref="End"/> does.
 /// </summary>
 /// <param name="name">The name of the holds.</param>
-/// <param name="first">The first of the slots.</param>
-internal sealed class RoundHolds(ulong name, Slot first)
+internal sealed class RoundHolds(ulong name)
 {
     private const int CheckedExpiriesMax = 1000; // among many more keys, one might expire during every try
 
+    private readonly List<Slot> _slots = []; // one for each key
     private int _keys;
     private UnixTime? _holdBy;
-    private HashSet<Slot>? _slots; // null while there is only the first
     private Proposal? _last;
     private Proposal? _stored; // an earlier part of a large change
 
@@ -59,10 +59,7 @@ internal sealed class RoundHolds(ulong name, Slot first)
     public void Add(Slot slot)
     {
         _keys++;
-        if (slot != first)
-        {
-            (_slots ??= [first]).Add(slot);
-        }
+        _slots.Add(slot);
     }
 
     /// <summary>Takes back the count of the last key that was added. Its slot stays.</summary>
@@ -90,49 +87,53 @@ internal sealed class RoundHolds(ulong name, Slot first)
     public void End(LeaderParts parts, ClusterSnapshot cluster)
     {
         var pending = _last is { Prospect: Prospect.MayBeChosen } ? _last : _stored;
-        var areAtOthers = HasAskedOthers || _last is { Prospect: not Prospect.NotProposed };
-        Dictionary<NodeId, List<SlotQuestion>>? releases = null;
-        if (_slots is null)
+        var seen = new SlotBits();
+        foreach (ref readonly var part in CollectionsMarshal.AsSpan(pending?.Parts))
         {
-            if (pending is null || !HasPartIn(pending, first))
-            {
-                Release(first);
-            }
+            seen.Add(part.Slot);
         }
-        else
+
+        List<Slot>? ending = null;
+        foreach (var slot in _slots)
         {
-            pending?.Parts.ForEach(part => _slots.Remove(part.Slot));
-            foreach (var slot in _slots)
+            if (seen.Add(slot))
             {
-                Release(slot);
+                (ending ??= []).Add(slot);
             }
         }
 
-        if (releases is not null)
+        if (ending is null)
         {
-            foreach (var (owner, questions) in releases)
-            {
-                parts.Releases.Send(owner, questions);
-            }
+            return;
         }
 
-        static bool HasPartIn(Proposal proposal, Slot slot) => proposal.Parts.Exists(part => part.Slot == slot);
+        parts.Coordination.Replica.Holds.Release(name, CollectionsMarshal.AsSpan(ending));
+        if (HasAskedOthers || _last is { Prospect: not Prospect.NotProposed })
+        {
+            ReleaseAtOthers(parts, cluster, ending);
+        }
+    }
 
-        void Release(Slot slot)
+    private void ReleaseAtOthers(LeaderParts parts, ClusterSnapshot cluster, List<Slot> slots)
+    {
+        var terms = new QuestionTerms { Holds = [name] };
+        var releases = new Dictionary<NodeId, List<SlotQuestion>>();
+        foreach (var slot in slots)
         {
             foreach (var owner in cluster.Ring.AllOwners(slot))
             {
-                if (owner == cluster.Self)
+                if (owner != cluster.Self)
                 {
-                    parts.Coordination.Replica.Holds.Release(slot, name);
-                }
-                else if (areAtOthers)
-                {
-                    releases ??= [];
-                    releases.TryAdd(owner, []);
-                    releases[owner].Add(new SlotQuestion(slot, default) { Terms = new QuestionTerms { Holds = [name] } });
+                    (CollectionsMarshal.GetValueRefOrAddDefault(releases, owner, out _) ??= []).Add(
+                        new SlotQuestion(slot, default) { Terms = terms }
+                    );
                 }
             }
+        }
+
+        foreach (var (owner, questions) in releases)
+        {
+            parts.Releases.Send(owner, questions);
         }
     }
 }

@@ -46,6 +46,5 @@ internal sealed class Unvoted(LeaderParts parts, ClusterSnapshot cluster, Slot h
     }
 
     /// <inheritdoc/>
-    protected override void AddBallots(Proposal proposal) =>
-        Invariant.Require(false, "a proposal needs a ballot (rule 1)");
+    protected override void AddBallots(Proposal proposal) => Invariant.Require(false, "a proposal needs a ballot (rule 1)");
 }

@@ -24,6 +24,7 @@ internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<
     private const int WorkOfRoundMax = 256;
     private const int RecordsOfSlotMax = 64;
     private const int SparesMax = 1024;
+    private const int SpareEntriesMax = 32 << 10; // so that only a few of the spare works are large
 
     private readonly Lock _lock = new(); // guards the fields below, and all lines
     private readonly Dictionary<Slot, SlotLine> _busy = [];
@@ -146,12 +147,12 @@ internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<
         borrowers?.ForEach(static borrower => borrower.SetResult());
     }
 
-    /// <summary>Keeps work that has ended and was cleared, for other jobs.</summary>
-    public void Reuse(CommandWork work)
+    /// <summary>Keeps work that has ended and was cleared, for other jobs. <paramref name="size"/>: the entries of its lists.</summary>
+    public void Reuse(CommandWork work, int size)
     {
         lock (_lock)
         {
-            if (_spareWork.Count < SparesMax)
+            if (_spareWork.Count < SparesMax && (long)size * (_spareWork.Count + 1) <= SpareEntriesMax)
             {
                 _spareWork.Push(work);
             }

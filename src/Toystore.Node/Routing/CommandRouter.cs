@@ -43,51 +43,69 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
         bool isSingle = false
     )
     {
-        // Step 1 of an INCR ends: the node admits and measures the job, and routes it to the leader of its slot.
-        var request = isRequest ? Begin(job, name) : default;
-        if (Problem() is { } problem)
+        if (Admit(job, isRequest ? Begin(job, name) : default, out var admitted) is { } refusal)
         {
-            return request.End(problem);
+            return refusal;
         }
 
-        var isLocal = AreAllLocal(job.Keys);
-        if (!router.TryEnter(isLocal))
-        {
-            return request.End(Errors.Overloaded);
-        }
-
-        var writes = job.IsWrite;
-        if (writes && Leaving.BeginJob() is { } refusal)
-        {
-            router.Leave(isLocal);
-            return request.End(refusal);
-        }
-
+        Reply reply;
         try
         {
-            job.Order = Order;
-            var reply = (isSingle ? await reads.TryAsync(job.Commands[0]) : null) ?? await RouteAsync(job);
-            var answer = request.End(Unmarked(reply));
-            return marksStale ? reply : answer;
+            reply = (isSingle ? await reads.TryAsync(job.Commands[0]) : null) ?? await RouteAsync(job);
         }
         catch (CommandException wrong)
         {
-            return request.End(wrong.Reply);
+            reply = wrong.Reply;
         }
         catch (Exception mistake)
         {
-            request.End(mistake);
+            admitted.End(reply: null, mistake);
             throw;
         }
-        finally
-        {
-            if (writes)
-            {
-                Leaving.EndJob();
-            }
 
-            router.Leave(isLocal);
+        var answer = admitted.End(reply, problem: null)!;
+        return marksStale ? reply : answer;
+    }
+
+    /// <summary>Runs a client's job as <see cref="RunAsync(Job, bool, string?, bool, bool)"/> does, and gives its reply to a list.</summary>
+    public void Run(Job job, JobList list, int number)
+    {
+        // Step 1 of an INCR ends: the node admits and measures the job, and routes it to the leader of its slot.
+        job.Order = Order;
+        if (Spans.AreWanted || !GoesStraightToLeader(job))
+        {
+            _ = list.FollowAsync(number, RunAsync(job));
         }
+        else if (Admit(job, Begin(job, name: null), out var admitted) is { } refusal)
+        {
+            _ = list.FollowAsync(number, new(refusal));
+        }
+        else
+        {
+            list.Begin(number, admitted);
+            jobs.Run(job, this, list, number);
+        }
+    }
+
+    /// <summary>Ends a job that was admitted, and returns its reply without the marker of a stale one.</summary>
+    public Reply? End(in AdmittedJob job, Reply? reply, Exception? problem)
+    {
+        if (reply is null)
+        {
+            job.Request.End(problem!);
+        }
+        else
+        {
+            reply = job.Request.End(Unmarked(reply));
+        }
+
+        if (job.Writes)
+        {
+            Leaving.EndJob();
+        }
+
+        router.Leave(job.IsLocal);
+        return reply;
     }
 
     /// <summary>Has the leader of a slot recover it (<see cref="Job.Recovery"/>). Returns true if it has.</summary>
@@ -116,6 +134,37 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
     /// True if a job would write a string as a single request does. Only the latter adds to a counter on the smaller side of a partition.
     /// </summary>
     public bool WritesAlike(Key key) => parts.Cluster.Now.Topology.Policies.For(key) != ConflictPolicy.Counters;
+
+    // Counts a job as under way, or returns the error that refuses it.
+    private Reply? Admit(Job job, RequestObserver.Request request, out AdmittedJob admitted)
+    {
+        admitted = new AdmittedJob(this, request, AreAllLocal(job.Keys), job.IsWrite);
+        if (Problem() is { } problem)
+        {
+            return request.End(problem);
+        }
+
+        if (!router.TryEnter(admitted.IsLocal))
+        {
+            return request.End(Errors.Overloaded);
+        }
+
+        if (admitted.Writes && Leaving.BeginJob() is { } refusal)
+        {
+            router.Leave(admitted.IsLocal);
+            return request.End(refusal);
+        }
+
+        job.Order = Order;
+        return null;
+    }
+
+    // True if RouteAsync would only queue a job for its slot or the hub.
+    private bool GoesStraightToLeader(Job job) =>
+        !job.Keys.IsEmpty
+        && (job.OnlySlot is not null || job.MaySpanSlots)
+        && !KeyParts.MustSplit(job)
+        && parts.Cluster.Now.Topology.Regions.LocalPrefixAmong(job.Keys) is null;
 
     private ValueTask<Reply> RouteAsync(Job job) =>
         parts.Cluster.Now.Topology.Regions.LocalPrefixAmong(job.Keys) is { } prefix
@@ -162,6 +211,13 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
         parts.Counters.CountStaleRead();
         return answer;
     }
+}
+
+/// <summary>A job that a <see cref="CommandRouter"/> counts as under way, until it has ended.</summary>
+internal readonly record struct AdmittedJob(CommandRouter Router, RequestObserver.Request Request, bool IsLocal, bool Writes)
+{
+    /// <inheritdoc cref="CommandRouter.End"/>
+    public Reply? End(Reply? reply, Exception? problem) => Router.End(this, reply, problem);
 }
 
 /// <summary>The leader of a slot. <paramref name="IsHub"/>: true if it has borrowed the slot for jobs that use several.</summary>

@@ -40,6 +40,15 @@ internal sealed partial class JobQueue(TimeSpan patience, TimeProvider time, Act
     /// <summary>Adds a job behind the others of its chain, and returns its reply.</summary>
     public ValueTask<Reply> RunAsync(PendingJob job)
     {
+        var single = new SingleJob();
+        job.Receiver = single;
+        Add(job);
+        return single.Result;
+    }
+
+    /// <summary>Adds a job that has a receiver behind the others of its chain.</summary>
+    public void Add(PendingJob job)
+    {
         job.WaitsSince = time.GetTimestamp();
         job.ArrivedAt = job.WaitsSince;
         using var change = BeginChange();
@@ -61,8 +70,6 @@ internal sealed partial class JobQueue(TimeSpan patience, TimeProvider time, Act
         {
             earlier.Next = job;
         }
-
-        return job.Result;
     }
 
     /// <summary>Returns true if a route has no job that is ready. Its next one then begins the sending anew.</summary>
@@ -172,13 +179,16 @@ internal sealed partial class JobQueue(TimeSpan patience, TimeProvider time, Act
         _lock.Exit();
         foreach (var (job, reply, problem) in CollectionsMarshal.AsSpan(effects.Ended))
         {
-            if (problem is null)
+            job.Receiver.End(job.NumberInList, reply, problem);
+        }
+
+        IJobReceiver? woken = null;
+        foreach (var (job, _, _) in CollectionsMarshal.AsSpan(effects.Ended))
+        {
+            if (job.Receiver != woken)
             {
-                job.Complete(reply!);
-            }
-            else
-            {
-                job.Fail(problem);
+                woken = job.Receiver;
+                woken.Wake();
             }
         }
 

@@ -50,10 +50,20 @@ internal sealed partial class JobRouter
             return RunKeylessAsync(slot, job, followUp);
         }
 
-        // Step 2 of an INCR (ARCHITECTURE.md): the job waits for its slot, and then for a batch to its leader.
-        var route = Route.Of(job, slot, _parts.Cluster.Now, _parts.Leaders);
-        return _queue.RunAsync(new PendingJob(job, slot, route) { FollowUp = followUp });
+        return _queue.RunAsync(new PendingJob(job, slot, RouteOf(job, slot)) { FollowUp = followUp });
     }
+
+    /// <summary>Runs a job that names keys as <see cref="RunAsync"/> does, and gives its reply to a list.</summary>
+    public void Run(Job job, IFollowUp followUp, JobList list, int number) =>
+        // Step 2 of an INCR (ARCHITECTURE.md): the job waits for its slot, and then for a batch to its leader.
+        _queue.Add(
+            new PendingJob(job, job.OnlySlot, RouteOf(job, job.OnlySlot))
+            {
+                FollowUp = followUp,
+                Receiver = list,
+                NumberInList = number,
+            }
+        );
 
     /// <summary>Runs the steps of a job that no single leader can run. The steps must have no <see cref="Job.Client"/>.</summary>
     /// <remarks>Unless the client has one chain for all slots, its <see cref="ConnectionRuns"/> orders a job across slots.</remarks>
@@ -76,6 +86,8 @@ internal sealed partial class JobRouter
         );
         return choice.Node is { } leader && _parts.Leaders.StateOf(leader) == CandidateState.Silent;
     }
+
+    private Route RouteOf(Job job, Slot? slot) => Route.Of(job, slot, _parts.Cluster.Now, _parts.Leaders);
 
     private OperationKind KindOf(Job job) => job.MayFallBack(_parts.Cluster.Now) ? OperationKind.Merging : OperationKind.Atomic;
 

@@ -113,6 +113,6 @@ internal sealed class PackedReads(OpenBatches batches, NodeCounters counters)
 
         // The leader has to remove the head of an empty collection.
         var collection = head.Unpack(record);
-        return collection.Count == 0 ? null : new KeyContent(null, collection, head.ExpiresAt?.ToDateTimeOffset());
+        return collection.Count == 0 ? null : new KeyContent(collection, head.ExpiresAt?.ToDateTimeOffset());
     }
 }

@@ -10,7 +10,7 @@ namespace Toystore.Node.Routing;
 /// <param name="job">The job.</param>
 /// <param name="home">The slot whose leader runs it; null for the hub.</param>
 /// <param name="route">Its route at first.</param>
-internal sealed class PendingJob(Job job, Slot? home, Route route) : Completion<Reply>
+internal sealed class PendingJob(Job job, Slot? home, Route route)
 {
     /// <summary>The value of <see cref="Chain"/> for jobs that keep their order across slots.</summary>
     public const int AcrossSlots = -1;
@@ -38,6 +38,12 @@ internal sealed class PendingJob(Job job, Slot? home, Route route) : Completion<
 
     /// <summary>The span of its request; null unless that is sampled.</summary>
     public Activity? Span { get; } = Spans.Current;
+
+    /// <summary>The receiver of its reply.</summary>
+    public IJobReceiver Receiver { get; set; } = null!;
+
+    /// <summary>Its number for that receiver.</summary>
+    public int NumberInList { get; init; }
 
     /// <summary>The follow-up that its reply may call for; null for none.</summary>
     public IFollowUp? FollowUp { get; init; }

@@ -72,7 +72,6 @@ internal sealed partial class SessionKeys(
     /// <summary>Runs a job after the client's earlier ones for its slot.</summary>
     public ValueTask<Reply> RunAsync(Job job, bool isRequest = true)
     {
-        // Step 1 of an INCR goes on: its job gets its client, and enters the node.
         job.Client = RunsSteps ? null : client;
         if (job is { IsTransaction: true, IsAtomic: false, OnlySlot: null, Keys.IsEmpty: false })
         {
@@ -80,6 +79,21 @@ internal sealed partial class SessionKeys(
         }
 
         return findCommands(job.IsWrite, out var problem)?.RunAsync(job, isRequest: isRequest) ?? new ValueTask<Reply>(problem!);
+    }
+
+    /// <summary>Runs the job of one command in the same way, and gives its reply to a list.</summary>
+    public void Run(Job job, JobList list, int number)
+    {
+        // Step 1 of an INCR goes on: its job gets its client, and enters the node.
+        job.Client = client;
+        if (findCommands(job.IsWrite, out var problem) is { } commands)
+        {
+            commands.Run(job, list, number);
+        }
+        else
+        {
+            _ = list.FollowAsync(number, new(problem!));
+        }
     }
 
     /// <inheritdoc/>

@@ -56,7 +56,11 @@ internal ref struct BlockWriter
             lowest = entry.Minted < lowest ? entry.Minted : lowest;
         }
 
-        return vote with { Records = new Entries<VotedRecord>(_buffer.WrittenMemory[start..]), Lowest = lowest };
+        return vote with
+        {
+            Records = new Entries<VotedRecord>(_buffer.WrittenMemory[start..]),
+            Lowest = lowest,
+        };
     }
 
     /// <summary>Returns the digests of the records that were read in a slot.</summary>

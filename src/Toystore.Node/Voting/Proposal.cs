@@ -109,9 +109,17 @@ internal sealed class Proposal(Deadline deadline)
         _records = new(set.Places.Length);
         for (var index = 0; index < set.Places.Length; index++)
         {
-            var (place, write) = (set.Places[index], set.Writes[index]);
-            var drafting = parts.Replica.DraftAsync(place, write, cluster.Owns(place.Slot));
-            draft = drafting.IsCompletedSuccessfully ? drafting.Result : await InTimeAsync(drafting.AsTask(), set.BeginBy, parts.Wheel);
+            var (place, write) = (set.Places[index], set.WriteAt(index));
+            if (
+                write.Covers != Coverage.Read
+                || set.ReadAloneAt is not { } readAt
+                || !parts.Replica.TryDraftUnchanged(place, write, readAt, out draft)
+            )
+            {
+                var drafting = parts.Replica.DraftAsync(place, write, cluster.Owns(place.Slot));
+                draft = drafting.IsCompletedSuccessfully ? drafting.Result : await InTimeAsync(drafting.AsTask(), set.BeginBy, parts.Wheel);
+            }
+
             if (draft.Refusal != CopyRefusal.None)
             {
                 return draft;
@@ -172,7 +180,9 @@ internal sealed class Proposal(Deadline deadline)
         for (var index = 0; index < rows.Count; index++)
         {
             var lead = Parts[index].Lead;
-            var vote = head is null ? new SlotVote(lead.Ballot, 0, null) : block.WithRecords(lead.Slot, new SlotVote(lead.Ballot, lead.Number, head));
+            var vote = head is null
+                ? new SlotVote(lead.Ballot, 0, null)
+                : block.WithRecords(lead.Slot, new SlotVote(lead.Ballot, lead.Number, head));
             if (IsRecovery)
             {
                 // No floor rises while the records are a vote again.
@@ -180,7 +190,11 @@ internal sealed class Proposal(Deadline deadline)
             }
 
             var digests = block.DigestsOf(lead.Slot);
-            rows[index] = new SlotQuestion(lead.Slot, vote, options) { Digests = digests, Terms = digests.IsEmpty ? QuestionTerms.None : checking! };
+            rows[index] = new SlotQuestion(lead.Slot, vote, options)
+            {
+                Digests = digests,
+                Terms = digests.IsEmpty ? QuestionTerms.None : checking!,
+            };
         }
 
         Invariant.Require(block.HasAllRecords, "a vote has only the records of its own slot (rule 8)");

@@ -51,8 +51,12 @@ internal sealed partial class Proposer
     private List<NodeId> AwaitedOwners(SlotCalls calls, Proposal proposal) =>
         [
             .. proposal
-                .Parts.SelectMany((part, index) =>
-                    cluster.Ring.AllOwners(part.Slot).ToArray().Where((_, position) => calls[proposal.FirstRow + index, position] is null)
+                .Parts.SelectMany(
+                    (part, index) =>
+                        cluster
+                            .Ring.AllOwners(part.Slot)
+                            .ToArray()
+                            .Where((_, position) => calls[proposal.FirstRow + index, position] is null)
                 )
                 .Where(owner => owner != cluster.Self)
                 .Distinct(),

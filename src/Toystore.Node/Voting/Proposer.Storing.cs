@@ -26,7 +26,9 @@ internal sealed partial class Proposer
             for (calls.Send(due); open.Count > 0; )
             {
                 var (arrivals, areOver, now) = (calls.Arrivals, calls.AreOver, parts.Time.GetTimestamp());
-                Keep(open, new Look(this, calls, areOver, now), static (proposal, at) => !at.Self.TryAnswer(at.Calls, proposal, at.MayWait(proposal)));
+                Keep(open, new Look(this, calls, areOver, now), static (proposal, at) =>
+                    !at.Self.TryAnswer(at.Calls, proposal, at.MayWait(proposal))
+                );
                 await NextAsync(calls, arrivals, open);
             }
 
@@ -62,7 +64,10 @@ internal sealed partial class Proposer
             var (voted, row) = (proposal.Rows.Offset, proposal.FirstRow);
             foreach (ref var part in CollectionsMarshal.AsSpan(proposal.Parts))
             {
-                Invariant.Require(votes.Tally(voted, part.Needed.Begin()).HasQuorum, "no record enters a copy before it is chosen (rule 2)");
+                Invariant.Require(
+                    votes.Tally(voted, part.Needed.Begin()).HasQuorum,
+                    "no record enters a copy before it is chosen (rule 2)"
+                );
                 part.IsOwnVoteHeld = false;
                 var owners = cluster.Ring.AllOwners(part.Slot);
                 for (var position = 0; position < owners.Length; position++)

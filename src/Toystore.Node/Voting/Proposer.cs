@@ -168,7 +168,9 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
                     continue;
                 }
 
-                Keep(_open, new Look(this, calls, areOver, now), static (proposal, at) => !at.Self.TryAdvance(at.Calls, proposal, at.MayWait(proposal)));
+                Keep(_open, new Look(this, calls, areOver, now), static (proposal, at) =>
+                    !at.Self.TryAdvance(at.Calls, proposal, at.MayWait(proposal))
+                );
                 if (_chosen is { } chosen)
                 {
                     _chosen = null;
@@ -198,7 +200,11 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
         var due = Deadline.After(growing.Min(proposal => proposal.Deadline.Remaining(parts.Time)) / 4, parts.Time);
         calls.Send(due);
         await calls.UntilAsync(due, () => !growing.SelectMany(proposal => TalliesOf(calls, proposal)).Any(static tally => tally.IsPending));
-        foreach (var proposal in growing.Where(proposal => TalliesOf(calls, proposal).Any(static tally => !tally.HasQuorum && tally.Has(VoteVerdict.Full))))
+        foreach (
+            var proposal in growing.Where(proposal =>
+                TalliesOf(calls, proposal).Any(static tally => !tally.HasQuorum && tally.Has(VoteVerdict.Full))
+            )
+        )
         {
             parts.Coordinator.NoteFullDisks();
             proposal.Parts.ForEach(static part => part.Lead.Withdraw());
@@ -225,7 +231,8 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
             var row = proposal.FirstRow;
             foreach (ref var part in CollectionsMarshal.AsSpan(proposal.Parts))
             {
-                var isInDoubt = !table[row].Digests.IsEmpty || (mayBeStale && cluster.Owns(part.Slot) && !Leads.IsSoleOwner(cluster, part.Slot));
+                var isInDoubt =
+                    !table[row].Digests.IsEmpty || (mayBeStale && cluster.Owns(part.Slot) && !Leads.IsSoleOwner(cluster, part.Slot));
                 part.IsOwnVoteHeld = proposal.IsVoted && isInDoubt;
                 if (part.IsOwnVoteHeld)
                 {
@@ -347,7 +354,10 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
     // The owners may only be slow if that is so in each of the proposal's slots.
     private WriteOutcome.NotDone RefusalOf(SlotCalls calls, Proposal proposal, VoteVerdict verdict) =>
         proposal
-            .Parts.Select((part, index) => parts.RefusalOf(cluster, part.Slot, verdict, position => calls[proposal.FirstRow + index, position]?.Verdict))
+            .Parts.Select(
+                (part, index) =>
+                    parts.RefusalOf(cluster, part.Slot, verdict, position => calls[proposal.FirstRow + index, position]?.Verdict)
+            )
             .FirstOrDefault(static each => each != Refusals.SlowOwners)
         ?? Refusals.SlowOwners;
 
@@ -360,7 +370,12 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
         }
 
         // A ballot that was already stale when it was lent says nothing about this node's others.
-        if (!_isDeposed && proposal.Parts.Zip(TalliesOf(calls, proposal)).Any(static each => each is ({ Lead.WasConfirmed: true }, { HasQuorum: false, Reason: VoteVerdict.Outvoted })))
+        if (
+            !_isDeposed
+            && proposal
+                .Parts.Zip(TalliesOf(calls, proposal))
+                .Any(static each => each is ({ Lead.WasConfirmed: true }, { HasQuorum: false, Reason: VoteVerdict.Outvoted }))
+        )
         {
             _isDeposed = true;
             leads.EndIdleLeads();

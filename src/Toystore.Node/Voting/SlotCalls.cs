@@ -23,7 +23,6 @@ internal sealed partial class SlotCalls : Gathering
     private readonly int[] _firstCall; // of each row, and then the number of all calls
     private readonly Call[] _calls;
     private readonly SlotAnswer?[]? _shown; // by call; null if the owners answer with verdicts alone
-    private SlotQuestion[]? _bare; // the table without records
     private int _underway;
     private int _arrivals;
     private volatile bool _isDue;
@@ -212,8 +211,8 @@ internal sealed partial class SlotCalls : Gathering
         return numbers;
     }
 
-    // The owners that get all rows in one form share that table.
-    private SlotQuestion[] QuestionsOf(List<int> numbers)
+    // The owners that get all rows in one form share the table.
+    private PeerRequest.Votes RequestFor(NodeId to, List<int> numbers)
     {
         var bare = 0;
         foreach (var number in numbers)
@@ -221,10 +220,13 @@ internal sealed partial class SlotCalls : Gathering
             bare += _calls[number].IsBare ? 1 : 0;
         }
 
-        var isWhole = numbers.Count == _message.Each.Length;
-        return isWhole && bare == 0 ? _message.Each
-            : isWhole && bare == numbers.Count ? _bare ??= CopyOf(numbers)
-            : CopyOf(numbers);
+        var sharesTable = numbers.Count == _message.Each.Length && (bare == 0 || bare == numbers.Count);
+        return _message with
+        {
+            Each = sharesTable ? _message.Each : CopyOf(numbers),
+            OmitsRecords = bare == numbers.Count,
+            Finished = to == _cluster.Self ? default : _parts.Notices.Take(to),
+        };
     }
 
     private SlotQuestion[] CopyOf(List<int> numbers)
@@ -243,7 +245,7 @@ internal sealed partial class SlotCalls : Gathering
     private async Unawaited SendAsync(NodeId to, List<int> numbers, Deadline deadline)
     {
         var isOwn = to == _cluster.Self;
-        var request = _message with { Each = QuestionsOf(numbers), Finished = isOwn ? default : _parts.Notices.Take(to) };
+        var request = RequestFor(to, numbers);
         var epoch = _cluster.AtLeastRaised(_cluster.Epoch with { Number = request.Since });
         var isOwnUnverified = isOwn && _parts.Coordination.Check.IsUnverified;
         var reply = isOwn

@@ -82,7 +82,10 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : Backgr
         new(
             VoteKind.Copy,
             cluster.Self,
-            Array.ConvertAll(slots, slot => new SlotQuestion(slot, new SlotVote(new SlotBallot(cluster.Topology.SinceOf(slot), 1, 0), 0, null)))
+            Array.ConvertAll(slots, slot => new SlotQuestion(
+                slot,
+                new SlotVote(new SlotBallot(cluster.Topology.SinceOf(slot), 1, 0), 0, null)
+            ))
         );
 
     /// <inheritdoc/>

@@ -1,5 +1,8 @@
+using System.Buffers;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using Toystore.Core;
+using Toystore.Core.Placement;
 using Toystore.Core.Voting;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
@@ -58,7 +61,10 @@ internal sealed partial class Voter
             }
 
             // The leader reads again if this disk is unverified.
-            if (parts.Check.IsUnverified || (question.Terms.Holds is [var round, ..] && !TryHold(question, HoldsOnlyToRead(question) ? check : round, ref keys)))
+            if (
+                parts.Check.IsUnverified
+                || (question.Terms.Holds is [var round, ..] && !TryHold(question, HoldsOnlyToRead(question) ? check : round, ref keys))
+            )
             {
                 answers[index] = SlotAnswer.Of(VoteVerdict.Differs);
             }
@@ -86,11 +92,12 @@ internal sealed partial class Voter
     private void EndCheck(ulong check, SlotQuestion[] questions, SlotAnswer?[] answers)
     {
         HashSet<ulong>? refused = null;
+        var slots = new List<Slot>(questions.Length);
         for (var index = 0; index < questions.Length; index++)
         {
             if (HoldsOnlyToRead(questions[index]))
             {
-                parts.Replica.Holds.Release(questions[index].Slot, check);
+                slots.Add(questions[index].Slot);
                 if (answers[index] is not null)
                 {
                     (refused ??= []).Add(questions[index].Terms.Holds[0]);
@@ -98,6 +105,7 @@ internal sealed partial class Voter
             }
         }
 
+        parts.Replica.Holds.Release(check, CollectionsMarshal.AsSpan(slots));
         for (var index = 0; refused is not null && index < questions.Length; index++)
         {
             if (questions[index].Terms.Holds is [var round, ..] && refused.Contains(round))
@@ -110,12 +118,25 @@ internal sealed partial class Voter
     // Ends the holds that the questions name; with answers, only those of the questions that have none yet.
     private void Release(SlotQuestion[] questions, SlotAnswer?[]? answers)
     {
+        var (slots, count) = (ArrayPool<Slot>.Shared.Rent(questions.Length), 0);
         for (var index = 0; index < questions.Length; index++)
         {
-            foreach (var round in answers?[index] is null ? questions[index].Terms.Holds : [])
+            slots[count] = questions[index].Slot;
+            count += answers?[index] is null ? 1 : 0;
+
+            // The rows of a proposal are beside each other, and share its rounds.
+            var rounds = questions[index].Terms.Holds;
+            if (count > 0 && (index + 1 == questions.Length || questions[index + 1].Terms.Holds != rounds))
             {
-                parts.Replica.Holds.Release(questions[index].Slot, round);
+                foreach (var round in rounds)
+                {
+                    parts.Replica.Holds.Release(round, slots.AsSpan(0, count));
+                }
+
+                count = 0;
             }
         }
+
+        ArrayPool<Slot>.Shared.Return(slots);
     }
 }

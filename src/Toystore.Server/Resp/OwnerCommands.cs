@@ -52,6 +52,20 @@ internal sealed class OwnerCommands(ToystoreNode? node)
             };
     }
 
+    /// <summary>Returns the job of a request.</summary>
+    /// <exception cref="CommandException">The request cannot be translated.</exception>
+    public static Job JobOf(RespSession session, StoreCommand store, RespRequest request, Func<Words, Words>? translate)
+    {
+        var words = (translate?.Invoke(request) ?? request).Kept();
+        return new Job([words])
+        {
+            IsStrict = session.ReadsWatched(store, words),
+            RefusesStale = session.R is not null,
+            User = store.IsScript ? session.Caller.UserOfScripts() : null,
+            Footprint = request.Tracked?.Footprint,
+        };
+    }
+
     /// <inheritdoc cref="FindCommands"/>
     public CommandRouter? Find(bool writes, out Reply? problem)
     {
@@ -68,17 +82,7 @@ internal sealed class OwnerCommands(ToystoreNode? node)
     {
         try
         {
-            var words = (translate?.Invoke(request) ?? request).Kept();
-            var user = store.IsScript ? session.Caller.UserOfScripts() : null;
-            return session.Keys.RunAsync(
-                new Job([words])
-                {
-                    IsStrict = session.ReadsWatched(store, words),
-                    RefusesStale = session.R is not null,
-                    User = user,
-                    Footprint = request.Tracked?.Footprint,
-                }
-            );
+            return session.Keys.RunAsync(JobOf(session, store, request, translate));
         }
         catch (CommandException problem)
         {

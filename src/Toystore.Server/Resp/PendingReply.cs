@@ -37,7 +37,10 @@ internal readonly record struct PendingReply(ValueTask<Reply> Reply)
     /// <summary>Plain requests that were carried out together, whose replies are in one piece; null for other entries.</summary>
     public PlainRequests? Plain { get; init; }
 
-    /// <summary>The end of these plain requests.</summary>
+    /// <summary>Jobs that follow each other; null for other entries.</summary>
+    public PipelinedJobs? Jobs { get; init; }
+
+    /// <summary>The end of the plain requests.</summary>
     public Task? Ended { get; init; }
 
     /// <summary>

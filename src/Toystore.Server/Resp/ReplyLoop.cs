@@ -46,7 +46,8 @@ internal sealed class ReplyLoop(
 
                     if (!pending.IsWake)
                     {
-                        isOpen = await AnswerAsync(pending, isOpen) && isOpen;
+                        queue.NoteNext();
+                        isOpen = await (pending.Jobs is { } jobs ? AnswerJobsAsync(jobs, isOpen) : AnswerAsync(pending, isOpen)) && isOpen;
                         answered++;
                     }
                 }
@@ -93,9 +94,30 @@ internal sealed class ReplyLoop(
     }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<bool> AnswerJobsAsync(PipelinedJobs jobs, bool isOpen)
+    {
+        for (var number = 0; jobs.HasOrClose(number); number++)
+        {
+            if (!jobs.HasEnded(number))
+            {
+                isOpen = isOpen && (!output.HasUnsent || await output.FlushAsync());
+            }
+
+            while (!jobs.HasEnded(number))
+            {
+                await jobs.WaitAsync();
+            }
+
+            isOpen = await AnswerAsync(jobs.TakeAnswered(number), isOpen) && isOpen;
+            queue.NoteJobAnswered();
+        }
+
+        return isOpen;
+    }
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<bool> AnswerAsync(PendingReply pending, bool isOpen)
     {
-        queue.NoteNext();
         if (pending.Reached is { } reached)
         {
             reached.TrySetResult(true);
@@ -167,7 +189,17 @@ internal sealed class ReplyLoop(
         }
 
         isOpen = isOpen && await output.FlushIfFullAsync();
-        pending.Request?.Dispose();
+
+        // A job has its own copy of the words, unless they were translated.
+        if (pending.Command is { IsQueued: true, Store: not null, Translate: null, IsAlone: false })
+        {
+            pending.Request?.Recycle();
+        }
+        else
+        {
+            pending.Request?.Dispose();
+        }
+
         session.Backlog.Add(-counted);
         return isOpen;
     }

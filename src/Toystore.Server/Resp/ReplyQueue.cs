@@ -25,6 +25,9 @@ internal sealed class ReplyQueue(RespSession session, IncomingRequests incoming,
     private int _queued; // entries that have not been answered and sent
     private long _added; // the number of entries so far
     private long _next; // the number of the entry that is next, counted from 1
+    private PipelinedJobs? _lastJobs; // null unless they are the last entry; they may be answered already
+    private int _listed; // jobs in such entries that have not been answered
+    private TaskCompletionSource? _hasRoom; // wakes the reader while it waits for one of them
     private bool _hasWritten; // the reader has written replies that are not sent yet
     private bool _mayReaderWrite;
     private TaskCompletionSource? _pushed; // wakes the loop while it waits for a blocking command
@@ -39,6 +42,7 @@ internal sealed class ReplyQueue(RespSession session, IncomingRequests incoming,
     public ValueTask AddAsync(PendingReply pending)
     {
         _hasWritten = false; // the loop that answers this entry also sends what was written before
+        _lastJobs = pending.Jobs;
         session.Backlog.Add(MemoryOf(pending.Request));
         Interlocked.Increment(ref _queued);
         _added++;
@@ -49,6 +53,33 @@ internal sealed class ReplyQueue(RespSession session, IncomingRequests incoming,
         }
 
         return queuing.IsCompleted ? queuing : new ValueTask(incoming.ReadAheadUntilAsync(queuing.AsTask()));
+    }
+
+    /// <summary>Runs a job, and queues its reply with those of the jobs before it. Waits while too many jobs have no answer.</summary>
+    public ValueTask AddJobAsync(Job job, in PendingReply pending)
+    {
+        session.Backlog.Add(MemoryOf(pending.Request));
+        var isFull = Interlocked.Increment(ref _listed) >= UnderwayMax;
+        if (_lastJobs is { } last && last.TryAdd(this, pending, out var number))
+        {
+            Start(job, last, number);
+            return isFull ? WaitForRoomAsync(queuing: default) : default;
+        }
+
+        var jobs = PipelinedJobs.Rent(this);
+        jobs.TryAdd(this, pending, out number);
+        Start(job, jobs, number);
+        var queuing = AddAsync(new PendingReply(default) { Jobs = jobs });
+        return isFull ? WaitForRoomAsync(queuing) : queuing;
+    }
+
+    /// <summary>Notes that the loop has answered a job of a list.</summary>
+    public void NoteJobAnswered()
+    {
+        if (Interlocked.Decrement(ref _listed) < UnderwayMax && Volatile.Read(ref _hasRoom) is not null)
+        {
+            Interlocked.Exchange(ref _hasRoom, null)?.SetResult();
+        }
     }
 
     /// <summary>Queues a marker that completes <paramref name="reached"/> when all earlier entries have ended.</summary>
@@ -141,9 +172,12 @@ internal sealed class ReplyQueue(RespSession session, IncomingRequests incoming,
     public async ValueTask<Reply> CountOnArrivalAsync(ValueTask<Reply> running)
     {
         var reply = await running;
-        session.Backlog.Add(MemoryOf(reply));
+        CountOnArrival(reply);
         return reply;
     }
+
+    /// <inheritdoc cref="CountOnArrivalAsync"/>
+    public void CountOnArrival(Reply reply) => session.Backlog.Add(MemoryOf(reply));
 
     /// <summary>Returns the bytes for which a reply counts in the client's backlog.</summary>
     public long MemoryOf(Reply reply) => Counted(JobCodec.SizeBound(reply, ReplyLimit.ItemBytes));
@@ -153,6 +187,29 @@ internal sealed class ReplyQueue(RespSession session, IncomingRequests incoming,
 
     // No single reply gets its client disconnected, nor does a request that has begun. A reply from this node is not even a copy.
     private long Counted(long bytes) => ValueRoom.IsSmall(bytes) ? 0 : Math.Min(bytes, session.Backlog.OneMax);
+
+    private void Start(Job job, PipelinedJobs jobs, int number)
+    {
+        try
+        {
+            session.Keys.Run(job, jobs, number);
+        }
+        catch (Exception problem)
+        {
+            _ = jobs.FollowAsync(number, ValueTask.FromException<Reply>(problem));
+        }
+    }
+
+    private async ValueTask WaitForRoomAsync(ValueTask queuing)
+    {
+        await queuing;
+        var hasRoom = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Interlocked.Exchange(ref _hasRoom, hasRoom);
+        if (Volatile.Read(ref _listed) >= UnderwayMax)
+        {
+            await incoming.ReadAheadUntilAsync(hasRoom.Task);
+        }
+    }
 
     [AsyncMethodBuilder(typeof(PooledBuilder))]
     private async ValueTask SendAsync()

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Node.Jobs;
 using Toystore.Tasks;
 
 namespace Toystore.Server.Resp;
@@ -102,9 +103,27 @@ internal sealed class RequestStarter(
             await queue.AddMarkerAsync(reached);
         }
 
+        if (!isAlone && JobOf(command, request, ref problem) is { } job)
+        {
+            incoming.CountUnfinished();
+            await queue.AddJobAsync(
+                job,
+                new PendingReply(default)
+                {
+                    Command = command,
+                    Request = request,
+                    Place = request.Place,
+                    Began = began,
+                    IsSilent = isSilent,
+                    IsCounted = true,
+                }
+            );
+            return;
+        }
+
         var isFirst = queue.IsEmpty;
         var running =
-            command is null ? new ValueTask<Reply>(problem!)
+            command is null || problem is not null ? new ValueTask<Reply>(problem!)
             : isFirst || !command.CanRepeat ? runner.Run(command, request)
             : output.WasLong ? new ValueTask<Reply>(Reply.Later.Instance)
             : queue.UnlessLongAsync(runner.Run(command, request));
@@ -130,6 +149,30 @@ internal sealed class RequestStarter(
         if (isAlone && command is not null)
         {
             await order.WaitForEarlierAsync(isAlone: true);
+        }
+    }
+
+    // Returns the job of a request that can join those before it: one that needs nothing done around it, and no push before its reply.
+    private Job? JobOf(Command? command, RespRequest request, ref Reply? problem)
+    {
+        if (
+            command is not { IsQueued: true, Store: { } store }
+            || request.HasRoom
+            || request.Tracked is not null
+            || session.Subscriptions is not null
+        )
+        {
+            return null;
+        }
+
+        try
+        {
+            return OwnerCommands.JobOf(session, store, request, command.Translate);
+        }
+        catch (CommandException wrong)
+        {
+            problem = wrong.Reply;
+            return null;
         }
     }
 

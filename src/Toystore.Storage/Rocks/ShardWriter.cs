@@ -220,6 +220,7 @@ internal sealed partial class ShardWriter
 
     private void Work()
     {
+        GatheredWrites.IsWriter = true;
         while (WaitForWork(out var hasPen))
         {
             if (hasPen)
@@ -294,7 +295,8 @@ internal sealed partial class ShardWriter
         }
     }
 
-    // If it continues, the callers of requests that this thread has held back go on here, once it has given up the pen.
+    // Some callers go on here, once this thread has given up the pen: on the writer thread those that answer peers, and on another one
+    // that `continues` those whose requests it has held back.
     private void WriteAndSettle(bool continues)
     {
         foreach (var visit in _visits)
@@ -338,7 +340,7 @@ internal sealed partial class ShardWriter
         List<WriteRequest>? own = null;
         foreach (var request in _group)
         {
-            if (continues && request.Thread == Environment.CurrentManagedThreadId)
+            if (Thread.CurrentThread == _thread ? request.IsForPeer : continues && request.Thread == Environment.CurrentManagedThreadId)
             {
                 (own ??= new List<WriteRequest>(_group.Count)).Add(request);
             }

@@ -261,7 +261,7 @@ public sealed class StreamTests
                 new NodeRandom(new Random(seed)),
                 new KeyspaceLimits(1 << 20, 1 << 30)
             );
-            Keys.Open(new OpenKey(Name, new KeyContent(null, stream)));
+            Keys.Open(new OpenKey(Name, new KeyContent(stream, expiresAt: null)));
             Assert.All(requests, request => Assert.IsNotType<Reply.Error>(Keys.Run(Words.Of(request.Split(' ')))));
         }
 

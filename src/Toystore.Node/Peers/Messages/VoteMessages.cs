@@ -26,6 +26,9 @@ internal abstract partial record PeerRequest
         /// <summary>Proposals that a quorum has stored, so that their votes can be dropped.</summary>
         public Entries<FinishedProposal> Finished { get; init; }
 
+        /// <summary>True if the rows are sent without their proposals, since the receiver has voted for them.</summary>
+        public bool OmitsRecords { get; init; }
+
         /// <summary>The number of the last topology in which one of the slots has changed.</summary>
         public ulong Since => Each.Aggregate(0UL, static (since, each) => Math.Max(since, each.Vote.Ballot.Since));
 
@@ -38,7 +41,7 @@ internal abstract partial record PeerRequest
                 var (bytes, votes) = (32L + Finished.Bytes.Length, new VoteCodec());
                 foreach (ref readonly var each in Each.AsSpan())
                 {
-                    bytes += each.SizeBound + votes.ListBound(each.Vote);
+                    bytes += OmitsRecords ? each.SizeBound - each.Vote.Records.Bytes.Length : each.SizeBound + votes.ListBound(each.Vote);
                 }
 
                 return bytes;
@@ -68,7 +71,7 @@ internal abstract partial record PeerRequest
                 var terms = each.Terms;
                 to.U16(each.Slot.Index);
                 to.U8((byte)((int)each.Options | (terms.Holds.Length > 0 ? NamesHolds : 0)));
-                votes.Write(to, each.Vote);
+                votes.Write(to, OmitsRecords ? each.Vote.Bare : each.Vote);
                 to.Number(terms.Released.Value);
                 each.Digests.Write(to);
                 if (terms.Holds.Length > 0)
@@ -117,7 +120,12 @@ internal abstract partial record PeerRequest
             var holdBy = namesHolds && from.Number() is > 0 and var time ? new UnixTime((long)time) : default(UnixTime?);
             return holds == last.Holds && holdBy == last.HoldBy && released == last.Released
                 ? last
-                : new QuestionTerms { Released = released, Holds = holds, HoldBy = holdBy };
+                : new QuestionTerms
+                {
+                    Released = released,
+                    Holds = holds,
+                    HoldBy = holdBy,
+                };
         }
 
         private static ulong[] ReadHolds(ref ByteReader from, ulong[] last)

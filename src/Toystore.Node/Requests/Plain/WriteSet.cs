@@ -9,15 +9,15 @@ namespace Toystore.Node.Requests;
 
 /// <summary>Writes of different records, in one slot unless they are voted on. Each owner stores all of a slot or none.</summary>
 /// <param name="places">The places of the records.</param>
-/// <param name="writes">The write of each. <see cref="Commit"/> completes them in place.</param>
+/// <param name="writeOf">Returns the write of each, by its index.</param>
 /// <param name="options">The W and the durability, and whether the outcome has a context.</param>
-internal sealed class WriteSet(StoreKey[] places, ClientWrite[] writes, WriteOptions options)
+internal sealed class WriteSet(StoreKey[] places, Func<int, ClientWrite> writeOf, WriteOptions options)
 {
     /// <summary>The places of the records.</summary>
     public StoreKey[] Places => places;
 
-    /// <summary>The write of each record.</summary>
-    public ClientWrite[] Writes => writes;
+    /// <summary>The write of each record, for a <see cref="Commit"/>, which completes them in place.</summary>
+    public ClientWrite[] Writes => field ??= [.. Enumerable.Range(0, places.Length).Select(writeOf)];
 
     /// <summary>The W and the durability, and whether the outcome has a context.</summary>
     public WriteOptions Options => options;
@@ -37,12 +37,18 @@ internal sealed class WriteSet(StoreKey[] places, ClientWrite[] writes, WriteOpt
     /// <summary>Returns true if this node's cached collection already has a record's write; null if nothing is cached.</summary>
     public Predicate<Key>? IsKnown { get; init; }
 
+    /// <summary>The <see cref="Replica.WriteCounter"/> before the reads, if all of them were of this node's copies; otherwise null.</summary>
+    public long? ReadAloneAt { get; init; }
+
     /// <summary>The latest dot of each write; <c>default</c> until it has one.</summary>
     public Dot[] Dots { get; } = new Dot[places.Length];
 
+    /// <summary>Returns the write of one record, without a copy of all.</summary>
+    public ClientWrite WriteAt(int index) => writeOf(index);
+
     /// <summary>Returns the set of one write that has to end by a deadline.</summary>
-    public static WriteSet Of(Key key, in ClientWrite write, WriteOptions options, bool isAtomic, Deadline deadline) =>
-        new([StoreKey.Data(key)], [write], options)
+    public static WriteSet Of(Key key, ClientWrite write, WriteOptions options, bool isAtomic, Deadline deadline) =>
+        new([StoreKey.Data(key)], _ => write, options)
         {
             IsAtomic = isAtomic,
             BeginBy = deadline,

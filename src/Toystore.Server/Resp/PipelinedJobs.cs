@@ -1,0 +1,82 @@
+using System.Collections.Concurrent;
+using Toystore.Commands;
+using Toystore.Node.Routing;
+
+namespace Toystore.Server.Resp;
+
+/// <summary>
+/// Jobs that follow each other on a connection, and share one entry of its <see cref="ReplyQueue"/>. The reader adds to them while they are
+/// the last entry, and the <see cref="ReplyLoop"/> has not caught up with it.
+/// </summary>
+internal sealed class PipelinedJobs : JobList
+{
+    private const int SparesMax = 512;
+
+    private static readonly ConcurrentQueue<PipelinedJobs> Spares = new(); // a pool for all connections, so that idle ones keep none
+
+    private readonly Lock _lock = new(); // guards the count, and the end of the adding
+    private readonly PendingReply[] _requests = new PendingReply[JobsMax];
+    private ReplyQueue? _queue; // null once all jobs are answered
+    private int _count;
+
+    /// <summary>Returns an empty list for a queue.</summary>
+    public static PipelinedJobs Rent(ReplyQueue queue)
+    {
+        var jobs = Spares.TryDequeue(out var spare) ? spare : new PipelinedJobs();
+        lock (jobs._lock)
+        {
+            jobs._count = 0;
+            jobs._queue = queue;
+        }
+
+        return jobs;
+    }
+
+    /// <summary>Adds a request, whose job the caller has to start. Returns false if it needs another list.</summary>
+    public bool TryAdd(ReplyQueue queue, in PendingReply request, out int number)
+    {
+        lock (_lock)
+        {
+            number = _count;
+            if (_queue != queue || _count == JobsMax)
+            {
+                return false;
+            }
+
+            _requests[_count++] = request;
+            return true;
+        }
+    }
+
+    /// <summary>Returns true if there is a job with some number. Otherwise none will follow, and the list must not be used again.</summary>
+    public bool HasOrClose(int number)
+    {
+        lock (_lock)
+        {
+            if (number < _count)
+            {
+                return true;
+            }
+
+            _queue = null;
+        }
+
+        if (Spares.Count < SparesMax)
+        {
+            Spares.Enqueue(this);
+        }
+
+        return false;
+    }
+
+    /// <summary>Returns the request of a job that has ended, with its reply, and forgets both.</summary>
+    public PendingReply TakeAnswered(int number)
+    {
+        var request = _requests[number] with { Reply = Take(number) };
+        _requests[number] = default;
+        return request;
+    }
+
+    /// <inheritdoc/>
+    protected override void NoteReply(Reply reply) => _queue!.CountOnArrival(reply);
+}
