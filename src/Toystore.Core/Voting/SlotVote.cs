@@ -19,8 +19,8 @@ internal readonly record struct SlotVote(SlotBallot Ballot, ulong Number, Propos
     /// <summary>The lowest reading of a new dot in them. Marks and floors go by it.</summary>
     public HybridTime Lowest { get; init; }
 
-    /// <summary>The same vote without its proposal and its records.</summary>
-    public SlotVote Bare => new(Ballot, Number, null);
+    /// <summary>Returns the same vote without its proposal and its records.</summary>
+    public SlotVote WithoutProposal() => new(Ballot, Number, null);
 
     /// <summary>The length of the keys and containers, in bytes.</summary>
     public long Bytes => Records.Sum(static record => (long)record.Key.Length + record.Container.Length);

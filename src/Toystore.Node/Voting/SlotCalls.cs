@@ -236,7 +236,7 @@ internal sealed partial class SlotCalls : Gathering
         {
             ref var call = ref _calls[numbers[index]];
             ref var question = ref _message.Each[call.Row];
-            each[index] = call.IsBare ? question with { Vote = question.Vote.Bare } : question;
+            each[index] = call.IsBare ? question with { Vote = question.Vote.WithoutProposal() } : question;
         }
 
         return each;

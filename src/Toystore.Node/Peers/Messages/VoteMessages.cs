@@ -71,7 +71,7 @@ internal abstract partial record PeerRequest
                 var terms = each.Terms;
                 to.U16(each.Slot.Index);
                 to.U8((byte)((int)each.Options | (terms.Holds.Length > 0 ? NamesHolds : 0)));
-                votes.Write(to, OmitsRecords ? each.Vote.Bare : each.Vote);
+                votes.Write(to, OmitsRecords ? each.Vote.WithoutProposal() : each.Vote);
                 to.Number(terms.Released.Value);
                 each.Digests.Write(to);
                 if (terms.Holds.Length > 0)

@@ -19,17 +19,17 @@ public sealed class KeyHoldsTests
         _holds.TryHold(Home, X, Round(1), At(0));
         _holds.TryHold(Home, X, Round(2), At(0));
         _holds.TryHold(Home, X, Round(2), At(0));
-        _holds.Release(Home, round: 1);
+        _holds.Release(round: 1, [Home]);
         Assert.Equal((HoldState.Held, HoldState.Free), (_holds.StateOf(Home, X), _holds.StateOf(Home, Y)));
         _holds.TryHold(Home, Y, Round(3), At(0));
-        _holds.Release(Home, round: 2);
+        _holds.Release(round: 2, [Home]);
         Assert.Equal((HoldState.Free, HoldState.Held), (_holds.StateOf(Home, X), _holds.StateOf(Home, Y)));
     }
 
     [Fact]
     public void A_request_that_arrives_after_its_release_holds_nothing()
     {
-        _holds.Release(Home, round: 1);
+        _holds.Release(round: 1, [Home]);
         Assert.False(_holds.TryHold(Home, X, Round(1), At(0)));
         Assert.Equal(0, _holds.Count);
     }

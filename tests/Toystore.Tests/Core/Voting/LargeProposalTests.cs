@@ -20,24 +20,24 @@ public sealed class LargeProposalTests
     public void Votes_that_were_found_separately_are_written_with_one_list_of_slots()
     {
         var bytes = new ArrayBufferWriter<byte>();
-        var written = new SlotLists();
+        var written = new VoteCodec();
         for (var index = 0; index < Count; index++)
         {
-            new ByteWriter(bytes).Vote(VoteFor([.. Slots]), written);
+            written.Write(new ByteWriter(bytes), VoteFor([.. Slots]));
         }
 
         ProposedSlot[] similar = [Slots[0], Slots[1] with { Ballot = New }, .. Slots[2..]];
-        new ByteWriter(bytes).Vote(VoteFor(similar), written);
+        written.Write(new ByteWriter(bytes), VoteFor(similar));
         Assert.InRange(bytes.WrittenCount, 1, 64 * Count);
 
         var from = new ByteReader(bytes.WrittenMemory);
-        var read = new List<ProposedSlot[]>();
+        var read = new VoteCodec();
         for (var index = 0; index < Count; index++)
         {
-            Assert.True(Slots.SequenceEqual(from.Vote(read).Open!.Slots));
+            Assert.True(Slots.SequenceEqual(read.Read(ref from).Open!.Slots));
         }
 
-        Assert.Equal(similar, from.Vote(read).Open!.Slots);
+        Assert.Equal(similar, read.Read(ref from).Open!.Slots);
     }
 
     [Theory]
@@ -58,5 +58,5 @@ public sealed class LargeProposalTests
         Assert.InRange(lookups, 1, 2 * Count);
     }
 
-    private static SlotVote VoteFor(ProposedSlot[] slots) => new(Old, 1, new SlotProposal(5, [], default, slots));
+    private static SlotVote VoteFor(ProposedSlot[] slots) => new(Old, 1, new ProposalHead(5, slots));
 }

@@ -7,7 +7,7 @@ public sealed class SlotAcceptorTests
 {
     private static readonly SlotBallot Low = new(1, 1, 9);
     private static readonly SlotBallot High = new(1, 2, 0);
-    private static readonly SlotProposal Proposal = new(7, [], default, []);
+    private static readonly ProposalHead Proposal = new(7, []);
 
     private SlotAcceptor _acceptor;
 

@@ -56,8 +56,8 @@ public sealed class SlotLeadTests
     {
         var lead = new SlotLead(A, Ballot(9), default(SlotVote));
         Assert.True(lead.TryPropose());
-        lead.Finish(SlotProposal.Empty.Name);
-        Assert.NotEqual(ProposalFate.Stored, lead.FateOf(SlotProposal.Empty.Name, Ballot(5)));
+        lead.Finish(ProposalHead.NameOfEmpty);
+        Assert.NotEqual(ProposalFate.Stored, lead.FateOf(ProposalHead.NameOfEmpty, Ballot(5)));
     }
 
     [Fact]
@@ -100,5 +100,5 @@ public sealed class SlotLeadTests
     private static SlotBallot Ballot(ulong number) => new(1, number, 0);
 
     private static SlotVote Open(ulong ballot, ulong name, ProposedSlot[]? slots = null) =>
-        new(Ballot(ballot), 1, new SlotProposal(name, [], default, slots ?? []));
+        new(Ballot(ballot), 1, new ProposalHead(name, slots ?? []));
 }

@@ -24,7 +24,7 @@ public sealed class RoundTests
                     .Fabric.Sent.Select(static sent => sent.Request)
                     .OfType<PeerRequest.Votes>()
                     .Where(static votes => votes.Kind == VoteKind.Propose)
-                    .Select(static votes => Assert.Single(votes.Each).Vote.Open!.Records);
+                    .Select(static votes => Assert.Single(votes.Each).Vote.Records.ToArray());
                 Assert.Equal([2, 2], proposed.Select(static records => records.Count(static record => !Receipt.IsKey(record.Key))));
                 Assert.DoesNotContain(cluster.Fabric.Sent, sent => sent.Request is PeerRequest.ScanElements or PeerRequest.Store);
             }

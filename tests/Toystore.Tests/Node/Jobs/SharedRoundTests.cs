@@ -119,7 +119,7 @@ public sealed class SharedRoundTests
                     .Fabric.Sent.Select(static sent => sent.Request)
                     .OfType<PeerRequest.Votes>()
                     .SelectMany(static votes => votes.Each)
-                    .SelectMany(static question => question.Vote.Open?.Records ?? [])
+                    .SelectMany(static question => question.Vote.Records)
                     .Select(static record => ContainerCodec.TryRead(record.Container, out var container, out _) ? container : null);
                 Assert.Equal(ids, voted.Select(static container => container!.LastWrite!.RequestId!.Value).Distinct());
             }

@@ -1,5 +1,7 @@
+using System.Buffers;
 using CsCheck;
 using Toystore.Core;
+using Toystore.Core.Bytes;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Core.Voting;
@@ -23,16 +25,40 @@ internal static class VoteGen
         (since, number, chance) => new SlotBallot(since, number, chance)
     );
 
-    private static readonly Gen<SlotProposal> Proposals = Gen.Select(
-        Gen.ULong,
-        Gen.Select(Keys, Gen.Byte.Array[0, 40], (key, container) => new VotedRecord(key, container)).Array[0, 3],
+    private static readonly Gen<ProposalHead> Heads = Gen.Select(
         Gen.ULong,
         Gen.Select(Slots, Ballots, (slot, ballot) => new ProposedSlot(slot, ballot)).Array[0, 3],
-        (name, records, lowest, slots) => new SlotProposal(name, records, new HybridTime(lowest), slots)
+        (name, slots) => new ProposalHead(name, slots)
     );
 
-    private static readonly Gen<SlotVote> Votes = Gen.Select(Ballots, Gen.ULong, Proposals, Gen.Bool, (ballot, number, proposal, isOpen) =>
-        new SlotVote(ballot, number, isOpen ? proposal : null)
+    private static readonly Gen<Entries<VotedRecord>> Records = ListOf<VotedRecord>(
+        Gen.Select(Keys, Gen.Byte.Array[0, 40], (key, container) => Encode(to =>
+            {
+                to.Key(key);
+                to.Count(container.Length);
+                to.Bytes(container);
+            }))
+    );
+
+    private static readonly Gen<Entries<KeyDigest>> Digests = ListOf<KeyDigest>(
+        Gen.Select(Keys, Gen.ULong, (key, digest) => Encode(to =>
+            {
+                to.Key(key);
+                to.U64(digest);
+            }))
+    );
+
+    private static readonly Gen<Entries<FinishedProposal>> Finished = ListOf<FinishedProposal>(
+        Gen.Select(Slots, Ballots, Gen.ULong, (slot, ballot, number) => Encode(to =>
+            {
+                to.U16(slot.Index);
+                to.Ballot(ballot);
+                to.Number(number);
+            }))
+    );
+
+    private static readonly Gen<SlotVote> Votes = Gen.Select(Ballots, Gen.ULong, Heads, Records, Gen.ULong, Gen.Bool, (ballot, number, head, records, lowest, isOpen) =>
+        isOpen ? new SlotVote(ballot, number, head) { Records = records, Lowest = new HybridTime(lowest) } : new SlotVote(ballot, number, null)
     );
 
     private static readonly Gen<SlotQuestion> Questions = Gen.Select(
@@ -40,15 +66,13 @@ internal static class VoteGen
         Votes,
         Gen.Int[0, (int)VoteOptions.All],
         Nodes,
-        Gen.Select(Keys, Gen.ULong, (key, digest) => new KeyDigest(key, digest)).Array[0, 3],
+        Digests,
         Rounds.Array[0, 2],
         (slot, vote, options, released, digests, holds) =>
             new SlotQuestion(slot, vote, (VoteOptions)options)
             {
-                Released = released,
                 Digests = digests,
-                Holds = holds,
-                HoldBy = holds.Length > 1 ? new UnixTime(1 + slot.Index) : null,
+                Terms = new QuestionTerms { Released = released, Holds = holds, HoldBy = holds.Length > 1 ? new UnixTime(1 + slot.Index) : null },
             }
     );
 
@@ -72,7 +96,7 @@ internal static class VoteGen
             Questions.Array[0, 4],
             Gen.Enum<Durability>(),
             Gen.ULong,
-            Gen.Select(Slots, Ballots, Gen.ULong, (slot, ballot, number) => new FinishedProposal(slot, ballot, number)).Array[0, 3],
+            Finished,
             (kind, leader, each, durability, fence, finished) =>
                 new PeerRequest.Votes(kind, leader, each)
                 {
@@ -91,4 +115,15 @@ internal static class VoteGen
         Gen.Select(Answers.Array[0, 4], Gen.ULong, Gen.ULong, (each, highest, mark) =>
             (PeerReply)new PeerReply.Votes(each, highest, new HybridTime(mark))
         );
+
+    private static byte[] Encode(Action<ByteWriter> write)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        write(new ByteWriter(bytes));
+        return bytes.WrittenSpan.ToArray();
+    }
+
+    private static Gen<Entries<T>> ListOf<T>(Gen<byte[]> entries)
+        where T : struct, IEntry<T> =>
+        entries.Array[0, 3].Select(all => all.Length == 0 ? default : new Entries<T>((byte[])[(byte)all.Length, .. all.SelectMany(each => each)]));
 }

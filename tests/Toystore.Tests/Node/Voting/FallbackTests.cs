@@ -349,7 +349,7 @@ public sealed class FallbackTests
         var promise = new PeerRequest.Votes(
             VoteKind.Promise,
             rival.Id,
-            [new SlotQuestion(proposed.Slot, higher) { Released = cluster.Nodes[1].Id }]
+            [new SlotQuestion(proposed.Slot, higher) { Terms = new() { Released = cluster.Nodes[1].Id } }]
         );
         var deadline = Deadline.After(TimeSpan.FromSeconds(2), rival.Clock);
         var promising = owners.ConvertAll(owner =>

@@ -31,8 +31,8 @@ public sealed class SharedBatchTests
         {
             Assert.Equal("1 1 2 1", await SendAsync(Incr(_a), Incr(_b), Incr(_a), Incr(_c)));
             Assert.Equal(5, _cluster.Fabric.Sent.Count);
-            var votes = Sent(VoteKind.Propose)[0].Each.Select(static question => question.Vote.Open!).ToList();
-            Assert.Single(votes.DistinctBy(static vote => vote.Name));
+            var votes = Sent(VoteKind.Propose)[0].Each.Select(static question => question.Vote).ToList();
+            Assert.Single(votes.DistinctBy(static vote => vote.Open!.Name));
             Assert.Single(votes.SelectMany(static vote => vote.Records), static record => Receipt.IsKey(record.Key));
         });
 
