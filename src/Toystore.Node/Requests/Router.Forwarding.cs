@@ -16,18 +16,15 @@ internal sealed partial class Router
     public ILeader Leader { get; set; } = null!;
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<WriteAttempt> RouteWriteAsync(
-        ClusterSnapshot snapshot,
-        Key key,
-        Value? value,
-        WriteOptions options,
-        Deadline deadline
-    )
+    private async ValueTask<WriteAttempt> RouteWriteAsync(RoutedWrite write)
     {
         // Step 2 of a PUT (plain-requests.md): an owner coordinates it, this node if it is one.
-        var slot = Slot.Of(key);
-        options =
-            options.IsOfRedis && snapshot.RefusesWithoutMajority ? options with { Order = WriteOrder.Required, Sloppy = false } : options;
+        if (write.Options.IsOfRedis && write.Snapshot.RefusesWithoutMajority)
+        {
+            write = write with { Options = write.Options with { Order = WriteOrder.Required, Sloppy = false } };
+        }
+
+        var (snapshot, slot, key, _, options, _) = write;
         if (options.DependsOnValue && snapshot.View == OwnerView.Local)
         {
             return new WriteOutcome.Invalid(LocalKeyRefusal.For(snapshot.Topology.Regions.LocalPrefixOf(key.Span)!));
@@ -36,7 +33,7 @@ internal sealed partial class Router
         if (options.DependsOnValue)
         {
             var began = parts.Time.GetTimestamp();
-            var atomic = await WriteAtLeaderAsync(snapshot, slot, key, value, options, deadline);
+            var atomic = await WriteAtLeaderAsync(write);
             parts.Waits?.NoteLeader(key, began);
             var lacksMajority =
                 atomic.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } refused
@@ -46,31 +43,25 @@ internal sealed partial class Router
 
         if (parts.SkipsVoters(snapshot, slot) && MayWriteInRegion(snapshot, slot, options))
         {
-            return await WriteThroughVoterOrInRegionAsync(snapshot, slot, key, value, options, deadline);
+            return await WriteThroughVoterOrInRegionAsync(write);
         }
 
-        var attempt = await WriteAtOwnerAsync(snapshot, slot, key, value, options, deadline);
+        var attempt = await WriteAtOwnerAsync(write);
         var lacksOwners =
             attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable, IsTransient: false }
             && attempt.Outcome != Refusals.Held;
         if (lacksOwners && parts.GivesUpVoters(snapshot, slot) && MayWriteInRegion(snapshot, slot, options))
         {
-            return await WriteInRegionAsync(snapshot, slot, key, value, options, deadline);
+            return await WriteInRegionAsync(write);
         }
 
-        return attempt.Outcome == Refusals.Held && !options.IsOfRedis ? await WriteHeldAsync(key, value, options, deadline) : attempt;
+        return attempt.Outcome == Refusals.Held && !options.IsOfRedis ? await WriteHeldAsync(write) : attempt;
     }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<WriteAttempt> WriteAtOwnerAsync(
-        ClusterSnapshot snapshot,
-        Slot slot,
-        Key key,
-        Value? value,
-        WriteOptions options,
-        Deadline deadline
-    )
+    private async ValueTask<WriteAttempt> WriteAtOwnerAsync(RoutedWrite write)
     {
+        var (snapshot, slot, key, value, options, deadline) = write;
         WriteOutcome? refused = null;
         if (snapshot.PositionOfSelf(slot) >= 0 && (coordinator.CanStore(value) || snapshot.Ring.AllOwners(slot).Length == 1))
         {
@@ -84,7 +75,7 @@ internal sealed partial class Router
         }
 
         // An owner whose own store accepts no writes lets another one coordinate: others may well have room.
-        return await ForwardInOrderAsync(snapshot, slot, key, value, options, deadline, refused);
+        return await ForwardInOrderAsync(write, refused);
     }
 
     private static bool MayCount(ClusterSnapshot snapshot, Key key, WriteOptions options) =>
@@ -163,16 +154,9 @@ internal sealed partial class Router
         };
     }
 
-    private async ValueTask<WriteAttempt> ForwardWriteAsync(
-        ClusterSnapshot snapshot,
-        Slot slot,
-        Key key,
-        Value? value,
-        WriteOptions options,
-        Deadline deadline,
-        WriteOutcome? refused
-    )
+    private async ValueTask<WriteAttempt> ForwardWriteAsync(RoutedWrite write, WriteOutcome? refused)
     {
+        var (snapshot, slot, _, _, options, deadline) = write;
         var owners = snapshot.Ring.AllOwners(slot).Length;
         var asked = snapshot.RemovedOf(slot);
         var anyReached = false;
@@ -189,12 +173,7 @@ internal sealed partial class Router
                 ? readable
                 : parts.Choice.Pick(snapshot.Ring.AllOwners(slot), asked);
             asked.Add(owner);
-            var (attempt, wasReached) = await AskToWriteAsync(
-                snapshot,
-                snapshot.Ring.AllOwners(slot)[owner],
-                new(key, value, options),
-                deadline
-            );
+            var (attempt, wasReached) = await AskToWriteAsync(snapshot.Ring.AllOwners(slot)[owner], write);
             if (!MayTryAnother(attempt))
             {
                 return attempt;
@@ -206,19 +185,12 @@ internal sealed partial class Router
 
         return anyReached || options.Sloppy == false
             ? refused ?? coordinator.Unwritable()
-            : await WriteAtStandInAsync(snapshot, slot, key, value, options, deadline, refused);
+            : await WriteAtStandInAsync(write, refused);
     }
 
-    private async ValueTask<WriteAttempt> WriteAtStandInAsync(
-        ClusterSnapshot snapshot,
-        Slot slot,
-        Key key,
-        Value? value,
-        WriteOptions options,
-        Deadline deadline,
-        WriteOutcome? refused
-    )
+    private async ValueTask<WriteAttempt> WriteAtStandInAsync(RoutedWrite write, WriteOutcome? refused)
     {
+        var (snapshot, slot, key, value, options, deadline) = write;
         foreach (var standIn in snapshot.Ring.PreferenceList(slot).StandIns)
         {
             if (deadline.HasPassed(parts.Time))
@@ -239,7 +211,7 @@ internal sealed partial class Router
             }
             else
             {
-                (attempt, _) = await AskToWriteAsync(snapshot, standIn, new(key, value, options), deadline);
+                (attempt, _) = await AskToWriteAsync(standIn, write);
             }
 
             if (!MayTryAnother(attempt))
@@ -254,15 +226,9 @@ internal sealed partial class Router
     }
 
     // Dynamo has no read-modify-write. Here it goes to the leader of its slot, whichever node was asked.
-    private async ValueTask<WriteAttempt> WriteAtLeaderAsync(
-        ClusterSnapshot snapshot,
-        Slot slot,
-        Key key,
-        Value? value,
-        WriteOptions options,
-        Deadline deadline
-    )
+    private async ValueTask<WriteAttempt> WriteAtLeaderAsync(RoutedWrite write)
     {
+        var (snapshot, slot, key, value, options, deadline) = write;
         var search = new LeaderSearch(parts, snapshot, slot, OperationKind.Atomic, deadline);
         while (search.Choice is { Node: { } leader } choice)
         {
@@ -306,22 +272,18 @@ internal sealed partial class Router
     }
 
     // WasReached: true if the node was sent the request.
-    private async ValueTask<(WriteAttempt Attempt, bool WasReached)> AskToWriteAsync(
-        ClusterSnapshot snapshot,
-        NodeId node,
-        PeerRequest.CoordinateWrite write,
-        Deadline deadline
-    )
+    private async ValueTask<(WriteAttempt Attempt, bool WasReached)> AskToWriteAsync(NodeId node, RoutedWrite write)
     {
+        var (snapshot, slot, key, value, options, deadline) = write;
         var isLate = deadline.HasPassed(parts.Time);
-        write = snapshot.View == OwnerView.Fallback ? write with { FallsBack = true } : write;
-        var reply = await parts.Peers.CallAsync(node, snapshot.EpochOf(Slot.Of(write.Key)), write, deadline, CancellationToken.None);
+        var request = new PeerRequest.CoordinateWrite(key, value, options) { FallsBack = snapshot.View == OwnerView.Fallback };
+        var reply = await parts.Peers.CallAsync(node, snapshot.EpochOf(slot), request, deadline, CancellationToken.None);
         if (await parts.LearnFromAsync(snapshot, node, reply, deadline) is not null)
         {
             return (WriteAttempt.StartAgain, true);
         }
 
-        var w = write.Options.W ?? snapshot.Ring.QuorumsOf(Slot.Of(write.Key)).Writes;
+        var w = options.W ?? snapshot.Ring.QuorumsOf(slot).Writes;
         return (OutcomeOf(reply, node, w, isLate), reply is not PeerReply.Unreachable);
     }
 
@@ -350,4 +312,14 @@ internal sealed partial class Router
             PeerReply.StaleEpoch stale => $"is at topology {stale.Mine}",
             _ => "is overloaded",
         };
+
+    // A write on its way to a coordinator, with the view of the cluster in which it is routed.
+    private readonly record struct RoutedWrite(
+        ClusterSnapshot Snapshot,
+        Slot Slot,
+        Key Key,
+        Value? Value,
+        WriteOptions Options,
+        Deadline Deadline
+    );
 }

@@ -51,49 +51,32 @@ internal sealed partial class Router
         return await ForwardReadAsync(snapshot, key, options with { IsOrdered = false }, deadline, cancellationToken);
     }
 
-    private async ValueTask<WriteAttempt> ForwardInOrderAsync(
-        ClusterSnapshot snapshot,
-        Slot slot,
-        Key key,
-        Value? value,
-        WriteOptions options,
-        Deadline deadline,
-        WriteOutcome? refused
-    )
+    private async ValueTask<WriteAttempt> ForwardInOrderAsync(RoutedWrite write, WriteOutcome? refused)
     {
+        var (snapshot, slot, _, _, options, deadline) = write;
         if (options is { Order: WriteOrder.Preferred, W: null } && snapshot.UsesHolds && !parts.LacksMajority(snapshot, slot))
         {
-            var attempt = await ForwardWriteAsync(
-                snapshot,
-                slot,
-                key,
-                value,
-                options with
-                {
-                    Order = WriteOrder.Expected,
-                },
-                deadline,
-                refused
-            );
+            var attempt = await ForwardWriteAsync(write with { Options = options with { Order = WriteOrder.Expected } }, refused);
             if (attempt.Outcome != Refusals.NoMajority || deadline.HasPassed(parts.Time))
             {
                 return attempt;
             }
         }
 
-        return await ForwardWriteAsync(snapshot, slot, key, value, options, deadline, refused);
+        return await ForwardWriteAsync(write, refused);
     }
 
     // A Redis client's write of a held key becomes a job instead, which its caller runs.
-    private async ValueTask<WriteAttempt> WriteHeldAsync(Key key, Value? value, WriteOptions options, Deadline deadline)
+    private async ValueTask<WriteAttempt> WriteHeldAsync(RoutedWrite write)
     {
-        var (snapshot, slot) = (parts.Cluster.Now, Slot.Of(key));
+        write = write with { Snapshot = parts.Cluster.Now };
+        var (snapshot, slot, key, value, options, deadline) = write;
         if (snapshot.IsLocal(key.Span))
         {
             return WriteAttempt.StartAgain;
         }
 
-        var attempt = await WriteAtLeaderAsync(snapshot, slot, key, value, options with { Order = WriteOrder.AtLeader }, deadline);
+        var attempt = await WriteAtLeaderAsync(write with { Options = options with { Order = WriteOrder.AtLeader } });
         if (attempt.Outcome is not WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } refusal)
         {
             return attempt;
@@ -109,6 +92,6 @@ internal sealed partial class Router
         // The leader may have used up the time on finding that the owners are away.
         parts.Counters.CountFallback();
         deadline = options.Timeout is null ? Deadline.After(parts.Limits.TimeoutOf(value?.Bytes.Length ?? 0), parts.Time) : deadline;
-        return await RouteWriteAsync(snapshot, key, value, options with { Order = WriteOrder.None }, deadline);
+        return await RouteWriteAsync(write with { Options = options with { Order = WriteOrder.None }, Deadline = deadline });
     }
 }

@@ -70,41 +70,26 @@ internal sealed partial class Router
     }
 
     // A voter without a majority must refuse: reads in this region would not find the write at its stand-ins.
-    private async ValueTask<WriteAttempt> WriteThroughVoterOrInRegionAsync(
-        ClusterSnapshot snapshot,
-        Slot slot,
-        Key key,
-        Value? value,
-        WriteOptions options,
-        Deadline deadline
-    )
+    private async ValueTask<WriteAttempt> WriteThroughVoterOrInRegionAsync(RoutedWrite write)
     {
+        var (snapshot, slot, _, _, options, _) = write;
         foreach (var voter in options.Order == WriteOrder.None ? [] : parts.RelayVoters(snapshot, slot))
         {
             var strict = options with { Sloppy = false, Order = WriteOrder.Required };
-            var (attempt, _) = await AskToWriteAsync(snapshot, voter, new(key, value, strict), deadline);
+            var (attempt, _) = await AskToWriteAsync(voter, write with { Options = strict });
             if (!MayTryAnother(attempt))
             {
-                return attempt.Outcome == Refusals.Held && !options.IsOfRedis
-                    ? await WriteHeldAsync(key, value, options, deadline)
-                    : attempt;
+                return attempt.Outcome == Refusals.Held && !options.IsOfRedis ? await WriteHeldAsync(write) : attempt;
             }
         }
 
-        return await WriteInRegionAsync(snapshot, slot, key, value, options, deadline);
+        return await WriteInRegionAsync(write);
     }
 
-    private async ValueTask<WriteAttempt> WriteInRegionAsync(
-        ClusterSnapshot snapshot,
-        Slot slot,
-        Key key,
-        Value? value,
-        WriteOptions options,
-        Deadline deadline
-    )
+    private async ValueTask<WriteAttempt> WriteInRegionAsync(RoutedWrite write)
     {
         parts.Counters.CountFallback();
-        return AsSloppy(await WriteAtOwnerAsync(snapshot.Fallback, slot, key, value, options, deadline));
+        return AsSloppy(await WriteAtOwnerAsync(write with { Snapshot = write.Snapshot.Fallback }));
     }
 
     // The atomic operation may have used up its time on finding that the owners are away.

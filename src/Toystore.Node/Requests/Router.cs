@@ -213,13 +213,13 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             var deadline = Deadline.After(options.Timeout ?? parts.Limits.TimeoutOf(bytes), parts.Time);
             var attempt = parts.Doubt is { } doubt
                 ? Refusals.Transient(doubt)
-                : await RouteWriteAsync(parts.Cluster.Now.For(key), key, value, options, deadline);
+                : await RouteWriteAsync(new RoutedWrite(parts.Cluster.Now.For(key), Slot.Of(key), key, value, options, deadline));
             while (attempt.StartsAgain)
             {
                 // The owners of the key have changed before anything was stored. The write starts again with the current owners.
                 attempt = deadline.HasPassed(parts.Time)
                     ? Refusals.Transient("The owners of the key changed, and the request timed out; nothing was written.")
-                    : await RouteWriteAsync(parts.Cluster.Now.For(key), key, value, options, deadline);
+                    : await RouteWriteAsync(new RoutedWrite(parts.Cluster.Now.For(key), Slot.Of(key), key, value, options, deadline));
             }
 
             hasSucceeded = attempt.Outcome is not (WriteOutcome.NotDone or WriteOutcome.Unknown);
