@@ -216,8 +216,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
             return reading;
         }
 
-        var self = default(OwnerSet);
-        self.Add(position);
+        var self = OwnerSet.Of(position);
         return await coordinator.Reader.ReadAsync(cluster, record, needed, sloppy: false, Soon, CancellationToken.None, without: self);
     }
 

@@ -31,20 +31,6 @@ internal static class ExtraOwner
         return candidates;
     }
 
-    /// <summary>Returns the first position in a set; -1 if it is empty.</summary>
-    public static int FirstOf(OwnerSet owners)
-    {
-        for (var position = 0; position < OwnerSet.OwnersMax; position++)
-        {
-            if (owners.Has(position))
-            {
-                return position;
-            }
-        }
-
-        return -1;
-    }
-
     /// <summary>Notes that an owner has let the wait pass. If nothing else has come from it, the next steps do not wait again.</summary>
     public static void GiveUp(CoordinationParts parts, NodeId owner)
     {

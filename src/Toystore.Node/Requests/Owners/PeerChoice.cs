@@ -38,12 +38,12 @@ internal sealed class PeerChoice(IPeers peers, LeaderCalls leaders, Laggards lag
 
         if (candidates.Count <= 1)
         {
-            return Nth(candidates, owners.Length, 0);
+            return candidates.Nth(0);
         }
 
         var first = random.Below(candidates.Count);
         var second = (first + 1 + random.Below(candidates.Count - 1)) % candidates.Count;
-        var (one, other) = (Nth(candidates, owners.Length, first), Nth(candidates, owners.Length, second));
+        var (one, other) = (candidates.Nth(first), candidates.Nth(second));
         return Cost(peers.Health(owners[one])) <= Cost(peers.Health(owners[other])) ? one : other;
     }
 
@@ -61,17 +61,4 @@ internal sealed class PeerChoice(IPeers peers, LeaderCalls leaders, Laggards lag
         };
 
     private static long Cost(PeerHealth health) => (health.Latency.Ticks + 1) * (health.InFlight + 1);
-
-    private static int Nth(OwnerSet set, int length, int n)
-    {
-        for (var i = 0; i < length; i++)
-        {
-            if (set.Has(i) && n-- == 0)
-            {
-                return i;
-            }
-        }
-
-        return -1;
-    }
 }

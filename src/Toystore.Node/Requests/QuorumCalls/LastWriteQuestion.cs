@@ -211,7 +211,7 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
             _ = ExtraOwner.EndLaterAsync(parts, _half, EndWait);
         }
 
-        return ExtraOwner.FirstOf(ExtraOwners - _asked);
+        return (ExtraOwners - _asked).Nth(0);
     }
 
     private void EndWait()

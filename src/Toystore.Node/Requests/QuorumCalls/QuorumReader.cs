@@ -75,13 +75,9 @@ internal sealed class QuorumReader(CoordinationParts parts)
     /// Accepts the loss of a key's only copy, so that the key counts as empty from now on. Returns false if a part of it is left, or if
     /// other owners might have it.
     /// </summary>
-    public async ValueTask<bool> GiveUpAsync(ClusterSnapshot cluster, Key key, Deadline deadline)
-    {
-        var only = default(OwnerSet);
-        only.Add(0);
-        return cluster.Ring.AllOwners(Slot.Of(key)).Length == 1
-            && await _healing.HealAsync(cluster, key, only, deadline, givesUp: true) == HealingEnd.Whole;
-    }
+    public async ValueTask<bool> GiveUpAsync(ClusterSnapshot cluster, Key key, Deadline deadline) =>
+        cluster.Ring.AllOwners(Slot.Of(key)).Length == 1
+        && await _healing.HealAsync(cluster, key, OwnerSet.Of(0), deadline, givesUp: true) == HealingEnd.Whole;
 
     /// <summary>
     /// Asks <paramref name="needed"/> owners for their copies, for a write that replaces them. If fewer answer in part of the time, returns

@@ -52,7 +52,7 @@ internal sealed partial class ReadGathering
             _ = ExtraOwner.EndLaterAsync(_parts, _deadline, EndWait);
         }
 
-        return ExtraOwner.FirstOf(ExtraOwners() - _asked);
+        return (ExtraOwners() - _asked).Nth(0);
     }
 
     private void EndWait()

@@ -126,17 +126,10 @@ internal sealed class RecordHealing(CoordinationParts parts)
     }
 
     /// <summary>Restores this node's record of a key that it owns.</summary>
-    public ValueTask<HealingEnd> HealOwnAsync(ClusterSnapshot cluster, Key key, Deadline deadline)
-    {
-        if (HasGroups(cluster, Slot.Of(key)))
-        {
-            return HealFromGroupsAsync(cluster.Whole, key, deadline);
-        }
-
-        var own = default(OwnerSet);
-        own.Add(cluster.Voters.PositionOfSelf(Slot.Of(key)));
-        return HealAsync(cluster.Voters, key, own, deadline);
-    }
+    public ValueTask<HealingEnd> HealOwnAsync(ClusterSnapshot cluster, Key key, Deadline deadline) =>
+        HasGroups(cluster, Slot.Of(key))
+            ? HealFromGroupsAsync(cluster.Whole, key, deadline)
+            : HealAsync(cluster.Voters, key, OwnerSet.Of(cluster.Voters.PositionOfSelf(Slot.Of(key))), deadline);
 
     private static bool HasGroups(ClusterSnapshot cluster, Slot slot) =>
         !cluster.Topology.Regions.IsEmpty && cluster.Whole.Ring.AllOwners(slot).Length > 1;

@@ -171,9 +171,7 @@ internal sealed partial class WriteGathering
             }
         }
 
-        var missed = default(OwnerSet);
-        missed.Add(owner);
-        KeepFor(missed);
+        KeepFor(OwnerSet.Of(owner));
     }
 
     private void KeepFor(OwnerSet missed)
