@@ -172,9 +172,14 @@ public struct ReadQuorum
         _failed.Add(owner);
     }
 
+    /// <summary>The members that have answered or failed.</summary>
+    public readonly OwnerSet Heard => _gaveContainer | _gaveDigest | _unknowing | _failed;
+
+    /// <summary>The owners that said that they do not know.</summary>
+    public readonly OwnerSet Unknowing => _unknowing;
+
     /// <summary>True if nothing has been heard from this owner yet.</summary>
-    public readonly bool IsAwaited(int owner) =>
-        !_gaveContainer.Has(owner) && !_gaveDigest.Has(owner) && !_unknowing.Has(owner) && !_failed.Has(owner);
+    public readonly bool IsAwaited(int owner) => !Heard.Has(owner);
 
     /// <summary>True if an owner holds other values than <see cref="Merged"/>, and has given only their digest.</summary>
     public readonly bool LacksContainers

@@ -26,21 +26,9 @@ internal sealed partial class ReadGathering
     private OwnerSet ExtraOwners()
     {
         var isRepeated = _order != ReadOrder.None && (IsHeld || _unsure.Count > 0); // at other owners, or at the leader
-        if (!LacksExtraOwner || _hasWaited || _expired || isRepeated)
-        {
-            return default;
-        }
-
-        var answered = default(OwnerSet);
-        for (var owner = 0; owner < _owners; owner++)
-        {
-            if (!_fold.IsAwaited(owner))
-            {
-                answered.Add(owner);
-            }
-        }
-
-        return ExtraOwner.Candidates(_parts, _cluster.Ring.Owners(_slot), answered);
+        return !LacksExtraOwner || _hasWaited || _expired || isRepeated
+            ? default
+            : ExtraOwner.Candidates(_parts, _cluster.Ring.Owners(_slot), _fold.Heard);
     }
 
     // Most answers come before the hedge and need no timer. After the hedge, this object is not used again.

@@ -147,22 +147,7 @@ internal sealed partial class ReadGathering : Gathering
     }
 
     /// <summary>Returns the owners that reported that they may have lost data of the key.</summary>
-    public OwnerSet Unknowing()
-    {
-        var unknowing = default(OwnerSet);
-        lock (_lock)
-        {
-            for (var owner = 0; owner < _owners; owner++)
-            {
-                if (_fold.IsUnknowing(owner))
-                {
-                    unknowing.Add(owner);
-                }
-            }
-        }
-
-        return unknowing;
-    }
+    public OwnerSet Unknowing() => Fold().Unknowing;
 
     /// <summary>Returns the merged content of all answers, and the number of answers that counted.</summary>
     public QuorumReading Reading()
