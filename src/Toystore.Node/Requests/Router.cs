@@ -135,6 +135,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
                 : await lister.ListAsync(
                     parts.Cluster.Now,
                     options,
+                    silent: [],
                     Deadline.After(options.Timeout ?? ListTimeout, parts.Time),
                     cancellationToken
                 );

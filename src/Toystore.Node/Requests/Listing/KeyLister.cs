@@ -24,14 +24,6 @@ internal sealed class KeyLister(CoordinationParts parts, KeyScanner scanner, Coo
     private const int RoundsMax = 64;
     private const int ReadsAtOnce = 64;
 
-    /// <summary>Lists one page of keys.</summary>
-    public ValueTask<ListOutcome> ListAsync(
-        ClusterSnapshot cluster,
-        ListOptions options,
-        Deadline deadline,
-        CancellationToken cancellationToken
-    ) => ListAsync(cluster, options, silent: [], deadline, cancellationToken);
-
     /// <summary>Lists one page. It waits for <paramref name="silent"/> members only if needed, and adds those that do not answer.</summary>
     public async ValueTask<ListOutcome> ListAsync(
         ClusterSnapshot cluster,
