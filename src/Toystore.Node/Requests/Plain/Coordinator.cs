@@ -294,20 +294,10 @@ internal sealed partial class Coordinator(CoordinationParts parts)
         }
 
         var values = Presentation.Values(container, policy, now);
-        if (values.Length > 0)
-        {
-            return new ReadOutcome.Found(values, options.OmitsContext ? default : Token(cluster, Slot.Of(key), container.Context))
-            {
-                StandIns = standIns,
-                Version = version,
-            };
-        }
-
-        return new ReadOutcome.NotFound(options.OmitsContext ? null : Token(cluster, Slot.Of(key), container.Context))
-        {
-            StandIns = standIns,
-            Version = version,
-        };
+        var context = options.OmitsContext ? default(ContextToken?) : Token(cluster, Slot.Of(key), container.Context);
+        return values.Length > 0
+            ? new ReadOutcome.Found(values, context.GetValueOrDefault()) { StandIns = standIns, Version = version }
+            : new ReadOutcome.NotFound(context) { StandIns = standIns, Version = version };
     }
 
     private static string? Quorum(int asked, string name, Quorums quorums, ClusterSnapshot cluster)
