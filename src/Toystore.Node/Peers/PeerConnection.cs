@@ -106,6 +106,7 @@ internal sealed class PeerConnection : IDisposable
         using var timeout = new CancellationTokenSource(options.ConnectTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
         PeerWire? wire = null;
+        PeerFailure failure;
         try
         {
             wire = await transport.ConnectAsync(endpoint, either.Token);
@@ -115,66 +116,46 @@ internal sealed class PeerConnection : IDisposable
                     ? ShakeHandsWithTlsAsync(secure, mine, options, time, cancellationToken)
                     : ShakeHandsAsync(wire, mine, time, either.Token)
             );
-            if (problem is not null)
+            if (problem is null)
             {
-                wire.Dispose();
-                return (
-                    null,
-                    new PeerFailure(PeerState.Refusing, problem)
-                    {
-                        IsOutdated = version > 0 && version < mine.VersionMin,
-                        HadConnected = true,
-                    }
-                );
+                return (new PeerConnection(wire, version, options, time), null);
             }
 
-            return (new PeerConnection(wire, version, options, time), null);
+            var isOutdated = version > 0 && version < mine.VersionMin;
+            failure = new PeerFailure(PeerState.Refusing, problem) { IsOutdated = isOutdated, HadConnected = true };
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            wire?.Dispose();
-            return (
-                null,
-                new PeerFailure(
-                    PeerState.Suspect,
-                    $"{mine.Expected} at {endpoint} {(wire is not null ? "accepts connections but does not greet" : "does not answer")} within {(wire is TlsWire ? options.TlsTimeout : options.ConnectTimeout).TotalSeconds:0.##} s."
-                )
-                {
-                    HadConnected = wire is not null,
-                }
-            );
+            var symptom = wire is not null ? "accepts connections but does not greet" : "does not answer";
+            var waited = wire is TlsWire ? options.TlsTimeout : options.ConnectTimeout;
+            var problem = $"{mine.Expected} at {endpoint} {symptom} within {waited.TotalSeconds:0.##} s.";
+            failure = new PeerFailure(PeerState.Suspect, problem) { HadConnected = wire is not null };
         }
         catch (Exception e) when (wire is TlsWire && e is SocketException or IOException or AuthenticationException)
         {
-            wire.Dispose();
+            var cause = e is AuthenticationException ? $" {e.GetBaseException().Message}" : "";
             var problem =
-                $"{mine.Expected} at {endpoint} did not complete the TLS handshake: it is stopping, or has no --peer-certificate.";
-            return (
-                null,
-                new PeerFailure(PeerState.Suspect, e is AuthenticationException ? $"{problem} {e.GetBaseException().Message}" : problem)
-                {
-                    HadConnected = true,
-                }
-            );
+                $"{mine.Expected} at {endpoint} did not complete the TLS handshake: it is stopping, or has no --peer-certificate.{cause}";
+            failure = new PeerFailure(PeerState.Suspect, problem) { HadConnected = true };
         }
         catch (Exception e) when (e is SocketException or IOException)
         {
-            wire?.Dispose();
             var error = (e as SocketException ?? e.InnerException as SocketException)?.SocketErrorCode;
-            return (
-                null,
+            failure =
                 wire is not null
                     ? new PeerFailure(PeerState.Suspect, $"{mine.Expected} at {endpoint} closed the connection instead of greeting.")
                 : error is SocketError.ConnectionRefused
                     ? new PeerFailure(PeerState.Refusing, $"Nothing listens at {endpoint}, where {mine.Expected} should be.")
-                : new PeerFailure(PeerState.Suspect, $"{mine.Expected} at {endpoint} cannot be reached: {e.Message}")
-            );
+                : new PeerFailure(PeerState.Suspect, $"{mine.Expected} at {endpoint} cannot be reached: {e.Message}");
         }
         catch
         {
             wire?.Dispose();
             throw;
         }
+
+        wire?.Dispose();
+        return (null, failure);
     }
 
     private static async Task<string> EndingAsync(Task loop)
