@@ -18,6 +18,9 @@ internal enum Queued : byte
     Closed,
 }
 
+/// <summary>A request on its way to a connection, with its span if one is recorded, and an upper bound for its frame's size.</summary>
+internal readonly record struct OutgoingRequest(ulong Id, Epoch Epoch, Deadline Deadline, PeerRequest Request, Activity? Trace, long Bytes);
+
 /// <summary>
 /// Sends the frames of a connection, through two buffers. Any thread appends whole frames to one buffer, under a short lock, while the
 /// other one is sent. Then the two swap, so all frames that came in the meantime leave in one system call. Either the sender's own loop
@@ -61,16 +64,9 @@ internal sealed class FrameSender(int queuedBytesMax, TimeProvider time)
     /// <summary>
     /// Appends a request, with its span if one is recorded; <paramref name="batch"/> is the batch in which the request leaves.
     /// </summary>
-    public Queued Append(
-        ulong requestId,
-        Epoch epoch,
-        Deadline deadline,
-        PeerRequest request,
-        Activity? trace,
-        long sizeBound,
-        out long batch
-    )
+    public Queued Append(in OutgoingRequest outgoing, out long batch)
     {
+        var (requestId, epoch, deadline, request, trace, sizeBound) = outgoing;
         var now = time.GetTimestamp();
         var microsecondsLeft = (uint)Math.Clamp((deadline.Timestamp - now) * (1e6 / time.TimestampFrequency), 1, uint.MaxValue);
         var wake = false;

@@ -1,6 +1,4 @@
-using System.Diagnostics;
 using Toystore.Core;
-using Toystore.Core.Placement;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 
@@ -20,7 +18,7 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _gate = new(); // guards all fields below
-    private readonly List<Parked> _parked = [];
+    private readonly List<OutgoingRequest> _parked = [];
     private PeerConnection? _connection;
     private PeerConnection? _establishing; // written only by the loop
     private PeerFailure? _failure;
@@ -95,18 +93,18 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
     /// Keeps a request until the current attempt has ended. Returns false if too much waits, or if the attempt has just ended; then look
     /// again.
     /// </summary>
-    public bool TryPark(in Parked request, out bool full)
+    public bool TryPark(in OutgoingRequest request, out bool full)
     {
         lock (_gate)
         {
-            full = _parkedBytes > 0 && _parkedBytes + request.SizeBound > link.Options.QueuedBytesMax;
+            full = _parkedBytes > 0 && _parkedBytes + request.Bytes > link.Options.QueuedBytesMax;
             if (_connection is not null || _failure is not null || full || link.Stopping.IsCancellationRequested)
             {
                 return false;
             }
 
             _parked.Add(request);
-            _parkedBytes += request.SizeBound;
+            _parkedBytes += request.Bytes;
             return true;
         }
     }
@@ -327,7 +325,7 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
     }
 
     // Returns the requests that wait for the connection. Once there are none, requests use the connection themselves.
-    private List<Parked> TakeParked(PeerConnection connection)
+    private List<OutgoingRequest> TakeParked(PeerConnection connection)
     {
         lock (_gate)
         {
@@ -346,7 +344,7 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
 
     private void Fail(PeerFailure failure)
     {
-        var parked = new List<Parked>();
+        var parked = new List<OutgoingRequest>();
         bool isNews;
         lock (_gate)
         {
@@ -386,11 +384,4 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
     }
 
     private TimeSpan Longer(TimeSpan pause) => pause * 2 < link.Options.BackoffMax ? pause * 2 : link.Options.BackoffMax;
-}
-
-/// <summary>A request that waits for a connection.</summary>
-internal readonly record struct Parked(ulong Id, Epoch Epoch, Deadline Deadline, PeerRequest Request, long SizeBound)
-{
-    /// <summary>The span of the request; null if none is recorded.</summary>
-    public Activity? Trace { get; init; }
 }

@@ -163,11 +163,12 @@ internal sealed class PeerLink : IAsyncDisposable
         }
 
         var (id, task) = (call.Id, call.Task);
+        var outgoing = new OutgoingRequest(id, epoch, deadline, request, trace, sizeBound);
         try
         {
             if (connection is not null)
             {
-                var queued = connection.Sender.Append(id, epoch, deadline, request, trace, sizeBound, out var batch);
+                var queued = connection.Sender.Append(outgoing, out var batch);
                 call.Batch = batch;
                 if (queued != Queued.Done)
                 {
@@ -176,7 +177,7 @@ internal sealed class PeerLink : IAsyncDisposable
             }
             else
             {
-                Park(line, new Parked(id, epoch, deadline, request, sizeBound) { Trace = trace });
+                Park(line, outgoing);
             }
         }
         catch (Exception e)
@@ -228,7 +229,7 @@ internal sealed class PeerLink : IAsyncDisposable
     }
 
     /// <summary>Sends a request that had to wait for the connection.</summary>
-    public void Send(PeerConnection connection, in Parked request)
+    public void Send(PeerConnection connection, in OutgoingRequest request)
     {
         if (!_calls.TryAssign(request.Id, connection, batch: 0))
         {
@@ -243,15 +244,7 @@ internal sealed class PeerLink : IAsyncDisposable
 
         try
         {
-            var queued = connection.Sender.Append(
-                request.Id,
-                request.Epoch,
-                request.Deadline,
-                request.Request,
-                request.Trace,
-                request.SizeBound,
-                out var batch
-            );
+            var queued = connection.Sender.Append(request, out var batch);
             if (queued != Queued.Done)
             {
                 End(request.Id, Refusal(queued));
@@ -382,7 +375,7 @@ internal sealed class PeerLink : IAsyncDisposable
         }
     }
 
-    private void Park(PeerLine line, in Parked request)
+    private void Park(PeerLine line, in OutgoingRequest request)
     {
         if (line.TryPark(request, out var full))
         {
