@@ -84,32 +84,20 @@ internal sealed class PeerLinks(
     public void Follow(PeerDirectory before)
     {
         var now = directory();
-        PeerLink[] gone;
-        PeerLink[] moved;
-        PeerLink[] outdated;
+        PeerLink[] links;
         lock (_gate)
         {
-            var links = _links.OrderBy(each => each.Key).ToArray();
-            gone = [.. links.Where(each => !now.Members.ContainsKey(each.Key.Node)).Select(each => each.Value)];
-            moved =
-            [
-                .. links
-                    .Where(each =>
-                        now.Members.TryGetValue(each.Key.Node, out var there)
-                        && !there.Equals(before.Members.GetValueOrDefault(each.Key.Node))
-                    )
-                    .Select(each => each.Value),
-            ];
-            outdated = now.VersionMin > before.VersionMin ? [.. links.Select(each => each.Value)] : [];
-            if (gone.Length > 0)
+            var ordered = _links.OrderBy(each => each.Key).ToArray();
+            links = Array.ConvertAll(ordered, static each => each.Value);
+            if (links.Any(IsGone))
             {
-                _links = links.Where(each => now.Members.ContainsKey(each.Key.Node)).ToDictionary();
+                _links = ordered.Where(each => !IsGone(each.Value)).ToDictionary();
             }
 
             _dropped.RemoveAll(static link => link.IsCompleted);
         }
 
-        foreach (var link in gone)
+        foreach (var link in links.Where(IsGone))
         {
             var dropping = link.DropAsync(NoMember(link.Peer));
             lock (_gate)
@@ -118,15 +106,19 @@ internal sealed class PeerLinks(
             }
         }
 
-        foreach (var link in outdated)
+        foreach (var link in links.Where(_ => now.VersionMin > before.VersionMin))
         {
             link.Outdate(now.VersionMin);
         }
 
-        foreach (var link in moved)
+        foreach (var link in links.Where(HasMoved))
         {
             link.Retry();
         }
+
+        bool IsGone(PeerLink link) => !now.Members.ContainsKey(link.Peer);
+
+        bool HasMoved(PeerLink link) => !IsGone(link) && !now.Members[link.Peer].Equals(before.Members.GetValueOrDefault(link.Peer));
     }
 
     /// <summary>
