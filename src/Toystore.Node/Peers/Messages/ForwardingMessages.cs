@@ -68,12 +68,7 @@ internal abstract partial record PeerRequest
         {
             to.Key(Key);
             OutcomeCodec.Write(to, Options);
-            to.Bool(Value is not null);
-            if (Value is { } value)
-            {
-                OutcomeCodec.Write(to, value);
-            }
-
+            OutcomeCodec.WriteOptionalValue(to, Value);
             to.U8((byte)((Options.Update is null ? 0 : 1) | ((int)Options.Order << 1) | (FallsBack ? FallsBackFlag : 0)));
             if (Options.Update is { } update)
             {
@@ -85,7 +80,7 @@ internal abstract partial record PeerRequest
         {
             var key = from.Key();
             var options = OutcomeCodec.WriteOptions(ref from);
-            Value? value = from.Bool() ? OutcomeCodec.Value(ref from) : null;
+            var value = OutcomeCodec.OptionalValue(ref from);
             var flags = from.U8();
             var order = (WriteOrder)((flags & ~FallsBackFlag) >> 1);
             from.Require(order <= WriteOrder.None);

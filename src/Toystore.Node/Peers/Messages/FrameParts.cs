@@ -11,6 +11,14 @@ internal static class FrameParts
     private static readonly long MomentMax = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
     private static readonly long MomentMin = DateTimeOffset.MinValue.ToUnixTimeMilliseconds();
 
+    /// <summary>Marks the reader as failed, and returns null in the place of what could not be read.</summary>
+    public static T? Fail<T>(this ref ByteReader from)
+        where T : class
+    {
+        from.Require(false);
+        return null;
+    }
+
     public static int I32(this ref ByteReader from) => (int)from.U32();
 
     public static long I64(this ref ByteReader from) => (long)from.U64();

@@ -58,6 +58,17 @@ internal static class OutcomeCodec
         return new Toystore.Value(from.Bytes(), type, expiry) { ContentEncoding = encoding };
     }
 
+    public static void WriteOptionalValue(FrameWriter to, Value? value)
+    {
+        to.Bool(value is not null);
+        if (value is { } there)
+        {
+            Write(to, there);
+        }
+    }
+
+    public static Value? OptionalValue(ref ByteReader from) => from.Bool() ? Value(ref from) : null;
+
     public static void Write(FrameWriter to, ReadOptions options)
     {
         to.U8(
@@ -234,8 +245,7 @@ internal static class OutcomeCodec
             case ReadInvalid:
                 return new Toystore.ReadOutcome.Invalid(from.Text());
             default:
-                from.Require(false);
-                return null;
+                return from.Fail<ReadOutcome>();
         }
     }
 
@@ -307,8 +317,7 @@ internal static class OutcomeCodec
             case WriteInvalid:
                 return new Toystore.WriteOutcome.Invalid(from.Text());
             default:
-                from.Require(false);
-                return null;
+                return from.Fail<WriteOutcome>();
         }
     }
 
@@ -372,21 +381,14 @@ internal static class OutcomeCodec
         }
     }
 
-    private static Precondition? Precondition(ref ByteReader from)
-    {
-        switch (from.U8())
+    private static Precondition? Precondition(ref ByteReader from) =>
+        from.U8() switch
         {
-            case Absent:
-                return new Toystore.Precondition.Absent();
-            case Present:
-                return new Toystore.Precondition.Present();
-            case Unchanged:
-                return new Toystore.Precondition.Unchanged(Context(ref from));
-            default:
-                from.Require(false);
-                return null;
-        }
-    }
+            Absent => new Toystore.Precondition.Absent(),
+            Present => new Toystore.Precondition.Present(),
+            Unchanged => new Toystore.Precondition.Unchanged(Context(ref from)),
+            _ => from.Fail<Precondition>(),
+        };
 
     private static void Write(FrameWriter to, ContextToken context) => to.Text(context.Text);
 

@@ -44,7 +44,7 @@ internal static class UpdateCodec
             case Update.Swap(var by) swap:
                 to.U8(Swap);
                 to.Bool(swap.KeepsExpiry);
-                Write(to, by);
+                OutcomeCodec.WriteOptionalValue(to, by);
                 break;
             case Update.Expire(var at) expire:
                 to.U8(Expire);
@@ -69,17 +69,17 @@ internal static class UpdateCodec
                 return new Update.Append(from.Bytes());
             case Overwrite:
                 var offset = from.I32();
-                return offset >= 0 ? new Update.Overwrite(offset, from.Bytes()) : Fail(ref from);
+                return offset >= 0 ? new Update.Overwrite(offset, from.Bytes()) : from.Fail<Update>();
             case Swap:
                 var keeps = from.Bool();
-                return new Update.Swap(Value(ref from)) { KeepsExpiry = keeps };
+                return new Update.Swap(OutcomeCodec.OptionalValue(ref from)) { KeepsExpiry = keeps };
             case Expire:
                 var rule = (ExpireRule)from.U8((int)ExpireRule.IfEverAndSooner);
                 var isEver = from.Bool();
                 var moment = from.Moment();
                 return new Update.Expire(isEver ? moment : null) { Rule = rule };
             default:
-                return Fail(ref from);
+                return from.Fail<Update>();
         }
     }
 
@@ -87,13 +87,13 @@ internal static class UpdateCodec
     {
         to.Bool(result.IsChanged);
         to.I32(result.Length);
-        Write(to, result.Value);
+        OutcomeCodec.WriteOptionalValue(to, result.Value);
     }
 
     public static UpdateResult Result(ref ByteReader from)
     {
         var (isChanged, length) = (from.Bool(), from.I32());
-        return new UpdateResult(isChanged, Value(ref from), length);
+        return new UpdateResult(isChanged, OutcomeCodec.OptionalValue(ref from), length);
     }
 
     /// <summary>Returns an upper bound for the encoded size of an update, in bytes.</summary>
@@ -107,33 +107,12 @@ internal static class UpdateCodec
             _ => 0,
         };
 
-    private static void Write(FrameWriter to, Value? value)
-    {
-        to.Bool(value is not null);
-        if (value is { } there)
-        {
-            OutcomeCodec.Write(to, there);
-        }
-    }
-
-    private static Value? Value(ref ByteReader from) => from.Bool() ? OutcomeCodec.Value(ref from) : null;
-
     private static Update.AddFraction? Fraction(int low, int middle, int high, int flags, ref ByteReader from)
     {
         const int Scale = 0xFF << 16;
         const int Sign = int.MinValue;
-        if ((flags & ~(Scale | Sign)) != 0 || (flags & Scale) >> 16 > 28)
-        {
-            from.Require(false);
-            return null;
-        }
-
-        return new Update.AddFraction(new decimal(low, middle, high, flags < 0, (byte)(flags >> 16)));
-    }
-
-    private static Update? Fail(ref ByteReader from)
-    {
-        from.Require(false);
-        return null;
+        return (flags & ~(Scale | Sign)) != 0 || (flags & Scale) >> 16 > 28
+            ? from.Fail<Update.AddFraction>()
+            : new Update.AddFraction(new decimal(low, middle, high, flags < 0, (byte)(flags >> 16)));
     }
 }
