@@ -51,14 +51,7 @@ internal static class OptionsReader
             );
         }
 
-        var rules = new List<PolicyRule>();
-        foreach (var (i, policy) in options.Policies.Index())
-        {
-            var wrong = new List<string>();
-            rules.AddRange(ReadPolicy(policy, wrong) is { } rule ? [rule] : []);
-            found.AddRange(wrong.Select(problem => $"Policies[{i}].Policy: {problem}"));
-        }
-
+        var rules = options.Policies.Select((policy, i) => ReadPolicy(policy, $"Policies[{i}]", found)).OfType<PolicyRule>().ToList();
         CheckRange(found, nameof(options.ValueBytesMax), options.ValueBytesMax, 1, 64 << 20);
         CheckRange(found, nameof(options.SiblingsWarn), options.SiblingsWarn, 2, 10_000);
         CheckRange(found, nameof(options.SiblingsMax), options.SiblingsMax, 2, 10_000);
@@ -297,14 +290,17 @@ internal static class OptionsReader
         return endpoint;
     }
 
-    private static PolicyRule? ReadPolicy(PolicyOptions options, List<string> problems)
+    private static PolicyRule? ReadPolicy(PolicyOptions options, string name, List<string> problems)
     {
         if (ConflictPolicies.Named(options.Policy) is { } policy)
         {
             return new PolicyRule(Encoding.UTF8.GetBytes(options.Prefix), policy);
         }
 
-        problems.Add($"The policy of prefix \"{options.Prefix}\" must be replace, siblings, lww or counters; it is \"{options.Policy}\".");
+        problems.Add(
+            $"{name}.Policy: The policy of prefix \"{options.Prefix}\" must be replace, siblings, lww or counters; "
+                + $"it is \"{options.Policy}\"."
+        );
         return null;
     }
 

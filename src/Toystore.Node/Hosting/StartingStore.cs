@@ -17,48 +17,38 @@ internal sealed class StartingStore(ToystoreNode node, TimeSpan timeout, TimePro
     private static readonly TimeSpan BetweenTries = TimeSpan.FromMilliseconds(20);
 
     /// <inheritdoc/>
-    public async ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default) =>
-        await node.GetAsync(
-            key,
-            (options ?? new()) with
-            {
-                Timeout = await WaitAsync(options?.Timeout ?? timeout, cancellationToken),
-            },
-            cancellationToken
-        );
+    public async ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        var left = await WaitAsync(options?.Timeout ?? timeout, cancellationToken);
+        return await node.GetAsync(key, (options ?? new()) with { Timeout = left }, cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public async ValueTask<WriteOutcome> PutAsync(
+    public ValueTask<WriteOutcome> PutAsync(
         Key key,
         Value value,
         WriteOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => await WriteAsync(within => node.PutAsync(key, value, within, cancellationToken), options, cancellationToken);
+    ) => WriteAsync(within => node.PutAsync(key, value, within, cancellationToken), options, cancellationToken);
 
     /// <inheritdoc/>
-    public async ValueTask<WriteOutcome> DeleteAsync(
-        Key key,
-        WriteOptions? options = null,
-        CancellationToken cancellationToken = default
-    ) => await WriteAsync(within => node.DeleteAsync(key, within, cancellationToken), options, cancellationToken);
+    public ValueTask<WriteOutcome> DeleteAsync(Key key, WriteOptions? options = null, CancellationToken cancellationToken = default) =>
+        WriteAsync(within => node.DeleteAsync(key, within, cancellationToken), options, cancellationToken);
 
     /// <inheritdoc/>
-    public async ValueTask<WriteOutcome> UpdateAsync(
+    public ValueTask<WriteOutcome> UpdateAsync(
         Key key,
         Update update,
         WriteOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => await WriteAsync(within => node.UpdateAsync(key, update, within, cancellationToken), options, cancellationToken);
+    ) => WriteAsync(within => node.UpdateAsync(key, update, within, cancellationToken), options, cancellationToken);
 
     /// <inheritdoc/>
-    public async ValueTask<ListOutcome> ListAsync(ListOptions? options = null, CancellationToken cancellationToken = default) =>
-        await node.ListAsync(
-            (options ?? new()) with
-            {
-                Timeout = await WaitAsync(options?.Timeout ?? ListTimeout, cancellationToken),
-            },
-            cancellationToken
-        );
+    public async ValueTask<ListOutcome> ListAsync(ListOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        var left = await WaitAsync(options?.Timeout ?? ListTimeout, cancellationToken);
+        return await node.ListAsync((options ?? new()) with { Timeout = left }, cancellationToken);
+    }
 
     /// <inheritdoc/>
     public async ValueTask<ElementReadOutcome> GetElementsAsync(
