@@ -207,34 +207,12 @@ internal sealed class NodeLifetime : IAsyncDisposable
     }
 
     // The counts of requests are 0: the node has not served any.
-    private NodeStatus WaitingStatus()
-    {
-        var (process, state) = (_seams.Process(), _seams.Store.State);
-        return new NodeStatus(
-            ThisRelease.Version,
-            process.Id,
-            _seams.Time.GetElapsedTime(_started).TotalSeconds,
-            process.CpuSeconds,
-            process.WorkingSetBytes,
-            process.AllocatedBytes,
-            0,
-            0,
-            0,
-            0,
-            0,
-            0,
-            state.BytesUsed,
-            state.BytesFree,
-            _options.Durability == WriteDurability.Fsync ? "fsync" : "os",
-            state.Problem ?? Agreement.Problem ?? "The node is starting."
-        )
+    private NodeStatus WaitingStatus() =>
+        OperatorParts.BaseStatus(_seams, _options, _started, new NodeCounters(), () => Agreement.Problem ?? "The node is starting.") with
         {
-            Level = ClusterLevel.Newest,
             CannotWrite = true,
             Settings = _options.SharedValues(),
-            PeerTls = _options.PeerTlsInUse?.ToString().ToLowerInvariant(),
         };
-    }
 
     // If the disk has gone back to an older state, it has forgotten its promises, and only other members can tell.
     private async Task VoteAsync(NodeEngine engine)

@@ -88,16 +88,14 @@ internal sealed class OperatorParts
         : _copies.Marks.TakesNew ? null
         : "The node has just started, and refuses writes until it has heard from another member.";
 
-    /// <summary>Returns the status of this node.</summary>
-    public NodeStatus Status()
+    /// <summary>Returns the part of a status that needs no engine. <paramref name="problem"/> is asked if the store has none.</summary>
+    public static NodeStatus BaseStatus(NodeSeams seams, ToystoreOptions options, long start, NodeCounters counters, Func<string?> problem)
     {
-        var (seams, counters, hints) = (_basis.Seams, _basis.Counters, _copies.Hints);
         var (state, process) = (seams.Store.State, seams.Process());
-        var clients = seams.CountClients();
         return new NodeStatus(
             ThisRelease.Version,
             process.Id,
-            seams.Time.GetElapsedTime(_started).TotalSeconds,
+            seams.Time.GetElapsedTime(start).TotalSeconds,
             process.CpuSeconds,
             process.WorkingSetBytes,
             process.AllocatedBytes,
@@ -109,11 +107,22 @@ internal sealed class OperatorParts
             counters.CorruptRecords,
             state.BytesUsed,
             state.BytesFree,
-            _basis.Limits.Durability == WriteDurability.Fsync ? "fsync" : "os",
-            state.Problem ?? _healing.Mender.Problem ?? WhyNoWrites
+            options.Durability == WriteDurability.Fsync ? "fsync" : "os",
+            state.Problem ?? problem()
         )
         {
             Level = ClusterLevel.Newest,
+            PeerTls = options.PeerTlsInUse?.ToString().ToLowerInvariant(),
+        };
+    }
+
+    /// <summary>Returns the status of this node.</summary>
+    public NodeStatus Status()
+    {
+        var (seams, counters, hints) = (_basis.Seams, _basis.Counters, _copies.Hints);
+        var clients = seams.CountClients();
+        return BaseStatus(seams, _basis.Options, _started, counters, () => _healing.Mender.Problem ?? WhyNoWrites) with
+        {
             IsDraining = seams.IsDraining(),
             CannotWrite = seams.CannotWrite(),
             Sentinel = seams.SentinelAddress(),
@@ -122,7 +131,6 @@ internal sealed class OperatorParts
             Settings = _settings,
             Vitals = Samples is null ? null : _vitals.Latest with { Backup = seams.BackupAge(), Certificates = seams.Certificates() },
             Clock = ClockMonitor.StatusOf(_basis.Clock),
-            PeerTls = _basis.Options.PeerTlsInUse?.ToString().ToLowerInvariant(),
             Membership = _membership?.Status(),
             Hints = !hints.IsLoaded
                 ? null
