@@ -168,6 +168,30 @@ public sealed class SlotSet
     /// <summary>Returns the slots of the set, ascending. Going through them with <c>foreach</c> allocates nothing.</summary>
     public SlotSequence Slots() => new(_words, default);
 
+    /// <summary>Returns a new set with the slots that are in both sets.</summary>
+    internal SlotSet Intersect(SlotSet other)
+    {
+        var result = Copy();
+        result.IntersectWith(other);
+        return result;
+    }
+
+    /// <summary>Returns a new set with the slots that are not in the other set.</summary>
+    internal SlotSet Except(SlotSet other)
+    {
+        var result = Copy();
+        result.ExceptWith(other);
+        return result;
+    }
+
+    /// <summary>Returns a new set with the slots that are in either set.</summary>
+    internal SlotSet Union(SlotSet other)
+    {
+        var result = Copy();
+        result.UnionWith(other);
+        return result;
+    }
+
     /// <summary>Returns the slots of a row that a mask selects, ascending.</summary>
     internal static SlotSequence SlotsOf(int row, UInt128 mask) =>
         new([(ulong)mask, (ulong)(mask >> WordLength)], new Slot((ushort)(row * RowLength)));

@@ -39,8 +39,11 @@ internal sealed class HeardStandings
 
             var number = standing.Epoch.Number;
             _acknowledged[member.Id] = Math.Max(_acknowledged.GetValueOrDefault(member.Id), number);
-            knowing.Add(member.Id, Unchanged(topology, standing.Knowing, number));
-            merged.Add(member.Id, Unchanged(topology, standing.Merged, number));
+
+            // A member that uses an older topology reports on the slots of that one: those that have changed since do not count.
+            var changed = SlotSet.ChangedAfter(topology, number);
+            knowing.Add(member.Id, standing.Knowing.Except(changed));
+            merged.Add(member.Id, standing.Merged.Except(changed));
             if (standing.IsEmptied && number >= epoch.Number)
             {
                 emptied.Add(member.Id);
@@ -61,25 +64,5 @@ internal sealed class HeardStandings
             Emptied = emptied,
             Away = away,
         };
-    }
-
-    // A member that uses an older topology reports on the slots of that one: those that have changed since do not count.
-    private static SlotSet Unchanged(Topology topology, SlotSet slots, ulong number)
-    {
-        if (number >= topology.Epoch.Number)
-        {
-            return slots;
-        }
-
-        var unchanged = slots.Copy();
-        foreach (var slot in slots.Slots())
-        {
-            if (topology.SinceOf(slot) > number)
-            {
-                unchanged.Remove(slot);
-            }
-        }
-
-        return unchanged;
     }
 }

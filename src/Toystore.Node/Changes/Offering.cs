@@ -68,8 +68,7 @@ internal sealed class Offering(
     /// <exception cref="StoreException">The disk could not be read.</exception>
     public async Task GoThroughAsync(CancellationToken cancellationToken)
     {
-        var left = SlotSet.All();
-        left.ExceptWith(Progress.Slots);
+        var left = SlotSet.All().Except(Progress.Slots);
         var unnoted = 0;
         foreach (var slot in left.ToArray())
         {

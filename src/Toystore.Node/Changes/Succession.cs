@@ -49,9 +49,7 @@ internal sealed class Succession(
         var next = new ClusterSnapshot(before.Self, topology, new Ring(topology));
         known.Follow(next.Whole.Ring);
         holds.Follow(before, next);
-        var gained = SlotSet.OwnedBy(next.Whole.Ring, next.Self);
-        gained.ExceptWith(SlotSet.OwnedBy(before.Whole.Ring, before.Self));
-        results.Inherit(gained);
+        results.Inherit(SlotSet.OwnedBy(next.Whole.Ring, next.Self).Except(SlotSet.OwnedBy(before.Whole.Ring, before.Self)));
         cluster.Follow(next);
         Wakeup.Set();
         return true;

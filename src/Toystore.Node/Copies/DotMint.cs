@@ -139,9 +139,7 @@ internal sealed class DotMint
     {
         lock (_lock)
         {
-            var forgotten = slots.Copy();
-            forgotten.UnionWith(_forgotten ?? new SlotSet());
-            Volatile.Write(ref _forgotten, forgotten);
+            Volatile.Write(ref _forgotten, slots.Union(_forgotten ?? new SlotSet()));
         }
     }
 

@@ -68,12 +68,7 @@ internal sealed partial class HintStore(
     /// Notes that this node is about to own these slots. Hints that it already keeps there for others then count as inherited until they
     /// are delivered: its own writes have to build on them.
     /// </summary>
-    public void Inherit(SlotSet gained)
-    {
-        var inherited = gained.Copy();
-        inherited.UnionWith(Volatile.Read(ref _inherited) ?? new SlotSet());
-        Volatile.Write(ref _inherited, inherited);
-    }
+    public void Inherit(SlotSet gained) => Volatile.Write(ref _inherited, gained.Union(Volatile.Read(ref _inherited) ?? new SlotSet()));
 
     /// <summary>True if this node may still have hints in a slot from before it owned that slot. Takes no lock as a rule.</summary>
     public bool HasInherited(Slot slot) =>

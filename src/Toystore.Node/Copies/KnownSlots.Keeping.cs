@@ -70,8 +70,7 @@ internal sealed partial class KnownSlots
         lock (_lock)
         {
             var had = _unknown.Count;
-            var left = Without(again);
-            _unknown.IntersectWith(left);
+            _unknown.IntersectWith(Without(again));
             _missing = HasBallots ? _missing : _missing.Within(_unknown);
             Publish();
             if (had > 0 && _view is null)
@@ -83,14 +82,7 @@ internal sealed partial class KnownSlots
         return true;
     }
 
-    private SlotSet Without(SlotSet again)
-    {
-        var found = again.Copy();
-        found.ExceptWith(_refilling.Lacking);
-        var left = _unknown.Copy();
-        left.ExceptWith(found);
-        return left;
-    }
+    private SlotSet Without(SlotSet again) => _unknown.Except(again.Except(_refilling.Lacking));
 
     private ValueTask<bool> WriteAsync(SlotSet known, ulong document) =>
         SystemWrites.SyncAsync(_store, new StoreBatch().Put(Place, Record(known, document)));

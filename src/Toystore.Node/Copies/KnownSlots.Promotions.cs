@@ -25,19 +25,13 @@ internal sealed partial class KnownSlots
     }
 
     // Returns the promoted slots in which nothing is lost.
-    private SlotSet OnlyPromoted()
-    {
-        var slots = _promoted.Copy();
-        slots.ExceptWith(_missing.Lost);
-        return slots;
-    }
+    private SlotSet OnlyPromoted() => _promoted.Except(_missing.Lost);
 
     // Copied votes count only until the slot changes: in a topology that this node has missed, it may not have been a voter.
     private void FollowPromotions(ulong before)
     {
         var changed = SlotSet.ChangedAfter(_ring.Topology, before);
-        var ended = OnlyPromoted();
-        ended.IntersectWith(changed);
+        var ended = OnlyPromoted().Intersect(changed);
         _promoted = Promoted();
         changed.IntersectWith(_promoted);
         _missing = _missing.Without(ended).Including(changed);
@@ -56,32 +50,11 @@ internal sealed partial class KnownSlots
     }
 
     // A follower in doubt may really be a voter. If its disk called the slot known, the next process would vote there without a fence.
-    private SlotSet RefillableOf(SlotSet slots)
-    {
-        if (_ring.Topology.Regions.IsEmpty || !IsInDoubt())
-        {
-            return slots;
-        }
-
-        var refillable = slots.Copy();
-        refillable.ExceptWith(FollowedIn(_ring));
-        return refillable;
-    }
+    private SlotSet RefillableOf(SlotSet slots) => _ring.Topology.Regions.IsEmpty || !IsInDoubt() ? slots : slots.Except(FollowedIn(_ring));
 
     // Returns the slots that this node owns without voting.
-    private SlotSet FollowedIn(Ring ring)
-    {
-        var slots = SlotSet.OwnedBy(ring, _self);
-        slots.ExceptWith(SlotSet.OwnedBy(ring.Voters, _self));
-        return slots;
-    }
+    private SlotSet FollowedIn(Ring ring) => SlotSet.OwnedBy(ring, _self).Except(SlotSet.OwnedBy(ring.Voters, _self));
 
     // Returns the given slots in which this node votes, and which have other owners. It needs no votes of any other slot.
-    private SlotSet VotedOf(SlotSet slots)
-    {
-        var voted = SlotSet.OwnedBy(_ring.Voters, _self);
-        voted.IntersectWith(_shared);
-        voted.IntersectWith(slots);
-        return voted;
-    }
+    private SlotSet VotedOf(SlotSet slots) => SlotSet.OwnedBy(_ring.Voters, _self).Intersect(_shared).Intersect(slots);
 }

@@ -60,9 +60,7 @@ internal sealed partial class KnownSlots
     {
         lock (_lock)
         {
-            var slots = Missing.Unchecked.Copy();
-            slots.ExceptWith(_unknown);
-            return slots;
+            return Missing.Unchecked.Except(_unknown);
         }
     }
 
@@ -138,34 +136,20 @@ internal sealed record MissingVotes(SlotSet All, SlotSet Lost, SlotSet Unchecked
     public static readonly MissingVotes None = new(new SlotSet(), new SlotSet(), new SlotSet(), 0);
 
     /// <summary>Returns a copy without the given slots.</summary>
-    public MissingVotes Without(SlotSet slots) => new(Except(All, slots), Except(Lost, slots), Except(Unchecked, slots), Losses);
+    public MissingVotes Without(SlotSet slots) => new(All.Except(slots), Lost.Except(slots), Unchecked.Except(slots), Losses);
 
     /// <summary>Returns a copy with the given slots removed from <see cref="Unchecked"/>.</summary>
-    public MissingVotes WithChecked(SlotSet slots) => this with { Unchecked = Except(Unchecked, slots) };
+    public MissingVotes WithChecked(SlotSet slots) => this with { Unchecked = Unchecked.Except(slots) };
 
     /// <summary>Returns a copy limited to the given slots.</summary>
-    public MissingVotes Within(SlotSet slots) => Without(Except(All, slots));
+    public MissingVotes Within(SlotSet slots) => Without(All.Except(slots));
 
     /// <summary>Returns a copy that includes newly gained slots.</summary>
-    public MissingVotes Gaining(SlotSet slots) => Without(slots) with { All = Union(All, slots) };
+    public MissingVotes Gaining(SlotSet slots) => Without(slots) with { All = All.Union(slots) };
 
     /// <summary>Returns a copy that includes more slots. Those that are lost stay lost.</summary>
-    public MissingVotes Including(SlotSet slots) => this with { All = Union(All, slots) };
+    public MissingVotes Including(SlotSet slots) => this with { All = All.Union(slots) };
 
     /// <summary>Returns a copy that includes slots with lost data.</summary>
-    public MissingVotes Losing(SlotSet slots) => new(Union(All, slots), Union(Lost, slots), Union(Unchecked, slots), Losses + 1);
-
-    private static SlotSet Except(SlotSet all, SlotSet some)
-    {
-        var rest = all.Copy();
-        rest.ExceptWith(some);
-        return rest;
-    }
-
-    private static SlotSet Union(SlotSet one, SlotSet other)
-    {
-        var both = one.Copy();
-        both.UnionWith(other);
-        return both;
-    }
+    public MissingVotes Losing(SlotSet slots) => new(All.Union(slots), Lost.Union(slots), Unchecked.Union(slots), Losses + 1);
 }

@@ -91,17 +91,8 @@ internal sealed partial class KnownSlots
         {
             lock (_lock)
             {
-                var gained = new SlotSet();
-                foreach (var slot in _ring.SlotsGainedBy(_self))
-                {
-                    gained.Add(slot);
-                }
-
-                gained.ExceptWith(Doubtful());
-                gained.ExceptWith(Missing.All);
-                var stayed = _refilling.Stayed.Copy();
-                stayed.ExceptWith(Missing.Within(_promoted).All);
-                return (gained, stayed);
+                var gained = new SlotSet(_ring.SlotsGainedBy(_self).ToArray()).Except(Doubtful()).Except(Missing.All);
+                return (gained, _refilling.Stayed.Except(Missing.Within(_promoted).All));
             }
         }
     }
@@ -154,9 +145,7 @@ internal sealed partial class KnownSlots
     {
         lock (_lock)
         {
-            var elsewhere = SlotSet.ChangedAfter(_ring.Topology, oldest);
-            elsewhere.UnionWith(held);
-            _refilling.HeldElsewhere = elsewhere;
+            _refilling.HeldElsewhere = held.Union(SlotSet.ChangedAfter(_ring.Topology, oldest));
         }
     }
 
@@ -173,13 +162,10 @@ internal sealed partial class KnownSlots
     /// <summary>Returns the given slots in which this node is missing no data.</summary>
     public SlotSet KnownOf(SlotSet slots)
     {
-        var known = slots.Copy();
         lock (_lock)
         {
-            known.ExceptWith(Doubtful());
+            return slots.Except(Doubtful());
         }
-
-        return known;
     }
 
     /// <summary>Returns the given slots that anti-entropy with another owner would help to refill.</summary>
@@ -253,8 +239,7 @@ internal sealed partial class KnownSlots
     /// <summary>Marks slots as unknown, because they may have lost data.</summary>
     public ValueTask<bool> LoseAsync(SlotSet slots, string why)
     {
-        var lost = _shared.Copy();
-        lost.IntersectWith(slots);
+        var lost = _shared.Intersect(slots);
         if (lost.Count == 0)
         {
             return new ValueTask<bool>(true);
@@ -358,9 +343,7 @@ internal sealed partial class KnownSlots
         var damaged = new List<Key>();
         lock (_lock)
         {
-            var wanted = _refilling.Lacking.Copy();
-            wanted.UnionWith(_refilling.Staying);
-            wanted.IntersectWith(RefillableOf(settled));
+            var wanted = _refilling.Lacking.Union(_refilling.Staying).Intersect(RefillableOf(settled));
             foreach (
                 var slot in wanted
                     .Slots()
@@ -453,12 +436,7 @@ internal sealed partial class KnownSlots
         return doubtful;
     }
 
-    private SlotSet Unreadable()
-    {
-        var unreadable = _unknown.Copy();
-        unreadable.UnionWith(Missing.Unchecked);
-        return unreadable;
-    }
+    private SlotSet Unreadable() => _unknown.Union(Missing.Unchecked);
 
     private void Publish()
     {

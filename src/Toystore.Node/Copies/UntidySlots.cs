@@ -130,13 +130,10 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins)
     /// <summary>Returns the given slots that have records to sweep, under any floor.</summary>
     public SlotSet Among(SlotSet slots)
     {
-        var some = slots.Copy();
         lock (_lock)
         {
-            some.IntersectWith(_any);
+            return slots.Intersect(_any);
         }
-
-        return some;
     }
 
     /// <summary>True if any slot has records that may be swept under this floor.</summary>

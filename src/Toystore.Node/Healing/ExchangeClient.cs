@@ -239,12 +239,7 @@ internal sealed class ExchangeClient(
     }
 
     // Slots that this node knows and the other node is just gaining: that node fetches them itself, so an exchange would bring them twice.
-    private SlotSet FetchedBy(NodeId other, SlotSet known)
-    {
-        var fetched = DiskCheck.CopiedBy(cluster().Ring, other);
-        fetched.IntersectWith(known);
-        return fetched;
-    }
+    private SlotSet FetchedBy(NodeId other, SlotSet known) => DiskCheck.CopiedBy(cluster().Ring, other).Intersect(known);
 
     private void Count(NodeId to, int change)
     {

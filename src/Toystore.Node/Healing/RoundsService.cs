@@ -225,8 +225,7 @@ internal sealed class RoundsService
         {
             _rounds.Become(_mint.Actor);
 
-            var knowing = _known.KnownOf(slots);
-            knowing.ExceptWith(_floors.Lost);
+            var knowing = _known.KnownOf(slots).Except(_floors.Lost);
             return _rounds.TermsFor(slots, _floors.All, knowing) with { RefillRestarts = _known.Restarts };
         }
     }
@@ -250,12 +249,8 @@ internal sealed class RoundsService
     /// Returns those of the slots whose floor has not moved since the exchange began. To be called once everything is compared: where a
     /// floor has moved, something may have been purged before the comparison.
     /// </summary>
-    public SlotSet StoodSince(ExchangeTerms mine, SlotSet settled)
-    {
-        var stood = settled.Copy();
-        stood.ExceptWith(_floors.All.Within(settled).Differing(mine.Floors.Within(settled)));
-        return stood;
-    }
+    public SlotSet StoodSince(ExchangeTerms mine, SlotSet settled) =>
+        settled.Except(_floors.All.Within(settled).Differing(mine.Floors.Within(settled)));
 
     /// <summary>
     /// Syncs this side of an exchange, and returns its row. Null if the store does not confirm the sync, or this node has become another
@@ -306,9 +301,7 @@ internal sealed class RoundsService
             Math.Min(mine.Document, theirs.Document),
             mine.RefillRestarts
         );
-        var found = refilled.Copy();
-        found.IntersectWith(_floors.Lost);
-        risen.UnionWith(found);
+        risen.UnionWith(refilled.Intersect(_floors.Lost));
 
         // A floor was below every member's mark when it was proven, but a member that lost its disk may have begun with a lower mark.
         var highest = floors.Within(risen).Highest;
@@ -337,8 +330,7 @@ internal sealed class RoundsService
     /// </summary>
     public async ValueTask RaiseAloneAsync(SlotSet slots)
     {
-        var known = _known.KnownOf(slots);
-        known.ExceptWith(_floors.Lost);
+        var known = _known.KnownOf(slots).Except(_floors.Lost);
         SlotReadings floors;
         lock (_lock)
         {
@@ -373,7 +365,7 @@ internal sealed class RoundsService
         mine = mine with { Slots = Unchanged(mine.Slots, mine, theirs) };
         mine = mine with
         {
-            Knowing = Both(mine.Knowing, mine.Slots),
+            Knowing = mine.Knowing.Intersect(mine.Slots),
             Tickets = mine.Tickets.Within(mine.Slots),
             Floors = mine.Floors.Within(mine.Slots),
         };
@@ -467,13 +459,6 @@ internal sealed class RoundsService
 
         await AgreeAsync(session.Mine, session.Theirs, settled, end.Row, end.Stood);
         return new RoundsAnswer.Ended(row, stood);
-    }
-
-    private static SlotSet Both(SlotSet one, SlotSet other)
-    {
-        var both = one.Copy();
-        both.IntersectWith(other);
-        return both;
     }
 
     private Session? SessionOf(NodeId from, ulong number)
