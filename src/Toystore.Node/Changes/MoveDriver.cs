@@ -122,18 +122,7 @@ internal sealed class MoveDriver(
             : now;
     }
 
-    private static bool HasLeaving(Topology now)
-    {
-        foreach (var member in now.Members)
-        {
-            if (member.Phase == MemberPhase.Leaving)
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
+    private static bool HasLeaving(Topology now) => now.Members.ToArray().Any(static member => member.Phase == MemberPhase.Leaving);
 
     // The number of reachable members that come before this node; null if this node never drives.
     private int? PlaceInLine(Topology now)
@@ -236,22 +225,10 @@ internal sealed class MoveDriver(
         return outcome.Problem is null;
     }
 
-    private List<NodeId> Lost(Topology now)
-    {
-        var lost = new List<NodeId>();
-        if (removeAfter is { Ticks: > 0 } after && _removesFrom.HasPassed(time))
-        {
-            foreach (var member in now.Members)
-            {
-                if (LossRule.IsLost(absences.Of(member.Id), after))
-                {
-                    lost.Add(member.Id);
-                }
-            }
-        }
-
-        return lost;
-    }
+    private List<NodeId> Lost(Topology now) =>
+        removeAfter is { Ticks: > 0 } after && _removesFrom.HasPassed(time)
+            ? [.. now.Members.ToArray().Select(static member => member.Id).Where(id => LossRule.IsLost(absences.Of(id), after))]
+            : [];
 
     // Removes one member at a time: the others may have to restore its copies before the next one can go. True if there is a new topology.
     private async Task<bool> RemoveAsync(Topology now, List<NodeId> lost, Dictionary<NodeId, RoundsAnswer.Standing> said)

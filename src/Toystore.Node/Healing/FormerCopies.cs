@@ -80,19 +80,7 @@ internal sealed class FormerCopies(
         }
     }
 
-    private SlotSet Ready()
-    {
-        var ready = Slots();
-        foreach (var slot in ready.ToArray())
-        {
-            if (!store.Trees.IsReady(slot))
-            {
-                ready.Remove(slot);
-            }
-        }
-
-        return ready;
-    }
+    private SlotSet Ready() => new(Slots().ToArray().Where(store.Trees.IsReady));
 
     private async Task GiveAsync(SlotSet slots)
     {

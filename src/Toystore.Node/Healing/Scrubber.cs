@@ -162,12 +162,7 @@ internal sealed class Scrubber(
 
     private async ValueTask SpendAsync(StorePage page)
     {
-        var bytes = 0L;
-        foreach (var record in page.Records)
-        {
-            bytes += record.Key.Key.Length + record.Bytes.Length;
-        }
-
+        var bytes = page.Records.Sum(static record => (long)record.Key.Key.Length + record.Bytes.Length);
         Interlocked.Add(ref _records, page.Records.Count);
         Interlocked.Add(ref _bytes, bytes);
         bytes += BytesEach * (long)page.Records.Count;
