@@ -78,15 +78,6 @@ internal sealed partial class MembershipLoop : IAsyncDisposable
         _metrics = setup.Meter is { } meter ? new MembershipMetrics(meter, this) : null;
     }
 
-    private enum Wish
-    {
-        /// <summary>Nothing more than calls, events and writes.</summary>
-        None,
-
-        /// <summary>The end of the farewell: all members that are alive know that this node stops.</summary>
-        Farewell,
-    }
-
     /// <summary>The keys that seal the gossip.</summary>
     public KeyDistribution Keys { get; }
 
@@ -298,7 +289,7 @@ internal sealed partial class MembershipLoop : IAsyncDisposable
 
         var (writes, next) = DueWrites(swim);
         Arm(Instant.Min(swim.NextDeadline, next));
-        return new Aftermath(calls, events, writes, _hasLeft && swim.IsFarewellTold ? Wish.Farewell : Wish.None);
+        return new Aftermath(calls, events, writes, _hasLeft && swim.IsFarewellTold);
     }
 
     private MemberVerdict VerdictOn(MemberView member) =>
@@ -343,7 +334,7 @@ internal sealed partial class MembershipLoop : IAsyncDisposable
             Keep(Detached.Start(() => GuardedAsync(WriteAsync(write)), _gossip.Home));
         }
 
-        if (after.Wish == Wish.Farewell)
+        if (after.IsFarewellTold)
         {
             _farewell.TrySetResult();
         }
@@ -372,5 +363,5 @@ internal sealed partial class MembershipLoop : IAsyncDisposable
     }
 
     /// <summary>The work that a turn leaves to be done without the lock.</summary>
-    private readonly record struct Aftermath(List<SwimEffect>? Calls, SwimEvent[] Events, DueWrite? Write, Wish Wish);
+    private readonly record struct Aftermath(List<SwimEffect>? Calls, SwimEvent[] Events, DueWrite? Write, bool IsFarewellTold);
 }
