@@ -3,20 +3,11 @@ using Toystore.Core.Membership;
 namespace Toystore.Node.Membership;
 
 /// <summary>The figures of a node's membership at one moment. Counts begin with the process.</summary>
-internal readonly record struct MembershipFigures
-{
-    /// <summary>The number of members in each <see cref="MemberState"/>, this node included.</summary>
-    public required (int Alive, int Suspect, int Dead, int Left) Members { get; init; }
-
-    /// <summary>The factor by which this node stretches its probe interval and timeout; 1 if it is well.</summary>
-    public required int HealthMultiplier { get; init; }
-
-    /// <summary>The counts of the state machine. Read them only under the lock of the loop.</summary>
-    public required SwimCounts Counts { get; init; }
-
-    /// <summary>The counts of the loop.</summary>
-    public required MembershipTally Tally { get; init; }
-}
+/// <param name="View">The members and their states, this node included.</param>
+/// <param name="HealthMultiplier">The factor by which this node stretches its probe interval and timeout; 1 if it is well.</param>
+/// <param name="Counts">The counts of the state machine. Read them only under the lock of the loop.</param>
+/// <param name="Tally">The counts of the loop.</param>
+internal readonly record struct MembershipFigures(MembershipSnapshot View, int HealthMultiplier, SwimCounts Counts, MembershipTally Tally);
 
 /// <summary>Counts packets, bytes and exchanges. Written under the loop's lock, so plain numbers suffice.</summary>
 internal sealed class MembershipTally

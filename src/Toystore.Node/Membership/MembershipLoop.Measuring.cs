@@ -16,7 +16,7 @@ internal sealed partial class MembershipLoop
     {
         lock (_gate)
         {
-            return _swim is { } swim ? read(FiguresOf(swim)) : before;
+            return _swim is { } swim ? read(new MembershipFigures(swim.View, swim.LocalHealth + 1, swim.Counts, _tally)) : before;
         }
     }
 
@@ -64,27 +64,4 @@ internal sealed partial class MembershipLoop
             MemberState.Left => "left",
             _ => throw new Core.InvariantException($"no such state: {state}"),
         };
-
-    private MembershipFigures FiguresOf(Swim swim)
-    {
-        var (alive, suspect, dead, left) = (0, 0, 0, 0);
-        foreach (var member in swim.View.Members)
-        {
-            _ = member.State switch
-            {
-                MemberState.Alive => alive++,
-                MemberState.Suspect => suspect++,
-                MemberState.Dead => dead++,
-                _ => left++,
-            };
-        }
-
-        return new MembershipFigures
-        {
-            Members = (alive, suspect, dead, left),
-            HealthMultiplier = swim.LocalHealth + 1,
-            Counts = swim.Counts,
-            Tally = _tally,
-        };
-    }
 }

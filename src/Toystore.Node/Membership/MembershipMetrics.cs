@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Toystore.Core;
 using Toystore.Core.Membership;
@@ -127,27 +128,23 @@ internal sealed class MembershipMetrics
     {
         if (_transitions.Enabled)
         {
-            var (name, accuser) = (
-                new KeyValuePair<string, object?>("toystore.member.id", node.ToString()),
-                new KeyValuePair<string, object?>("toystore.member.accuser", by.ToString())
-            );
-            if (by.Value == 0)
+            var tags = new TagList { { State, state }, { "toystore.member.id", node.ToString() } };
+            if (by.Value != 0)
             {
-                _transitions.Add(1, new(State, state), name);
+                tags.Add("toystore.member.accuser", by.ToString());
             }
-            else
-            {
-                _transitions.Add(1, new(State, state), name, accuser);
-            }
+
+            _transitions.Add(1, tags);
         }
     }
 
     private static IEnumerable<Measurement<int>> Members(MembershipFigures figures) =>
         [
-            new(figures.Members.Alive, new KeyValuePair<string, object?>(State, "alive")),
-            new(figures.Members.Suspect, new KeyValuePair<string, object?>(State, "suspect")),
-            new(figures.Members.Dead, new KeyValuePair<string, object?>(State, "dead")),
-            new(figures.Members.Left, new KeyValuePair<string, object?>(State, "left")),
+            .. Enum.GetValues<MemberState>()
+                .Select(state => new Measurement<int>(
+                    figures.View.Members.Count(member => member.State == state),
+                    new KeyValuePair<string, object?>(State, MembershipLoop.NameOf(state))
+                )),
         ];
 
     private static IEnumerable<Measurement<long>> Packets(MembershipFigures figures) =>
