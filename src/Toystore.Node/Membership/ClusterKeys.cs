@@ -19,8 +19,7 @@ internal sealed class ClusterKeys(NodeId self, Func<Topology> topology, KeyDistr
     public async ValueTask<KeysReport> KeysAsync(CancellationToken cancellationToken = default)
     {
         var states = await AskAllAsync([], cancellationToken);
-        var away = Away(states);
-        if (away is not null)
+        if (Lacking(states) is { } away)
         {
             return Report(states, false, away);
         }
@@ -43,7 +42,7 @@ internal sealed class ClusterKeys(NodeId self, Func<Topology> topology, KeyDistr
         var without = new List<NodeId>();
         foreach (var text in change.Without ?? [])
         {
-            if (!NodeId.TryParse(text, out var node) || !Topology.Members.ToArray().Any(member => member.Id == node) || node == self)
+            if (!NodeId.TryParse(text, out var node) || topology().Member(node) is null || node == self)
             {
                 return new KeysReport(false, $"'{text}' is not another member of this cluster, so it cannot be left out.", []);
             }
@@ -79,8 +78,6 @@ internal sealed class ClusterKeys(NodeId self, Func<Topology> topology, KeyDistr
         }
     }
 
-    private Topology Topology => topology();
-
     private async ValueTask<KeysReport> AddAsync(ClusterKey key, List<NodeId> without, CancellationToken cancellationToken)
     {
         // This node takes the key first: if it has missed a change, this is the key that the other members understand.
@@ -106,13 +103,9 @@ internal sealed class ClusterKeys(NodeId self, Func<Topology> topology, KeyDistr
     private async ValueTask<KeysReport> UseAsync(string key, List<NodeId> without, CancellationToken cancellationToken)
     {
         var states = await AskAllAsync(without, cancellationToken);
-        if (Away(states) is { } away)
+        if (RefusalIfAway(states) is { } refusal)
         {
-            return Report(
-                states,
-                false,
-                $"Nothing has changed. {away} Then run the same command again, or skip a member that is down with --without ID."
-            );
+            return refusal;
         }
 
         if (
@@ -166,13 +159,9 @@ internal sealed class ClusterKeys(NodeId self, Func<Topology> topology, KeyDistr
     private async ValueTask<KeysReport> RemoveAsync(string key, List<NodeId> without, CancellationToken cancellationToken)
     {
         var states = await AskAllAsync(without, cancellationToken);
-        if (Away(states) is { } away)
+        if (RefusalIfAway(states) is { } refusal)
         {
-            return Report(
-                states,
-                false,
-                $"Nothing has changed. {away} Then run the same command again, or skip a member that is down with --without ID."
-            );
+            return refusal;
         }
 
         if (
@@ -214,7 +203,7 @@ internal sealed class ClusterKeys(NodeId self, Func<Topology> topology, KeyDistr
     // Asks every member for its keys. If another member has newer keys than this node, this node takes them over.
     private async ValueTask<List<State>> AskAllAsync(List<NodeId> without, CancellationToken cancellationToken)
     {
-        var members = Topology.Members.ToArray().Select(member => member.Id).Order().ToList();
+        var members = topology().Members.ToArray().Select(member => member.Id).Order().ToList();
         var asked = members
             .Where(node => node != self && !without.Contains(node))
             .Select(node => (Node: node, Asking: distribution.AskAsync(Order(KeyStep.Tell, node), Patience, cancellationToken).AsTask()))
@@ -288,9 +277,13 @@ internal sealed class ClusterKeys(NodeId self, Func<Topology> topology, KeyDistr
         return (answer, answer.Problem);
     }
 
-    // Describes the members that did not answer; null if all that were asked did.
-    private static string? Away(List<State> states) => Lacking(states);
+    private static KeysReport? RefusalIfAway(List<State> states)
+    {
+        const string Advice = "Then run the same command again, or skip a member that is down with --without ID.";
+        return Lacking(states) is { } away ? Report(states, false, $"Nothing has changed. {away} {Advice}") : null;
+    }
 
+    // Describes the members that did not answer or did not take a step; null if there are none.
     private static string? Lacking(List<State> states)
     {
         var problems = states
