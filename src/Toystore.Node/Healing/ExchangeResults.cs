@@ -220,10 +220,10 @@ internal sealed class ExchangeResults
                 entry.Took.TotalSeconds,
                 entry.Compared,
                 entry.Unfinished,
-                entry.KeysSent,
-                entry.KeysReceived,
-                entry.BytesSent,
-                entry.BytesReceived,
+                entry.Totals.KeysSent,
+                entry.Totals.KeysReceived,
+                entry.Totals.BytesSent,
+                entry.Totals.BytesReceived,
                 entry.Problem,
                 trees
             );
@@ -283,16 +283,13 @@ internal sealed class ExchangeResults
         public TimeSpan Took;
         public int Compared;
         public int Unfinished;
-        public long KeysSent;
-        public long KeysReceived;
-        public long BytesSent;
-        public long BytesReceived;
+        public ExchangeTotals Totals; // of the last exchange, or of all that an order has taken
         public string? Problem;
 
         public void Order(long number)
         {
             (Orders, IsOrdered) = (number, true);
-            (KeysSent, KeysReceived, BytesSent, BytesReceived) = (0, 0, 0, 0);
+            Totals = default;
         }
 
         public void End(TimeProvider time, ExchangeResult? result, int unfinished)
@@ -303,17 +300,9 @@ internal sealed class ExchangeResults
                 return;
             }
 
-            var earlier = IsOrdered ? (KeysSent, KeysReceived, BytesSent, BytesReceived) : default;
+            Totals = (IsOrdered ? Totals : default).With(result, unfinished);
             (Began, Took, Problem) = (Underway, time.GetElapsedTime(Underway), result.Problem);
             (Compared, Unfinished) = (result.Compared.Count, unfinished);
-            (KeysSent, KeysReceived) = (
-                earlier.KeysSent + result.Repairs.Sum(repair => (long)repair.KeysSent),
-                earlier.KeysReceived + result.Repairs.Sum(repair => (long)repair.KeysReceived)
-            );
-            (BytesSent, BytesReceived) = (
-                earlier.BytesSent + result.Repairs.Sum(repair => repair.BytesSent),
-                earlier.BytesReceived + result.Repairs.Sum(repair => repair.BytesReceived)
-            );
             IsOrdered &= result.Problem is not null || unfinished > 0 || OrdersSeen != Orders;
         }
     }
