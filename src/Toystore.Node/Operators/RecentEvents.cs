@@ -22,13 +22,7 @@ internal sealed class RecentEvents(TimeProvider time)
     /// <summary>Remembers a message.</summary>
     public void Add(LogLevel level, int number, string text)
     {
-        var said = new NodeEvent(
-            time.GetUtcNow(),
-            NameOf(level),
-            EventAreas.Of(number),
-            number,
-            text.Length > TextCharsMax ? text[..TextCharsMax] : text
-        );
+        var said = new NodeEvent(time.GetUtcNow(), NameOf(level), AreaOf(number), number, text[..Math.Min(text.Length, TextCharsMax)]);
         lock (_lock)
         {
             if (_events.Count == Most)
@@ -48,6 +42,22 @@ internal sealed class RecentEvents(TimeProvider time)
             return [.. _events.Where(said => said.At >= moment)];
         }
     }
+
+    /// <summary>Returns the <see cref="NodeEvent.Area"/> of a message. Each area has a hundred numbers of its own.</summary>
+    public static string AreaOf(int number) =>
+        (number / 100) switch
+        {
+            1 => "identity",
+            2 => "storage",
+            10 => "network",
+            11 => "membership",
+            12 => "hints",
+            13 or 17 => "healing", // 17: data of a former member are offered to the owners
+            15 => "topology",
+            16 => "moves",
+            _ when number is 3 or 4 or 5 => "storage",
+            _ => "node",
+        };
 
     private static string NameOf(LogLevel level) =>
         level switch

@@ -54,7 +54,7 @@ public sealed class RecentEventsTests
     {
         Assert.Equal(
             ["node", "storage", "identity", "storage", "network", "membership", "hints", "healing", "topology", "moves", "healing"],
-            new[] { 1, 4, 101, 200, 1001, 1123, 1208, 1320, 1510, 1600, 1704 }.Select(EventAreas.Of)
+            new[] { 1, 4, 101, 200, 1001, 1123, 1208, 1320, 1510, 1600, 1704 }.Select(RecentEvents.AreaOf)
         );
     }
 
