@@ -98,20 +98,9 @@ internal sealed class ClusterInsight(CoordinationParts parts, LocalInsight local
         Member[] members = [.. parts.Cluster.Now.Topology.Members];
         var replies = await Task.WhenAll(members.Select(member => AskAsync(member.Id, question, AnswerTimeout, cancellationToken)));
         cancellationToken.ThrowIfCancellationRequested();
-        var (answers, missing) = (new List<InsightAnswer>(), new List<MissingMember>());
-        foreach (var (member, reply) in members.Zip(replies))
-        {
-            if (AnswerOf(reply) is { } answer)
-            {
-                answers.Add(answer);
-            }
-            else
-            {
-                missing.Add(Missing(member.Id, reply));
-            }
-        }
-
-        return (answers, missing);
+        var answers = Array.ConvertAll(replies, AnswerOf);
+        var missing = members.Zip(replies, static (member, reply) => Missing(member.Id, reply)).Where((_, index) => answers[index] is null);
+        return (answers.OfType<InsightAnswer>().ToList(), missing.ToList());
     }
 
     // A member learns this node's topology before it answers, so it applies rights that are at least as new.

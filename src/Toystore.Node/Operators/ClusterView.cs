@@ -108,20 +108,12 @@ internal sealed class ClusterView(
     public async ValueTask<HintsReport> HintsAsync(CancellationToken cancellationToken = default)
     {
         var status = await StatusAsync(cancellationToken);
-        var kept = new List<KeptHints>();
-        var unknown = new List<string>();
-        foreach (var member in status.Members)
-        {
-            if (member.Node?.Hints is not { } hints)
-            {
-                unknown.Add(member.Id);
-                continue;
-            }
-
-            kept.AddRange(hints.Select(each => new KeptHints(member.Id, each.Target, each.Count, each.Bytes, each.OldestSeconds)));
-        }
-
-        return new HintsReport(kept, unknown);
+        var kept =
+            from member in status.Members
+            from hints in member.Node?.Hints ?? []
+            select new KeptHints(member.Id, hints.Target, hints.Count, hints.Bytes, hints.OldestSeconds);
+        var unknown = status.Members.Where(static member => member.Node?.Hints is null).Select(static member => member.Id);
+        return new HintsReport(kept.ToList(), unknown.ToList());
     }
 
     /// <inheritdoc/>
