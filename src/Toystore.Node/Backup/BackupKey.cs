@@ -11,23 +11,19 @@ namespace Toystore.Node.Backup;
 /// "TSB1" | salt, 16 random bytes | u32 length of the plain bytes | tag, 16 bytes; zeros without a key | Brotli
 /// </code>
 /// </summary>
-internal sealed class BackupKey
+/// <param name="secret">The 32 bytes of the key; null for backups that are not encrypted.</param>
+internal sealed class BackupKey(byte[]? secret)
 {
     private const int KeyBytes = 32;
     private const int TagBytes = 16;
     private const int TagAt = 4 + 16 + 4;
     private const int HeadBytes = TagAt + TagBytes;
 
-    private readonly byte[]? _secret;
-
-    /// <summary>Creates a key from 32 bytes; null for backups that are not encrypted.</summary>
-    public BackupKey(byte[]? secret) => _secret = secret;
-
     /// <summary>No key.</summary>
     public static BackupKey None { get; } = new(null);
 
     /// <summary>The name of the key, which tells nothing about it; null for none.</summary>
-    public string? Fingerprint => _secret is null ? null : Convert.ToHexStringLower(Derive("fingerprint"u8), 0, 8);
+    public string? Fingerprint => secret is null ? null : Convert.ToHexStringLower(Derive("fingerprint"u8), 0, 8);
 
     private static ReadOnlySpan<byte> Magic => "TSB1"u8;
 
@@ -38,10 +34,10 @@ internal sealed class BackupKey
         const string Remedy = "A backup needs the key that it was made with; `openssl rand -base64 32` makes one for new backups.";
         try
         {
-            var secret = new byte[KeyBytes];
+            var bytes = new byte[KeyBytes];
             return path is null ? None
                 : path.Length == 0 ? throw new BackupException("The path of the backup key is empty. Give a file, or leave the key out.")
-                : Convert.TryFromBase64String(File.ReadAllText(path), secret, out var length) && length == KeyBytes ? new BackupKey(secret)
+                : Convert.TryFromBase64String(File.ReadAllText(path), bytes, out var length) && length == KeyBytes ? new BackupKey(bytes)
                 : throw new BackupException($"The backup key in {path} is not Base64 of {KeyBytes} bytes. {Remedy}");
         }
         catch (Exception problem) when (problem is (IOException and not BackupException) or UnauthorizedAccessException)
@@ -52,7 +48,7 @@ internal sealed class BackupKey
 
     /// <summary>Returns the signature of a text that is stored in the clear; null without a key.</summary>
     public string? Sign(ReadOnlySpan<byte> text) =>
-        _secret is null ? null : Convert.ToHexStringLower(HMACSHA256.HashData(Derive("signature"u8), text));
+        secret is null ? null : Convert.ToHexStringLower(HMACSHA256.HashData(Derive("signature"u8), text));
 
     /// <summary>Returns the sealed form of bytes.</summary>
     public ReadOnlyMemory<byte> Seal(ReadOnlySpan<byte> plain)
@@ -92,7 +88,7 @@ internal sealed class BackupKey
     }
 
     // A key encrypts one file, so its nonce may be zero.
-    private AesGcm? CipherOf(ReadOnlySpan<byte> head) => _secret is null ? null : new AesGcm(Derive(head[..TagAt]), TagBytes);
+    private AesGcm? CipherOf(ReadOnlySpan<byte> head) => secret is null ? null : new AesGcm(Derive(head[..TagAt]), TagBytes);
 
-    private byte[] Derive(ReadOnlySpan<byte> purpose) => HKDF.Expand(HashAlgorithmName.SHA256, _secret!, KeyBytes, purpose.ToArray());
+    private byte[] Derive(ReadOnlySpan<byte> purpose) => HKDF.Expand(HashAlgorithmName.SHA256, secret!, KeyBytes, purpose.ToArray());
 }

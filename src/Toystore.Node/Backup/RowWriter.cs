@@ -190,8 +190,7 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
 
     private async ValueTask AddCollectionAsync(SlotWriter slot, BackupEntry entry, PartPage page, CancellationToken cancellationToken)
     {
-        NoteSnapshot(entry, page);
-        slot.Doubt ??= page.Doubt;
+        NotePage(slot, entry, page);
         if (page.Entries is not [{ Part: { } first }])
         {
             slot.Forget(); // the records that were read have a collection, and this backup has none
@@ -213,8 +212,7 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
 
             await BeatAsync(cancellationToken);
             page = await ReadPartAsync(entry, page.Next, cancellationToken);
-            NoteSnapshot(entry, page);
-            slot.Doubt ??= page.Doubt;
+            NotePage(slot, entry, page);
             if (page.Entries is not [{ Part: { } next }] || next.Type != first.Type)
             {
                 slot.Doubt ??= "a collection was deleted while it was read";
@@ -225,8 +223,9 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
         await slot.AddAsync(parts.Last(), cancellationToken);
     }
 
-    private void NoteSnapshot(BackupEntry entry, PartPage page)
+    private void NotePage(SlotWriter slot, BackupEntry entry, PartPage page)
     {
+        slot.Doubt ??= page.Doubt;
         if (page.HasLostSnapshot)
         {
             _snapshots.NoteLost(Slot.Of(entry.Key).Index);
