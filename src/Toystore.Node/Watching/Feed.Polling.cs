@@ -15,13 +15,12 @@ internal sealed partial class Feed
 
     private readonly Dictionary<NodeId, Source> _members = [];
 
+    // Requires the lock.
+    private IEnumerable<FeedStream> Streams => _members.Values.Select(static member => member.Stream).OfType<FeedStream>();
+
     /// <summary>Returns the open streams that carry the prefix of a listener, this node's own first. Requires the lock.</summary>
     public IEnumerable<FeedStream> StreamsFor(FeedListener listener) =>
-        _members
-            .Values.Select(static member => member.Stream)
-            .OfType<FeedStream>()
-            .Where(stream => stream.Version >= listener.Version)
-            .OrderBy(stream => stream.Owner != _parts.Cluster.Now.Self);
+        Streams.Where(stream => stream.Version >= listener.Version).OrderBy(stream => stream.Owner != _parts.Cluster.Now.Self);
 
     // Starts to poll new members. Returns false once there are neither listeners nor streams.
     private bool FollowMembers()
@@ -54,10 +53,7 @@ internal sealed partial class Feed
         List<FeedStream> waiting;
         lock (Lock)
         {
-            waiting =
-            [
-                .. _members.Values.Select(static member => member.Stream).OfType<FeedStream>().Where(static stream => !stream.IsWoken),
-            ];
+            waiting = [.. Streams.Where(static stream => !stream.IsWoken)];
             waiting.ForEach(static stream => stream.IsWoken = true);
         }
 
@@ -302,9 +298,9 @@ internal sealed partial class Feed
     // A floor counts once the notices that came before it have been reported (rule 4).
     private void RaiseFloors()
     {
-        foreach (var stream in _members.Values.Select(static member => member.Stream))
+        foreach (var stream in Streams)
         {
-            if (stream?.Rising is var (floors, serial) && serial < Keys.OldestOpen)
+            if (stream.Rising is var (floors, serial) && serial < Keys.OldestOpen)
             {
                 (stream.Floors, stream.Rising) = (floors, null);
                 _listeners.ForEach(listener => listener.Pass(stream));

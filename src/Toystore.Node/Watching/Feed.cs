@@ -246,7 +246,7 @@ internal sealed partial class Feed : IBackgroundJob
     {
         lock (Lock)
         {
-            Keys.Advance(_members.Values.Select(static member => member.Stream?.PollingSince ?? long.MaxValue).Append(long.MaxValue).Min());
+            Keys.Advance(Streams.Select(static stream => stream.PollingSince).Append(long.MaxValue).Min());
             if (isSecond)
             {
                 RaiseFloors();

@@ -101,12 +101,7 @@ internal sealed class LocalChanges(CoordinationParts parts, SlotFloors floors)
     public async ValueTask<WatchReply> AnswerAsync(WatchRequest.Scan scan, OwnerStream stream)
     {
         var (slots, now) = (scan.Slots.ToArray(), Now);
-        if (slots.Length == 0 || !slots.All(Knows))
-        {
-            return new WatchReply.Broken();
-        }
-
-        if (await ReadPageAsync(scan, stream) is not var (notices, next))
+        if (slots.Length == 0 || !slots.All(Knows) || await ReadPageAsync(scan, stream) is not var (notices, next))
         {
             return new WatchReply.Broken();
         }
