@@ -217,7 +217,7 @@ internal sealed class RedisLink : IAsyncDisposable
                     );
                 }
 
-                batch.Put(new StoreKey(place.Area, place.Slot, key) { Target = place.Target }, (byte[]?)records[i + 1]);
+                batch.Put(place.KeyOf(key), (byte[]?)records[i + 1]);
             }
 
             await into.WriteAsync(batch, Durability.Os, cancellationToken);

@@ -39,6 +39,9 @@ public readonly record struct StorePlace(StoreArea Area, Slot Slot)
     /// <summary>Returns the place of the hints for an owner.</summary>
     public static StorePlace Hints(NodeId target, Slot slot) => new(StoreArea.Hints, slot) { Target = target };
 
+    /// <summary>Returns the full key of a record in this place.</summary>
+    internal StoreKey KeyOf(Key key) => new(Area, Slot, key) { Target = Target };
+
     /// <summary>Checks that a store can have this place.</summary>
     internal void RequireValid()
     {

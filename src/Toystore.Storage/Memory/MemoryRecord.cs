@@ -29,7 +29,7 @@ internal readonly record struct MemoryRecord(uint Place, NodeId Target, ulong Ha
     /// <summary>Returns the bound at which a scan begins, which is not after the first record that the scan has to look at.</summary>
     public static MemoryRecord At(in StorePlace place, ScanStart start) =>
         start.After is { } after
-            ? Of(new StoreKey(place.Area, place.Slot, after) { Target = place.Target }, default)
+            ? Of(place.KeyOf(after), default)
             : new MemoryRecord(PlaceOf(place.Area, place.Slot.Index), place.Target, start.At.Value, default, default);
 
     /// <summary>Returns a bound after every record of a place, and before those of the next.</summary>

@@ -44,7 +44,7 @@ internal static unsafe class ShardScan
         var (lastPlace, lastLength) = (range.First, 0);
         return Walk(shards, snapshots, range, range.RecordsMax < ReadAheadRecordsMin ? 0 : ReadAheadBytes, isWhole: false, Visit)
             ? null
-            : new StoreKey(lastPlace.Area, lastPlace.Slot, Key.From(last.AsMemory(0, lastLength).ToArray())) { Target = lastPlace.Target };
+            : lastPlace.KeyOf(Key.From(last.AsMemory(0, lastLength).ToArray()));
 
         void Visit(in StorePlace place, ReadOnlySpan<byte> key, ReadOnlySpan<byte> bytes)
         {
@@ -80,7 +80,7 @@ internal static unsafe class ShardScan
         var endLength = StoreKeyBytes.WritePrefix(last, last.Slot.Index + 1, new Span<byte>(end, StoreKeyBytes.PrefixLengthMax));
         Span<byte> start = stackalloc byte[StoreKeyBytes.LengthMax];
         start = range.Start.After is { } after
-            ? StoreKeyBytes.Write(new StoreKey(first.Area, first.Slot, after) { Target = first.Target }, start)
+            ? StoreKeyBytes.Write(first.KeyOf(after), start)
             : StoreKeyBytes.WriteHash(first, range.Start.At, start);
 
         isWhole &= first.Area == StoreArea.Data; // other areas have no bodies
@@ -169,18 +169,12 @@ internal static unsafe class ShardScan
     {
         if (name.Length + value.Length > SharedArrayBytesMax)
         {
-            return new StoreRecord(
-                new StoreKey(place.Area, place.Slot, Key.From(name.ToArray())) { Target = place.Target },
-                value.ToArray()
-            );
+            return new StoreRecord(place.KeyOf(Key.From(name.ToArray())), value.ToArray());
         }
 
         var shared = GC.AllocateUninitializedArray<byte>(name.Length + value.Length);
         name.CopyTo(shared);
         value.CopyTo(shared.AsSpan(name.Length));
-        return new StoreRecord(
-            new StoreKey(place.Area, place.Slot, Key.From(shared.AsMemory(0, name.Length))) { Target = place.Target },
-            shared.AsMemory(name.Length)
-        );
+        return new StoreRecord(place.KeyOf(Key.From(shared.AsMemory(0, name.Length))), shared.AsMemory(name.Length));
     }
 }
