@@ -42,6 +42,9 @@ internal readonly unsafe ref struct PinnedValue : IDisposable
         return record;
     }
 
+    /// <summary>Returns a copy of the value as the outcome of a read.</summary>
+    public StoreRead Copy() => IsThere ? new StoreRead(StoreReadStatus.Found, Bytes.ToArray()) : default;
+
     public void Dispose()
     {
         if (_slice != 0)

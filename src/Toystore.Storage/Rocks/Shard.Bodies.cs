@@ -107,10 +107,7 @@ internal sealed unsafe partial class Shard
         {
             if (kind != NativeErrorKind.None || key.Area != StoreArea.Data || LargeRecord.MissingLengthOf(value.Bytes) == 0)
             {
-                read =
-                    kind != NativeErrorKind.None ? read
-                    : value.IsThere ? new StoreRead(StoreReadStatus.Found, value.Bytes.ToArray())
-                    : default;
+                read = kind == NativeErrorKind.None ? value.Copy() : read;
                 return kind;
             }
         }
@@ -136,10 +133,7 @@ internal sealed unsafe partial class Shard
         {
             if (kind != NativeErrorKind.None || LargeRecord.MissingLengthOf(head.Bytes) == 0)
             {
-                read =
-                    kind != NativeErrorKind.None ? read
-                    : head.IsThere ? new StoreRead(StoreReadStatus.Found, head.Bytes.ToArray())
-                    : default;
+                read = kind == NativeErrorKind.None ? head.Copy() : read;
                 return kind;
             }
 
