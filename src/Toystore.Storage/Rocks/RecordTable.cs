@@ -168,12 +168,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
                 }
 
                 var name = new RecordName(change.Key);
-                if (change.Delete)
-                {
-                    Remove(_index.Find(name));
-                    FreeRemoved();
-                }
-                else if (Suits(change))
+                if (Suits(change))
                 {
                     Put(name, change.Bytes.Span, areSaved);
                 }
@@ -181,7 +176,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
                 {
                     Remove(_index.Find(name));
                     FreeRemoved();
-                    _slots[name.Slot].IsWhole = false;
+                    _slots[name.Slot].IsWhole &= change.Delete; // a record that does not suit the table is in the database only
                 }
             }
         }
