@@ -42,18 +42,12 @@ internal static class RecordFrame
     /// </summary>
     public static bool TryOpen(in StorePlace place, ReadOnlySpan<byte> key, byte kind, ReadOnlySpan<byte> record, out byte flags)
     {
-        if (
-            record.Length < HeaderLength
-            || record[0] != kind
-            || BinaryPrimitives.ReadUInt64LittleEndian(record[2..]) != Checksum(place, key, kind, record[1], record[HeaderLength..])
-        )
-        {
-            flags = 0;
-            return false;
-        }
-
-        flags = record[1];
-        return true;
+        var opens =
+            record.Length >= HeaderLength
+            && record[0] == kind
+            && BinaryPrimitives.ReadUInt64LittleEndian(record[2..]) == Checksum(place, key, kind, record[1], record[HeaderLength..]);
+        flags = opens ? record[1] : (byte)0;
+        return opens;
     }
 
     private static ulong Checksum(in StorePlace place, ReadOnlySpan<byte> key, byte kind, byte flags, ReadOnlySpan<byte> payload)

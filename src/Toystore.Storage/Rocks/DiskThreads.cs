@@ -9,7 +9,6 @@ internal sealed class DiskThreads
     // Guards _waiting and _ending.
     private readonly object _lock = new();
     private readonly Queue<Action> _waiting = new();
-    private readonly Thread[] _threads;
     private readonly long[] _began; // for each thread, the timestamp at which its current call began; 0 while it waits
     private readonly TimeProvider _time;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -20,16 +19,15 @@ internal sealed class DiskThreads
     {
         (_time, _began) = (time, new long[count]);
         _running = count;
-        _threads = new Thread[count];
         for (var i = 0; i < count; i++)
         {
             var index = i;
-            _threads[i] = new Thread(() => Work(ref _began[index]))
+            var thread = new Thread(() => Work(ref _began[index]))
             {
                 IsBackground = true,
                 Name = FormattableString.Invariant($"{name}-{i}"),
             };
-            _threads[i].Start();
+            thread.Start();
         }
     }
 
