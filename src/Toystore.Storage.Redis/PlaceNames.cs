@@ -48,22 +48,15 @@ internal sealed class PlaceNames(string prefix)
             return false;
         }
 
-        switch (words)
+        StorePlace? named = words switch
         {
-            case ["system", _]:
-                place = new StorePlace(StoreArea.System, new Slot(slot));
-                return true;
-            case ["data", _]:
-                place = new StorePlace(StoreArea.Data, new Slot(slot));
-                return true;
-            case ["votes", _]:
-                place = new StorePlace(StoreArea.Votes, new Slot(slot));
-                return true;
-            case ["hints", var target, _] when NodeId.TryParse(target, out var id):
-                place = StorePlace.Hints(id, new Slot(slot));
-                return true;
-            default:
-                return false;
-        }
+            ["system", _] => new StorePlace(StoreArea.System, new Slot(slot)),
+            ["data", _] => new StorePlace(StoreArea.Data, new Slot(slot)),
+            ["votes", _] => new StorePlace(StoreArea.Votes, new Slot(slot)),
+            ["hints", var target, _] when NodeId.TryParse(target, out var id) => StorePlace.Hints(id, new Slot(slot)),
+            _ => null,
+        };
+        place = named.GetValueOrDefault();
+        return named is not null;
     }
 }

@@ -160,10 +160,10 @@ internal sealed class RedisLink : IAsyncDisposable
 
     /// <summary>Creates a step that may follow any of up to three others.</summary>
     public WriteScript NewScript(bool mayUseReserve, string step, params string[] after) =>
-        WriteScript.After(_names, mayUseReserve, step, Marks, after);
+        new(_names, mayUseReserve, opens: false, step, Marks, after);
 
     /// <summary>Creates the first step of a writer.</summary>
-    public WriteScript OpeningScript(string step) => WriteScript.Opening(_names, step, Marks);
+    public WriteScript OpeningScript(string step) => new(_names, mayUseReserve: true, opens: true, step, Marks, [step]);
 
     /// <summary>Reads all records into memory, and returns the number of places that have some.</summary>
     /// <exception cref="StoreException">A key in the server has the prefix of this store, but is not one of its own.</exception>

@@ -60,11 +60,15 @@ internal sealed class WriteScript
     private readonly List<RedisKey> _keys;
     private readonly List<RedisValue> _words;
 
-    private WriteScript(PlaceNames names, bool mayUseReserve, string purpose, string step, string marks, string[] after)
+    /// <summary>
+    /// Creates a step that may follow any of up to three others, or any step at all if it <paramref name="opens"/> the store. With
+    /// <paramref name="mayUseReserve"/>, it is allowed even when Redis has no memory left.
+    /// </summary>
+    public WriteScript(PlaceNames names, bool mayUseReserve, bool opens, string step, string marks, string[] after)
     {
         _names = names;
         _keys = [names.Writer];
-        _words = [mayUseReserve ? "reserve" : "", purpose, step, after[0], after[^1], after[after.Length / 2], marks];
+        _words = [mayUseReserve ? "reserve" : "", opens ? "opens" : "", step, after[0], after[^1], after[after.Length / 2], marks];
         Step = step;
     }
 
@@ -76,17 +80,6 @@ internal sealed class WriteScript
 
     /// <summary>The arguments of the script.</summary>
     public RedisValue[] Words => [.. _words];
-
-    /// <summary>
-    /// Creates a step that may follow any of up to three others. With <paramref name="mayUseReserve"/>, it is allowed even when Redis has
-    /// no memory left.
-    /// </summary>
-    public static WriteScript After(PlaceNames names, bool mayUseReserve, string step, string marks, params string[] after) =>
-        new(names, mayUseReserve, "", step, marks, after);
-
-    /// <summary>Creates the first step of a writer, which may follow any other.</summary>
-    public static WriteScript Opening(PlaceNames names, string step, string marks) =>
-        new(names, mayUseReserve: true, "opens", step, marks, [step]);
 
     /// <summary>Adds a change that writes a record.</summary>
     public void Put(in StoreKey key, ReadOnlyMemory<byte> bytes) => _words.AddRange(["put", Number(key.Place), key.Key.Memory, bytes]);
