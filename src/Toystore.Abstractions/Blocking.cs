@@ -33,6 +33,14 @@ internal static class Blocking
         }
     }
 
+    /// <summary>Runs asynchronous work that has no result, as <see cref="Run{T}"/> does.</summary>
+    public static void Wait(Func<Task> run) =>
+        Run(async () =>
+        {
+            await run();
+            return true;
+        });
+
     private static bool TryAddToPool(int threads)
     {
         lock (PoolLimit)

@@ -94,17 +94,17 @@ public sealed class ToystoreDistributedCache(IToystore store, IOptions<ToystoreC
     public bool TryGet(string key, IBufferWriter<byte> destination) => Blocking.Run(() => TryGetAsync(key, destination).AsTask());
 
     /// <inheritdoc/>
-    public void Set(string key, byte[] value, DistributedCacheEntryOptions options) => Block(() => SetAsync(key, value, options));
+    public void Set(string key, byte[] value, DistributedCacheEntryOptions options) => Blocking.Wait(() => SetAsync(key, value, options));
 
     /// <inheritdoc/>
     public void Set(string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options) =>
-        Block(() => SetAsync(key, value, options).AsTask());
+        Blocking.Wait(() => SetAsync(key, value, options).AsTask());
 
     /// <inheritdoc/>
-    public void Refresh(string key) => Block(() => RefreshAsync(key));
+    public void Refresh(string key) => Blocking.Wait(() => RefreshAsync(key));
 
     /// <inheritdoc/>
-    public void Remove(string key) => Block(() => RemoveAsync(key));
+    public void Remove(string key) => Blocking.Wait(() => RemoveAsync(key));
 
     /// <summary>Runs an action that removes entries from the memory of <c>HybridCache</c>, and leaves the cluster unchanged.</summary>
     internal static async Task ForgetLocallyAsync(Func<ValueTask> forget)
@@ -112,13 +112,6 @@ public sealed class ToystoreDistributedCache(IToystore store, IOptions<ToystoreC
         LocalOnly.Value = true; // seen by calls from this method, not by its caller
         await forget();
     }
-
-    private static void Block(Func<Task> run) =>
-        Blocking.Run(async () =>
-        {
-            await run();
-            return true;
-        });
 
     private static void Demand(WriteOutcome outcome)
     {

@@ -31,10 +31,5 @@ public sealed class ToystoreLockHandle : IDistributedSynchronizationHandle
     public ValueTask DisposeAsync() => _lease.DisposeAsync();
 
     /// <inheritdoc cref="DisposeAsync"/>
-    public void Dispose() =>
-        Blocking.Run(async () =>
-        {
-            await DisposeAsync();
-            return true;
-        });
+    public void Dispose() => Blocking.Wait(() => DisposeAsync().AsTask());
 }
