@@ -129,14 +129,7 @@ internal sealed class LockLease : IAsyncDisposable
             }
         }
 
-        try
-        {
-            _lost.Cancel();
-        }
-        catch (AggregateException)
-        {
-            // All of the application's callbacks have run, and some threw. In a timer, that would end the process.
-        }
+        _lost.CancelSafely();
     }
 
     private TimeSpan Until(TimeSpan age) => TimeSpan.FromTicks(Math.Max(0, (age - _commands.Time.GetElapsedTime(_renewedAt)).Ticks));

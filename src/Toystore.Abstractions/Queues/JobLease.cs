@@ -66,18 +66,5 @@ internal sealed class JobLease : IDisposable
         _deadline.Dispose();
     }
 
-    /// <summary>Cancels a token that handlers use, and ignores exceptions from their callbacks, which could end the process.</summary>
-    public static void CancelSafely(CancellationTokenSource source)
-    {
-        try
-        {
-            source.Cancel();
-        }
-        catch (AggregateException)
-        {
-            // All callbacks have run.
-        }
-    }
-
-    private void Cancel() => CancelSafely(_lost);
+    private void Cancel() => _lost.CancelSafely();
 }

@@ -63,7 +63,7 @@ internal sealed class QueueWorker<T, THandler>(WorkQueue<T> queue, WorkerOptions
     public void Dispose()
     {
         _stopping.Cancel();
-        JobLease.CancelSafely(_aborting);
+        _aborting.CancelSafely();
     }
 
     // Like the host's own timeout, these run on the system's clock, so that a test with a fake clock can stop its host.
@@ -71,7 +71,7 @@ internal sealed class QueueWorker<T, THandler>(WorkQueue<T> queue, WorkerOptions
     {
         _stopping.Cancel();
         await Task.WhenAny(_loops, Task.Delay(options.ShutdownTimeout, TimeProvider.System, cancellationToken));
-        JobLease.CancelSafely(_aborting);
+        _aborting.CancelSafely();
         try
         {
             await Task.WhenAll(_loops, queue.Receiver.WhenIdleAsync())
