@@ -100,10 +100,7 @@ internal sealed record MergingCounter(HybridTime At, Value? Base, IReadOnlyList<
     // A version that has expired has no value any more, and its shares have gone with that.
     private static MergingCounter Read(Sibling version, UnixTime now)
     {
-        var value = new Value(version.Value, version.ContentType, version.ExpiresAt?.ToDateTimeOffset())
-        {
-            ContentEncoding = version.ContentEncoding,
-        };
+        var value = Presentation.ValueOf(version);
         var counter =
             version.Kind == ValueKind.Counter
                 ? Decode(value)

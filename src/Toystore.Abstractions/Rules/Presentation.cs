@@ -189,6 +189,7 @@ internal static class Presentation
         return true;
     }
 
-    private static Value ValueOf(Sibling sibling) =>
+    /// <summary>Returns the bytes and attributes of a version as a value.</summary>
+    public static Value ValueOf(Sibling sibling) =>
         new(sibling.Value, sibling.ContentType, sibling.ExpiresAt?.ToDateTimeOffset()) { ContentEncoding = sibling.ContentEncoding };
 }

@@ -16,7 +16,7 @@ public static partial class ToystoreExtensions
 {
     private const string NeedsReflection = ObjectFormat.NeedsReflection;
 
-    private static readonly ReadOptions LastRead = new() { Policy = ConflictPolicy.LastWriteWins };
+    internal static readonly ReadOptions LastRead = new() { Policy = ConflictPolicy.LastWriteWins };
     private static readonly ReadOptions AllValues = new() { Policy = ConflictPolicy.Siblings };
     private static readonly WriteOptions LastWrite = new() { Policy = ConflictPolicy.LastWriteWins };
 

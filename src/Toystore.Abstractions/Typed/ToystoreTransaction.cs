@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using Toystore.Collections;
 using Toystore.Core;
-using Toystore.Core.Placement;
 
 namespace Toystore;
 
@@ -14,8 +13,6 @@ namespace Toystore;
 /// </summary>
 public sealed class ToystoreTransaction
 {
-    private static readonly ReadOptions LastRead = new() { Policy = ConflictPolicy.LastWriteWins };
-
     private readonly IToystore _store;
     private readonly List<ToystoreCommand> _reads = []; // locked while a read is added
     private readonly List<ToystoreCommand> _conditions = [];
@@ -36,7 +33,7 @@ public sealed class ToystoreTransaction
     /// <inheritdoc cref="GetAsync{T}(Key, CancellationToken)"/>
     public async ValueTask<T?> GetAsync<T>(Key key, JsonTypeInfo<T> type, CancellationToken cancellationToken = default)
     {
-        var values = await ToystoreExtensions.ReadValuesAsync(_store, key, LastRead, cancellationToken);
+        var values = await ToystoreExtensions.ReadValuesAsync(_store, key, ToystoreExtensions.LastRead, cancellationToken);
         CommandOutcome seen = values is [.., var last] ? new CommandOutcome.Text(last.Bytes) : new CommandOutcome.Nothing();
         AddRead(ToystoreCommand.Of("GET", key), seen);
         return FormatOf(type).FromValues(key, values, merge: null);
