@@ -95,19 +95,13 @@ internal static class HappyEyeballs
     }
 
     // The system has sorted the addresses (RFC 6724). IPv6 and IPv4 take turns here, in case one of the two leads nowhere.
-    private static List<IPAddress> InTurn(IPAddress[] addresses)
-    {
-        var first = Array.FindAll(addresses, address => address.AddressFamily == addresses[0].AddressFamily);
-        var other = Array.FindAll(addresses, address => address.AddressFamily != addresses[0].AddressFamily);
-        var inTurn = new List<IPAddress>(addresses.Length);
-        for (var i = 0; inTurn.Count < addresses.Length; i++)
-        {
-            inTurn.AddRange(first.AsSpan(Math.Min(i, first.Length), i < first.Length ? 1 : 0));
-            inTurn.AddRange(other.AsSpan(Math.Min(i, other.Length), i < other.Length ? 1 : 0));
-        }
-
-        return inTurn;
-    }
+    private static List<IPAddress> InTurn(IPAddress[] addresses) =>
+        addresses
+            .GroupBy(static address => address.AddressFamily)
+            .SelectMany(static family => family.Index())
+            .OrderBy(static each => each.Index)
+            .Select(static each => each.Item)
+            .ToList();
 
     private static async Task<Socket> TryAsync(
         IPEndPoint address,
