@@ -69,8 +69,8 @@ internal sealed class KeyRoutes(IToystore store, HttpDoorOptions options, ValueR
         return
             ContentTypes.TryTake(context.Request.ContentType, out var contentType, out problem)
             && ContentTypes.TryTakeEncoding(context.Request.Headers.ContentEncoding, out var contentEncoding, out problem)
-            && ParameterText.TryExpiry(parameters.ExpiresAt, parameters.Ttl, time, out var expiresAt, out problem)
-            ? PutAsync(context, key, new Value(default, contentType, expiresAt) { ContentEncoding = contentEncoding }, write, condition)
+            && ParameterText.TryExpiry(parameters[Parameters.ExpiresAt], parameters[Parameters.Ttl], time, out var expiry, out problem)
+            ? PutAsync(context, key, new Value(default, contentType, expiry) { ContentEncoding = contentEncoding }, write, condition)
             : Answer.Problem(context, Problem.Invalid(problem));
     }
 

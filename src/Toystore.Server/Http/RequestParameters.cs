@@ -1,7 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Numerics;
+using System.Runtime.CompilerServices;
 using System.Text;
 using Microsoft.AspNetCore.Http;
-using Toystore.Core;
 
 namespace Toystore.Server.Http;
 
@@ -36,31 +37,14 @@ internal struct RequestParameters
 {
     private const string Prefix = "Toystore-";
 
+    private InlineArray12<string?> _texts; // one for each bit of Parameters
+
     public Parameters Given { get; private set; }
 
     public byte[]? Key { get; private set; }
 
-    public string? Context { get; private set; }
-
-    public string? W { get; private set; }
-
-    public string? R { get; private set; }
-
-    public string? Policy { get; private set; }
-
-    public string? Durability { get; private set; }
-
-    public string? ExpiresAt { get; private set; }
-
-    public string? Ttl { get; private set; }
-
-    public string? RequestId { get; private set; }
-
-    public string? Timeout { get; private set; }
-
-    public string? Sloppy { get; private set; }
-
-    public string? Touch { get; private set; }
+    /// <summary>The text of one parameter; null if it is not given.</summary>
+    public readonly string? this[Parameters parameter] => _texts[BitOperations.Log2((uint)parameter)];
 
     public static bool TryRead(
         IHeaderDictionary headers,
@@ -149,11 +133,11 @@ internal struct RequestParameters
         }
 
         if (
-            ParameterText.TryCount("Toystore-R", R, int.MaxValue, out var r, out problem)
-            && ParameterText.TryPolicy(Policy, out var policy, out problem)
-            && ParameterText.TryTimeout(Timeout, out var timeout, out problem)
-            && ParameterText.TryBoolean("Toystore-Sloppy", Sloppy, out var sloppy, out problem)
-            && ParameterText.TryBoolean("Toystore-Touch", Touch, out var touches, out problem)
+            ParameterText.TryCount("Toystore-R", this[Parameters.R], int.MaxValue, out var r, out problem)
+            && ParameterText.TryPolicy(this[Parameters.Policy], out var policy, out problem)
+            && ParameterText.TryTimeout(this[Parameters.Timeout], out var timeout, out problem)
+            && ParameterText.TryBoolean("Toystore-Sloppy", this[Parameters.Sloppy], out var sloppy, out problem)
+            && ParameterText.TryBoolean("Toystore-Touch", this[Parameters.Touch], out var touches, out problem)
         )
         {
             options = new ReadOptions
@@ -194,18 +178,18 @@ internal struct RequestParameters
 
         if (
             WriteCondition.TryRead(ifMatch, ifNoneMatch, out var asked, out problem)
-            && ParameterText.TryCount("Toystore-W", W, int.MaxValue, out var w, out problem)
-            && ParameterText.TryPolicy(Policy, out var policy, out problem)
-            && ParameterText.TryDurability(Durability, out var durability, out problem)
-            && ParameterText.TryRequestId(RequestId, out var requestId, out problem)
-            && ParameterText.TryTimeout(Timeout, out var timeout, out problem)
-            && ParameterText.TryBoolean("Toystore-Sloppy", Sloppy, out var sloppy, out problem)
+            && ParameterText.TryCount("Toystore-W", this[Parameters.W], int.MaxValue, out var w, out problem)
+            && ParameterText.TryPolicy(this[Parameters.Policy], out var policy, out problem)
+            && ParameterText.TryDurability(this[Parameters.Durability], out var durability, out problem)
+            && ParameterText.TryRequestId(this[Parameters.RequestId], out var requestId, out problem)
+            && ParameterText.TryTimeout(this[Parameters.Timeout], out var timeout, out problem)
+            && ParameterText.TryBoolean("Toystore-Sloppy", this[Parameters.Sloppy], out var sloppy, out problem)
         )
         {
             condition = asked is { Precondition: null } ? asked : null;
             options = new WriteOptions
             {
-                Context = Context is { Length: > 0 } context
+                Context = this[Parameters.Context] is { Length: > 0 } context
                     ? new ContextToken(context)
                     : (asked?.Precondition as Precondition.Unchanged)?.Since,
                 W = w,
@@ -266,47 +250,7 @@ internal struct RequestParameters
 
         Given |= parameter;
         problem = null;
-        switch (parameter)
-        {
-            case Parameters.Key:
-                break;
-            case Parameters.Context:
-                Context = value;
-                break;
-            case Parameters.W:
-                W = value;
-                break;
-            case Parameters.R:
-                R = value;
-                break;
-            case Parameters.Policy:
-                Policy = value;
-                break;
-            case Parameters.Durability:
-                Durability = value;
-                break;
-            case Parameters.ExpiresAt:
-                ExpiresAt = value;
-                break;
-            case Parameters.Ttl:
-                Ttl = value;
-                break;
-            case Parameters.RequestId:
-                RequestId = value;
-                break;
-            case Parameters.Timeout:
-                Timeout = value;
-                break;
-            case Parameters.Sloppy:
-                Sloppy = value;
-                break;
-            case Parameters.Touch:
-                Touch = value;
-                break;
-            default:
-                throw new InvariantException($"no parameter {parameter}");
-        }
-
+        _texts[BitOperations.Log2((uint)parameter)] = value;
         return true;
     }
 }
