@@ -18,7 +18,8 @@ internal sealed class ChangeRoutes(IClusterChanges changes, HttpDoorOptions opti
     /// <summary>Answers a POST with the outcome of the changes in its body.</summary>
     public ValueTask HandleChanges(HttpContext context, Target target) =>
         !HttpMethods.IsPost(context.Request.Method) ? Answer.Problem(context, Problem.MethodNotAllowed("POST"))
-        : TryReadPlan(target.Query, out var isPlan) ? ChangeAsync(context, isPlan)
+        : TryReadPlan(target.Query, out var isPlan)
+            ? RequestBody.WithJsonAsync(context, BodyBytesMax, HttpJson.Default.ChangeOrder, order => ChangeAsync(context, order, isPlan))
         : Answer.Problem(context, Problem.Invalid("The only query parameter is plan=true, which shows the plan and changes nothing."));
 
     /// <summary>Answers a GET with the slots that move.</summary>
@@ -44,33 +45,19 @@ internal sealed class ChangeRoutes(IClusterChanges changes, HttpDoorOptions opti
         return true;
     }
 
-    private async ValueTask ChangeAsync(HttpContext context, bool isPlan)
+    private ValueTask ChangeAsync(HttpContext context, ChangeOrder? order, bool isPlan)
     {
-        if (await RequestBody.ReadAsync(context, BodyBytesMax) is not { } body)
-        {
-            await Answer.Problem(context, Problem.TooLarge(BodyBytesMax));
-            return;
-        }
-
-        var order = RequestBody.Parse(body, HttpJson.Default.ChangeOrder);
         if (order is not { Changes.Count: > 0 } || order.Changes.Any(change => change is not { What: not null }))
         {
-            await Answer.Problem(context, NoOrder);
-            return;
+            return Answer.Problem(context, NoOrder);
         }
 
         order = order with { PlanOnly = order.PlanOnly || isPlan };
-        if (!order.PlanOnly && !options.ChangesFromElsewhere && !FromHere.Is(context))
-        {
-            await Answer.Problem(context, Problem.ChangedFromElsewhere);
-            return;
-        }
 
         // A change goes on if its client disconnects; the node gives up by itself if no decision can be reached.
-        await Answer.Json(
-            context,
-            await changes.ChangeAsync(order, order.PlanOnly ? context.RequestAborted : CancellationToken.None),
-            HttpJson.Default.ChangeReport
-        );
+        var cancellationToken = order.PlanOnly ? context.RequestAborted : CancellationToken.None;
+        return order.PlanOnly || options.ChangesFromElsewhere || FromHere.Is(context)
+            ? Answer.Report(context, changes.ChangeAsync(order, cancellationToken), HttpJson.Default.ChangeReport)
+            : Answer.Problem(context, Problem.ChangedFromElsewhere);
     }
 }

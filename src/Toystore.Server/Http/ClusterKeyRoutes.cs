@@ -10,6 +10,10 @@ internal sealed class ClusterKeyRoutes(IClusterKeys keys, HttpDoorOptions option
 {
     private const int BodyBytesMax = 16 * 1024;
 
+    private static readonly Problem NoChange = Problem.Invalid(
+        "The body must be JSON like { \"step\": \"use\", \"key\": \"5f0c0b1e\" }: step is add, use or remove, and without may list members to leave out."
+    );
+
     public ValueTask Handle(HttpContext context)
     {
         if (!options.KeysFromElsewhere && !FromHere.Is(context))
@@ -20,31 +24,14 @@ internal sealed class ClusterKeyRoutes(IClusterKeys keys, HttpDoorOptions option
         var method = context.Request.Method;
         return HttpMethods.IsGet(method) || HttpMethods.IsHead(method)
                 ? Answer.Report(context, keys.KeysAsync(context.RequestAborted), HttpJson.Default.KeysReport)
-            : HttpMethods.IsPost(method) ? ChangeAsync(context)
+            : HttpMethods.IsPost(method)
+                ? RequestBody.WithJsonAsync(context, BodyBytesMax, HttpJson.Default.KeyChange, change => ChangeAsync(context, change))
             : Answer.Problem(context, Problem.MethodNotAllowed("GET, HEAD, POST"));
     }
 
-    private async ValueTask ChangeAsync(HttpContext context)
-    {
-        if (await RequestBody.ReadAsync(context, BodyBytesMax) is not { } body)
-        {
-            await Answer.Problem(context, Problem.TooLarge(BodyBytesMax));
-            return;
-        }
-
-        var change = RequestBody.Parse(body, HttpJson.Default.KeyChange);
-        if (change is not { Step: not null, Key: not null })
-        {
-            await Answer.Problem(
-                context,
-                Problem.Invalid(
-                    "The body must be JSON like { \"step\": \"use\", \"key\": \"5f0c0b1e\" }: step is add, use or remove, and without may list members to leave out."
-                )
-            );
-            return;
-        }
-
-        // The step goes on if its client disconnects: one that reached only half of the members would have to be repeated.
-        await Answer.Json(context, await keys.ChangeKeysAsync(change, CancellationToken.None), HttpJson.Default.KeysReport);
-    }
+    // The step goes on if its client disconnects: one that reached only half of the members would have to be repeated.
+    private ValueTask ChangeAsync(HttpContext context, KeyChange? change) =>
+        change is { Step: not null, Key: not null }
+            ? Answer.Report(context, keys.ChangeKeysAsync(change, CancellationToken.None), HttpJson.Default.KeysReport)
+            : Answer.Problem(context, NoChange);
 }

@@ -52,6 +52,13 @@ internal static class RequestBody
         }
     }
 
+    /// <summary>Reads a JSON body and passes it to a handler, as null if it is invalid. Refuses a body that is too large.</summary>
+    public static async ValueTask WithJsonAsync<T>(HttpContext context, int bytesMax, JsonTypeInfo<T> type, Func<T?, ValueTask> handle)
+        where T : class =>
+        await (
+            await ReadAsync(context, bytesMax) is { } body ? handle(Parse(body, type)) : Answer.Problem(context, Problem.TooLarge(bytesMax))
+        );
+
     /// <summary>Parses a body as JSON; null if it is invalid. The parser's message is dropped, since it could quote a secret.</summary>
     public static T? Parse<T>(byte[] body, JsonTypeInfo<T> type)
         where T : class

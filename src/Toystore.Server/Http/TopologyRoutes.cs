@@ -11,6 +11,10 @@ internal sealed class TopologyRoutes(IClusterTopology topology, HttpDoorOptions 
 {
     private const int BodyBytesMax = 16 * 1024;
 
+    private static readonly Problem NoOrder = Problem.Invalid(
+        "The body must be JSON like { \"epoch\": \"3f2a.7\", \"lost\": [\"n2\"] }: the topology that GET /v1/cluster/topology shows, and the members that will never come back."
+    );
+
     /// <summary>Answers a request by its path below <c>topology</c>: empty, <c>/history</c>, or <c>/force</c>.</summary>
     public ValueTask Handle(HttpContext context, ReadOnlySpan<char> path)
     {
@@ -24,34 +28,17 @@ internal sealed class TopologyRoutes(IClusterTopology topology, HttpDoorOptions 
                     : Answer.Report(context, topology.TopologyHistoryAsync(context.RequestAborted), HttpJson.Default.TopologyHistory);
             case "/force":
                 return !HttpMethods.IsPost(method) ? Answer.Problem(context, Problem.MethodNotAllowed("POST"))
-                    : options.ChangesFromElsewhere || FromHere.Is(context) ? ForceAsync(context)
+                    : options.ChangesFromElsewhere || FromHere.Is(context)
+                        ? RequestBody.WithJsonAsync(context, BodyBytesMax, HttpJson.Default.ForceOrder, order => ForceAsync(context, order))
                     : Answer.Problem(context, Problem.ForcedFromElsewhere);
             default:
                 return Answer.Problem(context, Problem.NoSuchPath);
         }
     }
 
-    private async ValueTask ForceAsync(HttpContext context)
-    {
-        if (await RequestBody.ReadAsync(context, BodyBytesMax) is not { } body)
-        {
-            await Answer.Problem(context, Problem.TooLarge(BodyBytesMax));
-            return;
-        }
-
-        var order = RequestBody.Parse(body, HttpJson.Default.ForceOrder);
-        if (order is not { Epoch: not null })
-        {
-            await Answer.Problem(
-                context,
-                Problem.Invalid(
-                    "The body must be JSON like { \"epoch\": \"3f2a.7\", \"lost\": [\"n2\"] }: the topology that GET /v1/cluster/topology shows, and the members that will never come back."
-                )
-            );
-            return;
-        }
-
-        // The change goes on if its client disconnects: otherwise only half of the members might know of it.
-        await Answer.Json(context, await topology.ForceTopologyAsync(order, CancellationToken.None), HttpJson.Default.ForceReport);
-    }
+    // The change goes on if its client disconnects: otherwise only half of the members might know of it.
+    private ValueTask ForceAsync(HttpContext context, ForceOrder? order) =>
+        order is { Epoch: not null }
+            ? Answer.Report(context, topology.ForceTopologyAsync(order, CancellationToken.None), HttpJson.Default.ForceReport)
+            : Answer.Problem(context, NoOrder);
 }
