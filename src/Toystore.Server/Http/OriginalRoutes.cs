@@ -61,16 +61,9 @@ internal sealed class OriginalRoutes(IToystore store, HttpDoorOptions options, V
             await RequestBody.BytesAsync(context, Form.BodyBytesMax(options.ValueBytesMax)),
             cancellationToken: context.RequestAborted
         );
-        if (!place.IsThere)
+        if (!place.IsThere || await RequestBody.ReadAsync(context, Form.BodyBytesMax(options.ValueBytesMax)) is not { } body)
         {
-            await Answer.Problem(context, Problem.NoRoomForBody);
-            return;
-        }
-
-        var body = await RequestBody.ReadAsync(context, Form.BodyBytesMax(options.ValueBytesMax));
-        if (body is null)
-        {
-            await Answer.Problem(context, Problem.TooLarge(options.ValueBytesMax));
+            await Answer.Problem(context, place.IsThere ? Problem.TooLarge(options.ValueBytesMax) : Problem.NoRoomForBody);
             return;
         }
 
