@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 using System.Text;
 using Toystore.Core;
 
@@ -102,7 +103,7 @@ internal static class PercentEncoding
             }
             else
             {
-                text.Append('%').Append(Hex(value >> 4)).Append(Hex(value & 15));
+                text.Append(CultureInfo.InvariantCulture, $"%{value:X2}");
             }
         }
 
@@ -112,18 +113,7 @@ internal static class PercentEncoding
     /// <summary>Decodes the byte that two hexadecimal digits stand for; false if one of them is no such digit.</summary>
     public static bool TryHex(char high, char low, out int value)
     {
-        value = (Digit(high) << 4) | Digit(low);
+        value = char.IsAsciiHexDigit(high) && char.IsAsciiHexDigit(low) ? (Uri.FromHex(high) << 4) | Uri.FromHex(low) : -1;
         return value >= 0;
     }
-
-    private static int Digit(char digit) =>
-        digit switch
-        {
-            >= '0' and <= '9' => digit - '0',
-            >= 'A' and <= 'F' => digit - 'A' + 10,
-            >= 'a' and <= 'f' => digit - 'a' + 10,
-            _ => -1,
-        };
-
-    private static char Hex(int digit) => (char)(digit < 10 ? '0' + digit : 'A' + digit - 10);
 }
