@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Unicode;
@@ -79,25 +78,19 @@ internal sealed class AclCommand(DoorAccess access, ToystoreNode? node, Func<Com
     private static string LineOf(User user) => string.Join(' ', ["user", user.Name, .. FlagsOf(user), .. user.Secrets, .. user.RightRules]);
 
     private static Reply.Map Describe(User user) =>
-        new([
-            Text("flags"),
-            new Reply.Set([.. FlagsOf(user).Select(Text)]),
-            Text("passwords"),
-            Texts(user.Secrets.Select(static hash => hash.TrimStart('#'))),
-            .. Describe(user.Selectors[0]),
-            Text("selectors"),
-            Reply.Of(user.Selectors.Skip(1).Select(static selector => (Reply)new Reply.Map(Describe(selector)))),
+        ReplyMap.Of([
+            ("flags", new Reply.Set([.. FlagsOf(user).Select(Text)])),
+            ("passwords", Texts(user.Secrets.Select(static hash => hash.TrimStart('#')))),
+            .. FieldsOf(user.Selectors[0]),
+            ("selectors", Reply.Of(user.Selectors.Skip(1).Select(static selector => ReplyMap.Of(FieldsOf(selector))))),
         ]);
 
-    private static Reply[] Describe(Selector selector) =>
+    private static (string Name, Reply? Value)[] FieldsOf(Selector selector) =>
         [
-            Text("commands"),
-            Text(string.Join(' ', selector.Commands)),
-            Text("keys"),
-            Text(string.Join(' ', selector.KeyRules)),
-            Text("channels"),
-            Text(string.Join(' ', selector.ChannelRules)),
-            .. selector.DatabaseRules.SelectMany(static rule => (Reply[])[Text("databases"), Text(rule)]),
+            ("commands", Text(string.Join(' ', selector.Commands))),
+            ("keys", Text(string.Join(' ', selector.KeyRules))),
+            ("channels", Text(string.Join(' ', selector.ChannelRules))),
+            .. selector.DatabaseRules.Select(static rule => ("databases", (Reply?)Text(rule))),
         ];
 
     private static Reply Generate(RespRequest request)
@@ -219,34 +212,20 @@ internal sealed class AclCommand(DoorAccess access, ToystoreNode? node, Func<Com
         var (count, now) = ((long)RefusalsUsual, access.Time.GetUtcNow());
         return request.Count == 3 && !request.TryInteger(2, out count)
             ? Errors.NotAnInteger
-            : Reply.Of(
-                access
-                    .Refusals.Newest(count)
-                    .Select(entry =>
-                        (Reply)
-                            new Reply.Map([
-                                Text("count"),
-                                new Reply.Integer(entry.Count),
-                                Text("reason"),
-                                Text(entry.Refusal.Reason),
-                                Text("context"),
-                                Text(entry.Refusal.Context),
-                                Text("object"),
-                                Text(entry.Refusal.What),
-                                Text("username"),
-                                Text(entry.Refusal.User),
-                                Text("age-seconds"),
-                                new Reply.Double(Math.Round((now - entry.At).TotalSeconds, 3)),
-                                Text("client-info"),
-                                Text(string.Create(CultureInfo.InvariantCulture, $"addr={entry.Address} user={entry.Refusal.User}")),
-                                Text("entry-id"),
-                                new Reply.Integer(entry.Id),
-                                Text("timestamp-created"),
-                                new Reply.Integer(entry.FirstAt.ToUnixTimeMilliseconds()),
-                                Text("timestamp-last-updated"),
-                                new Reply.Integer(entry.At.ToUnixTimeMilliseconds()),
-                            ])
-                    )
-            );
+            : Reply.Of(access.Refusals.Newest(count).Select(entry => Describe(entry, now)));
     }
+
+    private static Reply.Map Describe(RefusalLog.Entry entry, DateTimeOffset now) =>
+        ReplyMap.Of(
+            ("count", Reply.Of(entry.Count)),
+            ("reason", Text(entry.Refusal.Reason)),
+            ("context", Text(entry.Refusal.Context)),
+            ("object", Text(entry.Refusal.What)),
+            ("username", Text(entry.Refusal.User)),
+            ("age-seconds", new Reply.Double(Math.Round((now - entry.At).TotalSeconds, 3))),
+            ("client-info", Text($"addr={entry.Address} user={entry.Refusal.User}")),
+            ("entry-id", Reply.Of(entry.Id)),
+            ("timestamp-created", Reply.Of(entry.FirstAt.ToUnixTimeMilliseconds())),
+            ("timestamp-last-updated", Reply.Of(entry.At.ToUnixTimeMilliseconds()))
+        );
 }

@@ -121,31 +121,23 @@ internal sealed class ClusterCommands(IClusterView cluster, string self, ServerR
 
     private static Reply.Array Shards(IReadOnlyList<RedisNode> nodes, bool isEncrypted) =>
         new([
-            new Reply.Map([
-                Reply.Of("slots"),
-                new Reply.Array([Reply.Zero, new Reply.Integer(Slot.Count - 1)]),
-                Reply.Of("nodes"),
-                new Reply.Array([
-                    .. nodes.Select(node => new Reply.Map([
-                        Reply.Of("id"),
-                        Reply.Of(RedisNodes.HexOf(node.Id)),
-                        Reply.Of("port"),
-                        new Reply.Integer(node.Port),
-                        .. isEncrypted ? (Reply[])[Reply.Of("tls-port"), new Reply.Integer(node.Port)] : [],
-                        Reply.Of("ip"),
-                        Reply.Of(node.Host),
-                        Reply.Of("endpoint"),
-                        Reply.Of(node.Host),
-                        Reply.Of("role"),
-                        Reply.Of(node == nodes[0] ? "master" : "replica"),
-                        Reply.Of("replication-offset"),
-                        Reply.Zero,
-                        Reply.Of("health"),
-                        Reply.Of("online"),
-                    ])),
-                ]),
-            ]),
+            ReplyMap.Of(
+                ("slots", new Reply.Array([Reply.Zero, new Reply.Integer(Slot.Count - 1)])),
+                ("nodes", Reply.Of(nodes.Select(node => Describe(node, isMaster: node == nodes[0], isEncrypted))))
+            ),
         ]);
+
+    private static Reply.Map Describe(RedisNode node, bool isMaster, bool isEncrypted) =>
+        ReplyMap.Of(
+            ("id", Reply.Of(RedisNodes.HexOf(node.Id))),
+            ("port", Reply.Of(node.Port)),
+            ("tls-port", isEncrypted ? Reply.Of(node.Port) : null),
+            ("ip", Reply.Of(node.Host)),
+            ("endpoint", Reply.Of(node.Host)),
+            ("role", Reply.Of(isMaster ? "master" : "replica")),
+            ("replication-offset", Reply.Zero),
+            ("health", Reply.Of("online"))
+        );
 
     // Tools need several masters. Lettuce reads only this command, and would add up the keys of all masters.
     private Reply.Verbatim Nodes(IReadOnlyList<RedisNode> nodes, RespSession session)

@@ -173,21 +173,15 @@ internal sealed class ConnectionCommands(Connections connections, DoorAccess acc
 
         var isMaster = await role.ShownToAsync(session) is ShownRole.Master;
         (session.Version, session.Name) = (wanted, name);
-        return new Reply.Map([
-            Reply.Of("server"),
-            Reply.Of("redis"),
-            Reply.Of("version"),
-            Reply.Of(RedisVersion.Text),
-            Reply.Of("proto"),
-            new Reply.Integer(wanted),
-            Reply.Of("id"),
-            new Reply.Integer(session.Id),
-            Reply.Of("mode"),
-            Reply.Of(role.Mode),
-            .. role.Mode == "sentinel" ? [] : (Reply[])[Reply.Of("role"), Reply.Of(isMaster ? "master" : "replica")],
-            Reply.Of("modules"),
-            Reply.Array.Empty,
-        ]);
+        return ReplyMap.Of(
+            ("server", Reply.Of("redis")),
+            ("version", Reply.Of(RedisVersion.Text)),
+            ("proto", Reply.Of(wanted)),
+            ("id", Reply.Of(session.Id)),
+            ("mode", Reply.Of(role.Mode)),
+            ("role", role.Mode == "sentinel" ? null : Reply.Of(isMaster ? "master" : "replica")),
+            ("modules", Reply.Array.Empty)
+        );
     }
 
     private Reply Select(RespSession session, RespRequest request)

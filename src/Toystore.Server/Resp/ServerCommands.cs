@@ -136,12 +136,10 @@ internal sealed class ServerCommands(
             : Enumerable.Range(2, request.Count - 2).Select(index => commands().Find(request[index].Span)).OfType<Command>().Distinct();
 
     private static Reply.Map Documentation(Command command) =>
-        new([
-            Reply.Of("summary"),
-            Reply.Of("As in Redis, except for the differences in docs/redis.md."),
-            Reply.Of("group"),
-            Reply.Of(command.Store?.Group ?? "server"),
-        ]);
+        ReplyMap.Of(
+            ("summary", Reply.Of("As in Redis, except for the differences in docs/redis.md.")),
+            ("group", Reply.Of(command.Store?.Group ?? "server"))
+        );
 
     private Reply KeysOf(RespRequest request)
     {

@@ -42,14 +42,11 @@ internal sealed class TrackingCommands(Connections connections, Listeners listen
             (options.HasNoLoop, "noloop"),
             (tracking?.IsRedirectBroken == true, "broken_redirect"),
         ];
-        return new([
-            Reply.Of("flags"),
-            new Reply.Set([.. flags.Where(static flag => flag.Holds).Select(static flag => Reply.Of(flag.Name))]),
-            Reply.Of("redirect"),
-            Reply.Of(options.Redirect),
-            Reply.Of("prefixes"),
-            Reply.Of(options.Prefixes.Select(static prefix => new Reply.Bulk(prefix))),
-        ]);
+        return ReplyMap.Of(
+            ("flags", new Reply.Set([.. flags.Where(static flag => flag.Holds).Select(static flag => Reply.Of(flag.Name))])),
+            ("redirect", Reply.Of(options.Redirect)),
+            ("prefixes", Reply.Of(options.Prefixes.Select(static prefix => new Reply.Bulk(prefix))))
+        );
     }
 
     private async ValueTask<Reply> SwitchAsync(RespSession session, RespRequest request)
