@@ -30,12 +30,12 @@ internal sealed class MessageCommands(
         [
             Publish("publish", ChannelKind.Channel),
             Publish("spublish", ChannelKind.Shard),
-            WithExec(Listen("subscribe", ChannelKind.Channel)),
-            WithExec(Listen("psubscribe", ChannelKind.Pattern)),
-            WithExec(Listen("ssubscribe", ChannelKind.Shard)),
-            WithExec(Leave("unsubscribe", ChannelKind.Channel)),
-            WithExec(Leave("punsubscribe", ChannelKind.Pattern)),
-            WithExec(Leave("sunsubscribe", ChannelKind.Shard)),
+            ForListeners(Listen("subscribe", ChannelKind.Channel)),
+            ForListeners(Listen("psubscribe", ChannelKind.Pattern)),
+            ForListeners(Listen("ssubscribe", ChannelKind.Shard)),
+            ForListeners(Leave("unsubscribe", ChannelKind.Channel)),
+            ForListeners(Leave("punsubscribe", ChannelKind.Pattern)),
+            ForListeners(Leave("sunsubscribe", ChannelKind.Shard)),
             new("pubsub", -2, LookAsync)
             {
                 Subcommands =
@@ -60,9 +60,12 @@ internal sealed class MessageCommands(
 
     private Reply.Error NotReady() => Errors.Of(ErrorCause.Transient, whyNotReady() ?? "The node is starting.");
 
-    private Command WithExec(Command command) =>
+    private Command ForListeners(Command command) =>
         command with
         {
+            IsAlone = true,
+            IgnoresPauses = true,
+            IsForListeners = true,
             RunAtExecAsync = (session, request) =>
                 session.EnsureSubscriptions(listeners).ChangeAtExecAsync(() => command.RunAsync(session, request)),
         };
@@ -107,12 +110,7 @@ internal sealed class MessageCommands(
             }
 
             return Reply.Silence.Instance;
-        })
-        {
-            IsAlone = true,
-            IgnoresPauses = true,
-            IsForListeners = true,
-        };
+        });
 
     private Command Leave(string name, ChannelKind kind) =>
         new(name, -1, (session, request) =>
@@ -129,12 +127,7 @@ internal sealed class MessageCommands(
             }
 
             return new ValueTask<Reply>(Reply.Silence.Instance);
-        })
-        {
-            IsAlone = true,
-            IgnoresPauses = true,
-            IsForListeners = true,
-        };
+        });
 
     private async ValueTask<Reply> LookAsync(RespSession session, RespRequest request)
     {
@@ -148,21 +141,15 @@ internal sealed class MessageCommands(
             return NotReady();
         }
 
-        switch (request.Text(1).ToUpperInvariant())
+        return (request.Text(1).ToUpperInvariant(), request.Count) switch
         {
-            case "CHANNELS" when request.Count <= 3:
-                return await FindAsync(ready, ChannelKind.Channel, request);
-            case "SHARDCHANNELS" when request.Count <= 3:
-                return await FindAsync(ready, ChannelKind.Shard, request);
-            case "NUMPAT" when request.Count == 2:
-                return new Reply.Integer((await ready.CountAsync(ChannelKind.Pattern, Every, [])).Count);
-            case "NUMSUB":
-                return await CountAsync(ready, ChannelKind.Channel, request);
-            case "SHARDNUMSUB":
-                return await CountAsync(ready, ChannelKind.Shard, request);
-            default:
-                return Errors.Subcommand("PUBSUB", request.Text(1));
-        }
+            ("CHANNELS", <= 3) => await FindAsync(ready, ChannelKind.Channel, request),
+            ("SHARDCHANNELS", <= 3) => await FindAsync(ready, ChannelKind.Shard, request),
+            ("NUMPAT", 2) => new Reply.Integer((await ready.CountAsync(ChannelKind.Pattern, Every, [])).Count),
+            ("NUMSUB", _) => await CountAsync(ready, ChannelKind.Channel, request),
+            ("SHARDNUMSUB", _) => await CountAsync(ready, ChannelKind.Shard, request),
+            _ => Errors.Subcommand("PUBSUB", request.Text(1)),
+        };
     }
 
     private static async ValueTask<Reply> FindAsync(Publisher publisher, ChannelKind kind, RespRequest request)
