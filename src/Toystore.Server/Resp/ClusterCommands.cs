@@ -10,7 +10,7 @@ namespace Toystore.Server.Resp;
 /// members as its replicas. That is all they need, because any node serves any key and none answers MOVED. The master depends on the
 /// client's address (docs/decisions/0014-one-shard-for-redis-clients.md).
 /// </summary>
-internal sealed class ClusterCommands(IClusterView cluster, string self, ServerRole role, KeyspaceCommands keyspace, Func<Reply?> gone)
+internal sealed class ClusterCommands(string self, ServerRole role, KeyspaceCommands keyspace, Func<Reply?> gone)
 {
     private static readonly Reply OnlyInClusterMode = new Reply.Error(
         "ERR This instance has cluster support disabled: CLUSTER NODES needs the setting --redis-mode cluster"
@@ -162,7 +162,7 @@ internal sealed class ClusterCommands(IClusterView cluster, string self, ServerR
     // The state is that of plain commands, which any members can run if enough of them answer.
     private async ValueTask<Reply> InfoAsync()
     {
-        var status = await role.RegionStatusAsync() ?? await cluster.StatusAsync();
+        var status = await role.StatusAsync();
         var isUp = status.Members.Count(member => member.Node is not null) >= Math.Max(status.R, status.W);
         return new Reply.Verbatim(
             string.Create(

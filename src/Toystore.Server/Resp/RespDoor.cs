@@ -74,7 +74,7 @@ internal sealed class RespDoor : ConnectionHandler
         var role = new ServerRole(options, node, cluster);
         if (options.SentinelName is { } name)
         {
-            _sentinel = new SentinelCommands(new SentinelSurvey(cluster, options.Self, role, node, time), options.Self, name, time);
+            _sentinel = new SentinelCommands(new SentinelSurvey(options.Self, role, node, time), options.Self, name, time);
         }
         else if (node is not null)
         {
@@ -101,7 +101,7 @@ internal sealed class RespDoor : ConnectionHandler
                 .. new ReplicationCommands(node, cluster, role, time).All,
                 _connections.Monitors.CommandFor(listeners),
                 .. new ToyCommands(store, () => _commands!).All,
-                .. new ClusterCommands(cluster, options.Self, role, keyspace, gone).All,
+                .. new ClusterCommands(options.Self, role, keyspace, gone).All,
             ]);
         _access.Node?.Changed += () => _ = ReviewAsync(static session => session.CloseIfForbidden());
         node?.Departed += () => _ = ReviewAsync(static session => session.CloseIfListening()); // no message reaches this node any more

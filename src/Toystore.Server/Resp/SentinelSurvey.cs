@@ -8,7 +8,7 @@ namespace Toystore.Server.Resp;
 /// A Sentinel's knowledge of the members. Only a member itself knows that it drains or cannot write, so all are asked, at most once a
 /// second and only while clients are interested. Safe to call from any thread.
 /// </summary>
-internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRole role, ToystoreNode? node, TimeProvider time)
+internal sealed class SentinelSurvey(string self, ServerRole role, ToystoreNode? node, TimeProvider time)
 {
     private const string ModeSetting = "redis-mode";
 
@@ -113,12 +113,12 @@ internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRo
     private async Task SurveyAsync()
     {
         await Task.Yield(); // leaves the lock
-        var status = await StatusAsync();
+        var status = await role.StatusAsync();
 
         // A member's first report runs code that is not compiled yet, and may be too late on a busy machine.
         if (_findings is null && status.Members.Count(static member => member.Reachable) < status.W)
         {
-            status = await StatusAsync();
+            status = await role.StatusAsync();
         }
 
         var members = status.Members;
@@ -134,9 +134,6 @@ internal sealed class SentinelSurvey(IClusterView cluster, string self, ServerRo
             Sentinels: [.. members.Where(member => member.Id != self).Select(SentinelOf).OfType<RedisNode>()]
         );
     }
-
-    // Each region has its own Sentinels, majority and masters (regions.md, rule 14).
-    private async ValueTask<ClusterStatus> StatusAsync() => await role.RegionStatusAsync() ?? await cluster.StatusAsync();
 
     private static bool IsAvoided(NodeStatus? member, string? usualMode) =>
         member is null or { IsDraining: true } or { CannotWrite: true }

@@ -43,8 +43,12 @@ internal sealed class ServerRole(RespDoorOptions options, ToystoreNode? node, IC
         : await Nodes.OtherMasterAsync(session) is { } master ? new ShownRole.Replica(master)
         : new ShownRole.Master();
 
-    /// <inheritdoc cref="ToystoreNode.RegionStatusAsync"/>
-    public async ValueTask<ClusterStatus?> RegionStatusAsync() => node is null ? null : await node.RegionStatusAsync();
+    /// <summary>
+    /// Returns the status of this node's region, or else of the cluster. Each region has its own Sentinels, majority and masters
+    /// (regions.md, rule 14).
+    /// </summary>
+    public async ValueTask<ClusterStatus> StatusAsync() =>
+        (node is null ? null : await node.RegionStatusAsync()) ?? await cluster.StatusAsync();
 
     /// <summary>Reads the database of a <c>SELECT</c>. Returns the error; null if the database may be selected.</summary>
     public Reply? Select(Words request, out int database)
