@@ -64,12 +64,7 @@ internal static class RegisterParts
         reader.Require(reader.U8() == DecreeVersion);
         var (epoch, origin, previous, count) = (reader.Epoch(), reader.U64(), reader.U64(), reader.U8());
         reader.Require(count <= Agreement.Decree.AcceptorsMax && epoch.Lineage != 0 && epoch.Number != 0);
-        var acceptors = new AcceptorName[reader.HasFailed ? 0 : count];
-        for (var i = 0; i < acceptors.Length; i++)
-        {
-            acceptors[i] = reader.Name();
-        }
-
+        var acceptors = reader.Items(reader.HasFailed ? 0 : count, static (ref ByteReader item) => item.Name());
         var length = reader.U32();
         reader.Require(Agreement.Decree.AreAcceptors(acceptors) && length <= Agreement.Decree.ValueBytesMax);
         var value = reader.Take(reader.HasFailed ? 0 : (int)length);

@@ -87,6 +87,18 @@ internal ref struct ByteReader
     /// </summary>
     public int Count(int bytesEach, int max = int.MaxValue - 1) => Number(Math.Min(Left / bytesEach, max) + 1);
 
+    /// <summary>Reads a list whose length is known. After a failure, the remaining items keep their default.</summary>
+    public T[] Items<T>(int count, ItemReader<T> read)
+    {
+        var items = new T[count];
+        for (var i = 0; i < count && !_failed; i++)
+        {
+            items[i] = read(ref this);
+        }
+
+        return items;
+    }
+
     /// <summary>
     /// Reads a length byte and printable ASCII. Returns <paramref name="usual"/> itself, without allocating, if the text equals it.
     /// </summary>
@@ -130,3 +142,6 @@ internal ref struct ByteReader
         return _owned[_at..];
     }
 }
+
+/// <summary>Reads one item of a list.</summary>
+internal delegate T ItemReader<T>(ref ByteReader reader);

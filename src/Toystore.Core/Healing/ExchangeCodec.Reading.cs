@@ -16,9 +16,9 @@ public static partial class ExchangeCodec
         {
             RowsType => new ExchangeRequest.Rows(new HybridTime(reader.U64()), Rows(ref reader)),
             SlotsType => new ExchangeRequest.Slots(reader.U64(), RowRoots(ref reader)),
-            LeavesType => new ExchangeRequest.Leaves(reader.U64(), SlotLeaves(ref reader)),
-            ListsType => new ExchangeRequest.Lists(reader.U64(), SlotLists(ref reader)),
-            RecordsType => new ExchangeRequest.Records(reader.Records(), Wanted(ref reader)),
+            LeavesType => new ExchangeRequest.Leaves(reader.U64(), reader.Items(reader.Count(bytesEach: 6), ReadLeaves)),
+            ListsType => new ExchangeRequest.Lists(reader.U64(), reader.Items(reader.Count(bytesEach: 4), ReadLists)),
+            RecordsType => new ExchangeRequest.Records(reader.Records(), reader.Items(reader.Count(bytesEach: 6), ReadWanted)),
             FinishedType => new ExchangeRequest.Finished(new HybridTime(reader.U64()), reader.Slots()),
             _ => null,
         };
@@ -32,10 +32,13 @@ public static partial class ExchangeCodec
         ExchangeAnswer? answer = reader.U8() switch
         {
             RowsType => new ExchangeAnswer.Rows(new HybridTime(reader.U64()), reader.U128()),
-            SlotsType => new ExchangeAnswer.Slots(RowRootsAnswers(ref reader)),
-            LeavesType => new ExchangeAnswer.Leaves(SlotLeavesAnswers(ref reader)),
+            SlotsType => new ExchangeAnswer.Slots(reader.Items(reader.RowCount(bytesEach: 9), ReadRootsAnswer)),
+            LeavesType => new ExchangeAnswer.Leaves(reader.Items(reader.Count(bytesEach: 1), ReadLeavesAnswer)),
             ListsType => new ExchangeAnswer.Lists(SlotListsAnswers(ref reader)),
-            RecordsType => new ExchangeAnswer.Records(PushAnswers(ref reader), WantedAnswers(ref reader)),
+            RecordsType => new ExchangeAnswer.Records(
+                reader.Items(reader.Count(bytesEach: 1), ReadPushAnswer),
+                reader.Items(reader.Count(bytesEach: 1), ReadWantedAnswer)
+            ),
             FinishedType => ExchangeAnswer.Finished.Instance,
             _ => null,
         };
@@ -60,110 +63,69 @@ public static partial class ExchangeCodec
         for (var i = 0; i < items.Length && !reader.HasFailed; i++)
         {
             var (row, slots) = reader.Row(above: i == 0 ? -1 : items[i - 1].Row);
-            var roots = new uint[reader.HasFailed ? 0 : (int)UInt128.PopCount(slots)];
-            for (var r = 0; r < roots.Length; r++)
-            {
-                roots[r] = reader.U24();
-            }
-
-            items[i] = new RowRoots(row, slots, roots);
+            items[i] = new RowRoots(row, slots, reader.Items(reader.HasFailed ? 0 : (int)UInt128.PopCount(slots), ReadShortHash));
         }
 
         return items;
     }
 
-    private static RowRootsAnswer[] RowRootsAnswers(ref ByteReader reader)
+    private static RowRootsAnswer ReadRootsAnswer(ref ByteReader reader)
     {
-        var items = new RowRootsAnswer[reader.RowCount(bytesEach: 9)];
-        for (var i = 0; i < items.Length && !reader.HasFailed; i++)
-        {
-            var has = reader.U8(max: 3);
-            var differing = (has & 1) != 0 ? reader.U128() : 0;
-            var unavailable = (has & 2) != 0 ? reader.U128() : 0;
-            reader.Require(
-                (differing != 0) == ((has & 1) != 0) && (unavailable != 0) == ((has & 2) != 0) && (differing & unavailable) == 0
-            );
-            var sum = reader.U64();
-            var depths = reader.HasFailed ? [] : reader.Take((int)UInt128.PopCount(differing)).ToArray();
-            reader.Require(!depths.AsSpan().ContainsAnyExceptInRange((byte)0, (byte)TreeShape.DepthMax));
-            items[i] = new RowRootsAnswer(differing, unavailable, sum, depths);
-        }
-
-        return items;
+        var has = reader.U8(max: 3);
+        var differing = (has & 1) != 0 ? reader.U128() : 0;
+        var unavailable = (has & 2) != 0 ? reader.U128() : 0;
+        reader.Require(
+            (differing != 0) == ((has & 1) != 0) && (unavailable != 0) == ((has & 2) != 0) && (differing & unavailable) == 0
+        );
+        var sum = reader.U64();
+        var depths = reader.HasFailed ? [] : reader.Take((int)UInt128.PopCount(differing)).ToArray();
+        reader.Require(!depths.AsSpan().ContainsAnyExceptInRange((byte)0, (byte)TreeShape.DepthMax));
+        return new RowRootsAnswer(differing, unavailable, sum, depths);
     }
 
-    private static SlotLeaves[] SlotLeaves(ref ByteReader reader)
+    private static SlotLeaves ReadLeaves(ref ByteReader reader)
     {
-        var items = new SlotLeaves[reader.Count(bytesEach: 6)];
-        for (var i = 0; i < items.Length && !reader.HasFailed; i++)
+        var slot = ReadSlot(ref reader);
+        var depth = reader.U8(TreeShape.DepthMax);
+        var selected = new ushort[reader.Count(bytesEach: 4)];
+        for (var l = 0; l < selected.Length; l++)
         {
-            var slot = ReadSlot(ref reader);
-            var depth = reader.U8(TreeShape.DepthMax);
-            var selected = new ushort[reader.Count(bytesEach: 4)];
-            for (var l = 0; l < selected.Length; l++)
-            {
-                selected[l] = reader.U16();
-                reader.Require(selected[l] < 1 << depth && (l == 0 || selected[l] > selected[l - 1]));
-            }
-
-            items[i] = new SlotLeaves(
-                slot,
-                depth,
-                selected.Length > 0 ? selected : null,
-                reader.U16s(selected.Length > 0 ? selected.Length : 1 << depth)
-            );
+            selected[l] = reader.U16();
+            reader.Require(selected[l] < 1 << depth && (l == 0 || selected[l] > selected[l - 1]));
         }
 
-        return items;
+        return new SlotLeaves(
+            slot,
+            depth,
+            selected.Length > 0 ? selected : null,
+            reader.U16s(selected.Length > 0 ? selected.Length : 1 << depth)
+        );
     }
 
-    private static SlotLeavesAnswer[] SlotLeavesAnswers(ref ByteReader reader)
+    private static SlotLeavesAnswer ReadLeavesAnswer(ref ByteReader reader)
     {
-        var items = new SlotLeavesAnswer[reader.Count(bytesEach: 1)];
-        for (var i = 0; i < items.Length && !reader.HasFailed; i++)
-        {
-            var length = reader.Number((LeavesLimit / 8) + 1);
-            items[i] = length == 0 ? default : new SlotLeavesAnswer(reader.Take(length).ToArray(), reader.U64());
-        }
-
-        return items;
+        var length = reader.Number((LeavesLimit / 8) + 1);
+        return length == 0 ? default : new SlotLeavesAnswer(reader.Take(length).ToArray(), reader.U64());
     }
 
-    private static SlotLists[] SlotLists(ref ByteReader reader)
+    private static SlotLists ReadLists(ref ByteReader reader)
     {
-        var items = new SlotLists[reader.Count(bytesEach: 4)];
-        for (var i = 0; i < items.Length && !reader.HasFailed; i++)
+        var slot = ReadSlot(ref reader);
+        var depth = reader.U8(TreeShape.DepthMax);
+        var leaves = new LeafList[reader.Count(bytesEach: 2)];
+        for (var l = 0; l < leaves.Length && !reader.HasFailed; l++)
         {
-            var slot = ReadSlot(ref reader);
-            var depth = reader.U8(TreeShape.DepthMax);
-            var leaves = new LeafList[reader.Count(bytesEach: 2)];
-            for (var l = 0; l < leaves.Length && !reader.HasFailed; l++)
-            {
-                var leaf = (ushort)reader.Number(1 << depth);
-                reader.Require(l == 0 || leaf > leaves[l - 1].Leaf);
-                var records = new uint[reader.Count(bytesEach: 3, max: ushort.MaxValue)];
-                for (var r = 0; r < records.Length; r++)
-                {
-                    records[r] = reader.U24();
-                }
-
-                leaves[l] = new LeafList(leaf, records);
-            }
-
-            items[i] = new SlotLists(slot, depth, leaves);
+            var leaf = (ushort)reader.Number(1 << depth);
+            reader.Require(l == 0 || leaf > leaves[l - 1].Leaf);
+            leaves[l] = new LeafList(leaf, reader.Items(reader.Count(bytesEach: 3, max: ushort.MaxValue), ReadShortHash));
         }
 
-        return items;
+        return new SlotLists(slot, depth, leaves);
     }
 
     private static SlotListsAnswer[] SlotListsAnswers(ref ByteReader reader)
     {
-        var actors = new ActorId[reader.Count(bytesEach: 16)];
-        for (var i = 0; i < actors.Length; i++)
-        {
-            actors[i] = reader.Actor();
-        }
-
+        var actors = reader.Items(reader.Count(bytesEach: 16), static (ref ByteReader item) => item.Actor());
         var met = 0;
         var items = new SlotListsAnswer[reader.Count(bytesEach: 1)];
         for (var i = 0; i < items.Length && !reader.HasFailed; i++)
@@ -208,39 +170,17 @@ public static partial class ExchangeCodec
         return new LeafAnswer(lacking, others);
     }
 
-    private static WantedRecords[] Wanted(ref ByteReader reader)
-    {
-        var wanted = new WantedRecords[reader.Count(bytesEach: 6)];
-        for (var i = 0; i < wanted.Length; i++)
-        {
-            wanted[i] = new WantedRecords(ReadSlot(ref reader), new KeyPrefix(reader.U32()));
-        }
+    private static WantedRecords ReadWanted(ref ByteReader reader) => new(ReadSlot(ref reader), new KeyPrefix(reader.U32()));
 
-        return wanted;
+    private static PushAnswer ReadPushAnswer(ref ByteReader reader)
+    {
+        var outcome = (PushOutcome)reader.U8((int)PushOutcome.NotStored);
+        return new PushAnswer(outcome, outcome == PushOutcome.Other ? reader.Container() : null);
     }
 
-    private static PushAnswer[] PushAnswers(ref ByteReader reader)
-    {
-        var pushed = new PushAnswer[reader.Count(bytesEach: 1)];
-        for (var i = 0; i < pushed.Length && !reader.HasFailed; i++)
-        {
-            var outcome = (PushOutcome)reader.U8((int)PushOutcome.NotStored);
-            pushed[i] = new PushAnswer(outcome, outcome == PushOutcome.Other ? reader.Container() : null);
-        }
+    private static WantedAnswer ReadWantedAnswer(ref ByteReader reader) => reader.Bool() ? new WantedAnswer(reader.Records()) : default;
 
-        return pushed;
-    }
-
-    private static WantedAnswer[] WantedAnswers(ref ByteReader reader)
-    {
-        var wanted = new WantedAnswer[reader.Count(bytesEach: 1)];
-        for (var i = 0; i < wanted.Length && !reader.HasFailed; i++)
-        {
-            wanted[i] = reader.U8(max: 1) == 0 ? default : new WantedAnswer(reader.Records());
-        }
-
-        return wanted;
-    }
+    private static uint ReadShortHash(ref ByteReader reader) => reader.U24();
 
     private static Slot ReadSlot(ref ByteReader reader)
     {

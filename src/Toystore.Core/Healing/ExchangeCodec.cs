@@ -111,7 +111,9 @@ public static partial class ExchangeCodec
                 writer.Count(leaves.Items.Count);
                 foreach (var item in leaves.Items)
                 {
-                    writer.CountedBytes(item.Differing ?? []);
+                    byte[] differing = [.. item.Differing ?? []];
+                    writer.Count(differing.Length);
+                    writer.Bytes(differing);
                     if (item.Differing is not null)
                     {
                         writer.U64(item.EqualSum);

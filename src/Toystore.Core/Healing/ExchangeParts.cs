@@ -8,13 +8,6 @@ internal static class ExchangeParts
 {
     private const byte WholeRow = 0x80;
 
-    /// <summary>Writes a run: the number of times that a value repeats, and the value.</summary>
-    public static void Run(this ByteWriter writer, int count, ulong value)
-    {
-        writer.Count(count);
-        writer.U64(value);
-    }
-
     /// <summary>Writes a row and some of its slots; all of them take one byte.</summary>
     public static void Row(this ByteWriter writer, int row, UInt128 slots)
     {
@@ -75,26 +68,10 @@ internal static class ExchangeParts
         return slots;
     }
 
-    /// <summary>Writes the number of bytes, then the bytes.</summary>
-    public static void CountedBytes(this ByteWriter writer, IReadOnlyList<byte> bytes)
-    {
-        writer.Count(bytes.Count);
-        foreach (var value in bytes)
-        {
-            writer.U8(value);
-        }
-    }
-
     public static ushort[] U16s(this ref ByteReader reader, int count)
     {
         reader.Require(count <= reader.Left / 2);
-        var values = new ushort[reader.HasFailed ? 0 : count];
-        for (var i = 0; i < values.Length; i++)
-        {
-            values[i] = reader.U16();
-        }
-
-        return values;
+        return reader.Items(reader.HasFailed ? 0 : count, static (ref ByteReader item) => item.U16());
     }
 
     public static void Records(this ByteWriter writer, IReadOnlyList<HeldRecord> records)
@@ -108,14 +85,6 @@ internal static class ExchangeParts
         }
     }
 
-    public static HeldRecord[] Records(this ref ByteReader reader)
-    {
-        var records = new HeldRecord[reader.Count(bytesEach: 6)];
-        for (var i = 0; i < records.Length && !reader.HasFailed; i++)
-        {
-            records[i] = new HeldRecord(reader.Key(), reader.Container());
-        }
-
-        return records;
-    }
+    public static HeldRecord[] Records(this ref ByteReader reader) =>
+        reader.Items(reader.Count(bytesEach: 6), static (ref ByteReader item) => new HeldRecord(item.Key(), item.Container()));
 }

@@ -254,16 +254,11 @@ public static class RoundsCodec
         }
     }
 
-    private static DatabaseCount[] DatabaseCounts(ref ByteReader reader)
-    {
-        var counts = new DatabaseCount[reader.Count(bytesEach: 4, Databases.Count)];
-        for (var i = 0; i < counts.Length; i++)
-        {
-            counts[i] = new(reader.U8(max: Databases.Count - 1), reader.Number(int.MaxValue), reader.Number(int.MaxValue), reader.Number());
-        }
+    private static DatabaseCount[] DatabaseCounts(ref ByteReader reader) =>
+        reader.Items(reader.Count(bytesEach: 4, Databases.Count), ReadDatabaseCount);
 
-        return counts;
-    }
+    private static DatabaseCount ReadDatabaseCount(ref ByteReader reader) =>
+        new(reader.U8(max: Databases.Count - 1), reader.Number(int.MaxValue), reader.Number(int.MaxValue), reader.Number());
 
     private static RoundsAnswer.Counted Counted(ref ByteReader reader, bool byDatabase)
     {
@@ -328,7 +323,8 @@ public static class RoundsCodec
         writer.Count(runs.Count);
         foreach (var (reading, length) in runs)
         {
-            writer.Run(length, reading.Value);
+            writer.Count(length);
+            writer.U64(reading.Value);
         }
     }
 
