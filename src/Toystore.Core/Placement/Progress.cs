@@ -51,21 +51,9 @@ internal sealed class Progress
         }
 
         Member[] members = [.. _last.Members.ToArray().Where(member => !gone.Contains(member.Id))];
-        var holders = _draft.Holders();
-        var former = MemberEdit.Remembered(
-            [.. _last.Former, .. gone.Select(id => new FormerMember(id, _number, MemberExit.Left) { Region = _last.RegionOf(id) })],
-            holders
-        );
-        NodeId[] nodes = [.. members.Select(member => member.Id).Union(holders).Order()];
-        return _last.With(
-            new Epoch(_last.Epoch.Lineage, _number),
-            members,
-            [.. members.Select(member => _last.SinceOf(member.Id))],
-            former,
-            _last.Policies,
-            _draft.Finish(nodes, _number),
-            _last.Regions
-        );
+        ulong[] since = [.. members.Select(member => _last.SinceOf(member.Id))];
+        var left = gone.Select(id => new FormerMember(id, _number, MemberExit.Left) { Region = _last.RegionOf(id) });
+        return _last.With(members, since, _last.Former.ToArray().Concat(left), _last.Policies, _draft, _last.Regions);
     }
 
     /// <summary>True if a condition holds in every group that the slot's move changes (regions.md, rule 10).</summary>

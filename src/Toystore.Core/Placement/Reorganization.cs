@@ -45,20 +45,7 @@ internal sealed class Reorganization(Topology last, ChangeConsent consent)
             MarkAllSlotsChanged();
         }
 
-        var holders = _draft.Holders();
-        var former = MemberEdit.Remembered(_edit.Former, holders);
-        NodeId[] nodes = [.. members.Select(member => member.Id).Union(holders).Order()];
-        return new ChangeOutcome.Made(
-            last.With(
-                new Epoch(last.Epoch.Lineage, _number),
-                members,
-                _edit.Since,
-                former,
-                _edit.Policies,
-                _draft.Finish(nodes, _number),
-                _edit.Regions
-            )
-        );
+        return new ChangeOutcome.Made(last.With(members, _edit.Since, _edit.Former, _edit.Policies, _draft, _edit.Regions));
     }
 
     // Ends all ballots, and makes owners refuse requests that chose their group by the old prefixes (regions.md, rule 13).

@@ -320,25 +320,28 @@ public sealed partial class Topology
             : null;
     }
 
-    /// <summary>Returns the document that follows with these parts, which must be valid.</summary>
+    /// <summary>Returns the document that follows with these parts, which must be valid. Old former members are forgotten.</summary>
     internal Topology With(
-        Epoch epoch,
         Member[] members,
         ulong[] membersSince,
-        FormerMember[] former,
+        IEnumerable<FormerMember> former,
         ConflictPolicies policies,
-        Placements placements,
+        PlacementDraft draft,
         RegionLayout regions
-    ) =>
-        Copy(
-            epoch,
+    )
+    {
+        var holders = draft.Holders();
+        NodeId[] nodes = [.. members.Select(member => member.Id).Union(holders).Order()];
+        return Copy(
+            NextEpoch,
             members: members,
             membersSince: membersSince,
-            former: former,
+            former: MemberEdit.Remembered(former, holders),
             policies: policies,
-            placements: placements,
+            placements: draft.Finish(nodes, NextEpoch.Number),
             regions: regions.WithoutDeserted(members)
         );
+    }
 
     /// <summary>Returns the next document, with other users. The cluster must be at <see cref="ClusterLevel.OfAccess"/>.</summary>
     internal Topology With(AccessSection access) => Copy(NextEpoch, access: access);
