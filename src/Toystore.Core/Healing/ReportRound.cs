@@ -39,7 +39,7 @@ public sealed class ReportRound(Topology topology)
     /// <summary>Adds a report. Ignores it if the sender is no member, or if the report names another node.</summary>
     public void Add(NodeId from, MemberReport report)
     {
-        if (report.Process.Node != from || !IsMember(from))
+        if (report.Process.Node != from || topology.Member(from) is null)
         {
             return;
         }
@@ -55,17 +55,4 @@ public sealed class ReportRound(Topology topology)
             && before.Process == report.Value.Process
             && before.Drops == report.Value.Drops
         );
-
-    private bool IsMember(NodeId node)
-    {
-        foreach (var member in topology.Members)
-        {
-            if (member.Id == node)
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
 }

@@ -84,37 +84,17 @@ internal sealed class Placements
 
     /// <summary>True if both have the same elements, in any order.</summary>
     public static bool AreSame<T>(ReadOnlySpan<T> one, ReadOnlySpan<T> other)
-        where T : IEquatable<T>
-    {
-        if (one.Length != other.Length)
-        {
-            return false;
-        }
-
-        foreach (var id in one)
-        {
-            if (!other.Contains(id))
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
+        where T : IEquatable<T> => one.Length == other.Length && !one.ContainsAnyExcept(other);
 
     /// <summary>
     /// True if the nodes are exactly the members, and the former members that owners still include; and if every future owner may own its
     /// slots. A goal may name present members only. In stage 1 of a move, no new owner may be gone, and none that gains a copy may be
     /// leaving.
     /// </summary>
-    public bool AreServedBy(ReadOnlySpan<Member> members, ReadOnlySpan<FormerMember> former)
+    public bool AreServedBy(Member[] members, FormerMember[] former)
     {
-        var phases = new Dictionary<NodeId, MemberPhase?>();
-        foreach (var member in members)
-        {
-            phases[member.Id] = member.Phase;
-        }
-
+        var phases = members.ToDictionary(static member => member.Id, static member => (MemberPhase?)member.Phase);
+        var formerIds = former.Select(static one => one.Id).ToHashSet();
         var isMember = new bool[Owners.Nodes.Length];
         var isPresent = new bool[Owners.Nodes.Length];
         var isNamed = new bool[Owners.Nodes.Length];
@@ -153,25 +133,12 @@ internal sealed class Placements
         for (var i = 0; i < isNamed.Length; i++)
         {
             found += isMember[i] ? 1 : 0;
-            if (!isMember[i] && !(isNamed[i] && Contains(former, Owners.Nodes[i])))
+            if (!isMember[i] && !(isNamed[i] && formerIds.Contains(Owners.Nodes[i])))
             {
                 return false;
             }
         }
 
         return found == members.Length;
-    }
-
-    private static bool Contains(ReadOnlySpan<FormerMember> former, NodeId id)
-    {
-        foreach (var one in former)
-        {
-            if (one.Id == id)
-            {
-                return true;
-            }
-        }
-
-        return false;
     }
 }

@@ -17,6 +17,7 @@ public sealed partial class Topology
     public const int FormerMax = 1000;
 
     private readonly Member[] _members;
+    private readonly NodeId[] _ids; // of the members, ascending
     private readonly ulong[] _membersSince;
     private readonly FormerMember[] _former;
 
@@ -35,6 +36,7 @@ public sealed partial class Topology
         RegionLayout regions
     )
     {
+        _ids = Array.ConvertAll(members, static member => member.Id);
         Regions = regions;
         Access = access;
         Settings = settings;
@@ -404,22 +406,6 @@ public sealed partial class Topology
             regions ?? Regions
         ) ?? throw new InvariantException("a change of a valid document gives a valid document");
 
-    private int PositionOf(NodeId member)
-    {
-        int low = 0,
-            high = _members.Length - 1;
-        while (low <= high)
-        {
-            var middle = (low + high) / 2;
-            var order = _members[middle].Id.CompareTo(member);
-            if (order == 0)
-            {
-                return middle;
-            }
-
-            (low, high) = order < 0 ? (middle + 1, high) : (low, middle - 1);
-        }
-
-        return -1;
-    }
+    // Negative for a node that is no member.
+    private int PositionOf(NodeId member) => _ids.AsSpan().BinarySearch(member);
 }
