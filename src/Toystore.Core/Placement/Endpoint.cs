@@ -15,6 +15,11 @@ public readonly record struct Endpoint(string Host, int Port)
 
     private static readonly SearchValues<char> PlainAddress = SearchValues.Create("0123456789abcdefABCDEF:.");
 
+    /// <summary>The characters of a host name. Zones and regions have the same.</summary>
+    internal static readonly SearchValues<char> NameChars = SearchValues.Create(
+        "-._0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+    );
+
     /// <summary>True if the host is spelled as <see cref="TryParse"/> spells it and the port is in range.</summary>
     public bool IsValid => Port is > 0 and <= ushort.MaxValue && TrySpell(Host, out var spelled) && spelled == Host;
 
@@ -69,12 +74,9 @@ public readonly record struct Endpoint(string Host, int Port)
             return spelled.Length > 0;
         }
 
-        foreach (var c in host)
+        if (host.AsSpan().ContainsAnyExcept(NameChars))
         {
-            if (!char.IsAsciiLetterOrDigit(c) && c is not ('-' or '.' or '_'))
-            {
-                return false;
-            }
+            return false;
         }
 
         spelled = string.Create(host.Length, host, static (to, from) => from.AsSpan().ToLowerInvariant(to));

@@ -38,21 +38,6 @@ public sealed record Member(NodeId Id, Endpoint PeerEndpoint)
     public Endpoint? RedisEndpoint { get; init; }
 
     /// <summary>True if the text is a valid name of a zone: 1 to 64 letters, digits, <c>-</c>, <c>.</c> or <c>_</c>.</summary>
-    public static bool IsZone(string? zone)
-    {
-        if (zone is not { Length: > 0 and <= ZoneCharsMax })
-        {
-            return false;
-        }
-
-        foreach (var c in zone)
-        {
-            if (!char.IsAsciiLetterOrDigit(c) && c is not ('-' or '.' or '_'))
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
+    public static bool IsZone(string? zone) =>
+        zone is { Length: > 0 and <= ZoneCharsMax } && !zone.AsSpan().ContainsAnyExcept(Endpoint.NameChars);
 }
