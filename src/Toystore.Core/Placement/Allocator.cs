@@ -63,12 +63,7 @@ public static class Allocator
 
         // The order differs at each change: with a fixed one, the newest members would meet in the slots that come first.
         var random = new SplitMix(ids.Aggregate(0UL, (seed, id) => SplitMix.Mix(seed ^ id.Value)));
-        var order = new ushort[Slot.Count];
-        for (var slot = 0; slot < order.Length; slot++)
-        {
-            order[slot] = (ushort)slot;
-        }
-
+        ushort[] order = [.. Enumerable.Range(0, Slot.Count).Select(static slot => (ushort)slot)];
         random.Shuffle<ushort>(order);
 
         var owners = previous is null

@@ -87,14 +87,8 @@ internal static class FairShares
     /// </summary>
     private static int[] Round(long[] exact, int total, int[] current)
     {
-        var shares = new int[exact.Length];
-        var left = total;
-        for (var i = 0; i < exact.Length; i++)
-        {
-            shares[i] = (int)(exact[i] >> PointBits);
-            left -= shares[i];
-        }
-
+        var shares = Array.ConvertAll(exact, static share => (int)(share >> PointBits));
+        var left = total - shares.Sum();
         var upwards = Enumerable
             .Range(0, exact.Length)
             .Where(i => Remainder(i) != 0)

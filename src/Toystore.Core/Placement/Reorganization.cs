@@ -83,15 +83,7 @@ internal sealed class Reorganization(Topology last, ChangeConsent consent)
         var rows = new NodeId[Slot.Count][];
         for (var slot = 0; slot < rows.Length; slot++)
         {
-            rows[slot] = Basis(slot);
-        }
-
-        foreach (var row in rows)
-        {
-            for (var i = 0; i < row.Length; i++)
-            {
-                row[i] = _edit.Successors.GetValueOrDefault(row[i], row[i]);
-            }
+            rows[slot] = Array.ConvertAll(Basis(slot), id => _edit.Successors.GetValueOrDefault(id, id));
         }
 
         NodeId[] nodes = [.. rows.SelectMany(row => row).Distinct().Order()];
@@ -111,7 +103,7 @@ internal sealed class Reorganization(Topology last, ChangeConsent consent)
         var gaining = _draft.Gaining(slot).All;
         if (_draft.StageOf(slot) != MoveStage.ReadOld)
         {
-            return [.. gaining.Length > 0 ? gaining : owners];
+            return gaining.Length > 0 ? gaining : owners;
         }
 
         var leadsNowhere =
@@ -123,6 +115,6 @@ internal sealed class Reorganization(Topology last, ChangeConsent consent)
         }
 
         // If an owner that was to stay is lost, the ones that gain the slot remain wanted: they have part of it already.
-        return [.. leadsNowhere ? owners : gaining];
+        return leadsNowhere ? owners : gaining;
     }
 }

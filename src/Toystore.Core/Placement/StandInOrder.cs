@@ -25,24 +25,19 @@ internal sealed class StandInOrder
     {
         var map = ZoneMap.Create(members, copies: 1);
         _zoneOf = map.OfMembers.ToArray();
-        var ofZones = Enumerable.Range(0, map.Count).Select(_ => new List<int>()).ToArray();
-        for (var m = 0; m < members.Length; m++)
-        {
-            ofZones[_zoneOf[m]].Add(m);
-        }
-
+        var ofZones = Enumerable.Range(0, members.Length).ToLookup(map.Of);
         _zones = new Zone[map.Count];
         _zoneWeights = new long[map.Count];
         for (var z = 0; z < _zones.Length; z++)
         {
-            var inZone = ofZones[z];
-            var weights = new long[inZone.Count];
+            var inZone = ofZones[z].ToArray();
+            var weights = new long[inZone.Length];
             for (var i = 0; i < weights.Length; i++)
             {
                 weights[i] = members[inZone[i]].Weight + (i == 0 ? 0 : weights[i - 1]);
             }
 
-            _zones[z] = new Zone([.. inZone], weights, PrimeFrom(inZone.Count));
+            _zones[z] = new Zone(inZone, weights, PrimeFrom(inZone.Length));
             _zoneWeights[z] = weights[^1] + (z == 0 ? 0 : _zoneWeights[z - 1]);
         }
 
@@ -101,18 +96,7 @@ internal sealed class StandInOrder
         return candidate;
     }
 
-    private static bool IsPrime(int number)
-    {
-        for (var divisor = 2; divisor * divisor <= number; divisor++)
-        {
-            if (number % divisor == 0)
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
+    private static bool IsPrime(int number) => Enumerable.Range(2, (int)Math.Sqrt(number) - 1).All(divisor => number % divisor != 0);
 
     private sealed record Zone(int[] Members, long[] CumulatedWeights, int Places);
 }
