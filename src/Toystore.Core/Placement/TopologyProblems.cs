@@ -26,14 +26,41 @@ internal static class TopologyProblems
             AddMembers(members, problems);
         }
 
-        AddPolicies(policies, problems);
+        problems.AddRange(OfPolicies(policies));
         return problems;
     }
 
     public static List<string> OfPolicies(IReadOnlyCollection<PolicyRule> policies)
     {
+        if (policies.Count > ConflictPolicies.RulesMax)
+        {
+            return [$"There are {policies.Count} conflict policies; at most {ConflictPolicies.RulesMax} are possible."];
+        }
+
         var problems = new List<string>();
-        AddPolicies(policies, problems);
+        var seen = new List<PolicyRule>();
+        foreach (var rule in policies)
+        {
+            if (!Enum.IsDefined(rule.Policy))
+            {
+                problems.Add($"The conflict policy of the prefix {Quote(rule)} is unknown ({(int)rule.Policy}).");
+            }
+
+            if (rule.Prefix.Length > Key.BytesMax)
+            {
+                problems.Add(
+                    $"The prefix {Quote(rule)} of a conflict policy has {rule.Prefix.Length} bytes; a key has at most {Key.BytesMax}."
+                );
+            }
+
+            if (seen.Exists(other => other.Prefix.Span.SequenceEqual(rule.Prefix.Span)))
+            {
+                problems.Add($"The prefix {Quote(rule)} has more than one conflict policy.");
+            }
+
+            seen.Add(rule);
+        }
+
         return problems;
     }
 
@@ -114,38 +141,6 @@ internal static class TopologyProblems
                         : $"{users[endpoint]} and {member.Id} both use {endpoint}."
                 );
             }
-        }
-    }
-
-    private static void AddPolicies(IReadOnlyCollection<PolicyRule> policies, List<string> problems)
-    {
-        if (policies.Count > ConflictPolicies.RulesMax)
-        {
-            problems.Add($"There are {policies.Count} conflict policies; at most {ConflictPolicies.RulesMax} are possible.");
-            return;
-        }
-
-        var seen = new List<PolicyRule>();
-        foreach (var rule in policies)
-        {
-            if (!Enum.IsDefined(rule.Policy))
-            {
-                problems.Add($"The conflict policy of the prefix {Quote(rule)} is unknown ({(int)rule.Policy}).");
-            }
-
-            if (rule.Prefix.Length > Key.BytesMax)
-            {
-                problems.Add(
-                    $"The prefix {Quote(rule)} of a conflict policy has {rule.Prefix.Length} bytes; a key has at most {Key.BytesMax}."
-                );
-            }
-
-            if (seen.Exists(other => other.Prefix.Span.SequenceEqual(rule.Prefix.Span)))
-            {
-                problems.Add($"The prefix {Quote(rule)} has more than one conflict policy.");
-            }
-
-            seen.Add(rule);
         }
     }
 
