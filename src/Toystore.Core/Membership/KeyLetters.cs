@@ -44,7 +44,7 @@ public sealed record KeyOrder(KeyStep Step, NodeId By, NodeId To, Guid Question)
         writer.U8((byte)Step);
         writer.U64(By.Value);
         writer.U64(To.Value);
-        KeyLetters.Write(ref writer, Question);
+        writer.Bytes(Question.ToByteArray());
         writer.U64(Expected);
         writer.U64(Revision);
         writer.U8((byte)(Key?.Secret.Length ?? 0));
@@ -146,7 +146,7 @@ public sealed record KeyAnswer(KeyEnd End, NodeId By, Guid Question)
         writer.U8(KeyLetters.AnswerKind);
         writer.U8((byte)End);
         writer.U64(By.Value);
-        KeyLetters.Write(ref writer, Question);
+        writer.Bytes(Question.ToByteArray());
         writer.U8((byte)((Seals ? 1 : 0) | (TakesOpen ? 2 : 0)));
         writer.U64(Revision);
         writer.U8((byte)Keys.Length);
@@ -210,11 +210,6 @@ internal static class KeyLetters
     public const byte AnswerKind = 2;
     public const int BytesMax = 8192;
     public const int ProblemCharsMax = 1000;
-
-    public static void Write(ref WireWriter writer, Guid question)
-    {
-        writer.Bytes(question.ToByteArray());
-    }
 
     public static Guid Guid(ref ByteReader reader) => reader.Take(16) is { Length: 16 } bytes ? new Guid(bytes) : default;
 }

@@ -68,15 +68,8 @@ public sealed partial class Swim
     public bool MergeTable(Instant now, Endpoint from, ReadOnlySpan<byte> table, SwimEffects effects, Endpoint? asked = null)
     {
         now = Lived(now);
-        if (!_isStarted || !TryOpen(now, from, table, out var body, effects))
+        if (!_isStarted || OpenPacket(now, from, table, out var reader, effects) is not { } head)
         {
-            return false;
-        }
-
-        var reader = new ByteReader(body);
-        if (!PacketHead.TryRead(ref reader, Seal.Cluster, out var head))
-        {
-            Refuse(now, SealVerdict.Malformed, from, effects);
             return false;
         }
 

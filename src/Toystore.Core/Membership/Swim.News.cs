@@ -154,19 +154,21 @@ public sealed partial class Swim
             _suspicionEnds.Dequeue();
             if (contact.Suspicion is { } suspicion && suspicion.Ends <= now && contact.IsLive)
             {
-                Hear(
-                    now,
-                    new SwimMessage
-                    {
-                        Node = contact.Node,
-                        Standing = contact.Standing with { State = MemberState.Dead },
-                        By = _self.Node,
-                    },
-                    tells: true,
-                    effects
-                );
+                Accuse(now, contact, MemberState.Dead, effects);
             }
         }
+    }
+
+    /// <summary>Suspects a member or declares it dead, and spreads the news in this node's name.</summary>
+    private void Accuse(Instant now, Contact contact, MemberState state, SwimEffects effects)
+    {
+        var news = new SwimMessage
+        {
+            Node = contact.Node,
+            Standing = contact.Standing with { State = state },
+            By = _self.Node,
+        };
+        Hear(now, news, tells: true, effects);
     }
 
     /// <summary>

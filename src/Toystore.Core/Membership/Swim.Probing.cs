@@ -103,17 +103,7 @@ public sealed partial class Swim
         _probe.End();
         if (target.IsLive)
         {
-            Hear(
-                now,
-                new SwimMessage
-                {
-                    Node = target.Node,
-                    Standing = target.Standing with { State = MemberState.Suspect },
-                    By = _self.Node,
-                },
-                tells: true,
-                effects
-            );
+            Accuse(now, target, MemberState.Suspect, effects);
         }
     }
 

@@ -20,15 +20,8 @@ public sealed partial class Swim
     public void Receive(Instant now, Endpoint from, ReadOnlySpan<byte> packet, SwimEffects effects)
     {
         now = Lived(now);
-        if (!_isStarted || !TryOpen(now, from, packet, out var body, effects))
+        if (!_isStarted || OpenPacket(now, from, packet, out var reader, effects) is not { } head)
         {
-            return;
-        }
-
-        var reader = new ByteReader(body);
-        if (!PacketHead.TryRead(ref reader, Seal.Cluster, out var head))
-        {
-            Refuse(now, SealVerdict.Malformed, from, effects);
             return;
         }
 
@@ -126,16 +119,22 @@ public sealed partial class Swim
         FillAndSend(ref packet, from, head.Sender, effects);
     }
 
-    private bool TryOpen(Instant now, Endpoint from, ReadOnlySpan<byte> packet, out ReadOnlySpan<byte> body, SwimEffects effects)
+    private PacketHead? OpenPacket(Instant now, Endpoint from, ReadOnlySpan<byte> packet, out ByteReader rest, SwimEffects effects)
     {
         if (_room.Length < packet.Length && packet.Length <= TableBytesMax)
         {
             _room = new byte[Math.Min(TableBytesMax, packet.Length * 2)];
         }
 
-        body = default;
+        ReadOnlySpan<byte> body = default;
         var cluster = Seal.Cluster;
         var verdict = packet.Length > _room.Length ? SealVerdict.Malformed : Seal.Open(packet, _room, out body, out cluster);
+        rest = new ByteReader(body);
+        if (verdict == SealVerdict.Opened && PacketHead.TryRead(ref rest, Seal.Cluster, out var head))
+        {
+            return head;
+        }
+
         if (verdict == SealVerdict.ForeignCluster)
         {
             Counts.Refuse(verdict);
@@ -144,12 +143,12 @@ public sealed partial class Swim
                 effects.Happened(new SwimEvent.ForeignCluster(Seal.Cluster, cluster, from));
             }
         }
-        else if (verdict != SealVerdict.Opened)
+        else
         {
-            Refuse(now, verdict, from, effects);
+            Refuse(now, verdict == SealVerdict.Opened ? SealVerdict.Malformed : verdict, from, effects);
         }
 
-        return verdict == SealVerdict.Opened;
+        return null;
     }
 
     private void Refuse(Instant now, SealVerdict verdict, Endpoint from, SwimEffects effects)

@@ -85,14 +85,9 @@ internal readonly ref struct SwimMessage
                 NackAfter = TimeSpan.FromMilliseconds(reader.U16()),
             },
             SwimMessageKind.Alive => News(ref reader, kind, MemberState.Alive, default),
-            SwimMessageKind.Suspect => Accusation(ref reader, kind, MemberState.Suspect),
-            SwimMessageKind.Dead => Accusation(ref reader, kind, MemberState.Dead),
-            SwimMessageKind.Left => new SwimMessage
-            {
-                Kind = kind,
-                Node = new NodeId(reader.Number()),
-                Standing = new Standing(new Incarnation(reader.Number()), MemberState.Left),
-            },
+            SwimMessageKind.Suspect => Absence(ref reader, kind, MemberState.Suspect),
+            SwimMessageKind.Dead => Absence(ref reader, kind, MemberState.Dead),
+            SwimMessageKind.Left => Absence(ref reader, kind, MemberState.Left),
             SwimMessageKind.Row => News(ref reader, kind, (MemberState)reader.U8(), new NodeId(reader.Number())),
             SwimMessageKind.Digest => new SwimMessage { Kind = kind, Digest = reader.U64() },
             _ => default,
@@ -103,13 +98,13 @@ internal readonly ref struct SwimMessage
             && message.FactsIncarnation <= message.Standing.Incarnation;
     }
 
-    private static SwimMessage Accusation(ref ByteReader reader, SwimMessageKind kind, MemberState state) =>
+    private static SwimMessage Absence(ref ByteReader reader, SwimMessageKind kind, MemberState state) =>
         new()
         {
             Kind = kind,
             Node = new NodeId(reader.Number()),
             Standing = new Standing(new Incarnation(reader.Number()), state),
-            By = new NodeId(reader.Number()),
+            By = state == MemberState.Left ? default : new NodeId(reader.Number()),
         };
 
     private static SwimMessage News(ref ByteReader reader, SwimMessageKind kind, MemberState state, NodeId by)
