@@ -192,23 +192,10 @@ public sealed partial class Exchange
             : Ask(new ExchangeRequest.Leaves(_salt, items), answer => OnLeaves(asked, answer) ? AskMoreLeaves(then) : null);
     }
 
-    private bool OnLeaves(List<SlotWork> asked, ExchangeAnswer answer)
-    {
-        if (answer is not ExchangeAnswer.Leaves leaves || leaves.Items.Count != asked.Count)
-        {
-            return false;
-        }
-
-        for (var i = 0; i < asked.Count; i++)
-        {
-            if (!TakeLeaves(asked[i], leaves.Items[i]))
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
+    private bool OnLeaves(List<SlotWork> asked, ExchangeAnswer answer) =>
+        answer is ExchangeAnswer.Leaves leaves
+        && leaves.Items.Count == asked.Count
+        && asked.Zip(leaves.Items).All(pair => TakeLeaves(pair.First, pair.Second));
 
     private bool TakeLeaves(SlotWork work, SlotLeavesAnswer found)
     {
@@ -270,8 +257,6 @@ public sealed partial class Exchange
 
         return (ready, [.. roots]);
     }
-
-    private static ulong SumOf(int row, UInt128 slots, ulong[] roots) => SumOf(row, slots, roots, slots);
 
     private static ulong SumOf(int row, UInt128 slots, ulong[] roots, UInt128 only)
     {

@@ -23,28 +23,14 @@ public static class ExchangeResponder
     }
 
     /// <summary>Returns the slots that differ.</summary>
-    public static ExchangeAnswer.Slots Answer(ExchangeRequest.Slots request, SlotTrees trees, SlotSet mine)
-    {
-        var answers = new RowRootsAnswer[request.Items.Count];
-        for (var i = 0; i < answers.Length; i++)
-        {
-            answers[i] = Compare(request.Items[i], request.Salt, trees, mine);
-        }
-
-        return new ExchangeAnswer.Slots(answers);
-    }
+    public static ExchangeAnswer.Slots Answer(ExchangeRequest.Slots request, SlotTrees trees, SlotSet mine) =>
+        new(request.Items.Select(row => Compare(row, request.Salt, trees, mine)).ToArray());
 
     /// <summary>Returns the leaves that differ.</summary>
     public static ExchangeAnswer.Leaves Answer(ExchangeRequest.Leaves request, SlotTrees trees, SlotSet mine)
     {
-        var answers = new SlotLeavesAnswer[request.Items.Count];
         var leaves = new ulong[1 << TreeShape.DepthMax];
-        for (var i = 0; i < answers.Length; i++)
-        {
-            answers[i] = Compare(request.Items[i], request.Salt, trees, mine, leaves);
-        }
-
-        return new ExchangeAnswer.Leaves(answers);
+        return new ExchangeAnswer.Leaves(request.Items.Select(slot => Compare(slot, request.Salt, trees, mine, leaves)).ToArray());
     }
 
     /// <summary>Returns the leaves whose records are needed for the answer, in this order.</summary>

@@ -204,25 +204,8 @@ public sealed class ExchangeResult
     }
 
     /// <summary>The slots that are equal or repaired.</summary>
-    public SlotSet Settled
-    {
-        get
-        {
-            var settled = _verdicts.All(SlotVerdict.Equal);
-            settled.UnionWith(_verdicts.All(SlotVerdict.Repaired));
-            settled.IntersectWith(Compared);
-            return settled;
-        }
-    }
+    public SlotSet Settled => _verdicts.Among(Compared, SlotVerdict.Equal, SlotVerdict.Repaired);
 
     /// <summary>The slots that another exchange should continue with.</summary>
-    public SlotSet Unfinished
-    {
-        get
-        {
-            var unfinished = _verdicts.All(SlotVerdict.Unfinished);
-            unfinished.IntersectWith(Compared);
-            return unfinished;
-        }
-    }
+    public SlotSet Unfinished => _verdicts.Among(Compared, SlotVerdict.Unfinished);
 }

@@ -45,26 +45,9 @@ internal static class ListComparison
     }
 
     /// <summary>Returns the hashes of a list, shortened for the wire.</summary>
-    public static uint[] Shorten(IReadOnlyList<ListedRecord> records, ulong salt)
-    {
-        var hashes = new uint[records.Count];
-        for (var i = 0; i < hashes.Length; i++)
-        {
-            hashes[i] = Scramble.Shorten(records[i].Versions.Value, salt, Scramble.WideBits);
-        }
+    public static uint[] Shorten(IReadOnlyList<ListedRecord> records, ulong salt) =>
+        [.. records.Select(record => Scramble.Shorten(record.Versions.Value, salt, Scramble.WideBits))];
 
-        return hashes;
-    }
-
-    private static (uint Hash, int Index)[] Sorted(IReadOnlyList<uint> hashes)
-    {
-        var sorted = new (uint Hash, int Index)[hashes.Count];
-        for (var i = 0; i < sorted.Length; i++)
-        {
-            sorted[i] = (hashes[i], i);
-        }
-
-        Array.Sort(sorted);
-        return sorted;
-    }
+    private static (uint Hash, int Index)[] Sorted(IReadOnlyList<uint> hashes) =>
+        [.. hashes.Select(static (hash, index) => (hash, index)).Order()];
 }

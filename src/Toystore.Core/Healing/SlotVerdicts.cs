@@ -29,13 +29,21 @@ internal sealed class SlotVerdicts
     {
         for (var verdict = 0; verdict < _sets.Length; verdict++)
         {
-            var adopted = other.All((SlotVerdict)verdict);
-            adopted.IntersectWith(slots);
             _sets[verdict].ExceptWith(slots);
-            _sets[verdict].UnionWith(adopted);
+            _sets[verdict].UnionWith(other.Among(slots, (SlotVerdict)verdict));
         }
     }
 
-    /// <summary>Returns the slots with this verdict.</summary>
-    public SlotSet All(SlotVerdict verdict) => _sets[(int)verdict].Copy();
+    /// <summary>Returns those of some slots that have one of these verdicts.</summary>
+    public SlotSet Among(SlotSet slots, params ReadOnlySpan<SlotVerdict> verdicts)
+    {
+        var found = new SlotSet();
+        foreach (var verdict in verdicts)
+        {
+            found.UnionWith(_sets[(int)verdict]);
+        }
+
+        found.IntersectWith(slots);
+        return found;
+    }
 }
