@@ -60,11 +60,7 @@ public sealed class Proposal
     )
     {
         (_instance, _newest, _decree, _ballot, _needed) = (instance, newest, decree, ballot, Instance.Majority(acceptors.Length));
-        _seats = new Seat[acceptors.Length];
-        for (var i = 0; i < _seats.Length; i++)
-        {
-            _seats[i].Name = acceptors[i];
-        }
+        _seats = Array.ConvertAll(acceptors.ToArray(), static name => new Seat { Name = name });
     }
 
     private enum Stand : byte

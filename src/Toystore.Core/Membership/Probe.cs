@@ -40,10 +40,7 @@ internal sealed class Probe
     public void Ask(List<Contact> helpers)
     {
         AsksAt = Instant.Never;
-        foreach (var helper in helpers)
-        {
-            _asked.Add(helper.Node);
-        }
+        _asked.AddRange(helpers.Select(static helper => helper.Node));
     }
 
     /// <summary>True if an answer belongs to this probe and comes from a member that may give it: the target or a helper.</summary>
