@@ -74,9 +74,7 @@ public static partial class ExchangeCodec
         var has = reader.U8(max: 3);
         var differing = (has & 1) != 0 ? reader.U128() : 0;
         var unavailable = (has & 2) != 0 ? reader.U128() : 0;
-        reader.Require(
-            (differing != 0) == ((has & 1) != 0) && (unavailable != 0) == ((has & 2) != 0) && (differing & unavailable) == 0
-        );
+        reader.Require((differing != 0) == ((has & 1) != 0) && (unavailable != 0) == ((has & 2) != 0) && (differing & unavailable) == 0);
         var sum = reader.U64();
         var depths = reader.HasFailed ? [] : reader.Take((int)UInt128.PopCount(differing)).ToArray();
         reader.Require(!depths.AsSpan().ContainsAnyExceptInRange((byte)0, (byte)TreeShape.DepthMax));
