@@ -21,7 +21,7 @@ public record struct OwnerSet
     public readonly bool Has(int owner) => (_bits & (1u << owner)) != 0;
 
     /// <summary>Returns the position of an owner in the set, counting from 0 at the lowest; -1 if the set has too few.</summary>
-    public readonly int Nth(int index)
+    internal readonly int Nth(int index)
     {
         for (var owner = 0; owner < PositionsMax; owner++)
         {
@@ -41,7 +41,7 @@ public record struct OwnerSet
     public void Remove(int owner) => _bits &= ~(1u << owner);
 
     /// <summary>Returns the set of a single owner.</summary>
-    public static OwnerSet Of(int owner) => new() { _bits = 1u << owner };
+    internal static OwnerSet Of(int owner) => new() { _bits = 1u << owner };
 
     /// <summary>Returns the owners at positions 0 to <paramref name="count"/> - 1.</summary>
     public static OwnerSet First(int count) => new() { _bits = (uint)((1UL << count) - 1) };

@@ -173,10 +173,10 @@ public struct ReadQuorum
     }
 
     /// <summary>The members that have answered or failed.</summary>
-    public readonly OwnerSet Heard => _gaveContainer | _gaveDigest | _unknowing | _failed;
+    internal readonly OwnerSet Heard => _gaveContainer | _gaveDigest | _unknowing | _failed;
 
     /// <summary>The owners that said that they do not know.</summary>
-    public readonly OwnerSet Unknowing => _unknowing;
+    internal readonly OwnerSet Unknowing => _unknowing;
 
     /// <summary>True if nothing has been heard from this owner yet.</summary>
     public readonly bool IsAwaited(int owner) => !Heard.Has(owner);

@@ -125,6 +125,7 @@ internal sealed class KeyHolds
                 WaitsSince = now,
             }
         );
+        entry.BySlot = null;
         Increment(_holdsOfKey, key);
         return true;
     }
@@ -242,12 +243,10 @@ internal sealed class KeyHolds
 
         foreach (var entry in _rounds.Values)
         {
-            foreach (ref var hold in CollectionsMarshal.AsSpan(entry))
+            entry.BySlot ??= Enumerable.Range(0, entry.Count).ToLookup(index => entry[index].Slot);
+            foreach (var index in entry.BySlot[slot])
             {
-                if (hold.Slot == slot)
-                {
-                    visit(ref hold, isWhole: false);
-                }
+                visit(ref CollectionsMarshal.AsSpan(entry)[index], isWhole: false);
             }
         }
     }
@@ -270,6 +269,7 @@ internal sealed class KeyHolds
         }
 
         CollectionsMarshal.SetCount(entry, kept);
+        entry.BySlot = null;
         if (kept == 0 && _rounds.Remove(round) && _spare.Count < SpareMax && entry.Capacity <= SpareKeysMax)
         {
             _spare.Push(entry);
@@ -282,6 +282,7 @@ internal sealed class KeyHolds
     private sealed class RoundEntry : List<Hold>
     {
         public bool HasEnded; // true once it was released in some slot
+        public ILookup<Slot, int>? BySlot; // the indexes of the holds; null until a recovery needs them
     }
 
     private struct Hold(Slot slot, Instant since)

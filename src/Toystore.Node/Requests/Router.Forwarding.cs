@@ -183,9 +183,7 @@ internal sealed partial class Router
             anyReached |= wasReached;
         }
 
-        return anyReached || options.Sloppy == false
-            ? refused ?? coordinator.Unwritable()
-            : await WriteAtStandInAsync(write, refused);
+        return anyReached || options.Sloppy == false ? refused ?? coordinator.Unwritable() : await WriteAtStandInAsync(write, refused);
     }
 
     private async ValueTask<WriteAttempt> WriteAtStandInAsync(RoutedWrite write, WriteOutcome? refused)

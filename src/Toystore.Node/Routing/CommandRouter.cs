@@ -71,7 +71,7 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
     public void Run(Job job, JobList list, int number)
     {
         // Step 1 of an INCR ends: the node admits and measures the job, and routes it to the leader of its slot.
-        job.Order = Order;
+        job.Order = Order; // the path depends on it
         if (Spans.AreWanted || !GoesStraightToLeader(job))
         {
             _ = list.FollowAsync(number, RunAsync(job));

@@ -49,6 +49,10 @@ internal sealed partial class JobQueue
                 {
                     break;
                 }
+                else if (succeededAt > since && _lines.AreAllIn(job, batch))
+                {
+                    _lines.Excuse(job, succeededAt); // the jobs behind it have waited for the lane too
+                }
             }
 
             ready.Dequeue();

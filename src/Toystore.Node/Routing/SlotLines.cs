@@ -104,6 +104,15 @@ internal sealed class SlotLines
         }
     }
 
+    /// <summary>Lets the time until a timestamp not count against the jobs that wait for the slots of a job.</summary>
+    public void Excuse(PendingJob job, long until)
+    {
+        foreach (var slot in job.Slots)
+        {
+            _lines[slot].SucceededAt = Math.Max(_lines[slot].SucceededAt, until);
+        }
+    }
+
     /// <summary>Takes a slot back from its batch.</summary>
     public void Free(Slot slot, OutgoingBatch batch)
     {

@@ -24,7 +24,7 @@ internal abstract class Gathering : WheelEntry, IValueTaskSource
             return new ValueTask(this, _source.Version);
         }
 
-        Volatile.Write(ref _state, Quiet);
+        Interlocked.Exchange(ref _state, Quiet); // a fence: the waiter looks at its answers next, and must not miss both them and a signal
         return default;
     }
 

@@ -70,8 +70,7 @@ internal sealed class MessageCommands(
                 session.EnsureSubscriptions(listeners).ChangeAtExecAsync(() => command.RunAsync(session, request)),
         };
 
-    private Command Listen(string name, ChannelKind kind) =>
-        new(name, -2, async (session, request) =>
+    private Command Listen(string name, ChannelKind kind) => new(name, -2, async (session, request) =>
         {
             if ((IsTooLong(request, 1, request.Count) ? Errors.LongChannel : gone()) is { } problem)
             {
@@ -112,8 +111,7 @@ internal sealed class MessageCommands(
             return Reply.Silence.Instance;
         });
 
-    private Command Leave(string name, ChannelKind kind) =>
-        new(name, -1, (session, request) =>
+    private Command Leave(string name, ChannelKind kind) => new(name, -1, (session, request) =>
         {
             var subscriptions = session.EnsureSubscriptions(listeners);
             if (request.Count == 1)

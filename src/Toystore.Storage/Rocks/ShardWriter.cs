@@ -330,7 +330,10 @@ internal sealed partial class ShardWriter
                 }
             }
 
+            var wereForPeer = GatheredWrites.AreForPeer;
+            GatheredWrites.AreForPeer = false; // these may be other callers
             own?.ForEach(request => request.Settle(outcome, continuesHere: true));
+            GatheredWrites.AreForPeer = wereForPeer;
         }
     }
 

@@ -34,8 +34,8 @@ internal static class BatchMutations
                 "A write of a batch builds on what the disk holds, not on what is on its way there.",
                 new Edit(
                     Turns,
-                    "(turn.Taken, latest) = (true, turn.Latest);",
-                    "(turn.Taken, latest) = (true, IsPlanted ? null : turn.Latest);"
+                    "(turn.Taken, latest) = (true, LatestOf(turn));",
+                    "(turn.Taken, latest) = (true, IsPlanted ? null : LatestOf(turn));"
                 )
             ),
             new(
@@ -231,8 +231,8 @@ internal static class BatchMutations
                 "A write of a batch that the store has not answered yet is hidden from the next change of its key.",
                 new Edit(
                     Group,
-                    "Turns.Leave(member.Turn, next);",
-                    "Turns.Leave(member.Turn, IsPlanted && next is not null ? new HeldContainer(Container.Empty, false) : next);"
+                    "new(Decode(record), Unknowing: false)",
+                    "new(IsPlanted ? Container.Empty : Decode(record), Unknowing: false)"
                 )
             ),
             new(

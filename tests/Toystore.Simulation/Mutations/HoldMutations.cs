@@ -30,11 +30,7 @@ internal static class HoldMutations
             new(
                 "hold-ignores-notices",
                 "A round reads a key although a plain write of it is under way.",
-                new Edit(
-                    Table,
-                    "return isHeld && !stripe.Holds.HasNotices(key);",
-                    "return isHeld && (IsPlanted || !stripe.Holds.HasNotices(key));"
-                )
+                new Edit(Table, "return isHeld && !_holds.HasNotices(key);", "return isHeld && (IsPlanted || !_holds.HasNotices(key));")
             ),
             new(
                 "round-reads-anywhere",

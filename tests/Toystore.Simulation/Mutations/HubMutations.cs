@@ -6,7 +6,6 @@ namespace Toystore.Simulation.Mutations;
 internal static class HubMutations
 {
     private const string Queues = "src/Toystore.Node/Rounds/WorkQueues.cs";
-    private const string ManyBallots = "src/Toystore.Node/Rounds/ManyBallots.cs";
     private const string Digests = "src/Toystore.Node/Requests/Plain/DigestReads.cs";
     private const string Sender = "src/Toystore.Node/Routing/JobRouter.Receipts.cs";
 
@@ -22,7 +21,11 @@ internal static class HubMutations
             new(
                 "hub-sends-no-digests",
                 "A proposal for several slots lacks the digests of the records that the hub has read alone.",
-                new Edit(ManyBallots, "[.. bySlot[lead.Slot]]", "IsPlanted ? [] : [.. bySlot[lead.Slot]]")
+                new Edit(
+                    "src/Toystore.Node/Voting/Proposal.cs",
+                    "new BlockWriter(Parts, _records, Reads)",
+                    "new BlockWriter(Parts, _records, IsPlanted && Parts.Count > 1 ? null : Reads)"
+                )
             ),
             new(
                 "hub-trusts-one-owner",

@@ -24,8 +24,8 @@ internal static class OrderMutations
             "DEL, SADD and pushes run without a vote, although a majority is up.",
             new Edit(
                 "src/Toystore.Node/Routing/CommandRouter.cs",
-                "job.Order = Order;",
-                "job.Order = IsPlanted && job is { IsWrite: true, OnlySlot: not null } ? JobOrder.None : Order;"
+                "job.Order = Order; return null;",
+                "job.Order = IsPlanted && job is { IsWrite: true, OnlySlot: not null } ? JobOrder.None : Order; return null;"
             )
         )
         {

@@ -23,7 +23,7 @@ internal static class ReplicationMutations
         new(
             "change-reads-the-disk",
             "A change of a key builds on what the disk holds, not on what is on its way there.",
-            new Edit(Turns, "            return turn.Latest;", "            return IsPlanted ? null : turn.Latest;")
+            new Edit(Turns, "            return LatestOf(turn);", "            return IsPlanted ? null : LatestOf(turn);")
         ),
         new(
             "changes-take-no-turns",

@@ -66,13 +66,52 @@ internal static class SharedBatchMutations
             new(
                 "shared-proposal-lacks-slots",
                 "The proposal of a shared batch has only the changes of its first slot.",
-                new Edit(Proposal, "target.Add(place.Key,", "if (!IsPlanted || !IsShared || target == Parts[0]) target.Add(place.Key,")
+                new Edit(
+                    Proposal,
+                    "_records.Add(new ProposalEntry(",
+                    "if (!IsPlanted || !IsShared || place.Slot == Parts[0].Slot) _records.Add(new ProposalEntry("
+                )
             ),
             new(
                 "one-slot-chooses-proposal",
                 "A proposal is chosen as soon as one of its slots has a quorum.",
                 new Edit(Tally, "if (HasQuorums)", "if (HasQuorums || (IsPlanted && _agreed > 0))")
             ),
+            new(
+                "block-has-one-number",
+                "All slots of a proposal get the number of its first one.",
+                new Edit(
+                    Proposal,
+                    "new SlotVote(lead.Ballot, lead.Number, head)",
+                    "new SlotVote(lead.Ballot, IsPlanted ? Parts[0].Lead.Number : lead.Number, head)"
+                )
+            ),
+            new(
+                "block-has-one-verdict",
+                "An owner's verdict for the first slot of a message counts for all.",
+                new Edit(
+                    "src/Toystore.Node/Voting/SlotCalls.cs",
+                    "votes?.Each[index] ??",
+                    "votes?.Each[IsPlanted && _shown is null ? 0 : index] ??"
+                )
+            ),
+            new(
+                "slot-stored-in-part",
+                "An owner stores only the first record of a slot's vote.",
+                new Edit("src/Toystore.Node/Voting/Voter.Storing.cs", "records.Count == 1", "(IsPlanted || records.Count == 1)")
+            ),
+            new(
+                "draft-misses-plain-write",
+                "The leader never checks its own copy again when it mints.",
+                new Edit(
+                    "src/Toystore.Node/Copies/Replica.Voting.cs",
+                    "return Turns.IsUntouchedSince(",
+                    "return IsPlanted || Turns.IsUntouchedSince("
+                )
+            )
+            {
+                MayEscape = "a write has to pass the round's hold between its read and its draft; ReplicaTests has the case",
+            },
             new(
                 "elections-without-bound",
                 "Any number of elections run at a time.",

@@ -93,8 +93,8 @@ internal static class VotingMutations
                 "An owner drops its vote when it has stored the records itself.",
                 new Edit(
                     VoterStoring,
-                    "var question = request.Each[index];",
-                    "var question = request.Each[index]; if (IsPlanted) { log.Finish([new(question.Slot, question.Vote.Ballot, question.Vote.Number)]); }"
+                    "Release(request.Each, answers);",
+                    "Release(request.Each, answers); if (IsPlanted) { log.Finish(request.Each, cluster); }"
                 )
             ),
             new(
@@ -116,8 +116,8 @@ internal static class VotingMutations
                 "A new leader that finds no open vote begins without an empty proposal.",
                 new Edit(
                     Proposer,
-                    "_open.RemoveAll(proposal => !TryBegin(proposal));",
-                    "_open.RemoveAll(proposal => !TryBegin(proposal)); foreach (var empty in _open.FindAll(each => IsPlanted && each is { IsRecovery: true, Name: 0 })) { _open.Remove(empty); empty.Parts[0].Lead.Finish(0); End(empty, WriteAttempt.StartAgain); }"
+                    "Keep(_open, this, static (proposal, self) => self.TryBegin(proposal));",
+                    "Keep(_open, this, static (proposal, self) => self.TryBegin(proposal)); foreach (var empty in _open.FindAll(each => IsPlanted && each is { IsRecovery: true, Name: 0 })) { _open.Remove(empty); empty.Parts[0].Lead.Finish(0); End(empty, WriteAttempt.StartAgain); }"
                 )
             ),
             new(
@@ -139,15 +139,15 @@ internal static class VotingMutations
                 "recovery-confirms-reads",
                 "A failed proposal without records counts as stored once an empty recovery has followed it, so its reads are answered.",
                 new Edit(Tally, "|| !hasRecords", "|| !(IsPlanted ? isVoted : hasRecords)"),
-                new Edit(Lead, "name == SlotProposal.Empty.Name ?", "name == SlotProposal.Empty.Name && !IsPlanted ?")
+                new Edit(Lead, "name == ProposalHead.NameOfEmpty ?", "name == ProposalHead.NameOfEmpty && !IsPlanted ?")
             ),
             new(
                 "always-run-again",
                 "An operation whose proposal has failed runs again, whatever the recovery shows.",
                 new Edit(
                     Proposer,
-                    "var fate = await settle(proposal);",
-                    "var fate = await settle(proposal); (fate, refusal) = IsPlanted ? (ProposalFate.NeverChosen, WriteAttempt.StartAgain) : (fate, refusal);"
+                    "var fate = await leads.SettleAsync(proposal);",
+                    "var fate = await leads.SettleAsync(proposal); (fate, refusal) = IsPlanted ? (ProposalFate.NeverChosen, WriteAttempt.StartAgain) : (fate, refusal);"
                 )
             ),
             new(
@@ -186,7 +186,7 @@ internal static class VotingMutations
             new(
                 "votes-ignore-marks",
                 "An owner votes for a new record below its mark.",
-                new Edit(Log, "question.Vote.Open!.Lowest <= marks.Mark", "!IsPlanted && question.Vote.Open!.Lowest <= marks.Mark")
+                new Edit(Log, "question.Vote.Lowest <= marks.Mark", "!IsPlanted && question.Vote.Lowest <= marks.Mark")
             ),
             new(
                 "floors-ignore-lost-votes",
@@ -224,7 +224,11 @@ internal static class VotingMutations
             new(
                 "digests-not-checked",
                 "An owner votes although its records differ from those that the leader has read.",
-                new Edit(Voter, "if (unknowing || digest != read)", "if (!IsPlanted && (unknowing || digest != read))")
+                new Edit(
+                    "src/Toystore.Node/Voting/Voter.Holding.cs",
+                    "if (unknowing || digest != read)",
+                    "if (!IsPlanted && (unknowing || digest != read))"
+                )
             ),
             new(
                 "leader-votes-first",

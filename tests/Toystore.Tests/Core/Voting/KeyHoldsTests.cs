@@ -27,6 +27,24 @@ public sealed class KeyHoldsTests
     }
 
     [Fact]
+    public void A_round_has_one_entry_whose_slots_are_released_apart_and_only_once()
+    {
+        var other = new Slot(8);
+        _holds.TryHold(Home, X, Round(1), At(0));
+        _holds.TryHold(other, Y, Round(1), At(0));
+        Assert.Equal(1, _holds.Count);
+
+        _holds.TryHold(Home, X, Round(2), At(0));
+        _holds.Release(round: 1, [Home]);
+        _holds.Release(round: 1, [Home]);
+        Assert.Equal((HoldState.Held, HoldState.Held), (_holds.StateOf(Home, X), _holds.StateOf(other, Y)));
+        Assert.False(_holds.TryHold(Home, X, Round(1), At(0)));
+
+        _holds.Release(round: 1, [other]);
+        Assert.Equal((HoldState.Held, HoldState.Free), (_holds.StateOf(Home, X), _holds.StateOf(other, Y)));
+    }
+
+    [Fact]
     public void A_request_that_arrives_after_its_release_holds_nothing()
     {
         _holds.Release(round: 1, [Home]);

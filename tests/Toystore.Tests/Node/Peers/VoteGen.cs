@@ -40,13 +40,11 @@ internal static class VoteGen
             }))
     );
 
-    private static readonly Gen<Entries<KeyDigest>> Digests = ListOf<KeyDigest>(
-        Gen.Select(Keys, Gen.ULong, (key, digest) => Encode(to =>
+    private static readonly Gen<Entries<KeyDigest>> Digests = ListOf<KeyDigest>(Gen.Select(Keys, Gen.ULong, (key, digest) => Encode(to =>
             {
                 to.Key(key);
                 to.U64(digest);
-            }))
-    );
+            })));
 
     private static readonly Gen<Entries<FinishedProposal>> Finished = ListOf<FinishedProposal>(
         Gen.Select(Slots, Ballots, Gen.ULong, (slot, ballot, number) => Encode(to =>
@@ -57,8 +55,17 @@ internal static class VoteGen
             }))
     );
 
-    private static readonly Gen<SlotVote> Votes = Gen.Select(Ballots, Gen.ULong, Heads, Records, Gen.ULong, Gen.Bool, (ballot, number, head, records, lowest, isOpen) =>
-        isOpen ? new SlotVote(ballot, number, head) { Records = records, Lowest = new HybridTime(lowest) } : new SlotVote(ballot, number, null)
+    private static readonly Gen<SlotVote> Votes = Gen.Select(
+        Ballots,
+        Gen.ULong,
+        Heads,
+        Records,
+        Gen.ULong,
+        Gen.Bool,
+        (ballot, number, head, records, lowest, isOpen) =>
+            isOpen
+                ? new SlotVote(ballot, number, head) { Records = records, Lowest = new HybridTime(lowest) }
+                : new SlotVote(ballot, number, null)
     );
 
     private static readonly Gen<SlotQuestion> Questions = Gen.Select(
@@ -72,7 +79,12 @@ internal static class VoteGen
             new SlotQuestion(slot, vote, (VoteOptions)options)
             {
                 Digests = digests,
-                Terms = new QuestionTerms { Released = released, Holds = holds, HoldBy = holds.Length > 1 ? new UnixTime(1 + slot.Index) : null },
+                Terms = new QuestionTerms
+                {
+                    Released = released,
+                    Holds = holds,
+                    HoldBy = holds.Length > 1 ? new UnixTime(1 + slot.Index) : null,
+                },
             }
     );
 
@@ -125,5 +137,7 @@ internal static class VoteGen
 
     private static Gen<Entries<T>> ListOf<T>(Gen<byte[]> entries)
         where T : struct, IEntry<T> =>
-        entries.Array[0, 3].Select(all => all.Length == 0 ? default : new Entries<T>((byte[])[(byte)all.Length, .. all.SelectMany(each => each)]));
+        entries
+            .Array[0, 3]
+            .Select(all => all.Length == 0 ? default : new Entries<T>((byte[])[(byte)all.Length, .. all.SelectMany(each => each)]));
 }

@@ -193,6 +193,35 @@ public sealed class JobQueueTests
             Assert.InRange(sent, 2 * Jobs, 4 * Jobs);
         });
 
+    [Fact]
+    public void A_job_is_not_late_for_the_time_that_the_one_ahead_has_waited_for_a_working_lane() =>
+        Run(async cluster =>
+        {
+            Add(null, "{a1}x");
+            var behind = Add(null, "{a1}y+b1")[0];
+            await cluster.PassAsync(10_000);
+            var ahead = _queue.Take(_routes.Peek(), JobBatch.SlotsMax, succeededAt: cluster.Time.GetTimestamp())!;
+            Answer(ahead, Errors.Of(ErrorCause.Busy, "refused"));
+            Take("{a1}y+b1");
+            Assert.False(behind.IsCompleted);
+        });
+
+    [Fact]
+    public void A_list_is_woken_once_after_all_its_jobs_of_a_batch_have_ended() =>
+        Run(() =>
+        {
+            var (list, client) = (new Receiver(), new ClientState { OrdersAllSlots = true });
+            foreach (var number in Enumerable.Range(0, 3))
+            {
+                var job = new Job([Asking.WordsOf($"del a{number}")]) { Client = client, Order = JobOrder.All };
+                _queue.Add(new PendingJob(job, job.OnlySlot, new Route(RouteKind.SameOwners)) { Receiver = list, NumberInList = number });
+            }
+
+            Answer(Take("a0 a1 a2"), Reply.Ok, Reply.Ok);
+            Succeed(Take("a2"));
+            Assert.Equal(["0", "1", "wake", "2", "wake"], list);
+        });
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -303,5 +332,12 @@ public sealed class JobQueueTests
         public bool Follows(Job job, Reply reply) => reply == NoMajority;
 
         public ValueTask<Reply> RunAsync(Job job, Reply reply) => new(Task);
+    }
+
+    private sealed class Receiver : List<string>, IJobReceiver
+    {
+        public void End(int number, Reply? reply, Exception? problem) => Add($"{number}");
+
+        public void Wake() => Add("wake");
     }
 }
