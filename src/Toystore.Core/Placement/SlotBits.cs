@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace Toystore.Core.Placement;
 
-/// <summary>A set of slots that lives on the stack, where a <see cref="SlotSet"/> would allocate 2 KiB. The default is empty.</summary>
+/// <summary>A set of slots that lives on the stack, where a <c>SlotSet</c> would allocate 2 KiB. The default is empty.</summary>
 [InlineArray(Slot.Count / WordLength)]
 internal struct SlotBits
 {
