@@ -43,135 +43,74 @@ internal static class StatusTables
     }
 
     /// <summary>Returns the table of the marked caches.</summary>
-    public static Table Of(IReadOnlyList<CacheStatus> caches)
-    {
-        var table = TableOf("cache in db", "prefix", "size", "limit", "evicted keys");
-        foreach (var cache in caches)
-        {
-            table.AddRow(
-                new Text(Sizes.Count(cache.Database)),
-                new Text(cache.Prefix.Length == 0 ? "(all keys)" : cache.Prefix),
-                new Text(Sizes.Bytes(cache.Bytes)),
-                new Text(Sizes.Bytes(cache.BytesMax)),
-                new Text(Sizes.Count(cache.Evicted))
-            );
-        }
-
-        return table;
-    }
+    public static Table Of(IReadOnlyList<CacheStatus> caches) =>
+        TableOf(
+            caches,
+            ("cache in db", cache => new Text(Sizes.Count(cache.Database))),
+            ("prefix", cache => new Text(cache.Prefix.Length == 0 ? "(all keys)" : cache.Prefix)),
+            ("size", cache => new Text(Sizes.Bytes(cache.Bytes))),
+            ("limit", cache => new Text(Sizes.Bytes(cache.BytesMax))),
+            ("evicted keys", cache => new Text(Sizes.Count(cache.Evicted)))
+        );
 
     /// <summary>Returns the table of the regions.</summary>
-    public static Table Of(LayoutStatus layout)
-    {
-        var table = TableOf("region", "role", "members up", "votes in slots", "lag");
-        foreach (var region in layout.Regions)
-        {
-            var up = $"{Sizes.Count(region.MembersUp)} of {Sizes.Count(region.Members)}";
-            table.AddRow(
-                new Text(region.Name),
-                new Text(region.Role),
-                region.MembersUp == region.Members ? Good(up) : Bad(up),
-                new Text(Sizes.Count(region.VotingSlots)),
-                new Text(region.LagSeconds is { } seconds ? Sizes.Time(seconds) : "-")
-            );
-        }
-
-        return table;
-    }
+    public static Table Of(LayoutStatus layout) =>
+        TableOf(
+            layout.Regions,
+            ("region", region => new Text(region.Name)),
+            ("role", region => new Text(region.Role)),
+            ("members up", region => MembersUp(region)),
+            ("votes in slots", region => new Text(Sizes.Count(region.VotingSlots))),
+            ("lag", region => new Text(region.LagSeconds is { } seconds ? Sizes.Time(seconds) : "-"))
+        );
 
     // Returns the table with the essentials: whether each member is up, and where.
-    private static Table Members(ClusterStatus status)
-    {
-        var table = TableOf("node", "is", "http", "redis", "zone", "slots", "up for", "memory", "disk free");
-        foreach (var member in status.Members)
-        {
-            var node = member.Node;
-            table.AddRow(
-                new Text(member.Id),
-                !member.Reachable ? Bad("away")
-                    : member.IsTroubled ? Doubtful("in trouble")
-                    : Good("well"),
-                new Text(member.Http ?? "-"),
-                new Text(member.Redis ?? "-"),
-                new Text(member.Region is null ? member.Zone : $"{member.Region}/{member.Zone}"),
-                new Text(Sizes.Count(member.Slots)),
-                new Text(node is null ? "-" : Sizes.Time(node.UptimeSeconds)),
-                new Text(node is null ? "-" : Sizes.Bytes(node.ResidentBytes)),
-                new Text(node is null ? "-" : Sizes.Bytes(node.BytesFree))
-            );
-        }
-
-        return table;
-    }
+    private static Table Members(ClusterStatus status) =>
+        TableOf(
+            status.Members,
+            ("node", member => new Text(member.Id)),
+            ("is", member => HealthOf(member)),
+            ("http", member => new Text(member.Http ?? "-")),
+            ("redis", member => new Text(member.Redis ?? "-")),
+            ("zone", member => new Text(member.Region is null ? member.Zone : $"{member.Region}/{member.Zone}")),
+            ("slots", member => new Text(Sizes.Count(member.Slots))),
+            ("up for", Reported(node => Sizes.Time(node.UptimeSeconds))),
+            ("memory", Reported(node => Sizes.Bytes(node.ResidentBytes))),
+            ("disk free", Reported(node => Sizes.Bytes(node.BytesFree)))
+        );
 
     private static Table Loads(ClusterStatus status)
     {
-        var showsTls = status.Members.Any(member => member.Node?.PeerTls is not null);
-        var table = TableOf([
-            "node",
-            "weight",
-            "processor",
-            "disk used",
-            "reads",
-            "writes",
-            "failed",
-            .. showsTls ? (string[])["peer tls"] : [],
-        ]);
-        foreach (var member in status.Members)
-        {
-            var node = member.Node;
-            table.AddRow([
-                new Text(member.Id),
-                new Text(Sizes.Count(member.Weight)),
-                new Text(node is null ? "-" : Sizes.Time(node.ProcessorSeconds)),
-                new Text(node is null ? "-" : Sizes.Bytes(node.BytesUsed)),
-                new Text(node is null ? "-" : Sizes.Count(node.Reads)),
-                new Text(node is null ? "-" : Sizes.Count(node.Writes)),
-                new Text(node is null ? "-" : Sizes.Count(node.Failures)),
-                .. showsTls ? (Text[])[new Text(node is null ? "-" : node.PeerTls ?? "none")] : [],
-            ]);
-        }
-
-        return table;
+        (string, Func<MemberStatus, Text>)[] columns =
+        [
+            ("node", member => new Text(member.Id)),
+            ("weight", member => new Text(Sizes.Count(member.Weight))),
+            ("processor", Reported(node => Sizes.Time(node.ProcessorSeconds))),
+            ("disk used", Reported(node => Sizes.Bytes(node.BytesUsed))),
+            ("reads", Reported(node => Sizes.Count(node.Reads))),
+            ("writes", Reported(node => Sizes.Count(node.Writes))),
+            ("failed", Reported(node => Sizes.Count(node.Failures))),
+        ];
+        return status.Members.Any(member => member.Node?.PeerTls is not null)
+            ? TableOf(status.Members, [.. columns, ("peer tls", Reported(node => node.PeerTls ?? "none"))])
+            : TableOf(status.Members, columns);
     }
 
     // Returns the table with each member's state by gossip, and the quality of the link to it.
-    private static Table Gossip(ClusterStatus status)
-    {
-        var table = TableOf("node", "state", "for", "incarnation", "says", "alive for", "link", "latency", "lost", "self");
-        foreach (var member in status.Members)
-        {
-            var (membership, link, own) = (member.Membership, member.Link, member.Node?.Membership);
-            table.AddRow(
-                new Text(member.Id),
-                StateOf(membership?.State),
-                new Text(membership is null ? "-" : Sizes.Time(membership.ForSeconds)),
-                new Text(own?.Incarnation ?? membership?.Incarnation ?? "-"),
-                new Text(membership?.By ?? "-"),
-                Agreement(membership?.Views),
-                link is null
-                    ? new Text("-")
-                    : link.State switch
-                    {
-                        "up" => Good("up"),
-                        "refusing" => Bad("refusing"),
-                        "unknown" => new Text("-"),
-                        var state => Doubtful(state),
-                    },
-                new Text(
-                    link is not { LatencySeconds: > 0 }
-                        ? "-"
-                        : string.Create(CultureInfo.InvariantCulture, $"{link.LatencySeconds * 1000:0.0} ms")
-                ),
-                new Text(link is null ? "-" : Sizes.Count(link.TimedOut + link.Broken)),
-                own is null ? new Text("-")
-                    : own.HealthMultiplier == 1 ? Good("well")
-                    : Doubtful(string.Create(CultureInfo.InvariantCulture, $"slowed x{own.HealthMultiplier}"))
-            );
-        }
-
-        return table;
-    }
+    private static Table Gossip(ClusterStatus status) =>
+        TableOf(
+            status.Members,
+            ("node", member => new Text(member.Id)),
+            ("state", member => StateOf(member.Membership?.State)),
+            ("for", member => new Text(member.Membership is { } membership ? Sizes.Time(membership.ForSeconds) : "-")),
+            ("incarnation", member => new Text(member.Node?.Membership?.Incarnation ?? member.Membership?.Incarnation ?? "-")),
+            ("says", member => new Text(member.Membership?.By ?? "-")),
+            ("alive for", member => Agreement(member.Membership?.Views)),
+            ("link", member => LinkOf(member.Link?.State)),
+            ("latency", member => Latency(member.Link?.LatencySeconds)),
+            ("lost", member => new Text(member.Link is { } link ? Sizes.Count(link.TimedOut + link.Broken) : "-")),
+            ("self", member => Slowdown(member.Node?.Membership?.HealthMultiplier))
+        );
 
     // Returns sentences for what does not fit into a row: a member's problem, and the members that see it in another state than the asked
     // node does.
@@ -187,6 +126,38 @@ internal static class StatusTables
             yield return $"{member.Id} is {string.Join(", ", differing.GroupBy(view => (view.State, view.By)).Select(view => $"{view.Key.State} for {string.Join(" and ", view.Select(each => each.Id))}{(view.Key.By is { } by ? $" (says {by})" : "")}"))}.";
         }
     }
+
+    // Returns the cells of a figure that a member reports about itself.
+    private static Func<MemberStatus, Text> Reported(Func<NodeStatus, string> figure) =>
+        member => new Text(member.Node is { } node ? figure(node) : "-");
+
+    private static Text MembersUp(RegionStatus region)
+    {
+        var up = $"{Sizes.Count(region.MembersUp)} of {Sizes.Count(region.Members)}";
+        return region.MembersUp == region.Members ? Good(up) : Bad(up);
+    }
+
+    private static Text HealthOf(MemberStatus member) =>
+        !member.Reachable ? Bad("away")
+        : member.IsTroubled ? Doubtful("in trouble")
+        : Good("well");
+
+    private static Text LinkOf(string? state) =>
+        state switch
+        {
+            null or "unknown" => new Text("-"),
+            "up" => Good(state),
+            "refusing" => Bad(state),
+            _ => Doubtful(state),
+        };
+
+    private static Text Latency(double? seconds) =>
+        new(seconds > 0 ? string.Create(CultureInfo.InvariantCulture, $"{seconds * 1000:0.0} ms") : "-");
+
+    private static Text Slowdown(int? multiplier) =>
+        multiplier is null ? new Text("-")
+        : multiplier == 1 ? Good("well")
+        : Doubtful(string.Create(CultureInfo.InvariantCulture, $"slowed x{multiplier}"));
 
     private static Text Agreement(MemberViews? views)
     {
@@ -218,12 +189,13 @@ internal static class StatusTables
 
     private static Text Bad(string text) => new(text, new Style(Color.Red));
 
-    private static Table TableOf(params string[] columns)
+    private static Table TableOf<T>(IEnumerable<T> rows, params (string Head, Func<T, Text> Cell)[] columns)
     {
         var table = new Table().Border(TableBorder.Rounded);
-        foreach (var column in columns)
+        table.AddColumns(Array.ConvertAll(columns, static column => new TableColumn(column.Head).NoWrap()));
+        foreach (var row in rows)
         {
-            table.AddColumn(new TableColumn(column).NoWrap());
+            table.AddRow(columns.Select(column => column.Cell(row)));
         }
 
         return table;
