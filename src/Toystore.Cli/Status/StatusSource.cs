@@ -12,24 +12,14 @@ internal sealed record StatusSeen(ClusterStatus? Status, Uri Node, string? Remar
 /// Asks one node for the cluster's status for as long as it answers. After that it asks the others: first those named in the options, then
 /// the members that the last status listed.
 /// </summary>
-internal sealed class StatusSource : IDisposable
+/// <param name="options">The nodes to ask, and the timeout for each.</param>
+internal sealed class StatusSource(ToystoreHttpOptions options) : IDisposable
 {
     private const int ReasonCharsMax = 400;
 
-    private readonly ToystoreHttpOptions _options;
-    private readonly IReadOnlyList<Uri> _named;
     private readonly Dictionary<Uri, ToystoreHttpClient> _clients = [];
-    private List<Uri> _known;
-    private Uri _asked;
-
-    /// <param name="options">The nodes to ask, and the timeout for each.</param>
-    public StatusSource(ToystoreHttpOptions options)
-    {
-        _options = options;
-        _named = options.Nodes;
-        _known = [.. options.Nodes];
-        _asked = _known[0];
-    }
+    private List<Uri> _known = [.. options.Nodes];
+    private Uri _asked = options.Nodes[0];
 
     /// <summary>The client of the node that answered last, for further requests.</summary>
     public ToystoreHttpClient Client => ClientOf(_asked);
@@ -53,7 +43,7 @@ internal sealed class StatusSource : IDisposable
             }
             catch (ClusterUnreachableException e)
             {
-                rejection ??= e.IsRejection && _named.Contains(node) ? e : null;
+                rejection ??= e.IsRejection && options.Nodes.Contains(node) ? e : null;
                 failures.Add(e.Message.Length > ReasonCharsMax ? e.Message[..ReasonCharsMax] : e.Message);
             }
         }
@@ -78,7 +68,7 @@ internal sealed class StatusSource : IDisposable
 
     private void Learn(ClusterStatus status)
     {
-        _known = [.. _named.Append(_asked).Concat(status.Members.Select(member => AddressOf(member.Http)).OfType<Uri>()).Distinct()];
+        _known = [.. options.Nodes.Append(_asked).Concat(status.Members.Select(member => AddressOf(member.Http)).OfType<Uri>()).Distinct()];
         foreach (var gone in _clients.Keys.Except(_known).ToList())
         {
             _clients.Remove(gone, out var client);
@@ -94,7 +84,7 @@ internal sealed class StatusSource : IDisposable
     {
         if (!_clients.TryGetValue(node, out var client))
         {
-            _clients.Add(node, client = new ToystoreHttpClient(_options with { Nodes = [node] }));
+            _clients.Add(node, client = new ToystoreHttpClient(options with { Nodes = [node] }));
         }
 
         return client;
