@@ -16,6 +16,9 @@ internal sealed class BenchConnection(IAnswerReader reader, TimeSpan timeout, by
     /// <summary>True if the next request needs no new connection.</summary>
     public bool IsOpen => _socket is not null;
 
+    /// <summary>The reader, which has the outcome of the last answer.</summary>
+    internal IAnswerReader Reader => reader;
+
     /// <summary>Opens a new connection to a node, and closes the one before.</summary>
     /// <exception cref="SocketException">The node cannot be reached.</exception>
     public void Open(NodeAddress node)

@@ -75,7 +75,7 @@ internal sealed class BenchRun(BenchOptions options, Func<CancellationToken, Val
         CancellationToken cancellationToken
     )
     {
-        Array.ForEach(workers, worker => worker.Begin());
+        Array.ForEach(workers, worker => worker.Measures.Clear());
         var schedule = options.Rate is { } rate ? new OpenLoop(rate, length) : null;
         var start = 0L;
 

@@ -4,58 +4,30 @@ using System.Text;
 namespace Toystore.Cli.Bench;
 
 /// <summary>One connection's share of the load, made on a thread of its own.</summary>
-internal sealed class BenchWorker : IDisposable
+internal sealed class BenchWorker(BenchOptions options, int number, Zipf? zipf, byte[] value, TimeProvider time) : IDisposable
 {
     private static readonly TimeSpan PauseAfterRefusal = TimeSpan.FromMilliseconds(10);
 
-    private readonly BenchOptions _options;
-    private readonly int _number;
-    private readonly Random _random;
-    private readonly TimeProvider _time;
-    private readonly Zipf? _zipf;
-    private readonly IAnswerReader _reader;
-    private readonly BenchConnection _connection;
-    private readonly RequestBytes[] _gets;
-    private readonly RequestBytes[] _puts;
-    private int _node;
+    private readonly Random _random = new(unchecked((options.Seed * 1_000_003) + number));
+    private readonly BenchConnection _connection = new(
+        options.Redis ? new RedisReplyReader() : new ResponseReader(),
+        options.Timeout,
+        options is { Redis: true, Token: { } token } ? Login(options.User ?? "default", token) : []
+    );
+    private readonly RequestBytes[] _gets = [.. options.Nodes.Select(node => RequestBytes.Get(options, node))];
+    private readonly RequestBytes[] _puts = [.. options.Nodes.Select(node => RequestBytes.Put(options, node, value))];
+    private int _node = number % options.Nodes.Count;
     private volatile bool _stopped;
 
-    public BenchWorker(BenchOptions options, int number, Zipf? zipf, byte[] value, TimeProvider time)
-    {
-        _options = options;
-        _number = number;
-        _random = new Random(unchecked((options.Seed * 1_000_003) + number));
-        _time = time;
-        _zipf = zipf;
-        _reader = options.Redis ? new RedisReplyReader() : new ResponseReader();
-        _connection = new BenchConnection(
-            _reader,
-            options.Timeout,
-            options is { Redis: true, Token: { } token } && (options.User ?? "default") is var user
-                ? Encoding.UTF8.GetBytes(
-                    FormattableString.Invariant(
-                        $"*3\r\n$4\r\nAUTH\r\n${user.Length}\r\n{user}\r\n${Encoding.UTF8.GetByteCount(token)}\r\n{token}\r\n"
-                    )
-                )
-                : []
-        );
-        _gets = [.. options.Nodes.Select(node => RequestBytes.Get(options, node))];
-        _puts = [.. options.Nodes.Select(node => RequestBytes.Put(options, node, value))];
-        _node = number % options.Nodes.Count;
-    }
-
-    /// <summary>The measurements since the last <see cref="Begin"/>.</summary>
+    /// <summary>The measurements of the present phase.</summary>
     public Measures Measures { get; } = new();
-
-    /// <summary>Starts new measurements from zero.</summary>
-    public void Begin() => Measures.Clear();
 
     /// <summary>
     /// Writes every key that belongs to this connection, with up to five tries each. Returns the first error that remained, or null.
     /// </summary>
     public string? Preload()
     {
-        for (var key = _number; key < _options.Keys && !_stopped; key += _options.Connections)
+        for (var key = number; key < options.Keys && !_stopped; key += options.Connections)
         {
             string? error = "nothing was tried";
             for (var tries = 0; tries < 5 && error is not null && !_stopped; tries++)
@@ -76,11 +48,11 @@ internal sealed class BenchWorker : IDisposable
     /// <summary>Sends each request as soon as the last one is answered, until the time is up.</summary>
     public void RunClosed(TimeSpan length)
     {
-        var begun = _time.GetTimestamp();
+        var begun = time.GetTimestamp();
         for (var now = TimeSpan.Zero; now < length && !_stopped; )
         {
             var (read, error) = One();
-            var ended = _time.GetElapsedTime(begun);
+            var ended = time.GetElapsedTime(begun);
             Record(read, error, ended - now);
             now = ended;
         }
@@ -94,21 +66,21 @@ internal sealed class BenchWorker : IDisposable
         PreciseSleep.Prepare();
         while (!_stopped && schedule.TryTake(out var due))
         {
-            var now = _time.GetElapsedTime(start);
+            var now = time.GetElapsedTime(start);
             if (now >= length)
             {
-                Measures.NotBegun(_random.Next(100) < _options.ReadPercent, OpenLoop.Latency(due, now));
+                Measures.NotBegun(_random.Next(100) < options.ReadPercent, OpenLoop.Latency(due, now));
                 continue;
             }
 
             if (now < due)
             {
                 PreciseSleep.For(due - now);
-                Measures.Lateness.RecordValue(Measures.Nanoseconds(OpenLoop.Latency(due, _time.GetElapsedTime(start))));
+                Measures.Lateness.RecordValue(Measures.Nanoseconds(OpenLoop.Latency(due, time.GetElapsedTime(start))));
             }
 
             var (read, error) = One();
-            Record(read, error, OpenLoop.Latency(due, _time.GetElapsedTime(start)));
+            Record(read, error, OpenLoop.Latency(due, time.GetElapsedTime(start)));
         }
     }
 
@@ -121,6 +93,13 @@ internal sealed class BenchWorker : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _connection.Dispose();
+
+    private static byte[] Login(string user, string token) =>
+        Encoding.UTF8.GetBytes(
+            FormattableString.Invariant(
+                $"*3\r\n$4\r\nAUTH\r\n${user.Length}\r\n{user}\r\n${Encoding.UTF8.GetByteCount(token)}\r\n{token}\r\n"
+            )
+        );
 
     private void Record(bool read, string? error, TimeSpan latency)
     {
@@ -136,10 +115,9 @@ internal sealed class BenchWorker : IDisposable
 
     private (bool Read, string? Error) One()
     {
-        var read = _random.Next(100) < _options.ReadPercent;
-        var key = _zipf is null ? _random.Next(_options.Keys) : _zipf.Next(_random) - 1;
-        var error = Try(read, key);
-        return (read, error);
+        var read = _random.Next(100) < options.ReadPercent;
+        var key = zipf is null ? _random.Next(options.Keys) : zipf.Next(_random) - 1;
+        return (read, Try(read, key));
     }
 
     /// <summary>
@@ -152,7 +130,7 @@ internal sealed class BenchWorker : IDisposable
         for (var tries = 0; ; tries++)
         {
             var error = Once(read, request);
-            if (error is null || tries >= _options.Retries || _stopped || ((error.StartsWith('4') && error != "429") || error == "ERR"))
+            if (error is null || tries >= options.Retries || _stopped || ((error.StartsWith('4') && error != "429") || error == "ERR"))
             {
                 return error;
             }
@@ -168,17 +146,17 @@ internal sealed class BenchWorker : IDisposable
         {
             if (!_connection.IsOpen)
             {
-                _connection.Open(_options.Nodes[_node]);
+                _connection.Open(options.Nodes[_node]);
             }
 
             _connection.Ask(request);
             if (!_connection.IsOpen)
             {
-                _node = (_node + 1) % _options.Nodes.Count; // the node closed the connection: it is about to stop
+                _node = (_node + 1) % options.Nodes.Count; // the node closed the connection: it is about to stop
             }
 
-            Measures.Misses += _reader.IsMiss ? 1 : 0;
-            return _reader.Problem;
+            Measures.Misses += _connection.Reader.IsMiss ? 1 : 0;
+            return _connection.Reader.Problem;
         }
         catch (SocketException e)
         {
@@ -190,7 +168,7 @@ internal sealed class BenchWorker : IDisposable
                     or SocketError.NetworkUnreachable
                     or SocketError.HostNotFound
                 );
-            _node = (_node + 1) % _options.Nodes.Count;
+            _node = (_node + 1) % options.Nodes.Count;
             if (!opened)
             {
                 PreciseSleep.For(PauseAfterRefusal);
@@ -200,11 +178,7 @@ internal sealed class BenchWorker : IDisposable
                 : e.SocketErrorCode is SocketError.TimedOut or SocketError.WouldBlock or SocketError.TryAgain ? "timeout"
                 : "broken";
         }
-        catch (ObjectDisposedException)
-        {
-            return "stopped";
-        }
-        catch (InvalidOperationException)
+        catch (InvalidOperationException) // also the ObjectDisposedException of a closed socket
         {
             return "stopped";
         }
