@@ -34,26 +34,14 @@ internal static class BenchPrinter
 
     private static Table LatencyTable(BenchReport report)
     {
-        var table = new Table().Border(TableBorder.Rounded).AddColumn("");
-        foreach (var column in (string[])["count", "mean", "p50", "p90", "p99", "p99.9", "max"])
-        {
-            table.AddColumn(new TableColumn(column).RightAligned().NoWrap());
-        }
-
+        var table = TableOf("", ["count", "mean", "p50", "p90", "p99", "p99.9", "max"]);
         foreach (var (name, latencies) in (IEnumerable<(string, Latencies?)>)[("reads", report.Reads), ("writes", report.Writes)])
         {
             if (latencies is { } found)
             {
-                table.AddRow(
-                    name,
-                    Sizes.Count(found.Count),
-                    Time(found.Mean),
-                    Time(found.P50),
-                    Time(found.P90),
-                    Time(found.P99),
-                    Time(found.P999),
-                    Time(found.Max)
-                );
+                double[] times = [found.Mean, found.P50, found.P90, found.P99, found.P999, found.Max];
+                string[] cells = [name, Sizes.Count(found.Count), .. times.Select(Time)];
+                table.AddRow(cells);
             }
         }
 
@@ -62,12 +50,7 @@ internal static class BenchPrinter
 
     private static Table CostTable(BenchReport report, IReadOnlyList<NodeCost> costs)
     {
-        var table = new Table().Border(TableBorder.Rounded).AddColumn("node");
-        foreach (var column in (string[])["processor time", "for each operation", "allocated for each operation"])
-        {
-            table.AddColumn(new TableColumn(column).RightAligned().NoWrap());
-        }
-
+        var table = TableOf("node", ["processor time", "for each operation", "allocated for each operation"]);
         foreach (var cost in costs)
         {
             table.AddRow(
@@ -85,6 +68,12 @@ internal static class BenchPrinter
 
         return table;
     }
+
+    private static Table TableOf(string first, string[] figures) =>
+        new Table()
+            .Border(TableBorder.Rounded)
+            .AddColumn(first)
+            .AddColumns(Array.ConvertAll(figures, static figure => new TableColumn(figure).RightAligned().NoWrap()));
 
     private static void Remarks(IAnsiConsole console, BenchReport report)
     {
