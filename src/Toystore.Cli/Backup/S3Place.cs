@@ -71,22 +71,16 @@ internal sealed class S3Place : IBackupPlace
         AskAsync<IReadOnlyList<BackupFile>>(
             async client =>
             {
-                var (files, request) = (
-                    new List<BackupFile>(),
-                    new ListObjectsV2Request { BucketName = _address.Bucket, Prefix = _address.Prefix + folder }
-                );
-                await foreach (var page in client.Paginators.ListObjectsV2(request).Responses.WithCancellation(cancellationToken))
-                {
-                    files.AddRange(
-                        (page.S3Objects ?? []).Select(file => new BackupFile(
-                            file.Key[_address.Prefix.Length..],
-                            file.Size ?? 0,
-                            file.LastModified ?? DateTime.UnixEpoch
-                        ))
-                    );
-                }
-
-                return files;
+                var request = new ListObjectsV2Request { BucketName = _address.Bucket, Prefix = _address.Prefix + folder };
+                var pages = client.Paginators.ListObjectsV2(request).Responses;
+                return await pages
+                    .SelectMany(static page => page.S3Objects ?? Enumerable.Empty<S3Object>())
+                    .Select(file => new BackupFile(
+                        file.Key[_address.Prefix.Length..],
+                        file.Size ?? 0,
+                        file.LastModified ?? DateTime.UnixEpoch
+                    ))
+                    .ToListAsync(cancellationToken);
             },
             cancellationToken
         );

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Text;
 using System.Globalization;
 using System.Text;
@@ -56,13 +57,7 @@ internal sealed class RequestBytes
     /// <summary>Returns the request for this key; its bytes are valid until the next call.</summary>
     public ReadOnlyMemory<byte> For(int key, Random random)
     {
-        var digits = _bytes.AsSpan(_keyAt, KeyDigits);
-        for (var i = KeyDigits - 1; i >= 0; i--)
-        {
-            digits[i] = (byte)('0' + (key % 10));
-            key /= 10;
-        }
-
+        Utf8Formatter.TryFormat(key, _bytes.AsSpan(_keyAt), out _, new StandardFormat('D', KeyDigits));
         if (_idAt >= 0)
         {
             Span<byte> id = stackalloc byte[16];

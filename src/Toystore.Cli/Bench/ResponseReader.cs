@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Globalization;
+using System.Text;
 
 namespace Toystore.Cli.Bench;
 
@@ -119,33 +120,25 @@ internal sealed class ResponseReader : IAnswerReader
         Status = status;
         long? length = status is 204 or 304 ? 0 : null;
         var chunked = false;
-        for (var at = head.IndexOf("\r\n"u8); at >= 0; )
+        foreach (var range in head.Split("\r\n"u8))
         {
-            var line = head[(at + 2)..];
-            var end = line.IndexOf("\r\n"u8);
-            at = end < 0 ? -1 : at + 2 + end;
-            line = end < 0 ? line : line[..end];
-            if (line.Length < 10)
-            {
-                continue;
-            }
-
             // Only three headers matter, and their names differ in length: the position of the colon tells them apart before any
             // comparison.
-            if (line.Length > 15 && line[14] == ':' && Ascii(line[..14], "content-length"u8) && length is null)
+            var line = head[range];
+            if (line.Length > 15 && line[14] == ':' && Ascii.EqualsIgnoreCase(line[..14], "content-length"u8) && length is null)
             {
                 length =
                     Utf8Parser.TryParse(line[15..].TrimStart((byte)' '), out long announced, out _) && announced >= 0
                         ? announced
                         : throw new InvalidDataException("The answer has no valid length.");
             }
-            else if (line.Length > 11 && line[10] == ':' && Ascii(line[..10], "connection"u8))
+            else if (line.Length > 11 && line[10] == ':' && Ascii.EqualsIgnoreCase(line[..10], "connection"u8))
             {
-                Closes = Ascii(line[11..].Trim((byte)' '), "close"u8);
+                Closes = Ascii.EqualsIgnoreCase(line[11..].Trim((byte)' '), "close"u8);
             }
-            else if (line.Length > 17 && line[17] == ':' && Ascii(line[..17], "transfer-encoding"u8))
+            else if (line.Length > 17 && line[17] == ':' && Ascii.EqualsIgnoreCase(line[..17], "transfer-encoding"u8))
             {
-                chunked = Ascii(line[18..].Trim((byte)' '), "chunked"u8);
+                chunked = Ascii.EqualsIgnoreCase(line[18..].Trim((byte)' '), "chunked"u8);
             }
         }
 
@@ -154,6 +147,4 @@ internal sealed class ResponseReader : IAnswerReader
                 ? (State.ChunkSize, 0L)
                 : (State.Body, length ?? throw new InvalidDataException("The answer has no length."));
     }
-
-    private static bool Ascii(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right) => System.Text.Ascii.EqualsIgnoreCase(left, right);
 }

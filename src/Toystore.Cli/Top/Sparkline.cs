@@ -12,7 +12,7 @@ internal static class Sparkline
     public static string Of(IReadOnlyList<double> figures, double most, int width) =>
         string.Concat(
                 figures
-                    .Skip(Math.Max(0, figures.Count - width))
+                    .TakeLast(width)
                     .Select(figure =>
                         Bars[most > 0 ? Math.Clamp((int)Math.Ceiling(figure / most * Bars.Length) - 1, 0, Bars.Length - 1) : 0]
                     )

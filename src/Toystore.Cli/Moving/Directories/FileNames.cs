@@ -33,26 +33,20 @@ internal static class FileNames
             return null;
         }
 
-        var path = new StringBuilder();
-        while (true)
+        var names = new List<string>();
+        foreach (var segment in rest.Split((byte)'/'))
         {
-            var slash = rest.IndexOf((byte)'/');
-            var name = NameOf(slash < 0 ? rest : rest[..slash], ref escaped);
+            var name = NameOf(rest[segment], ref escaped);
             if (Encoding.UTF8.GetByteCount(name) > NameBytesMax)
             {
                 reason = $"a part between slashes is longer than the {NameBytesMax} bytes a file name can have";
                 return null;
             }
 
-            path.Append(name);
-            if (slash < 0)
-            {
-                return path.ToString();
-            }
-
-            path.Append(Path.DirectorySeparatorChar);
-            rest = rest[(slash + 1)..];
+            names.Add(name);
         }
+
+        return string.Join(Path.DirectorySeparatorChar, names);
     }
 
     /// <summary>Returns the key for a relative path; null if the key would be empty or too long.</summary>
