@@ -145,12 +145,8 @@ internal sealed record NodeCost(string Id, double ProcessorSeconds, double Proce
                 .. from late in after.Members
                 join early in before.Members on late.Id equals early.Id
                 where late.Node is not null && late.Node.ProcessId == early.Node?.ProcessId
-                select Of(late.Id, early.Node!, late.Node!, operations),
+                let processor = late.Node!.ProcessorSeconds - early.Node!.ProcessorSeconds
+                let allocated = late.Node!.AllocatedBytes - early.Node!.AllocatedBytes
+                select new NodeCost(late.Id, processor, processor * 1e6 / operations, allocated / (double)operations),
             ];
-
-    private static NodeCost Of(string id, NodeStatus early, NodeStatus late, long operations)
-    {
-        var processor = late.ProcessorSeconds - early.ProcessorSeconds;
-        return new NodeCost(id, processor, processor * 1e6 / operations, (late.AllocatedBytes - early.AllocatedBytes) / (double)operations);
-    }
 }

@@ -113,7 +113,8 @@ internal sealed class Importer(IToystore store, MoveOptions options, WriteOption
     // The file is read twice, so that a damaged one replaces nothing.
     private async Task ImportCollectionAsync(string file, string path, CancellationToken cancellationToken)
     {
-        var expiresAt = (await PagesAsync(file, path, cancellationToken).LastAsync(cancellationToken)).Page.ExpiresAt;
+        var pages = CollectionFile.PagesAsync(path, options.Prefix, file, cancellationToken);
+        var expiresAt = (await pages.LastAsync(cancellationToken)).Page.ExpiresAt;
         if (expiresAt <= TimeProvider.System.GetUtcNow())
         {
             report.Tally.Skip();
@@ -121,7 +122,7 @@ internal sealed class Importer(IToystore store, MoveOptions options, WriteOption
         }
 
         var isFirst = true;
-        await foreach (var (key, page) in PagesAsync(file, path, cancellationToken).Where(static each => each.Page.Elements.Count > 0))
+        await foreach (var (key, page) in pages.Where(static each => each.Page.Elements.Count > 0))
         {
             var how = new ElementWriteOptions
             {
@@ -148,12 +149,6 @@ internal sealed class Importer(IToystore store, MoveOptions options, WriteOption
         failure is WriteOutcome.Invalid(var problem) && OutcomeSentences.RefusesClient(problem)
             ? throw new UsageException(problem)
             : OutcomeSentences.Of(failure).Sentence;
-
-    private IAsyncEnumerable<(Key Key, ElementReadOutcome.Page Page)> PagesAsync(
-        string file,
-        string path,
-        CancellationToken cancellationToken
-    ) => CollectionFile.PagesAsync(path, options.Prefix, file, cancellationToken);
 
     private async Task ImportValueAsync(string file, string path, SemaphoreSlim large, CancellationToken cancellationToken)
     {
