@@ -54,9 +54,9 @@ internal sealed class ServeSettingsReader(IReadOnlyList<ISettingSource> sources)
         }
 
         CheckRegion(members.Find(member => member.Id == id));
-        var n = Number(SettingNames.N, CopiesDefault, 1, CopiesMax);
-        var r = Number(SettingNames.R, (n / 2) + 1, 1, n);
-        var w = Number(SettingNames.W, (n / 2) + 1, 1, n);
+        var n = Number(SettingNames.N, CopiesDefault, CopiesMax);
+        var r = Number(SettingNames.R, (n / 2) + 1, n);
+        var w = Number(SettingNames.W, (n / 2) + 1, n);
         var node = OfNode();
         var logLevel = OneOf(SettingNames.LogLevel, "Information", LogLevels);
         var policies = Policies();
@@ -120,7 +120,7 @@ internal sealed class ServeSettingsReader(IReadOnlyList<ISettingSource> sources)
         return given;
     }
 
-    private Setting? Find(string name) => sources.Select(source => source.Find(name)).FirstOrDefault(found => found.Count > 0)?[^1];
+    private Setting? Find(string name) => FindAll(name) is [.., var last] ? last : null;
 
     private IReadOnlyList<Setting> FindAll(string name) =>
         sources.Select(source => source.Find(name)).FirstOrDefault(found => found.Count > 0) ?? [];
@@ -137,27 +137,34 @@ internal sealed class ServeSettingsReader(IReadOnlyList<ISettingSource> sources)
         }
     }
 
+    // Returns null if the setting is missing or malformed. The rule ends the message for a malformed one.
+    private T? Parsed<T>(string name, string rule, Func<string, T?> parse)
+    {
+        if (Find(name) is not { } setting)
+        {
+            return default;
+        }
+
+        var value = parse(setting.Text);
+        if (value is null)
+        {
+            _problems.Add($"{setting.Origin} is '{setting.Text}'{rule}");
+        }
+
+        return value;
+    }
+
     private ClusterId? Cluster(int members)
     {
-        if (Find(SettingNames.ClusterId) is { } setting)
-        {
-            if (ClusterId.TryParse(setting.Text, out var cluster))
-            {
-                return cluster;
-            }
-
-            _problems.Add(
-                $"{setting.Origin} is '{setting.Text}', which is not a cluster id: use a GUID, the same on all nodes (uuidgen makes one)."
-            );
-        }
-        else if (members > 1)
+        if (members > 1 && Find(SettingNames.ClusterId) is null)
         {
             _problems.Add(
                 $"A cluster of {members} members needs an id, the same on all of them: clusterId in the file, --{SettingNames.ClusterId} or {SettingNames.Variable(SettingNames.ClusterId)} (uuidgen makes one)."
             );
         }
 
-        return null;
+        const string Rule = ", which is not a cluster id: use a GUID, the same on all nodes (uuidgen makes one).";
+        return Parsed<ClusterId?>(SettingNames.ClusterId, Rule, static text => ClusterId.TryParse(text, out var id) ? id : null);
     }
 
     private List<ServeMember> Members()
@@ -243,41 +250,18 @@ internal sealed class ServeSettingsReader(IReadOnlyList<ISettingSource> sources)
             && member.Peer.Host.StartsWith(host + ".", StringComparison.OrdinalIgnoreCase)
         );
 
-    private NodeAddress? Address(string name)
-    {
-        if (Find(name) is not { } setting)
-        {
-            return null;
-        }
+    // [::] stands for all addresses of both families, and a kernel without IPv6 would refuse it.
+    private NodeAddress? Address(string name) =>
+        Parsed<NodeAddress>(name, ", which is not an address: write it like 127.0.0.1:8101.", static text =>
+            !NodeAddress.TryParse(text, out var address) ? null
+            : address.Host == "::" && !Socket.OSSupportsIPv6 ? address with { Host = "0.0.0.0" }
+            : address
+        );
 
-        if (NodeAddress.TryParse(setting.Text, out var address))
-        {
-            // [::] stands for all addresses of both families, and a kernel without IPv6 would refuse it.
-            return address.Host == "::" && !Socket.OSSupportsIPv6 ? address with { Host = "0.0.0.0" } : address;
-        }
-
-        _problems.Add($"{setting.Origin} is '{setting.Text}', which is not an address: write it like 127.0.0.1:8101.");
-        return null;
-    }
-
-    private Uri? Collector()
-    {
-        if (Find(SettingNames.Otlp) is not { } setting)
-        {
-            return null;
-        }
-
-        if (
-            Uri.TryCreate(setting.Text, UriKind.Absolute, out var collector)
-            && (collector.Scheme == Uri.UriSchemeHttp || collector.Scheme == Uri.UriSchemeHttps)
-        )
-        {
-            return collector;
-        }
-
-        _problems.Add($"{setting.Origin} is '{setting.Text}', which is not a collector's URL: write it like http://127.0.0.1:4317.");
-        return null;
-    }
+    private Uri? Collector() =>
+        Parsed<Uri>(SettingNames.Otlp, ", which is not a collector's URL: write it like http://127.0.0.1:4317.", static text =>
+            Uri.TryCreate(text, UriKind.Absolute, out var collector) && collector.Scheme is "http" or "https" ? collector : null
+        );
 
     private (NetworkKind Network, MembershipOptions Options) Membership()
     {
@@ -322,43 +306,13 @@ internal sealed class ServeSettingsReader(IReadOnlyList<ISettingSource> sources)
         return policies;
     }
 
-    private int Number(string name, int byDefault, int least, int most)
-    {
-        if (Find(name) is not { } setting)
-        {
-            return byDefault;
-        }
+    private int Number(string name, int byDefault, int most) =>
+        Parsed<int?>(name, $": it must be a whole number, 1 to {most}{(name is SettingNames.R or SettingNames.W ? " (N)" : "")}.", text =>
+            int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count) && count >= 1 && count <= most ? count : null
+        ) ?? byDefault;
 
-        if (
-            int.TryParse(setting.Text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            && number >= least
-            && number <= most
-        )
-        {
-            return number;
-        }
-
-        _problems.Add(
-            FormattableString.Invariant(
-                $"{setting.Origin} is '{setting.Text}': it must be a whole number, {least} to {most}{(name is SettingNames.R or SettingNames.W ? " (N)" : "")}."
-            )
-        );
-        return byDefault;
-    }
-
-    private string OneOf(string name, string byDefault, params string[] words)
-    {
-        if (Find(name) is not { } setting)
-        {
-            return byDefault;
-        }
-
-        if (Array.Find(words, word => word.Equals(setting.Text, StringComparison.OrdinalIgnoreCase)) is { } found)
-        {
-            return found;
-        }
-
-        _problems.Add($"{setting.Origin} is '{setting.Text}': it must be one of {string.Join(", ", words)}.");
-        return byDefault;
-    }
+    private string OneOf(string name, string byDefault, params string[] words) =>
+        Parsed<string>(name, $": it must be one of {string.Join(", ", words)}.", text =>
+            Array.Find(words, word => word.Equals(text, StringComparison.OrdinalIgnoreCase))
+        ) ?? byDefault;
 }
