@@ -21,108 +21,93 @@ internal sealed record MembershipSetting(
 )
 {
     private const string Time = "DURATION";
-    private const string Count = "NUMBER";
 
     /// <summary>All settings of membership. Their defaults are given for the networks local / lan / wan.</summary>
     public static readonly IReadOnlyList<MembershipSetting> All =
     [
-        new(
+        Length(
             "probe-interval",
             nameof(MembershipOptions.ProbeInterval),
-            Time,
             "How often a member is probed. [default: 1s / 1s / 5s]",
-            (options, text) => TakeTime(text, time => options.ProbeInterval = time)
+            (options, time) => options.ProbeInterval = time
         ),
-        new(
+        Length(
             "probe-timeout",
             nameof(MembershipOptions.ProbeTimeout),
-            Time,
             "The timeout of a probe; at most a third of the interval. [default: 200ms / 300ms / 1.5s]",
-            (options, text) => TakeTime(text, time => options.ProbeTimeout = time)
+            (options, time) => options.ProbeTimeout = time
         ),
-        new(
+        Count(
             "probe-helpers",
             nameof(MembershipOptions.Helpers),
-            Count,
             "How many members are asked to probe a member that does not answer, 0 to 8. [default: 1 / 3 / 3]",
-            (options, text) => TakeCount(text, count => options.Helpers = count)
+            (options, count) => options.Helpers = count
         ),
-        new(
+        Factor(
             "suspicion-factor",
             nameof(MembershipOptions.SuspicionFactor),
-            Count,
             "The shortest suspicion, in probe intervals per power of ten of members, 1 to 20. [default: 3 / 4 / 6]",
-            (options, text) => TakeNumber(text, number => options.SuspicionFactor = number)
+            (options, number) => options.SuspicionFactor = number
         ),
-        new(
+        Factor(
             "suspicion-max-factor",
             nameof(MembershipOptions.SuspicionMaxFactor),
-            Count,
             "The longest suspicion, as a multiple of the shortest, 1 to 20. [default: 6]",
-            (options, text) => TakeNumber(text, number => options.SuspicionMaxFactor = number)
+            (options, number) => options.SuspicionMaxFactor = number
         ),
-        new(
+        Count(
             "suspicion-confirmations",
             nameof(MembershipOptions.Confirmations),
-            Count,
             "How many confirmations by other members reduce a suspicion to the shortest, 0 to 8. [default: 3]",
-            (options, text) => TakeCount(text, count => options.Confirmations = count)
+            (options, count) => options.Confirmations = count
         ),
-        new(
+        Count(
             "local-health-max",
             nameof(MembershipOptions.LocalHealthMax),
-            Count,
             "How much a node that doubts its own health slows down its probes, 0 to 20. [default: 8]",
-            (options, text) => TakeCount(text, count => options.LocalHealthMax = count)
+            (options, count) => options.LocalHealthMax = count
         ),
-        new(
+        Length(
             "gossip-interval",
             nameof(MembershipOptions.GossipInterval),
-            Time,
             "How often gossip is sent; at most the probe interval. [default: 100ms / 200ms / 500ms]",
-            (options, text) => TakeTime(text, time => options.GossipInterval = time)
+            (options, time) => options.GossipInterval = time
         ),
-        new(
+        Count(
             "gossip-targets",
             nameof(MembershipOptions.GossipTargets),
-            Count,
             "How many members get each round of gossip, 1 to 16. [default: 3 / 3 / 4]",
-            (options, text) => TakeCount(text, count => options.GossipTargets = count)
+            (options, count) => options.GossipTargets = count
         ),
-        new(
+        Count(
             "gossip-retransmits",
             nameof(MembershipOptions.Retransmits),
-            Count,
             "How often each member repeats a piece of gossip, per power of ten of members, 1 to 20. [default: 2 / 4 / 4]",
-            (options, text) => TakeCount(text, count => options.Retransmits = count)
+            (options, count) => options.Retransmits = count
         ),
-        new(
+        Length(
             "gossip-to-the-dead",
             nameof(MembershipOptions.GossipToTheDead),
-            Time,
             "How long a member that was declared dead still gets gossip about it. [default: 15s / 30s / 60s]",
-            (options, text) => TakeTime(text, time => options.GossipToTheDead = time)
+            (options, time) => options.GossipToTheDead = time
         ),
-        new(
+        Count(
             "gossip-packet-limit",
             nameof(MembershipOptions.PacketBytesMax),
-            "BYTES",
             "The largest gossip packet in bytes, 1200 to 65507. [default: 1400]",
-            (options, text) => TakeCount(text, count => options.PacketBytesMax = count)
-        ),
-        new(
+            (options, count) => options.PacketBytesMax = count
+        ) with { Form = "BYTES" },
+        Length(
             "push-pull-interval",
             nameof(MembershipOptions.PushPullInterval),
-            Time,
             "How often two members exchange their full membership state. [default: 15s / 30s / 60s]",
-            (options, text) => TakeTime(text, time => options.PushPullInterval = time)
+            (options, time) => options.PushPullInterval = time
         ),
-        new(
+        Length(
             "heal-interval",
             nameof(MembershipOptions.HealInterval),
-            Time,
             "How often dead members are contacted again. [default: 5s]",
-            (options, text) => TakeTime(text, time => options.HealInterval = time)
+            (options, time) => options.HealInterval = time
         ),
     ];
 
@@ -130,37 +115,38 @@ internal sealed record MembershipSetting(
     public string Malformed(Setting setting) =>
         $"{setting.Origin} is '{setting.Text}': it must be {(Form == Time ? "a duration like 250ms, 2s or 1m" : "a number")}.";
 
-    private static bool TakeTime(string text, Action<TimeSpan> take)
-    {
-        var time = TimeSpan.Zero;
-        if (text is not ("0" or "0s" or "0ms") && !Durations.TryParse(text, out time))
+    private static MembershipSetting Length(string name, string option, string description, Action<MembershipOptions, TimeSpan> set) =>
+        Of<TimeSpan>(name, option, Time, description, set, static text =>
+            Durations.TryParse(text, out var time) || text is "0" or "0s" or "0ms" ? time : null
+        );
+
+    private static MembershipSetting Count(string name, string option, string description, Action<MembershipOptions, int> set) =>
+        Of<int>(name, option, "NUMBER", description, set, static text =>
+            int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : null
+        );
+
+    private static MembershipSetting Factor(string name, string option, string description, Action<MembershipOptions, double> set) =>
+        Of<double>(name, option, "NUMBER", description, set, static text =>
+            double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number) ? number : null
+        );
+
+    private static MembershipSetting Of<T>(
+        string name,
+        string option,
+        string form,
+        string description,
+        Action<MembershipOptions, T> set,
+        Func<string, T?> parse
+    )
+        where T : struct =>
+        new(name, option, form, description, (options, text) =>
         {
-            return false;
-        }
+            if (parse(text) is not { } value)
+            {
+                return false;
+            }
 
-        take(time);
-        return true;
-    }
-
-    private static bool TakeCount(string text, Action<int> take)
-    {
-        if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count))
-        {
-            return false;
-        }
-
-        take(count);
-        return true;
-    }
-
-    private static bool TakeNumber(string text, Action<double> take)
-    {
-        if (!double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number))
-        {
-            return false;
-        }
-
-        take(number);
-        return true;
-    }
+            set(options, value);
+            return true;
+        });
 }
