@@ -37,12 +37,12 @@ internal sealed class ClusterFile : ISettingSource
     /// <summary>The names of the properties that have a single value.</summary>
     public static IEnumerable<string> ScalarNames => Scalars.Keys;
 
-    private readonly Dictionary<string, List<Setting>> _settings = new(StringComparer.Ordinal);
+    private readonly List<(string Name, Setting Setting)> _settings = [];
 
     private ClusterFile() { }
 
     /// <inheritdoc/>
-    public IReadOnlyList<Setting> Find(string name) => _settings.TryGetValue(name, out var found) ? found : [];
+    public IReadOnlyList<Setting> Find(string name) => [.. _settings.Where(each => each.Name == name).Select(static each => each.Setting)];
 
     /// <summary>Reads the settings in a file's text. <paramref name="fileName"/> appears in messages.</summary>
     /// <exception cref="UsageException">The text is not JSON, or has an unknown or malformed property.</exception>
@@ -159,13 +159,5 @@ internal sealed class ClusterFile : ISettingSource
             _ => throw new UsageException($"{origin} must be a string or a number."),
         };
 
-    private void Add(string name, string text, string origin)
-    {
-        if (!_settings.TryGetValue(name, out var all))
-        {
-            _settings[name] = all = [];
-        }
-
-        all.Add(new Setting(text, origin));
-    }
+    private void Add(string name, string text, string origin) => _settings.Add((name, new Setting(text, origin)));
 }
