@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Unicode;
 
 namespace Toystore.Cli.Serve;
 
@@ -57,7 +58,8 @@ internal static class TextFile
         }
         catch (DecoderFallbackException)
         {
-            var before = bytes.AsSpan(0, ValidBytes(bytes));
+            _ = Utf8.ToUtf16(bytes, new char[bytes.Length], out var validBytes, out _, replaceInvalidSequences: false);
+            var before = bytes.AsSpan(0, validBytes);
             var line = before.Count((byte)'\n') + 1;
             var column = Encoding.UTF8.GetCharCount(before[(before.LastIndexOf((byte)'\n') + 1)..]) + 1;
             var place = FormattableString.Invariant($"line {line}, column {column} has the byte 0x{bytes[before.Length]:X2}");
@@ -80,15 +82,4 @@ internal static class TextFile
         text.Contains(Replacement, StringComparison.Ordinal)
             ? throw new UsageException($"{origin} is not UTF-8. {remedy}") // without the text, which may be secret
             : text;
-
-    private static int ValidBytes(ReadOnlySpan<byte> bytes)
-    {
-        var valid = 0;
-        while (Rune.DecodeFromUtf8(bytes[valid..], out _, out var length) == System.Buffers.OperationStatus.Done)
-        {
-            valid += length;
-        }
-
-        return valid;
-    }
 }
