@@ -18,8 +18,6 @@ internal sealed class JoiningPod : ISettingSource
     /// </summary>
     public const string SettingName = "pods-join";
 
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(3);
-
     private readonly Setting _join;
     private readonly ServeMember _self;
 
@@ -28,7 +26,7 @@ internal sealed class JoiningPod : ISettingSource
     /// <summary>Returns the settings of a pod that joins; null for a founder, and for a node that is no pod.</summary>
     /// <param name="sources">The node's own settings.</param>
     /// <param name="hasJoined">True if the data directory belongs to a node that has joined.</param>
-    /// <param name="clientOf">Returns the options of a client for the addresses in a setting.</param>
+    /// <param name="clientOf">Returns the options of a client, with a short timeout, for the addresses in a setting.</param>
     /// <param name="cancellationToken">Stops the wait for a member.</param>
     public static async Task<JoiningPod?> FindAsync(
         IReadOnlyList<ISettingSource> sources,
@@ -118,7 +116,7 @@ internal sealed class JoiningPod : ISettingSource
     // Nobody answers while the cluster is being founded, or while all pods start at once.
     private static async Task<bool> IsGoneAsync(ServeMember founder, ToystoreHttpOptions client, CancellationToken cancellationToken)
     {
-        using var members = new ToystoreHttpClient(client with { Timeout = AnswerTimeout });
+        using var members = new ToystoreHttpClient(client);
         try
         {
             return (await members.TopologyAsync(cancellationToken)).Gone.Contains(founder.Id.ToString());

@@ -65,9 +65,6 @@ internal sealed record ServeSettings
     /// <summary>The options of membership that differ from the defaults for <see cref="Network"/>.</summary>
     public MembershipOptions Membership { get; init; } = new();
 
-    /// <summary>The reaction to a store that does not open.</summary>
-    public DamagedStoreKind DamagedStore { get; init; }
-
     /// <summary>The address on which the node listens for HTTP; null for that of its member entry.</summary>
     public NodeAddress? ListenHttp { get; init; }
 
