@@ -161,12 +161,8 @@ internal static class EntryCodec
         while (!from.IsAtEnd && !from.HasFailed)
         {
             from.Require(Key.TryCreate(ReadBytes(ref from), out var key));
-            var versions = new Value?[from.Count(1, max: 10_000)];
-            for (var index = 0; index < versions.Length; index++)
-            {
-                versions[index] = from.Bool() ? ReadValue(ref from) : null;
-            }
-
+            var count = from.Count(1, max: 10_000);
+            var versions = from.Items<Value?>(count, static (ref ByteReader reader) => reader.Bool() ? ReadValue(ref reader) : null);
             var type = from.U8(max: ExpiringHash);
             from.Require(type == 0 || versions.Length == 0);
             entries.Add(new BackupEntry(key, versions, type == 0 ? null : ReadPart(ref from, type)));

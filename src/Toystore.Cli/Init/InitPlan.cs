@@ -99,14 +99,9 @@ internal sealed record InitPlan(InitKind Kind, IReadOnlyList<string> Hosts)
             throw new UsageException($"List 1 to {NodesMax} machines, like 10.0.0.1,10.0.0.2,10.0.0.3.");
         }
 
-        foreach (var host in hosts)
+        if (Array.Find(hosts, static host => Uri.CheckHostName(host) is UriHostNameType.Unknown) is { } bad)
         {
-            if (Uri.CheckHostName(host) is UriHostNameType.Unknown)
-            {
-                throw new UsageException(
-                    $"'{host}' is not an address or host name: write it like 10.0.0.1 or db1.example.com, without a port."
-                );
-            }
+            throw new UsageException($"'{bad}' is not an address or host name: write it like 10.0.0.1 or db1.example.com, without a port.");
         }
 
         return hosts.GroupBy(host => host, StringComparer.OrdinalIgnoreCase).FirstOrDefault(same => same.Count() > 1) is { } twice
