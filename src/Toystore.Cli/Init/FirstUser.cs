@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Toystore.Cli.Init;
 
 /// <summary>
@@ -43,9 +41,7 @@ internal static class FirstUser
             InitKind.Kubernetes => "update the Secret toystore-tls the way you created it",
             _ => throw new InvalidOperationException($"nothing runs a cluster for {plan.Kind}"),
         };
-        return string.Create(
-            CultureInfo.InvariantCulture,
-            $"""
+        return $"""
             Then, here, with toystore and redis-cli on the PATH, add the user and connect:
                 cd {InitFiles.ShellWord(directory)}{forward}
                 set -a; . ./toystore.env; TOYSTORE_NODES=https://{http}; TOYSTORE_CA=$PWD/certs/ca.pem; set +a
@@ -59,7 +55,6 @@ internal static class FirstUser
 
             The certificates expire in a year: run `toystore certificates renew certs`, then {afterRenewal}.
             Keep certs/ca.key off the nodes.
-            """
-        );
+            """;
     }
 }

@@ -141,17 +141,14 @@ internal static class KubernetesFiles
                 ),
                 new InitFile("scale.sh", "adds or retires members: sh scale.sh 5", ScaleScript(plan)),
             ],
-            string.Create(
-                CultureInfo.InvariantCulture,
-                $$"""
-                Next:
-                  1. Build the image, in a checkout of Toystore: dotnet publish src/Toystore.Cli --configuration Release --os linux -t:PublishContainer
-                     Push it to a registry that the cluster can read, and name it there in toystore.yaml (image).
-                  2. {{CreateNamespace(plan)}}kubectl apply --kustomize {{InitFiles.ShellWord(directory)}}
-                  3. kubectl wait --namespace {{plan.Namespace}} statefulset/toystore --for 'jsonpath={.status.readyReplicas}={{plan.Hosts.Count}}' --timeout 10m
-                {{Audience(plan)}}
-                """
-            )
+            $$"""
+            Next:
+              1. Build the image, in a checkout of Toystore: dotnet publish src/Toystore.Cli --configuration Release --os linux -t:PublishContainer
+                 Push it to a registry that the cluster can read, and name it there in toystore.yaml (image).
+              2. {{CreateNamespace(plan)}}kubectl apply --kustomize {{InitFiles.ShellWord(directory)}}
+              3. kubectl wait --namespace {{plan.Namespace}} statefulset/toystore --for 'jsonpath={.status.readyReplicas}={{plan.Hosts.Count}}' --timeout 10m
+            {{Audience(plan)}}
+            """
         );
 
     private static string Audience(InitPlan plan) =>
@@ -212,9 +209,7 @@ internal static class KubernetesFiles
 
     // The function returns the pod's port for a port of the first pod.
     private static string NodePorts(InitPlan plan, string pod, Func<int, string> portOf) =>
-        string.Create(
-            CultureInfo.InvariantCulture,
-            $$"""
+        $$"""
 
             ---
             # For clients outside Kubernetes: the addresses that {{pod}} announces.
@@ -231,8 +226,7 @@ internal static class KubernetesFiles
                 - { name: http, port: 8101, nodePort: {{portOf(plan.Members[0].Http!.Port)}} }
                 - { name: redis, port: 7101, nodePort: {{portOf(plan.Members[0].Redis!.Port)}} }
                 - { name: sentinel, port: {{plan.SentinelPort}}, nodePort: {{portOf(plan.SentinelOf(plan.Members[0]).Port)}} }
-            """
-        );
+            """;
 
     private static string Manifests(InitPlan plan) =>
         $$"""
