@@ -85,31 +85,24 @@ internal static class NodeHost
             options.AroundGossip = gossip => new DevGossip(gossip, network);
         }
 
-        foreach (var member in settings.Members)
-        {
-            options.Members.Add(
-                new MemberOptions
-                {
-                    Id = member.Id.ToString(),
-                    Region = member.Region,
-                    Zone = member.Zone,
-                    Weight = member.Weight,
-                    Peer = member.Peer.ToString(),
-                    Http = member.Http?.ToString(),
-                    Redis = member.Redis?.ToString(),
-                }
-            );
-        }
-
-        foreach (var key in settings.ClusterKeys)
-        {
-            options.ClusterKeys.Add(key);
-        }
-
-        foreach (var policy in settings.Policies)
-        {
-            options.Policies.Add(new PolicyOptions { Prefix = policy.Prefix, Policy = ConflictPolicies.NameOf(policy.Policy) });
-        }
+        options.ClusterKeys = [.. settings.ClusterKeys];
+        options.Policies =
+        [
+            .. settings.Policies.Select(each => new PolicyOptions { Prefix = each.Prefix, Policy = ConflictPolicies.NameOf(each.Policy) }),
+        ];
+        options.Members =
+        [
+            .. settings.Members.Select(member => new MemberOptions
+            {
+                Id = member.Id.ToString(),
+                Region = member.Region,
+                Zone = member.Zone,
+                Weight = member.Weight,
+                Peer = member.Peer.ToString(),
+                Http = member.Http?.ToString(),
+                Redis = member.Redis?.ToString(),
+            }),
+        ];
     }
 
     // Returns a free id if the node has stopped because another one took the id that it had chosen; null if it was told to stop.
