@@ -76,9 +76,7 @@ internal static class SetStringCommand
 
             if (result is not null)
             {
-                return !wanted.Gets ? Reply.Ok
-                    : result.Value is { } before ? new Reply.Bulk(before.Bytes)
-                    : Reply.Null.Instance;
+                return wanted.Gets ? Reply.OrNull(result.Value?.Bytes) : Reply.Ok;
             }
 
             if (!wanted.Gets || wanted.Condition is Precondition.Present)

@@ -164,27 +164,10 @@ internal static class StringCommands
         return request.TryKey(1, out var key) ? await keys.SetAsync(key, Taken(request, 3, moment)) ?? Reply.Ok : Errors.BadKey;
     }
 
-    private static async ValueTask<Reply> SwapAsync(IKeys keys, Words request)
-    {
-        if (!request.TryKey(1, out var key))
-        {
-            return Errors.BadKey;
-        }
+    private static ValueTask<Reply> SwapAsync(IKeys keys, Words request) =>
+        UpdateAsync(keys, request, new Update.Swap(Taken(request, 2)), ValueOf);
 
-        var (result, problem) = await keys.UpdateAsync(key, new Update.Swap(Taken(request, 2)));
-        return problem ?? Shown(result!.Value);
-    }
-
-    private static async ValueTask<Reply> TakeAsync(IKeys keys, Words request)
-    {
-        if (!request.TryKey(1, out var key))
-        {
-            return Errors.BadKey;
-        }
-
-        var (result, problem) = await keys.UpdateAsync(key, new Update.Swap(null));
-        return problem ?? Shown(result!.Value);
-    }
+    private static ValueTask<Reply> TakeAsync(IKeys keys, Words request) => UpdateAsync(keys, request, new Update.Swap(null), ValueOf);
 
     private static async ValueTask<Reply> GetAndExpireAsync(IKeys keys, Words request)
     {
@@ -215,16 +198,8 @@ internal static class StringCommands
         return problem ?? Shown(result!.Value);
     }
 
-    private static async ValueTask<Reply> AppendAsync(IKeys keys, Words request)
-    {
-        if (!request.TryKey(1, out var key))
-        {
-            return Errors.BadKey;
-        }
-
-        var (result, problem) = await keys.UpdateAsync(key, new Update.Append(request[2].ToArray()));
-        return problem ?? new Reply.Integer(result!.Length);
-    }
+    private static ValueTask<Reply> AppendAsync(IKeys keys, Words request) =>
+        UpdateAsync(keys, request, new Update.Append(request[2].ToArray()), static result => new Reply.Integer(result.Length));
 
     private static async ValueTask<Reply> OverwriteAsync(IKeys keys, Words request)
     {
@@ -299,31 +274,28 @@ internal static class StringCommands
         return await SetManyAsync(keys, request) is Reply.Error problem ? problem : Reply.One;
     }
 
-    private static async ValueTask<Reply> AddAsync(IKeys keys, Words request, long amount)
+    private static ValueTask<Reply> AddAsync(IKeys keys, Words request, long amount) =>
+        UpdateAsync(keys, request, new Update.Add(amount), SumOf);
+
+    private static Reply SumOf(UpdateResult result) =>
+        Arguments.TryInteger(result.Value!.Value.Bytes.Span, out var sum) ? new Reply.Integer(sum) : Errors.NotAnInteger;
+
+    private static ValueTask<Reply> AddFractionAsync(IKeys keys, Words request) =>
+        request.TryFraction(2, out var amount)
+            ? UpdateAsync(keys, request, new Update.AddFraction(amount), ValueOf)
+            : Now(request.Text(2).TrimStart('+', '-').ToUpperInvariant() is "INF" or "INFINITY" ? Errors.NotFinite : Errors.NotAFloat);
+
+    // Applies an update without a condition to the request's key.
+    private static async ValueTask<Reply> UpdateAsync(IKeys keys, Words request, Update update, Func<UpdateResult, Reply> replyOf)
     {
         if (!request.TryKey(1, out var key))
         {
             return Errors.BadKey;
         }
 
-        var (result, problem) = await keys.UpdateAsync(key, new Update.Add(amount));
-        return problem
-            ?? (Arguments.TryInteger(result!.Value!.Value.Bytes.Span, out var sum) ? new Reply.Integer(sum) : Errors.NotAnInteger);
+        var (result, problem) = await keys.UpdateAsync(key, update);
+        return problem ?? replyOf(result!);
     }
 
-    private static async ValueTask<Reply> AddFractionAsync(IKeys keys, Words request)
-    {
-        if (!request.TryFraction(2, out var amount))
-        {
-            return request.Text(2).TrimStart('+', '-').ToUpperInvariant() is "INF" or "INFINITY" ? Errors.NotFinite : Errors.NotAFloat;
-        }
-
-        if (!request.TryKey(1, out var key))
-        {
-            return Errors.BadKey;
-        }
-
-        var (result, problem) = await keys.UpdateAsync(key, new Update.AddFraction(amount));
-        return problem ?? Shown(result!.Value);
-    }
+    private static Reply ValueOf(UpdateResult result) => Shown(result.Value);
 }
