@@ -92,8 +92,7 @@ internal static class ReadCommands
 
     private static Reply Read(Keyspace keys, Words request)
     {
-        var (options, nowMs) = (ReadOptions.Of(request), keys.Now.ToUnixTimeMilliseconds());
-        var found = new List<Reply>();
+        var (options, found) = (ReadOptions.Of(request), new List<Reply>());
         foreach (var key in options.Keys)
         {
             var stream = StoredStream.Find(keys, request.Key(key));
@@ -106,15 +105,9 @@ internal static class ReadCommands
                     stream.Page(StreamId.Min, StreamId.Max, 1, isReversed: true)
                 ),
                 (null, null) => null,
-                (_, { } after) => Repeat(keys, group, request[options.Group + 1], after, options.Count, nowMs),
-                (_, null) when options.ClaimsAfterMs is not null => ClaimAndDeliver(
-                    keys,
-                    group,
-                    request[options.Group + 1],
-                    options,
-                    nowMs
-                ),
-                (_, null) => OrNone(group.Stream, Deliver(keys, group, request[options.Group + 1], options, options.Count, nowMs)),
+                (_, { } after) => Repeat(keys, group, request[options.Group + 1], after, options.Count),
+                (_, null) when options.ClaimsAfterMs is not null => ClaimAndDeliver(keys, group, request[options.Group + 1], options),
+                (_, null) => OrNone(group.Stream, Deliver(keys, group, request[options.Group + 1], options, options.Count)),
             };
             if (entries is not null)
             {
@@ -137,14 +130,7 @@ internal static class ReadCommands
         ConsumerGroup.Find(stream, request[group])
         ?? throw new CommandException($"{GroupErrors.NoKeyOrGroup(request, key, group)} in XREADGROUP with GROUP option");
 
-    private static List<Element> Deliver(
-        Keyspace keys,
-        ConsumerGroup group,
-        ReadOnlyMemory<byte> consumer,
-        ReadOptions options,
-        long count,
-        long nowMs
-    )
+    private static List<Element> Deliver(Keyspace keys, ConsumerGroup group, ReadOnlyMemory<byte> consumer, ReadOptions options, long count)
     {
         var entries = group.Stream.After(
             group.LastDeliveredId,
@@ -152,7 +138,7 @@ internal static class ReadCommands
         );
         if (entries.Count > 0)
         {
-            var ids = entries.ConvertAll(StoredStream.IdOf);
+            var (ids, nowMs) = (entries.ConvertAll(StoredStream.IdOf), keys.Now.ToUnixTimeMilliseconds());
             group.MoveTo(ids[^1], new ReadCounts(group.Stream).After(group, ids));
             group.NoteActive(consumer, nowMs);
             foreach (var id in options.IsAcknowledged ? [] : ids)
@@ -169,14 +155,9 @@ internal static class ReadCommands
     }
 
     // Idle entries come first, the oldest delivery first. Each entry has its idle time and its deliveries so far behind it.
-    private static Reply.Array? ClaimAndDeliver(
-        Keyspace keys,
-        ConsumerGroup group,
-        ReadOnlyMemory<byte> consumer,
-        ReadOptions options,
-        long nowMs
-    )
+    private static Reply.Array? ClaimAndDeliver(Keyspace keys, ConsumerGroup group, ReadOnlyMemory<byte> consumer, ReadOptions options)
     {
+        var nowMs = keys.Now.ToUnixTimeMilliseconds();
         var idle = PendingOf(keys, group)
             .Where(pending => pending.IdleMs(nowMs) >= options.ClaimsAfterMs && HasEntry(group, pending))
             .OrderBy(static pending => pending.DeliveredAtMs)
@@ -199,9 +180,7 @@ internal static class ReadCommands
             group.NoteActive(consumer, nowMs);
         }
 
-        replies.AddRange(
-            Deliver(keys, group, consumer, options, options.Count - idle.Count, nowMs).Select(entry => Described(entry, 0, 0))
-        );
+        replies.AddRange(Deliver(keys, group, consumer, options, options.Count - idle.Count).Select(entry => Described(entry, 0, 0)));
         return replies.Count > 0 ? new Reply.Array(replies) : null;
 
         Reply Described(Element entry, long idleMs, long deliveries) =>
@@ -214,17 +193,10 @@ internal static class ReadCommands
     private static bool HasEntry(ConsumerGroup group, PendingEntry pending) => group.Stream.Between(pending.Id, pending.Id).Count > 0;
 
     // Delivers a consumer's pending entries again. One that was deleted is its ID with a null.
-    private static Reply.Array Repeat(
-        Keyspace keys,
-        ConsumerGroup group,
-        ReadOnlyMemory<byte> consumer,
-        StreamId after,
-        long count,
-        long nowMs
-    )
+    private static Reply.Array Repeat(Keyspace keys, ConsumerGroup group, ReadOnlyMemory<byte> consumer, StreamId after, long count)
     {
         group.NoteSeen(keys, consumer);
-        var replies = new List<Reply>();
+        var (replies, nowMs) = (new List<Reply>(), keys.Now.ToUnixTimeMilliseconds());
         foreach (var pending in group.PendingOf(consumer, after.Next, StreamId.Max).Take(count).Select(PendingEntry.Of))
         {
             if (group.Stream.Between(pending.Id, pending.Id).Take() is { Count: > 0 } entries)
