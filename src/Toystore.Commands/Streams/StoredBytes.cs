@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Toystore.Core.Bytes;
 
 namespace Toystore.Commands.Streams;
 
@@ -51,15 +52,10 @@ internal static class StoredBytes
     public static byte[] Counted(params ReadOnlySpan<ReadOnlyMemory<byte>> strings)
     {
         var bytes = new List<byte>();
+        Span<byte> length = stackalloc byte[Varint.BytesMax];
         foreach (var text in strings)
         {
-            var length = text.Length;
-            for (; length >= LengthGoesOn; length >>= LengthBits)
-            {
-                bytes.Add((byte)(length | LengthGoesOn));
-            }
-
-            bytes.Add((byte)length);
+            bytes.AddRange(length[..Varint.Write(length, (ulong)text.Length)]);
             bytes.AddRange(text.Span);
         }
 
