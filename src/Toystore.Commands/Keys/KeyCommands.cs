@@ -75,20 +75,12 @@ internal static class KeyCommands
         return Errors.OfSeveral(replies) ?? Sum(replies);
     }
 
-    private static async ValueTask<Reply> CountAsync(IKeys keys, Words request)
-    {
-        var replies = await keys.EachAsync(request.Count - 1, i => CountAsync(keys, request, i + 1));
-        return Sum(replies);
-    }
+    private static async ValueTask<Reply> CountAsync(IKeys keys, Words request) =>
+        Sum(await keys.EachAsync(request.Count - 1, i => CountAsync(keys, request, i + 1)));
 
     private static async ValueTask<Reply> CountAsync(IKeys keys, Words request, int index)
     {
-        if (!request.TryKey(index, out var key))
-        {
-            return Reply.Zero;
-        }
-
-        var (look, problem) = await keys.LookAsync(key);
+        var (look, problem) = request.TryKey(index, out var key) ? await keys.LookAsync(key) : default;
         return problem ?? Reply.Of(look.Type != KeyType.None);
     }
 
@@ -106,12 +98,7 @@ internal static class KeyCommands
 
     private static async ValueTask<Reply> ExpiryAsync(IKeys keys, Words request, Func<long, long> show)
     {
-        if (!request.TryKey(1, out var key))
-        {
-            return Nothing;
-        }
-
-        var (look, problem) = await keys.LookAsync(key);
+        var (look, problem) = request.TryKey(1, out var key) ? await keys.LookAsync(key) : default;
         return problem
             ?? (
                 look.Type == KeyType.None ? Nothing
@@ -137,12 +124,7 @@ internal static class KeyCommands
             return Errors.ExpireTime(request.Text(0));
         }
 
-        if (!request.TryKey(1, out var key))
-        {
-            return Reply.Zero;
-        }
-
-        return await keys.ExpireAsync(key, new Update.Expire(moment) { Rule = rule });
+        return request.TryKey(1, out var key) ? await keys.ExpireAsync(key, new Update.Expire(moment) { Rule = rule }) : Reply.Zero;
     }
 
     private static Reply.Error? ReadRule(Words request, out ExpireRule rule)
