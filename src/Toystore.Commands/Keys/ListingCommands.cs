@@ -19,14 +19,8 @@ internal static class ListingCommands
                     Reads("scan", -2, Scan),
                     Reads("randomkey", 1, Draw),
                     Reads("dbsize", 1, Count),
-                    Atomic("flushdb", -1, Flush).Announces("del") with
-                    {
-                        IsAudited = true,
-                    },
-                    Atomic("flushall", -1, Flush).Announces("del") with
-                    {
-                        IsAudited = true,
-                    },
+                    Flushes("flushdb"),
+                    Flushes("flushall"),
                 ]
         ).Select(static command => command with { Users = CommandUsers.Scripts, ListsKeys = true, KeyFirst = 0, KeyLast = 0 });
 
@@ -41,6 +35,8 @@ internal static class ListingCommands
 
         return request.Is(0, "FLUSHALL"u8) ? Enumerable.Range(0, Databases.Count) : [request.Database];
     }
+
+    private static StoreCommand Flushes(string name) => Atomic(name, -1, Flush).Announces("del") with { IsAudited = true };
 
     private static Reply Scan(Keyspace keys, Words request)
     {

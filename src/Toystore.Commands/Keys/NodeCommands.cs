@@ -96,14 +96,8 @@ internal static class NodeCommands
                         Reads("time", 1, static (keys, _) => TimeOf(keys.Now)),
                         Reads("ping", -1, static (_, request) => request.Count > 1 ? new Reply.Bulk(request[1]) : new Reply.Simple("PONG")),
                         Reads("echo", 2, static (_, request) => new Reply.Bulk(request[1])),
-                        Reads("publish", 3, static (keys, request) => Publish(keys, request, isSharded: false)) with
-                        {
-                            Publishes = true,
-                        },
-                        Reads("spublish", 3, static (keys, request) => Publish(keys, request, isSharded: true)) with
-                        {
-                            Publishes = true,
-                        },
+                        Publishing("publish", isSharded: false),
+                        Publishing("spublish", isSharded: true),
                     ]
             ).Select(command => command with { Users = CommandUsers.Scripts, KeyFirst = 0, KeyLast = 0 }),
         ];
@@ -161,6 +155,9 @@ internal static class NodeCommands
 
     private static StoreCommand OfSlot(string name, int arity) =>
         Reads(name, arity, static (_, request) => Errors.Unknown(request)).WithoutKeys();
+
+    private static StoreCommand Publishing(string name, bool isSharded) =>
+        Reads(name, 3, (keys, request) => Publish(keys, request, isSharded)) with { Publishes = true };
 
     private static Reply Watch(Keyspace keys, Words request)
     {
