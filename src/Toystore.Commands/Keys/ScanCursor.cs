@@ -53,7 +53,7 @@ internal readonly record struct ScanCursor(ulong Number)
     public ScanCursor Of(Key key) => At(PositionOf(key));
 
     /// <summary>Returns the cursor, in the form of this one, of an element at or after <see cref="Position"/>.</summary>
-    public ScanCursor Of(Element element) => new(element.Cursor >> DroppedBits);
+    public ScanCursor Of(Element element) => At(element.Cursor);
 
     /// <summary>Returns the cursor, in the form of this one, of a key at or after <see cref="Position"/>.</summary>
     public ScanCursor Of(Slot slot, KeyHash hash) => At(PositionOf(slot, hash));

@@ -91,9 +91,7 @@ internal static class ScriptReplies
         if ((table[Error].AsString ?? table[Ok].AsString) is { } line)
         {
             run.Budget.Allocate(4L * line.Length);
-            return table[Error].AsString is null
-                ? new Reply.Simple(Line(line.ToString()))
-                : new Reply.Error(Line(line.ToString()).TrimEnd(' '));
+            return table[Error].AsString is null ? new Reply.Simple(Line(line)) : new Reply.Error(Line(line).TrimEnd(' '));
         }
 
         if (table[Double] is { IsNumber: true, Number: var number })

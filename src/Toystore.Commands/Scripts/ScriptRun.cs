@@ -178,7 +178,7 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
                 ChangeBytes
                     + keys.Journal[index] switch
                     {
-                        Change.OfKey change => change.Key.Content.String?.Bytes.Length ?? 0,
+                        Change.OfKey change => BytesOf(change.Key.Content),
                         Change.OfElement change => change.After?.Length ?? 0,
                         _ => 0,
                     }

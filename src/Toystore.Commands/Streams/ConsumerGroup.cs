@@ -52,7 +52,7 @@ internal sealed class ConsumerGroup
 
     private Collection Elements => Stream.Elements;
 
-    private ReadOnlySpan<byte> Position => Elements.Find(_ownName)!.Value.Span;
+    private ReadOnlySpan<byte> Position => OwnElement!.Value.Span;
 
     /// <summary>Returns the elements of a stream's groups, by name.</summary>
     public static ElementRange ElementsOf(StoredStream stream) => ElementRange.Named(stream.Elements, [StoredBytes.Group]);
