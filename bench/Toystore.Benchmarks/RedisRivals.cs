@@ -22,9 +22,9 @@ internal sealed class RedisRivals(int port, string syncs, bool withGarnet) : IAs
     public List<Contender> Contenders { get; } = [];
 
     /// <summary>Starts Redis, and Garnet if that is wanted, and waits until they answer.</summary>
-    public async Task StartAsync(TextWriter output)
+    public async Task StartAsync(TextWriter output, string program = Redis)
     {
-        await StartRedisAsync($"Redis ({syncs})", port, Redis);
+        await StartRedisAsync($"Redis ({syncs})", port, program);
         if (withGarnet)
         {
             await StartGarnetAsync(output, port + 1);
@@ -73,8 +73,7 @@ internal sealed class RedisRivals(int port, string syncs, bool withGarnet) : IAs
         {
             try
             {
-                using var version = Process.Start(new ProcessStartInfo(program, "--version") { RedirectStandardOutput = true })!;
-                await output.WriteLineAsync($"{name}: {(await version.StandardOutput.ReadToEndAsync()).Trim()}");
+                await output.WriteLineAsync($"{name}: {await VersionOfAsync(program)}");
                 await startAsync();
             }
             catch (Win32Exception)
@@ -86,12 +85,12 @@ internal sealed class RedisRivals(int port, string syncs, bool withGarnet) : IAs
 
     /// <summary>Starts Redis and its replicas, waits until they follow it, and returns them as one server.</summary>
     /// <exception cref="TimeoutException">A replica does not follow.</exception>
-    public async Task<Contender> StartWithReplicasAsync(TextWriter output, int count)
+    public async Task<Contender> StartWithReplicasAsync(TextWriter output, int count, string program = Redis)
     {
-        await StartAsync(output);
+        await StartAsync(output, program);
         for (var replica = 1; replica <= count; replica++)
         {
-            await StartRedisAsync($"replica {replica}", port + 1 + replica, Redis, "--replicaof", "127.0.0.1", $"{port}");
+            await StartRedisAsync($"replica {replica}", port + 1 + replica, program, "--replicaof", "127.0.0.1", $"{port}");
         }
 
         await using var redis = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{port},asyncTimeout=60000");
@@ -106,6 +105,37 @@ internal sealed class RedisRivals(int port, string syncs, bool withGarnet) : IAs
         );
     }
 
+    /// <summary>
+    /// Starts a Redis that has <c>WAITAOF</c> and two replicas, and returns them as one server. Without such a Redis, says how to get one
+    /// and returns none.
+    /// </summary>
+    public async Task<List<Contender>> StartForWaitAofAsync(TextWriter output, string program)
+    {
+        const string Advice = "Install Redis 8, such as conda-forge's package redis-server, and name its program with --redis.";
+        string text;
+        try
+        {
+            text = await VersionOfAsync(program);
+        }
+        catch (Win32Exception)
+        {
+            await output.WriteLineAsync($"Redis with WAITAOF is left out: {program} was not found. {Advice}");
+            return [];
+        }
+
+        // For example "Redis server v=8.8.0 sha=00000000:0 malloc=jemalloc-5.3.0".
+        var number = text.Split(' ', '=') is ["Redis", "server", "v", var word, ..] ? word : "";
+        if (!Version.TryParse(number, out var version) || version < new Version(7, 2))
+        {
+            await output.WriteLineAsync($"Redis with WAITAOF is left out: {program} is not Redis 7.2 or later. {Advice}");
+            return [];
+        }
+
+        await output.WriteLineAsync($"Redis: {text}");
+        var redis = await StartWithReplicasAsync(output, 2, program);
+        return [redis with { Name = $"Redis {number} ({syncs}), 2 replicas, WAITAOF 1 1 0" }];
+    }
+
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
@@ -117,6 +147,12 @@ internal sealed class RedisRivals(int port, string syncs, bool withGarnet) : IAs
         }
 
         Directory.Delete(_folder, recursive: true);
+    }
+
+    private static async Task<string> VersionOfAsync(string program)
+    {
+        using var process = Process.Start(new ProcessStartInfo(program, "--version") { RedirectStandardOutput = true })!;
+        return (await process.StandardOutput.ReadToEndAsync()).Trim();
     }
 
     private string FolderOf(int at) => Directory.CreateDirectory(Path.Combine(_folder, $"{at}")).FullName;
