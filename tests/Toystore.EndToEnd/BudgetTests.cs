@@ -15,9 +15,9 @@ public sealed partial class BudgetTests : RealProcessTests
     private const int RunsMax = 6; // the first ones take ballots, and run code that the runtime has not optimized yet
 
     [Theory]
-    [InlineData(50, 16, 100_000, "INCR counter:__rand_int__", 12)]
-    [InlineData(50, 16, 100_000, "HSET hash:__rand_int__ absexp -1 sldexp -1 data value", 18)]
-    [InlineData(1, 1, 3000, "INCR counter", 45)]
+    [InlineData(50, 16, 100_000, "INCR counter:__rand_int__", 4.5)]
+    [InlineData(50, 16, 100_000, "HSET hash:__rand_int__ absexp -1 sldexp -1 data value", 9)]
+    [InlineData(1, 1, 3000, "INCR counter", 32)]
     public async Task A_command_stays_within_its_budget(int connections, int pipeline, int requests, string request, double allocatedMax)
     {
         var cluster = await StartAsync();

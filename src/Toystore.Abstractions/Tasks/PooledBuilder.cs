@@ -41,7 +41,7 @@ internal struct PooledBuilder<TResult>
 
     /// <summary>Runs the method up to its first wait.</summary>
     public readonly void Start<TMachine>(ref TMachine machine)
-        where TMachine : IAsyncStateMachine => AsyncTaskMethodBuilder.Create().Start(ref machine); // restores the thread's contexts afterwards
+        where TMachine : IAsyncStateMachine => AsyncTaskMethodBuilder.Create().Start(ref machine); // restores the thread's contexts
 
     /// <summary>Does nothing; the compiler requires it.</summary>
     public readonly void SetStateMachine(IAsyncStateMachine machine) { }

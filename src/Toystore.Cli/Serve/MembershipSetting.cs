@@ -96,7 +96,10 @@ internal sealed record MembershipSetting(
             nameof(MembershipOptions.PacketBytesMax),
             "The largest gossip packet in bytes, 1200 to 65507. [default: 1400]",
             (options, count) => options.PacketBytesMax = count
-        ) with { Form = "BYTES" },
+        ) with
+        {
+            Form = "BYTES",
+        },
         Length(
             "push-pull-interval",
             nameof(MembershipOptions.PushPullInterval),
@@ -138,8 +141,7 @@ internal sealed record MembershipSetting(
         Action<MembershipOptions, T> set,
         Func<string, T?> parse
     )
-        where T : struct =>
-        new(name, option, form, description, (options, text) =>
+        where T : struct => new(name, option, form, description, (options, text) =>
         {
             if (parse(text) is not { } value)
             {

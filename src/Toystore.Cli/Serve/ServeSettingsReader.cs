@@ -252,11 +252,13 @@ internal sealed class ServeSettingsReader(IReadOnlyList<ISettingSource> sources)
 
     // [::] stands for all addresses of both families, and a kernel without IPv6 would refuse it.
     private NodeAddress? Address(string name) =>
-        Parsed<NodeAddress>(name, ", which is not an address: write it like 127.0.0.1:8101.", static text =>
-            !NodeAddress.TryParse(text, out var address) ? null
+        Parsed<NodeAddress>(name, ", which is not an address: write it like 127.0.0.1:8101.", static text => !NodeAddress.TryParse(
+                text,
+                out var address
+            )
+                ? null
             : address.Host == "::" && !Socket.OSSupportsIPv6 ? address with { Host = "0.0.0.0" }
-            : address
-        );
+            : address);
 
     private Uri? Collector() =>
         Parsed<Uri>(SettingNames.Otlp, ", which is not a collector's URL: write it like http://127.0.0.1:4317.", static text =>

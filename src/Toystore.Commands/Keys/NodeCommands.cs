@@ -157,7 +157,10 @@ internal static class NodeCommands
         Reads(name, arity, static (_, request) => Errors.Unknown(request)).WithoutKeys();
 
     private static StoreCommand Publishing(string name, bool isSharded) =>
-        Reads(name, 3, (keys, request) => Publish(keys, request, isSharded)) with { Publishes = true };
+        Reads(name, 3, (keys, request) => Publish(keys, request, isSharded)) with
+        {
+            Publishes = true,
+        };
 
     private static Reply Watch(Keyspace keys, Words request)
     {

@@ -185,8 +185,8 @@ internal sealed class KeyTurns<THeld>
     }
 
     /// <summary>
-    /// Ends the turn. <paramref name="written"/> or <paramref name="encoded"/>: the content that was handed to the store, if any was. Returns
-    /// the number to pass to <see cref="WriteEnded(Turn, long, bool, out bool)"/> when that write ends.
+    /// Ends the turn. <paramref name="written"/> or <paramref name="encoded"/>: the content that was handed to the store, if any was.
+    /// Returns the number to pass to <see cref="WriteEnded(Turn, long, bool, out bool)"/> when that write ends.
     /// </summary>
     public long Leave(Turn turn, THeld? written, EncodedContent? encoded = null)
     {

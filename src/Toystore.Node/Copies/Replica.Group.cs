@@ -32,7 +32,7 @@ internal sealed partial class Replica
         private readonly List<Part> _parts = [];
         private readonly Stack<StoreBatch> _spareBatches = [];
         private readonly List<ValueTask<StoreWrite>> _storing = []; // for each part
-        private readonly byte[] _peeked = new byte[RecordFormat.SmallBytesMax]; // the record that a write builds on, and then its content type
+        private readonly byte[] _peeked = new byte[RecordFormat.SmallBytesMax]; // the record that a write builds on, then its type
         private byte[] _records = []; // one after the other, as far as they fit; memory that is reused stays in the processor's cache
         private int _recordsBytes; // also of those that did not fit
         private ClusterSnapshot? _begun;

@@ -10,8 +10,8 @@ namespace Toystore.Node.Requests;
 
 /// <summary>
 /// Accepts any request at any node, checks it, and has an owner of the key coordinate it: this node if it is one, otherwise the one that
-/// answers fastest (Dynamo §6.4). A request is forwarded once. If no owner can be reached, a stand-in coordinates the request (§4.6): for a
-/// read this node itself, for a write the first stand-in that can be reached, so that readers find the write.
+/// answers fastest (Dynamo §6.4). A request is forwarded once. If no owner can be reached, a stand-in coordinates the request (§4.6): for
+/// a read this node itself, for a write the first stand-in that can be reached, so that readers find the write.
 /// </summary>
 internal sealed partial class Router(CoordinationParts parts, Coordinator coordinator, KeyLister lister) : IToystore
 {

@@ -67,7 +67,7 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
         return marksStale ? reply : answer;
     }
 
-    /// <summary>Runs a client's job as <see cref="RunAsync(Job, bool, string?, bool, bool)"/> does, and gives its reply to a list.</summary>
+    /// <summary>Runs a job as <see cref="RunAsync(Job, bool, string?, bool, bool)"/> does, and gives its reply to a list.</summary>
     public void Run(Job job, JobList list, int number)
     {
         // Step 1 of an INCR ends: the node admits and measures the job, and routes it to the leader of its slot.

@@ -37,7 +37,7 @@ internal sealed class WriteSet(StoreKey[] places, Func<int, ClientWrite> writeOf
     /// <summary>Returns true if this node's cached collection already has a record's write; null if nothing is cached.</summary>
     public Predicate<Key>? IsKnown { get; init; }
 
-    /// <summary>The <see cref="Replica.WriteCounter"/> before the reads, if all of them were of this node's copies; otherwise null.</summary>
+    /// <summary>The <see cref="Replica.WriteCounter"/> before the reads, if all were of this node's copies; otherwise null.</summary>
     public long? ReadAloneAt { get; init; }
 
     /// <summary>The latest dot of each write; <c>default</c> until it has one.</summary>
