@@ -3,7 +3,6 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Collections;
-using Toystore.Node.Copies;
 using Toystore.Node.Jobs;
 using Toystore.Node.Requests;
 using Toystore.Node.Voting;

@@ -2,7 +2,6 @@ using System.Runtime.InteropServices;
 using Toystore.Core.Placement;
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
-using Toystore.Node.Peers.Messages;
 using Toystore.Node.Voting;
 
 namespace Toystore.Node.Rounds;

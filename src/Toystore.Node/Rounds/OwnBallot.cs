@@ -1,6 +1,5 @@
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
-using Toystore.Node.Peers.Messages;
 using Toystore.Node.Voting;
 
 namespace Toystore.Node.Rounds;
