@@ -21,6 +21,7 @@ public sealed partial class BudgetTests : RealProcessTests
     public async Task A_command_stays_within_its_budget(int connections, int pipeline, int requests, string request, double allocatedMax)
     {
         var cluster = await StartAsync();
+        await RunAsync("redis-benchmark", "-p", $"{cluster[2].RedisPort}", "-n", "1", "MSETNX", "counter", "0", "other", "0"); // to the hub
         string[] load = ["-p", $"{cluster[2].RedisPort}", "-c", $"{connections}", "-P", $"{pipeline}", "-n", $"{requests}", "-r", "10000"];
         await CheckAsync(cluster, requests, new Cost(allocatedMax), () =>
             RunAsync("redis-benchmark", [.. load, "-q", .. request.Split(' ')])

@@ -172,7 +172,7 @@ public sealed partial class InMemoryToystore
         var (container, now) = (Held(key), Now);
         if (Presentation.HeadOf(container, now) is null)
         {
-            return (null, null, Presentation.Values(container, Core.Placement.ConflictPolicy.LastWriteWins, now).Length > 0);
+            return (null, null, Presentation.OneValue(container, now) is not null);
         }
 
         var held = _collections[key];

@@ -39,7 +39,9 @@ public abstract partial record Update
             return new Made(null, null, NotDoneReason.OutOfRange);
         }
 
-        return Numbered(current, (number + amount).ToString(CultureInfo.InvariantCulture));
+        Span<byte> text = stackalloc byte[20];
+        _ = Utf8Formatter.TryFormat(number + amount, text, out var length);
+        return Numbered(current, text[..length].ToArray());
     }
 
     private static Made Sum(Value? current, decimal amount)
@@ -60,7 +62,8 @@ public abstract partial record Update
 
         try
         {
-            return Numbered(current, (number + amount).ToString("0.############################", CultureInfo.InvariantCulture));
+            var text = (number + amount).ToString("0.############################", CultureInfo.InvariantCulture);
+            return Numbered(current, Encoding.ASCII.GetBytes(text));
         }
         catch (OverflowException)
         {
@@ -68,9 +71,9 @@ public abstract partial record Update
         }
     }
 
-    private static Made Numbered(Value? current, string text)
+    private static Made Numbered(Value? current, byte[] text)
     {
-        var sum = (current ?? default) with { Bytes = Encoding.ASCII.GetBytes(text) };
+        var sum = (current ?? default) with { Bytes = text };
         return Changed(sum, sum);
     }
 

@@ -11,24 +11,21 @@ internal static class Presentation
     public const string HoldsCollection =
         "The key holds a collection (a hash, a set, a sorted set, a list or a stream), which has no single value: ask for its elements.";
 
+    /// <summary>Returns the value that is visible under last-write-wins; null if there is none.</summary>
+    public static Value? OneValue(Container container, UnixTime now) =>
+        HeadOf(container, now) is { } head ? new Value(default, null, head.ExpiresAt?.ToDateTimeOffset())
+        : container.Has(ValueKind.Counter) ? Counted(container, now)
+        : container.LastWrite is { Kind: ValueKind.Bytes } last && last.IsVisible(now) ? ValueOf(last)
+        : null;
+
     /// <summary>
     /// Returns the visible values: all live ones, or the last write alone. A write that was sent twice with one request id appears once.
     /// </summary>
     public static Value[] Values(Container container, ConflictPolicy policy, UnixTime now)
     {
-        if (HeadOf(container, now) is { } head)
+        if (policy == ConflictPolicy.LastWriteWins || HeadOf(container, now) is not null || container.Has(ValueKind.Counter))
         {
-            return [new Value(default, null, head.ExpiresAt?.ToDateTimeOffset())];
-        }
-
-        if (container.Has(ValueKind.Counter))
-        {
-            return Counted(container, now) is { } sum ? [sum] : [];
-        }
-
-        if (policy == ConflictPolicy.LastWriteWins)
-        {
-            return container.LastWrite is { Kind: ValueKind.Bytes } last && last.IsVisible(now) ? [ValueOf(last)] : [];
+            return OneValue(container, now) is { } only ? [only] : [];
         }
 
         var siblings = container.Siblings;
@@ -118,7 +115,7 @@ internal static class Presentation
         }
 
         // With last-write-wins, readers see the last write alone: a value beside a later delete does not exist for them.
-        visible = isLastWrite ? Values(container, ConflictPolicy.LastWriteWins, now).Length > 0 : visible;
+        visible = isLastWrite ? OneValue(container, now) is not null : visible;
 
         return precondition switch
         {

@@ -11,6 +11,8 @@ namespace Toystore.Commands;
 /// </summary>
 internal static class StringCommands
 {
+    private static readonly Update.Add AddOne = new(1);
+
     public static IEnumerable<StoreCommand> All =>
         [
             ReadsAnywhere("get", 2, GetAsync),
@@ -275,7 +277,7 @@ internal static class StringCommands
     }
 
     private static ValueTask<Reply> AddAsync(IKeys keys, Words request, long amount) =>
-        UpdateAsync(keys, request, new Update.Add(amount), SumOf);
+        UpdateAsync(keys, request, amount == 1 ? AddOne : new Update.Add(amount), SumOf);
 
     private static Reply SumOf(UpdateResult result) =>
         Arguments.TryInteger(result.Value!.Value.Bytes.Span, out var sum) ? new Reply.Integer(sum) : Errors.NotAnInteger;

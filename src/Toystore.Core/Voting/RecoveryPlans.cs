@@ -8,13 +8,13 @@ namespace Toystore.Core.Voting;
 /// <param name="leadOf">Returns the lead of a slot; null if there is none.</param>
 internal sealed class RecoveryPlans(Func<Slot, SlotLead?> leadOf)
 {
-    private readonly Dictionary<(ulong Name, ProposedSlot[] Slots), SlotLead[]?> _plans = [];
+    private readonly Dictionary<(ulong Name, Entries<ProposedSlot> Slots), SlotLead[]?> _plans = [];
 
     /// <summary>Returns the result of <see cref="SlotLead.PlanRecovery"/>, and ends those of its leads that are outdated.</summary>
     public SlotLead[]? Of(SlotLead lead)
     {
         var slots = lead.SlotsToRecover;
-        if (slots.Length == 0 || leadOf(lead.Slot) != lead)
+        if (slots.IsEmpty || leadOf(lead.Slot) != lead)
         {
             return Plan(lead);
         }

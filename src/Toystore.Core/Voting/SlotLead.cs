@@ -56,7 +56,7 @@ internal sealed class SlotLead(Slot slot, SlotBallot ballot, SlotVote? found, ul
     public bool WasConfirmed => LastConfirmed != long.MinValue;
 
     /// <summary>The slots of the open vote that has to be recovered, if it has several; otherwise none.</summary>
-    public ProposedSlot[] SlotsToRecover => !IsRecovered && Found?.Open is { Name: > 0 } open ? open.Slots : [];
+    public Entries<ProposedSlot> SlotsToRecover => !IsRecovered && Found?.Open is { Name: > 0 } open ? open.Slots : default;
 
     /// <summary>
     /// Decides how this slot is recovered. <paramref name="leadOf"/>: the lead of another slot; null if there is none. Returns the leads
@@ -136,7 +136,7 @@ internal sealed class SlotLead(Slot slot, SlotBallot ballot, SlotVote? found, ul
     {
         if (!IsRecovered)
         {
-            Found = Found is { Open: { } open } vote ? vote with { Open = open with { Slots = [] }, Records = default } : Found;
+            Found = Found is { Open: { } open } vote ? vote with { Open = open with { Slots = default }, Records = default } : Found;
             _recovered = name == ProposalHead.NameOfEmpty ? null : name;
             IsRecovered = true;
         }

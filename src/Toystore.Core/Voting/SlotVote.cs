@@ -1,3 +1,4 @@
+using System.Buffers;
 using Toystore.Core.Bytes;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
@@ -33,7 +34,7 @@ internal readonly record struct SlotVote(SlotBallot Ballot, ulong Number, Propos
 /// <summary>The part of a proposal that the votes of all its slots share.</summary>
 /// <param name="Name">A random number, which stays the same when the proposal is recovered; 0 for an empty proposal.</param>
 /// <param name="Slots">All slots of the proposal with their ballots; empty if it has only one.</param>
-internal sealed record ProposalHead(ulong Name, ProposedSlot[] Slots)
+internal sealed record ProposalHead(ulong Name, Entries<ProposedSlot> Slots)
 {
     /// <summary>The name of the proposal that a new leader has chosen, so that no earlier vote can be recovered any more.</summary>
     public const ulong NameOfEmpty = 0;
@@ -47,4 +48,23 @@ internal readonly record struct VotedRecord(Key Key, ReadOnlyMemory<byte> Contai
 }
 
 /// <summary>A slot of a proposal, and the ballot under which it was proposed there.</summary>
-internal readonly record struct ProposedSlot(Slot Slot, SlotBallot Ballot);
+internal readonly record struct ProposedSlot(Slot Slot, SlotBallot Ballot) : IEntry<ProposedSlot>
+{
+    /// <inheritdoc/>
+    public static ProposedSlot Read(ref ByteReader from) => new(from.VotedSlot(), from.Ballot());
+
+    /// <summary>Encodes a list of slots.</summary>
+    public static Entries<ProposedSlot> ListOf(int count, IEnumerable<ProposedSlot> slots)
+    {
+        var list = new ArrayBufferWriter<byte>(Varint.BytesMax + (count * 14)); // grows if the ballots are longer than usual
+        var to = new ByteWriter(list);
+        to.Count(count);
+        foreach (var (slot, ballot) in slots)
+        {
+            to.U16(slot.Index);
+            to.Ballot(ballot);
+        }
+
+        return count == 0 ? default : new Entries<ProposedSlot>(list.WrittenMemory);
+    }
+}

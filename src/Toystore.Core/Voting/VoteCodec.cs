@@ -12,23 +12,24 @@ internal struct VoteCodec
 {
     private const int SlotBytesMax = 2 + VoteParts.BallotBytesMax;
 
-    // Equal lists may be different arrays, if separate elections have found the votes of one proposal.
-    private static readonly EqualityComparer<ProposedSlot[]> ByContent = EqualityComparer<ProposedSlot[]>.Create(
-        static (one, other) => one.AsSpan().SequenceEqual(other),
-        static slots => HashCode.Combine(slots.Length, slots[0], slots[^1])
+    // Equal lists may be different buffers, if separate elections have found the votes of one proposal.
+    private static readonly EqualityComparer<Entries<ProposedSlot>> ByContent = EqualityComparer<Entries<ProposedSlot>>.Create(
+        static (one, other) => one.Bytes.Span.SequenceEqual(other.Bytes.Span),
+        static slots => HashCode.Combine(slots.Bytes.Length, slots.First())
     );
 
-    private ProposedSlot[]? _first; // list number 1, which is mostly the only one
-    private Dictionary<ProposedSlot[], int>? _byReference; // so that the content of an array is compared only once
-    private Dictionary<ProposedSlot[], int>? _byContent;
-    private List<ProposedSlot[]>? _read;
+    private Entries<ProposedSlot> _first; // list number 1, which is mostly the only one
+    private Dictionary<Entries<ProposedSlot>, int>? _byReference; // so that the content of a buffer is compared only once
+    private Dictionary<Entries<ProposedSlot>, int>? _byContent;
+    private List<Entries<ProposedSlot>>? _read;
     private ProposalHead? _lastRead;
 
     /// <summary>Returns an upper bound for the length of a vote and its slot, in bytes, with only its share of the list of slots.</summary>
-    public static long ShareBound(in SlotVote vote) => 80L + vote.Records.Bytes.Length + (vote.Open?.Slots.Length > 0 ? SlotBytesMax : 0);
+    public static long ShareBound(in SlotVote vote) =>
+        80L + vote.Records.Bytes.Length + (vote.Open is { Slots.IsEmpty: false } ? SlotBytesMax : 0);
 
     /// <summary>Returns an upper bound for the length of the next vote's list of slots, in bytes; 0 unless that list is new.</summary>
-    public long ListBound(in SlotVote vote) => vote.Open is { } open && TryAdd(open.Slots, out _) ? SlotBytesMax * open.Slots.Length : 0;
+    public long ListBound(in SlotVote vote) => vote.Open is { } open && TryAdd(open.Slots, out _) ? open.Slots.Bytes.Length : 0;
 
     /// <summary>Writes the next vote.</summary>
     public void Write(ByteWriter to, in SlotVote vote)
@@ -64,15 +65,15 @@ internal struct VoteCodec
     }
 
     // Returns true if the list is new. Lists are numbered from 1, and an empty one has 0.
-    private bool TryAdd(ProposedSlot[] slots, out int number)
+    private bool TryAdd(Entries<ProposedSlot> slots, out int number)
     {
-        number = Math.Min(slots.Length, 1);
-        if (slots.Length == 0 || slots == _first)
+        number = slots.IsEmpty ? 0 : 1;
+        if (slots.IsEmpty || slots == _first)
         {
             return false;
         }
 
-        if (_first is null)
+        if (_first.IsEmpty)
         {
             _first = slots;
             return true;
@@ -91,38 +92,27 @@ internal struct VoteCodec
     }
 
     // The number of a list is followed by its slots if it is new.
-    private void WriteSlots(ByteWriter to, ProposedSlot[] slots)
+    private void WriteSlots(ByteWriter to, Entries<ProposedSlot> slots)
     {
         var isNew = TryAdd(slots, out var number);
         to.Count(number);
-        if (!isNew)
+        if (isNew)
         {
-            return;
-        }
-
-        to.Count(slots.Length);
-        foreach (var (slot, ballot) in slots)
-        {
-            to.U16(slot.Index);
-            to.Ballot(ballot);
+            slots.Write(to);
         }
     }
 
-    private ProposedSlot[] ReadSlots(ref ByteReader from)
+    private Entries<ProposedSlot> ReadSlots(ref ByteReader from)
     {
         var known = _read?.Count ?? 0;
         var number = from.Number(limit: known + 2);
         if (number <= known)
         {
-            return number == 0 ? [] : _read![number - 1];
+            return number == 0 ? default : _read![number - 1];
         }
 
-        var slots = new ProposedSlot[from.Count(bytesEach: 3, max: Slot.Count)];
-        for (var index = 0; index < slots.Length; index++)
-        {
-            slots[index] = new ProposedSlot(from.VotedSlot(), from.Ballot());
-        }
-
+        var slots = Entries<ProposedSlot>.Read(ref from);
+        from.Require(slots.Count <= Slot.Count);
         (_read ??= []).Add(slots);
         return slots;
     }

@@ -11,7 +11,7 @@ internal sealed partial class VoteLog
     {
         lock (_lock)
         {
-            return vote.Open is { Slots.Length: > 0 } && EntryOf(slot).Acceptor.HasFinished(vote)
+            return vote.Open is { Slots.Count: > 0 } && EntryOf(slot).Acceptor.HasFinished(vote)
                 ? new SlotVote(vote.Ballot, 0, null)
                 : vote;
         }

@@ -179,7 +179,7 @@ internal sealed class KeyOpener(
     private static StoredKey OpenString(Key key, Reading reading, UnixTime moment)
     {
         var (record, certainty, transient) = reading;
-        var value = Presentation.Values(record, ConflictPolicy.LastWriteWins, moment) is [var shown] ? shown : default(Value?);
+        var value = Presentation.OneValue(record, moment);
         return new StoredKey(key, new KeyContent(value), record, value is null ? reading.IfAbsent : certainty)
         {
             Version = VersionOf(record, value is not null, 0),

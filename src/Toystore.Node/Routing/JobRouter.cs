@@ -167,7 +167,7 @@ internal sealed partial class JobRouter
         var timeout = batch.IsLarge ? LargeChange.Timeout : _parts.Limits.Timeout + _parts.Limits.TimeoutOf(8 * batch.Bytes);
         foreach (var job in batch.Jobs)
         {
-            job.Times?.BeginAttempt(_parts.Time);
+            job.Times = job.Times?.AtAttempt(_parts.Time);
         }
 
         IReadOnlyList<Reply> replies;

@@ -26,7 +26,7 @@ internal sealed partial class Leads
     public void ReturnIfStale(ClusterSnapshot cluster, Slot slot)
     {
         // The owners would only send an interrupted transaction back.
-        var isInterrupted = Held(cluster, slot) is { IsRecovered: false, SlotsToRecover.Length: > 0 };
+        var isInterrupted = Held(cluster, slot) is { IsRecovered: false, SlotsToRecover.IsEmpty: false };
         var needsLoan = ReadyFor(cluster, slot) is null && !isInterrupted;
         if (queues.IsBorrowed(slot) && (IsLeaving(cluster) || needsLoan) && !_borrowing.ContainsKey(slot))
         {
@@ -89,11 +89,11 @@ internal sealed partial class Leads
     // Returns the slots without which some of these cannot be recovered, each with the ballot that its loan has to exceed.
     private Dictionary<Slot, SlotBallot> NeededToRecover(ClusterSnapshot cluster, List<Slot> slots)
     {
-        var (needed, names) = (new Dictionary<Slot, SlotBallot>(), new HashSet<(ulong Name, ProposedSlot[] Slots)>());
+        var (needed, names) = (new Dictionary<Slot, SlotBallot>(), new HashSet<(ulong Name, Entries<ProposedSlot> Slots)>());
         foreach (var lead in slots.Select(slot => Held(cluster, slot)))
         {
             if (
-                lead is { SlotsToRecover: { Length: > 0 } all }
+                lead is { SlotsToRecover: { IsEmpty: false } all }
                 && names.Add((lead.Found!.Value.Open!.Name, all))
                 && lead.PlanRecovery(slot => Held(cluster, slot)) is null
             )

@@ -68,7 +68,7 @@ internal sealed partial class Leads
 
         return claims;
 
-        ILookup<(ulong? Name, ProposedSlot[] Slots), SlotLead> ByProposal() =>
+        ILookup<(ulong? Name, Entries<ProposedSlot> Slots), SlotLead> ByProposal() =>
             slots
                 .Select(slot => Held(cluster, slot))
                 .OfType<SlotLead>()
@@ -77,13 +77,13 @@ internal sealed partial class Leads
 
     // True if this node has found a proposal for several slots in a slot, and is the one to recover it.
     private bool HasToRecover(ClusterSnapshot cluster, Slot slot) =>
-        Held(cluster, slot) is { SlotsToRecover.Length: > 0 } lead && RecovererOf(cluster, lead) == cluster.Self;
+        Held(cluster, slot) is { SlotsToRecover.IsEmpty: false } lead && RecovererOf(cluster, lead) == cluster.Self;
 
     // Returns null if only the hub can recover the proposal that a lead has found.
     private NodeId? RecovererOf(ClusterSnapshot cluster, SlotLead lead)
     {
         var slots = lead.SlotsToRecover;
-        if (slots.Length > RecoveredSlotsMax || !Array.TrueForAll(slots, other => MayShare(cluster, lead.Slot, other.Slot)))
+        if (slots.Count > RecoveredSlotsMax || !slots.All(other => MayShare(cluster, lead.Slot, other.Slot)))
         {
             return null;
         }
@@ -107,7 +107,7 @@ internal sealed partial class Leads
             return isOverdue ? Redirect.ToHub : new Redirect(LeaderRole.Owner, recoverer, cluster.Self);
         }
 
-        var results = Array.ConvertAll(lead.SlotsToRecover, other => others.GetValueOrDefault(other.Slot));
+        var results = Array.ConvertAll([.. lead.SlotsToRecover], other => others.GetValueOrDefault(other.Slot));
         return Array.Exists(results, static result => result.Redirect is not null || result.Refusal is { IsTransient: false })
             ? Redirect.ToHub
             : Refusals.NoLeader;

@@ -138,7 +138,7 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
         );
 
         // A proposal for several slots needs all their ballots, so it is recovered apart from the others.
-        var interrupted = slots.FindAll(slot => claims[slot].Lead is { SlotsToRecover.Length: > 0 });
+        var interrupted = slots.FindAll(slot => claims[slot].Lead is { SlotsToRecover.IsEmpty: false });
         interrupted.ForEach(slot => claims[slot] = Redirect.ToHub);
         await RecoverAsync(cluster, claims, deadline);
         if (interrupted.Count > 0)

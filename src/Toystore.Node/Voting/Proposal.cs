@@ -175,7 +175,7 @@ internal sealed class Proposal(Deadline deadline)
             : NeedsRoom ? VoteOptions.None
             : VoteOptions.UsesReserve;
         var checking = Reads is null ? null : new QuestionTerms { Holds = Holds, HoldBy = HoldBy };
-        var head = IsVoted ? new ProposalHead(Name, Parts.Count > 1 && HasRecords ? ListSlots() : []) : null;
+        var head = IsVoted ? new ProposalHead(Name, Parts.Count > 1 && HasRecords ? ListSlots() : default) : null;
         var block = new BlockWriter(Parts, _records, Reads);
         for (var index = 0; index < rows.Count; index++)
         {
@@ -202,7 +202,8 @@ internal sealed class Proposal(Deadline deadline)
         _records = null;
     }
 
-    private ProposedSlot[] ListSlots() => [.. Parts.Select(static part => new ProposedSlot(part.Slot, part.Lead.Ballot))];
+    private Entries<ProposedSlot> ListSlots() =>
+        ProposedSlot.ListOf(Parts.Count, Parts.Select(static part => new ProposedSlot(part.Slot, part.Lead.Ballot)));
 
     private static async Task<LocalWrite> InTimeAsync(Task<LocalWrite> drafting, Deadline deadline, TimerWheel wheel) =>
         await Alarm.EndsBeforeAsync(drafting, deadline, wheel) ? await drafting : LocalWrite.Refused(CopyRefusal.TooLate);

@@ -72,7 +72,9 @@ internal sealed class PipelinedJobs : JobList
     /// <summary>Returns the request of a job that has ended, with its reply, and forgets both.</summary>
     public PendingReply TakeAnswered(int number)
     {
+#pragma warning disable CA2012 // it has ended, and the reply loop awaits it once
         var request = _requests[number] with { Reply = Take(number) };
+#pragma warning restore CA2012
         _requests[number] = default;
         return request;
     }

@@ -170,7 +170,7 @@ internal static class VotingMutations
                 new Edit(
                     Lead,
                     "return areAll ? [.. leads] : null;",
-                    "return IsPlanted && open.Slots.Length > 0 ? [] : areAll ? [.. leads] : null;"
+                    "return IsPlanted && !open.Slots.IsEmpty ? [] : areAll ? [.. leads] : null;"
                 )
             ),
             new(

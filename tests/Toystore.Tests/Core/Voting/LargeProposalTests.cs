@@ -23,11 +23,11 @@ public sealed class LargeProposalTests
         var written = new VoteCodec();
         for (var index = 0; index < Count; index++)
         {
-            written.Write(new ByteWriter(bytes), VoteFor([.. Slots]));
+            written.Write(new ByteWriter(bytes), VoteFor(ListOf(Slots)));
         }
 
         ProposedSlot[] similar = [Slots[0], Slots[1] with { Ballot = New }, .. Slots[2..]];
-        written.Write(new ByteWriter(bytes), VoteFor(similar));
+        written.Write(new ByteWriter(bytes), VoteFor(ListOf(similar)));
         Assert.InRange(bytes.WrittenCount, 1, 64 * Count);
 
         var from = new ByteReader(bytes.WrittenMemory);
@@ -46,8 +46,9 @@ public sealed class LargeProposalTests
     [InlineData(false, false, null)]
     public void The_slots_of_a_proposal_share_the_plan_of_its_recovery(bool hasLastLead, bool hasLastVote, int? planned)
     {
-        var leads = Slots[..^1].Select(static each => new SlotLead(each.Slot, New, VoteFor(Slots))).ToList();
-        var last = hasLastLead ? new SlotLead(Slots[^1].Slot, New, hasLastVote ? VoteFor(Slots) : default) : null;
+        var list = ListOf(Slots);
+        var leads = Slots[..^1].Select(static each => new SlotLead(each.Slot, New, VoteFor(list))).ToList();
+        var last = hasLastLead ? new SlotLead(Slots[^1].Slot, New, hasLastVote ? VoteFor(list) : default) : null;
         var lookups = 0;
         var plans = new RecoveryPlans(slot =>
         {
@@ -58,5 +59,7 @@ public sealed class LargeProposalTests
         Assert.InRange(lookups, 1, 2 * Count);
     }
 
-    private static SlotVote VoteFor(ProposedSlot[] slots) => new(Old, 1, new ProposalHead(5, slots));
+    private static Entries<ProposedSlot> ListOf(ProposedSlot[] slots) => ProposedSlot.ListOf(slots.Length, slots);
+
+    private static SlotVote VoteFor(Entries<ProposedSlot> slots) => new(Old, 1, new ProposalHead(5, slots));
 }

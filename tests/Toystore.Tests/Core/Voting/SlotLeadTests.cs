@@ -100,5 +100,5 @@ public sealed class SlotLeadTests
     private static SlotBallot Ballot(ulong number) => new(1, number, 0);
 
     private static SlotVote Open(ulong ballot, ulong name, ProposedSlot[]? slots = null) =>
-        new(Ballot(ballot), 1, new ProposalHead(name, slots ?? []));
+        new(Ballot(ballot), 1, new ProposalHead(name, ProposedSlot.ListOf(slots?.Length ?? 0, slots ?? [])));
 }

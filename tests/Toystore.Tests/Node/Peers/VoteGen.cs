@@ -28,7 +28,7 @@ internal static class VoteGen
     private static readonly Gen<ProposalHead> Heads = Gen.Select(
         Gen.ULong,
         Gen.Select(Slots, Ballots, (slot, ballot) => new ProposedSlot(slot, ballot)).Array[0, 3],
-        (name, slots) => new ProposalHead(name, slots)
+        (name, slots) => new ProposalHead(name, ProposedSlot.ListOf(slots.Length, slots))
     );
 
     private static readonly Gen<Entries<VotedRecord>> Records = ListOf<VotedRecord>(
