@@ -131,16 +131,14 @@ internal abstract partial record PeerRequest
         private static ulong[] ReadHolds(ref ByteReader from, ulong[] last)
         {
             var count = from.Count(bytesEach: 8);
-            if (count == 1)
+            var rounds = count == last.Length ? last : new ulong[count];
+            for (var index = 0; index < count; index++)
             {
-                var round = ReadRound(ref from);
-                return last is [var same] && same == round ? last : [round];
-            }
-
-            var rounds = new ulong[count];
-            for (var index = 0; index < rounds.Length; index++)
-            {
-                rounds[index] = ReadRound(ref from);
+                if (ReadRound(ref from) is var round && round != rounds[index])
+                {
+                    rounds = rounds == last ? [.. last] : rounds;
+                    rounds[index] = round;
+                }
             }
 
             return rounds;
