@@ -59,8 +59,8 @@ internal static class ReadMutations
             "Where the last write is a delete, the last value is shown.",
             new Edit(
                 Presentation,
-                "return container.LastWrite is { Kind: ValueKind.Bytes } last && last.IsVisible(now) ? [ValueOf(last)] : [];",
-                "for (var at = container.Siblings.Length - 1; IsPlanted && at >= 0; at--)\n            {\n                if (container.Siblings[at].IsVisible(now))\n                {\n                    return [ValueOf(container.Siblings[at])];\n                }\n            }\n\n            return container.LastWrite is { Kind: ValueKind.Bytes } last && last.IsVisible(now) ? [ValueOf(last)] : [];"
+                ": container.LastWrite is { Kind: ValueKind.Bytes } last &&",
+                ": IsPlanted && container.Siblings.ToArray().LastOrDefault(each => each.IsVisible(now)) is { } old ? ValueOf(old) : container.LastWrite is { Kind: ValueKind.Bytes } last &&"
             )
         ),
         new(

@@ -47,7 +47,7 @@ public sealed class LargeProposalTests
     public void The_slots_of_a_proposal_share_the_plan_of_its_recovery(bool hasLastLead, bool hasLastVote, int? planned)
     {
         var list = ListOf(Slots);
-        var leads = Slots[..^1].Select(static each => new SlotLead(each.Slot, New, VoteFor(list))).ToList();
+        var leads = Slots[..^1].Select(each => new SlotLead(each.Slot, New, VoteFor(list))).ToList();
         var last = hasLastLead ? new SlotLead(Slots[^1].Slot, New, hasLastVote ? VoteFor(list) : default) : null;
         var lookups = 0;
         var plans = new RecoveryPlans(slot =>

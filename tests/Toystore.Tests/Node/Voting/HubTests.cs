@@ -30,7 +30,7 @@ public sealed class HubTests
                     .Where(static proposal => proposal is { Name: > 0 });
                 Assert.Equal(
                     found == "nil" ? [] : [2],
-                    proposals.DistinctBy(static proposal => proposal!.Name).Select(static proposal => proposal!.Slots.Length)
+                    proposals.DistinctBy(static proposal => proposal!.Name).Select(static proposal => proposal!.Slots.Count)
                 );
                 Assert.Equal(found, await cluster.AskAsync(3, Named(read)));
 
