@@ -23,6 +23,7 @@ public sealed class HintDeliveryTests
                     await cluster.PutAsync(cluster.OwnersOf(K)[0], $"{{key}}{i}", $"v{i}");
                 }
 
+                await Pump.SettleAsync(); // a write is answered after W owners, and does not wait for the hint
                 Assert.Equal(300, HintsAt(cluster, holder));
                 await cluster.StartAsync(away);
                 await cluster.PassAsync(10_000);
@@ -99,6 +100,7 @@ public sealed class HintDeliveryTests
             {
                 cluster.Crash(away);
                 await cluster.PutAsync(cluster.OwnersOf(K)[0], K, "v");
+                await Pump.SettleAsync();
                 cluster.Crash(holder);
                 await cluster.StartAsync(holder);
                 await cluster.PassAsync(1_000);

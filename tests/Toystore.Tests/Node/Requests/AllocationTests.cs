@@ -30,9 +30,9 @@ public sealed class AllocationTests
 
     [Theory]
     [Slow]
-    [InlineData("incr counter", 42_000)]
-    [InlineData("hset hash absexp 1 sldexp 2 data 3", 27_000)]
-    [InlineData("eval return(redis.call('incr',KEYS[1])) 1 counter", 43_000)]
+    [InlineData("incr counter", 35_000)]
+    [InlineData("hset hash absexp 1 sldexp 2 data 3", 22_000)]
+    [InlineData("eval return(redis.call('incr',KEYS[1])) 1 counter", 37_000)]
     public void A_command_with_a_round_of_its_own_stays_within_its_budget(string request, int bytesMax) =>
         Check(bytesMax, async cluster => Assert.True(long.TryParse(await cluster.AskAsync(0, request), out _)));
 
