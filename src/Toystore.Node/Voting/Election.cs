@@ -185,7 +185,7 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
     {
         var owners = cluster.Ring.Owners(slot.Slot);
         var needed = OwnersNeeded.Promises(cluster, slot.Slot).Most;
-        var (agreed, awaited) = calls.Positions(slot.Row);
+        var (agreed, awaited) = calls.Positions(slot.Row, owners.Length);
         for (var position = 0; position < owners.Length; position++)
         {
             // The next try is quicker than the answer of an owner that may be down.

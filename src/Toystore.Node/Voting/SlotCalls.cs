@@ -90,11 +90,11 @@ internal sealed partial class SlotCalls : Gathering
     /// <summary>Sends an owner a row without its records.</summary>
     public void OmitRecords(int row, int position) => _calls[_firstCall[row] + position].IsBare = true;
 
-    /// <summary>Returns the positions of a row's owners by their answers.</summary>
-    public (OwnerSet Agreed, OwnerSet Awaited) Positions(int row)
+    /// <summary>Returns the positions of a row's first owners by their answers.</summary>
+    public (OwnerSet Agreed, OwnerSet Awaited) Positions(int row, int owners)
     {
         var (agreed, awaited) = (default(OwnerSet), default(OwnerSet));
-        for (var position = 0; position < CallsOf(row).Length; position++)
+        for (var position = 0; position < owners; position++)
         {
             if (this[row, position] is not { } answer)
             {

@@ -48,7 +48,7 @@ internal static class Folders
         Assert.NotEmpty(types);
         return from type in types
             from used in type.Dependencies.Select(dependency => dependency.Target).Distinct()
-            where IsOf(project, used)
+            where IsOf(project, used) && !used.IsGenericParameter // the loader takes every T for the first that it has met
             let use = (User: PlaceOf(project, type), Used: PlaceOf(project, used))
             where use.User.Folder != use.Used.Folder
             orderby use.User.Type, use.Used.Type

@@ -64,6 +64,7 @@ public sealed class ScrubberTests
             var away = cluster.OwnersOf(key)[2];
             cluster.Crash(away);
             await cluster.PutAsync(cluster.OwnersOf(key)[0], key, "value");
+            await Pump.SettleAsync();
             var holder = cluster.Nodes.Single(node => node.IsUp && node.Engine.Hints.Tallies().Length > 0);
             var place = StoreKey.Hint(cluster.Nodes[away].Id, key);
             await holder.Store.Kept.WriteAsync(new StoreBatch().Put(place, new byte[20]), Durability.Fsync, default);

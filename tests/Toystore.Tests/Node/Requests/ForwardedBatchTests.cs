@@ -55,6 +55,7 @@ public sealed class ForwardedBatchTests
                 await cluster.PutAsync(1, key, "old", w: 3);
                 cluster.Nodes[cluster.OwnersOf(key)[2]].Store.Rule = static _ => Toystore.Storage.StoreWrite.Overloaded;
                 await cluster.PutAsync(cluster.OwnersOf(key)[0], key, "new");
+                await Pump.SettleAsync(); // the write is answered before it has reached the third owner
                 cluster.Nodes.ForEach(static node => node.Store.Rule = static _ => Toystore.Storage.StoreWrite.Done);
             }
 
