@@ -34,6 +34,11 @@ public sealed class WaitingTests
                 await cluster.AskAsync(0, "xgroup create {t}s g $ mkstream");
                 var clients = await BlockAsync(cluster, owners[1], wait, 100);
                 var messages = CountJobMessages(cluster.Link(owners[1], owners[0]));
+                foreach (var link in cluster.Fabric.Links)
+                {
+                    link.Delay = static () => TimeSpan.FromMilliseconds(1); // or a pop's two round trips could end before a poll's one
+                }
+
                 for (var served = 1; served <= 3; served++)
                 {
                     messages.Clear();
