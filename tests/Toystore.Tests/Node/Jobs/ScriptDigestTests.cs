@@ -87,6 +87,19 @@ public sealed class ScriptDigestTests
         Assert.Null(JobCodec.DecodeJobs(JobCodec.Encode(batch, scripts.Choose(leader, batch.Jobs))));
     }
 
+    [Theory]
+    [InlineData(255, false)]
+    [InlineData(256, true)]
+    [InlineData(1 << 20, true)]
+    [InlineData((1 << 20) + 1, false)]
+    public void Very_short_and_very_long_sources_always_travel(int bytes, bool hasDigest)
+    {
+        var (scripts, leader) = (new ScriptDigests(), new NodeId(1));
+        Job[] jobs = [new Job([Words.Of("eval", "return 1".PadRight(bytes), 0).Kept()])];
+        Assert.Null(scripts.Choose(leader, jobs));
+        Assert.Equal(hasDigest, scripts.Choose(leader, jobs) is not null);
+    }
+
     private static string Padded(string script) => script.PadRight(SourceBytes);
 
     private static Task<string> PushAsync(TestCluster cluster, Key list, string item) => AskAsync(cluster, "eval", Push, list, item);

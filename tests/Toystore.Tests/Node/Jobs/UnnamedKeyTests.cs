@@ -14,6 +14,8 @@ public sealed class UnnamedKeyTests
 {
     private const string Get = "redis.call('incr', KEYS[1]) return redis.call('get', ARGV[1])";
 
+    private const string ReadMany = "for number = 1, tonumber(ARGV[1]) do redis.call('get', '{a}' .. number) end return 1";
+
     private const string AddJob = """
         local id = redis.call('incr', KEYS[1])
         redis.call('hset', ARGV[1] .. id, 'data', 1)
@@ -106,11 +108,38 @@ public sealed class UnnamedKeyTests
         Run(
             async (cluster, _) =>
             {
-                const string ReadMany = "for number = 1, tonumber(ARGV[1]) do redis.call('get', '{a}' .. number) end return 1";
                 Assert.Equal("1", await EvalAsync(cluster, ReadMany, "5"));
                 Assert.Equal("OOM", await EvalAsync(cluster, ReadMany, "50"));
             },
             new ClusterShape { Seams = static seams => seams with { OpenBytesMax = 4000 } }
+        );
+
+    [Fact]
+    public void One_run_opens_hundreds_of_keys() =>
+        Run(
+            async (cluster, _) =>
+            {
+                var before = Runs(cluster);
+                Assert.Equal("1", await EvalAsync(cluster, ReadMany, "500"));
+                Assert.Equal(1, Runs(cluster) - before);
+            }
+        );
+
+    [Fact]
+    public void The_expiry_of_the_key_joins_the_proposal() =>
+        Run(
+            async (cluster, leader) =>
+            {
+                var expiry = cluster.Time.GetUtcNow().AddMinutes(1).ToUnixTimeMilliseconds();
+                await cluster.AskAsync(leader, $"set {{a}}k value pxat {expiry}");
+                await cluster.PassAsync(100);
+                cluster.Fabric.Sent.Clear();
+                var before = Runs(cluster);
+                Assert.Equal("value", await EvalAsync(cluster, Get, "{a}k"));
+                Assert.Equal(1, Runs(cluster) - before);
+                var votes = cluster.Fabric.Sent.Select(static sent => sent.Request).OfType<PeerRequest.Votes>();
+                Assert.Equal(expiry, votes.First(static each => each.Kind == VoteKind.Propose).Each[0].Terms.HoldBy?.Milliseconds);
+            }
         );
 
     private static long Runs(TestCluster cluster) => cluster.Nodes.Sum(static node => node.Engine.Counters.ScriptRuns);
