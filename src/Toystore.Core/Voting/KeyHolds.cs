@@ -251,7 +251,7 @@ internal sealed class KeyHolds
         }
     }
 
-    // Ends the holds of a round in some slots: all of them, or those whose time has come.
+    // Ends the holds of a round in some slots: all of them, or only the holds that end by `endedBy`.
     private void End(ulong round, RoundEntry entry, in SlotBits slots, Instant? endedBy)
     {
         var kept = 0;

@@ -254,7 +254,7 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
         }
     }
 
-    // Wakes those whose keys have no notices, and those of a round whose hold has ended. Requires the lock.
+    // Wakes each waiter whose key has no notices, and the waiters of a round whose hold has ended. Requires the lock.
     private void WakeWaiters(ulong? round)
     {
         foreach (var waiter in _waiters)

@@ -77,7 +77,7 @@ internal ref struct BlockWriter
         return new Entries<KeyDigest>(_buffer.WrittenMemory[start..]);
     }
 
-    // Those of one slot keep their order, and those of a slot without a part come last.
+    // Sorts entries by the row of their slot. The sort is stable, and entries of a slot without a row come last.
     [SkipLocalsInit]
     private static Span<ProposalEntry> InOrderOf(List<ProposalPart> parts, Span<ProposalEntry> entries)
     {

@@ -90,7 +90,7 @@ internal sealed partial class SlotCalls : Gathering
     /// <summary>Sends an owner a row without its records.</summary>
     public void OmitRecords(int row, int position) => _calls[_firstCall[row] + position].IsBare = true;
 
-    /// <summary>Returns the positions of a row's first owners by their answers.</summary>
+    /// <summary>Returns which of a row's first <paramref name="owners"/> owners have agreed, and which have not answered.</summary>
     public (OwnerSet Agreed, OwnerSet Awaited) Positions(int row, int owners)
     {
         var (agreed, awaited) = (default(OwnerSet), default(OwnerSet));

@@ -295,8 +295,8 @@ internal sealed partial class ShardWriter
         }
     }
 
-    // Some callers go on here, once this thread has given up the pen: on the writer thread those that answer peers, and on another one
-    // that `continues` those whose requests it has held back.
+    // Writes a group, and resumes some callers inline after releasing the write lock. The writer thread resumes the callers that answer
+    // peers. Another thread, if it `continues`, resumes the callers whose requests it has held back.
     private void WriteAndSettle(bool continues)
     {
         foreach (var visit in _visits)
