@@ -9,7 +9,6 @@ namespace Toystore.Storage.Rocks;
 /// </summary>
 internal sealed class LogBatch
 {
-    private const byte DeleteTag = 0;
     private const byte PutTag = 1;
     private const int LengthsBytesMax = 10;
     private const int KeepBytes = 1 << 20;
@@ -31,16 +30,21 @@ internal sealed class LogBatch
     /// <summary>Adds a record.</summary>
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> record)
     {
-        BeginChange(PutTag, key.Length + record.Length);
+        Reserve(1 + LengthsBytesMax + key.Length + record.Length);
+        _bytes[_length++] = PutTag;
         Append(key);
         Append(record);
+        _count++;
     }
 
-    /// <summary>Adds the deletion of a record.</summary>
-    public void Delete(ReadOnlySpan<byte> key)
+    /// <summary>Adds the changes of a native batch.</summary>
+    public void Add(ReadOnlySpan<byte> batch)
     {
-        BeginChange(DeleteTag, key.Length);
-        Append(key);
+        var changes = batch[LogFormat.NumbersBytes..];
+        Reserve(changes.Length);
+        changes.CopyTo(_bytes.AsSpan(_length));
+        _length += changes.Length;
+        _count += BinaryPrimitives.ReadUInt32LittleEndian(batch[sizeof(ulong)..]);
     }
 
     /// <summary>Removes all records.</summary>
@@ -50,16 +54,12 @@ internal sealed class LogBatch
         _bytes = _bytes.Length <= KeepBytes ? _bytes : new byte[_length];
     }
 
-    private void BeginChange(byte tag, int bytes)
+    private void Reserve(int bytes)
     {
-        var needed = _length + 1 + LengthsBytesMax + bytes;
-        if (needed > _bytes.Length)
+        if (_length + bytes > _bytes.Length)
         {
-            Array.Resize(ref _bytes, 2 * needed);
+            Array.Resize(ref _bytes, 2 * (_length + bytes));
         }
-
-        _bytes[_length++] = tag;
-        _count++;
     }
 
     private void Append(ReadOnlySpan<byte> bytes)

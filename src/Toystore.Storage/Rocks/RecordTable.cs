@@ -148,7 +148,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
 
     /// <summary>
     /// Takes the changes of a batch that belong to a shard, all at one moment. <paramref name="areSaved"/>: true if the database has them;
-    /// otherwise each of them <see cref="Suits"/> the table.
+    /// otherwise it may lack those that suit the table.
     /// </summary>
     public void Write(ReadOnlySpan<StoreChange> changes, ShardShare share, bool areSaved)
     {

@@ -4,17 +4,19 @@ using Toystore.Core.Placement;
 
 namespace Toystore.Storage.Rocks;
 
-// A group of writes, on its way to the log, the database and the table. A group of small records is deferred: the database gets the
-// records, and the names of new keys, when they are saved (Shard.Saving.cs). Votes in such a group, and all other groups,
-// reach the database at once.
+// A group of writes, on its way to the log, the database and the table. A group that only writes records is deferred: the database gets
+// the small ones, and the names of new keys, when they are saved (Shard.Saving.cs). Votes and large records in such a group, and all other
+// groups, reach the database at once.
 internal sealed unsafe partial class Shard
 {
     private const int BatchKeepBytes = 1 << 20;
+    private const int DirectKeysMax = 8;
 
     private readonly Lock _writing = new(); // held from the log to the table, so that a file of the log ends between two groups
     private nint _batch = Native.rocksdb_writebatch_create();
     private readonly LogBatch _deferred = new();
     private readonly List<Key> _newKeys = []; // of the deferred group
+    private readonly List<Key> _directKeys = []; // of its records that reach the database at once
     private volatile bool _isLogInDoubt; // it may have a write that readers were not shown, or lack one
 
     /// <summary>
@@ -54,6 +56,7 @@ internal sealed unsafe partial class Shard
                 _deferred.Clear();
                 Empty(ref _batch);
                 _newKeys.Clear();
+                _directKeys.Clear();
             }
         }
     }
@@ -70,7 +73,7 @@ internal sealed unsafe partial class Shard
 
             foreach (ref readonly var change in batch.Changes)
             {
-                if (!RecordTable.Suits(change) && change.Key.Area != StoreArea.Votes && share.Has(change.Key.Slot))
+                if (change is not ({ Key.Area: StoreArea.Votes } or { Key.Area: StoreArea.Data, Delete: false }) && share.Has(change.Key.Slot))
                 {
                     return false;
                 }
@@ -83,12 +86,13 @@ internal sealed unsafe partial class Shard
         return _isMarked && !_isCopied && _log!.Length < 2 * LogBytesMax && Records.HasRoomForUnsaved(records, bytes);
     }
 
-    // Returns false if a record may replace a large one, whose body has to go at the same moment.
+    // Returns false if too many records have to reach the database at once.
     [SkipLocalsInit]
     private bool TryFillDeferred(List<WriteRequest> group, ShardShare share)
     {
         Span<byte> buffer = stackalloc byte[StoreKeyBytes.LengthMax];
         Span<byte> name = stackalloc byte[StoreKeyBytes.LengthMax];
+        var bodies = false;
         foreach (var request in group)
         {
             foreach (ref readonly var change in request.Batch!.Changes)
@@ -101,12 +105,25 @@ internal sealed unsafe partial class Shard
                 var key = StoreKeyBytes.Write(change.Key, buffer);
                 if (change.Key.Area == StoreArea.Votes)
                 {
-                    AddVote(key, change);
+                    Put(_batch, key, change.Bytes.Span, change.Delete);
+                    continue;
+                }
+
+                var isKnown = Records.TryRead(change.Key, [], out var length, out _);
+                if (!RecordTable.Suits(change) || _directKeys.Contains(change.Key.Key) || (!isKnown && MayHaveBody(key)))
+                {
+                    if (_directKeys.Count == DirectKeysMax)
+                    {
+                        Empty(ref _batch);
+                        return false;
+                    }
+
+                    _directKeys.Add(change.Key.Key);
+                    Put(_batch, key, change.Bytes.Span, delete: false, isThere: length > 0, ref bodies);
                     continue;
                 }
 
                 _deferred.Put(key, change.Bytes.Span);
-                var isKnown = Records.TryRead(change.Key, [], out var length, out _);
                 if (length == 0)
                 {
                     name[0] = StoreKeyBytes.Names;
@@ -114,30 +131,20 @@ internal sealed unsafe partial class Shard
                     _deferred.Put(name[..(1 + change.Key.Key.Length)], []);
                     _newKeys.Add(change.Key.Key);
                 }
-
-                key[0] = StoreKeyBytes.Bodies;
-                if (!isKnown && _hasBodies && MayBeThere(key))
-                {
-                    Empty(ref _batch);
-                    return false;
-                }
             }
         }
 
+        _deferred.Add(BytesOf(_batch)); // last, since no deferred record follows a direct one of the same key
         return true;
     }
 
-    private void AddVote(ReadOnlySpan<byte> key, in StoreChange change)
+    // The body of a large record has to go at the moment at which the record is replaced.
+    private bool MayHaveBody(Span<byte> key)
     {
-        Put(_batch, key, change.Bytes.Span, change.Delete);
-        if (change.Delete)
-        {
-            _deferred.Delete(key);
-        }
-        else
-        {
-            _deferred.Put(key, change.Bytes.Span);
-        }
+        key[0] = StoreKeyBytes.Bodies;
+        var mayBeThere = _hasBodies && MayBeThere(key);
+        key[0] = (byte)StoreArea.Data;
+        return mayBeThere;
     }
 
     [SkipLocalsInit]
@@ -190,7 +197,7 @@ internal sealed unsafe partial class Shard
         NativeError error;
         lock (_saving)
         {
-            Records.Pause(!isDeferred);
+            Records.Pause(!isDeferred || _directKeys.Count > 0);
             error = WriteToDatabase(_batch);
             if (error.Kind == NativeErrorKind.None && isDeferred)
             {

@@ -1,5 +1,7 @@
 using System.Runtime.Versioning;
+using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Core.Versions;
 using Toystore.Storage;
 
 namespace Toystore.Tests.Storage;
@@ -103,6 +105,62 @@ public sealed class DeferredWritesTests : IDisposable
         }
 
         static StoreKey Vote(int number) => new(StoreArea.Votes, Slot.Of("k"), $"vote {number}");
+    }
+
+    [Fact]
+    public async Task Small_records_beside_a_large_one_are_deferred()
+    {
+        await using var store = RocksDbStore.Open(
+            new RocksDbStoreOptions { Directory = _temporary["store"], Shards = 1 },
+            TimeProvider.System
+        );
+        for (var number = 1; number <= 100; number++)
+        {
+            var batch = new StoreBatch().Put(StoreKey.Data("large"), RecordOf("large", number, Large));
+            for (var small = 0; small < 10; small++)
+            {
+                batch.Put(StoreKey.Data($"k{small}"), new byte[10_000]);
+            }
+
+            Assert.Equal(StoreWrite.Done, await store.WriteAsync(batch, Durability.Os, Cancel));
+        }
+
+        Assert.InRange(store.State.BytesUsed, 1000, 5 << 20); // the small ones were 10 MB
+    }
+
+    [Fact]
+    public async Task Batches_of_large_and_small_records_for_the_same_keys_survive_a_crash_in_their_order()
+    {
+        var (random, expected) = (new Random(1), new Dictionary<string, byte[]>());
+        await using var store = Open(_temporary["store"], tableBytes: 16 << 20, bufferBytes: 64 << 20);
+        for (var number = 1; number <= 200; number++)
+        {
+            var batch = new StoreBatch();
+            for (var left = random.Next(1, 20); left > 0; left--)
+            {
+                var key = $"{{s}}{random.Next(12)}";
+                expected[key] = RecordOf(key, (100 * number) + left, random.Next(5) == 0 ? Large : 100);
+                batch.Put(StoreKey.Data(key), expected[key]);
+            }
+
+            Assert.Equal(StoreWrite.Done, await store.WriteAsync(batch, Durability.Os, Cancel));
+            await AssertRecordsAsync(store);
+            if (number % 40 == 0)
+            {
+                await using var crashed = Open(StoreFiles.Copy(_temporary["store"], _temporary[$"crashed {number}"]));
+                await AssertRecordsAsync(crashed);
+                var names = await crashed.NamesAsync(default, default, 1000, Cancel);
+                Assert.Equal(expected.Keys.Order(StringComparer.Ordinal), names!.Select(static name => name.ToString()));
+            }
+        }
+
+        async Task AssertRecordsAsync(RocksDbStore each)
+        {
+            foreach (var (key, record) in expected)
+            {
+                Assert.Equal(record, (await each.GetAsync(StoreKey.Data(key), Cancel)).Bytes.ToArray());
+            }
+        }
     }
 
     [Fact]
@@ -313,13 +371,13 @@ public sealed class DeferredWritesTests : IDisposable
         return store;
     }
 
-    private static RocksDbStore Open(string directory, int tableBytes = 1 << 20) =>
+    private static RocksDbStore Open(string directory, int tableBytes = 1 << 20, int bufferBytes = 64 << 10) =>
         RocksDbStore.Open(
             new RocksDbStoreOptions
             {
                 Directory = directory,
                 Shards = 1,
-                WriteBufferBytes = 64 << 10,
+                WriteBufferBytes = bufferBytes,
                 RecordCacheBytes = tableBytes,
                 FreeBytesReserve = 0,
             },
@@ -332,6 +390,13 @@ public sealed class DeferredWritesTests : IDisposable
         BitConverter.TryWriteBytes(record, number);
         Array.ForEach(keys, key => batch.Put(StoreKey.Data(key), record));
         Assert.Equal(StoreWrite.Done, await store.WriteAsync(batch, Durability.Os, Cancel));
+    }
+
+    private static byte[] RecordOf(string key, int number, int length)
+    {
+        var dot = new Dot(new ActorId(new NodeId(1), 2), new HybridTime((ulong)number));
+        var container = Container.Empty.Put(new Sibling(dot, new byte[length], "text/plain"), default);
+        return RecordFormat.Encode(StoreKey.Data(key), container, RecordFlags.None, ClusterLevel.Newest);
     }
 
     private static async Task<int> ReadAsync(RocksDbStore store, string key) =>
