@@ -179,7 +179,11 @@ public sealed class PipelineTests
         using (_server.Store.HoldNext())
         {
             await client.SendAsync($"GET {keys[0]}\r\nGET {keys[1]}\r\n");
-            Assert.Single(_server.Store.TakeBegun());
+
+            // The client may have read the last reply before the server has noted it as sent. The first read then begins a moment later.
+            IReadOnlyList<string> begun = [];
+            Assert.True(SpinWait.SpinUntil(() => (begun = _server.Store.TakeBegun()).Count > 0, TimeSpan.FromSeconds(30)));
+            Assert.Equal([$"get {keys[0]}"], begun);
         }
 
         Assert.Equal((1 << 20) + 1, (await client.ReplyAsync()).Length);
