@@ -94,7 +94,11 @@ internal static class SharedBatchMutations
                     "votes?.Each[index] ??",
                     "votes?.Each[IsPlanted && _shown is null ? 0 : index] ??"
                 )
-            ),
+            )
+            {
+                MayEscape =
+                    "a rival has to take one slot of a block at two owners, and its leader die right after; BlockVerdictTests has the case",
+            },
             new(
                 "slot-stored-in-part",
                 "An owner stores only the first record of a slot's vote.",
