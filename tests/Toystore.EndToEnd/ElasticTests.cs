@@ -3,8 +3,8 @@ using Toystore.EndToEnd.Processes;
 namespace Toystore.EndToEnd;
 
 /// <summary>
-/// A cluster changes its members while it is used: three become six, then four; one is lost with its disk and replaced, one is removed and
-/// comes back with what it had.
+/// A cluster changes its members while it is used: three become six, are laid out again, and become four; one is lost with its disk and
+/// replaced, one is removed and comes back with what it had.
 /// </summary>
 [ManyProcessors]
 public sealed class ElasticTests : RealProcessTests
@@ -47,6 +47,13 @@ public sealed class ElasticTests : RealProcessTests
         Use(n4);
         await WorkAsync();
         Took("three nodes more");
+
+        (await cluster[1].RunAsync("cluster", "relayout", "--plan")).Expect(0);
+        Assert.InRange(await OwnerSetsAsync(cluster[1]), 3, 20);
+        (await cluster[1].RunAsync("cluster", "relayout", "--watch")).Expect(0);
+        Assert.Equal(2, await OwnerSetsAsync(cluster[1]));
+        await WorkAsync();
+        Took("laid out again");
 
         (await cluster[1].RunAsync("cluster", "leave", "n2", "n3", "--watch")).Expect(0);
         await UntilMembersAsync(cluster[1], "n1", "n4", "n5", "n6");
@@ -122,6 +129,13 @@ public sealed class ElasticTests : RealProcessTests
         );
         var ring = await client.RingAsync(Cancel);
         Assert.All(ring.Ranges, range => Assert.Equal(3, range.Owners.Intersect(members).Count()));
+    }
+
+    private static async Task<int> OwnerSetsAsync(RealNode node)
+    {
+        using var client = node.Connect();
+        var ring = await client.RingAsync(Cancel);
+        return ring.Ranges.DistinctBy(static range => string.Join(' ', range.Owners.Order(StringComparer.Ordinal))).Count();
     }
 
     private void Took(string what)

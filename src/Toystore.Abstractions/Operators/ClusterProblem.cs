@@ -28,6 +28,9 @@ public sealed record ClusterProblem(string Kind, IReadOnlyList<string> Nodes, st
     /// <summary>The hub runs most of the commands that need a leader.</summary>
     public const string BusyHub = "busy-hub";
 
+    /// <summary>The slots have many different sets of owners, so that requests travel in small batches.</summary>
+    public const string ManyOwnerSets = "many-owner-sets";
+
     /// <summary>The cluster is below the newest level, and serves nothing until it is raised.</summary>
     public const string UnfinishedUpgrade = "unfinished-upgrade";
 

@@ -50,6 +50,7 @@ public sealed record ChangeOrder(IReadOnlyList<ClusterChange> Changes)
 /// member stays after all), <c>remove</c> (a member is removed, and its data counts as lost), <c>replace</c> (<see cref="By"/> takes over
 /// the copies of a member: another member, or a node that joins with this change and has the properties of <c>join</c>), <c>weight</c>
 /// (<see cref="Weight"/>), <c>zone</c> (<see cref="Zone"/>), <c>address</c> (<see cref="Peer"/>, <see cref="Http"/>, <see cref="Redis"/>),
+/// <c>relayout</c> (the slots move to few owner sets: without a node),
 /// <c>set</c> (the cluster's <see cref="Setting"/> gets <see cref="Value"/>: alone and without a node),
 /// <c>cache</c> (the keys of <see cref="Database"/> and <see cref="Prefix"/> become a cache of <see cref="BytesMax"/>, beyond which they
 /// are evicted) and <c>uncache</c> (that mark is removed), each alone and without a node,

@@ -31,6 +31,14 @@ internal static class ClusterCommand
             Weight(verb),
             Zone(verb),
             Address(verb),
+            verb.Makes(
+                new Command(
+                    "relayout",
+                    "Move the slots to few sets of owners, so that more nodes give more throughput. This may move half of all data: "
+                        + "see --plan first."
+                ),
+                static _ => [new ClusterChange("relayout")]
+            ),
             Several(verb),
             verb.Cancels(
                 new Command(

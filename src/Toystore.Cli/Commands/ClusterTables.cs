@@ -23,8 +23,11 @@ internal static class ClusterTables
         );
 
     /// <summary>Returns the numbers of a plan that its summary leaves out.</summary>
-    public static string Sentence(ChangePlan plan) =>
-        $"{Sizes.Count(plan.Copies)} {(plan.Copies == 1 ? "copy" : "copies")} to make (the minimum is {Sizes.Count(plan.LeastPossible)}); about {Sizes.Time(Math.Max(1, Math.Ceiling(plan.Seconds)))}, longer if clients keep the disks busy.";
+    public static string Sentence(ChangePlan plan)
+    {
+        var least = plan.LeastPossible > 0 ? $" (the minimum is {Sizes.Count(plan.LeastPossible)})" : ""; // a relayout changes no share
+        return $"{Sizes.Count(plan.Copies)} {(plan.Copies == 1 ? "copy" : "copies")} to make{least}; about {Sizes.Time(Math.Max(1, Math.Ceiling(plan.Seconds)))}, longer if clients keep the disks busy.";
+    }
 
     /// <summary>Returns a table of each member's progress.</summary>
     public static Table Of(MovesReport report) =>

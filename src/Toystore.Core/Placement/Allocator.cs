@@ -15,18 +15,17 @@ namespace Toystore.Core.Placement;
 /// within one. Then
 /// </para>
 /// <list type="number">
-/// <item>with no record, it lays the members' shares end to end, zone by zone, and wraps that line N times around the slots (McNaughton's
-/// rule, 1959). No share is longer than one turn, so no slot meets a member twice, and no zone more often than allowed. Then it exchanges
-/// owners between slots many times, at random, but seeded by the members' ids. Each exchange keeps all of this true. So the copies of a
-/// lost member's slots are found on all others rather than on its two neighbours;</item>
-/// <item>with a record, it keeps every owner that is still a member, fills vacant places with the members furthest below their share, and
-/// then moves single copies from members above their share to members below it (<see cref="Balancer"/>), to within 1 %;</item>
+/// <item>to lay the slots out (<see cref="LayOut"/>), it chooses few owner sets, and gives each slot one of them. A new cluster begins so,
+/// and an operator can ask for it later;</item>
+/// <item>for any other change, it keeps every owner that is still a member, fills vacant places with the members furthest below their
+/// share, and then moves single copies from members above their share to members below it (<see cref="Balancer"/>), to within 1 %. It goes
+/// through the slots set by set, and repeats each move as long as it can, so that few new sets arise;</item>
 /// <item>finally, it balances the duty of leading slots, again by moving as little as possible (<see cref="DutyBalancer"/>).</item>
 /// </list>
 /// <para>
-/// An example with 4 slots, N = 2, and members a, b, c of weight 1. The shares are 3, 3, 2: the line a a a b | b b c c wraps to the slots
-/// ab, ab, ac, bc. Now d joins: all shares are 2, so a and b give one copy each, and two of eight copies travel: db, ad, ac, bc. Then c
-/// leaves: the shares are 3, 3, 2, its two copies go to members below their share, and nothing else moves: db, ad, ab, ba.
+/// An example with 4 slots, N = 2, and members a, b, c of weight 1. The shares are 3, 3, 2, and the slots are ab, ab, ac, bc. Now d joins:
+/// all shares are 2, so a and b give one copy each, and two of eight copies travel: db, ad, ac, bc. Then c leaves: the shares are 3, 3, 2,
+/// its two copies go to members below their share, and nothing else moves: db, ad, ab, ba.
 /// </para>
 /// <para>
 /// Rejected (docs/decisions/0001-recorded-placement.md has the figures): a ring of random tokens, whose fullest member of 99 still holds
@@ -49,8 +48,9 @@ public static class Allocator
     /// </summary>
     /// <param name="members">1 to 4096 members, with different ids and weights of at least 1.</param>
     /// <param name="copies">The number of copies N, 1 to 16. With fewer members, every slot is owned by all of them.</param>
-    /// <param name="previous">The present owners, from which as little as possible is moved; null to found a cluster.</param>
-    /// <returns>The owners. In a new cluster, each member holds exactly its share (<see cref="Shares"/>); in a changed one, at most 1 %
+    /// <param name="previous">The present owners, from which as little as possible is moved; null for the mixed owners of a founding
+    /// document.</param>
+    /// <returns>The owners. Without previous ones, each member holds exactly its share (<see cref="Shares"/>); otherwise at most 1 %
     /// more, or one copy more where 1 % is less than that.</returns>
     /// <exception cref="ArgumentException">The members or copies are out of range.</exception>
     public static OwnerTable Allocate(IReadOnlyCollection<Member> members, int copies, OwnerTable? previous = null)
@@ -61,22 +61,34 @@ public static class Allocator
         var weights = Array.ConvertAll(sorted, member => member.Weight);
         var ids = Array.ConvertAll(sorted, member => member.Id);
 
-        // The order differs at each change: with a fixed one, the newest members would meet in the slots that come first.
         var random = new SplitMix(ids.Aggregate(0UL, (seed, id) => SplitMix.Mix(seed ^ id.Value)));
-        ushort[] order = [.. Enumerable.Range(0, Slot.Count).Select(static slot => (ushort)slot)];
+        var order = AllSlots();
         random.Shuffle<ushort>(order);
 
         var owners = previous is null
-            ? Found(FairShares.Of(weights, zones, copies, new int[ids.Length]), copies, zones, ref random)
-            : Rebalance(Draft.From(previous, ids, copies, zones), weights, copies, zones, order);
-        ShareDuty(owners, copies, ids.Length, order);
-        _ = OwnerTable.TryCreate(ids, Enumerable.Repeat((byte)copies, Slot.Count).ToArray(), owners, out var table);
-        return table ?? throw new InvariantException("Every slot has different owners");
+            ? Mix(FairShares.Of(weights, zones, copies, new int[ids.Length]), copies, zones, ref random)
+            : Rebalance(Draft.From(previous, ids, copies, zones), weights, copies, zones, order, SetBySet(previous, order));
+        return TableOf(owners, copies, ids, order);
+    }
+
+    /// <summary>
+    /// Returns owners that form few sets. The parameters are those of <see cref="Allocate"/>, but <paramref name="previous"/> only decides
+    /// between equally good layouts. Each member holds its share, to within 1 %.
+    /// </summary>
+    internal static OwnerTable LayOut(IReadOnlyCollection<Member> members, int copies, OwnerTable? previous)
+    {
+        var sorted = Sorted(members, copies);
+        copies = Math.Min(copies, sorted.Length);
+        var ids = Array.ConvertAll(sorted, member => member.Id);
+        var present = previous?.Among(ids) ?? OwnerTable.Nothing(ids);
+        var weights = Array.ConvertAll(sorted, member => member.Weight);
+        var sets = new SetChoice(weights, copies, ZoneMap.Create(sorted, copies), OwnerSets.Of(present)).Choose();
+        return TableOf(SetLayout.Of(sets, copies, present), copies, ids, AllSlots());
     }
 
     /// <summary>
     /// Returns the number of copies that each member should hold, in the order of their ids. The parameters are those of
-    /// <see cref="Allocate"/>, which allocates exactly these numbers in a new cluster.
+    /// <see cref="Allocate"/>, which allocates exactly these numbers without previous owners.
     /// </summary>
     /// <exception cref="ArgumentException">The members or copies are out of range.</exception>
     public static IReadOnlyList<int> Shares(IReadOnlyCollection<Member> members, int copies)
@@ -116,7 +128,24 @@ public static class Allocator
         return sorted;
     }
 
-    private static ushort[] Found(int[] shares, int copies, ZoneMap zones, ref SplitMix random)
+    private static ushort[] AllSlots() => [.. Enumerable.Range(0, Slot.Count).Select(static slot => (ushort)slot)];
+
+    // The largest sets come first, since they can supply a whole share.
+    private static ushort[] SetBySet(OwnerTable table, ushort[] order)
+    {
+        var ranks = new int[Slot.Count];
+        foreach (var (rank, set) in OwnerSets.Of(table).Index())
+        {
+            set.Slots.ForEach(slot => ranks[slot] = rank);
+        }
+
+        return [.. order.OrderBy(slot => ranks[slot])];
+    }
+
+    // Lays the shares end to end, zone by zone, and wraps that line N times around the slots (McNaughton's rule, 1959). No share is longer
+    // than one turn, so no slot meets a member twice, and no zone more often than allowed. Random exchanges keep this true. The result is
+    // part of the fingerprint by which nodes of all releases compare their options, so it must never change.
+    private static ushort[] Mix(int[] shares, int copies, ZoneMap zones, ref SplitMix random)
     {
         var owners = new ushort[Slot.Count * copies];
         var place = 0;
@@ -158,9 +187,10 @@ public static class Allocator
         }
     }
 
-    private static ushort[] Rebalance(Draft draft, int[] weights, int copies, ZoneMap zones, ReadOnlySpan<ushort> order)
+    private static ushort[] Rebalance(Draft draft, int[] weights, int copies, ZoneMap zones, ushort[] shuffled, ushort[] order)
     {
         var shares = FairShares.Of(weights, zones, copies, draft.Loads);
+        draft.Trim(shares, shuffled);
         var owners = draft.Complete(shares, order);
         new CopyBalancer(owners, copies, zones, draft, shares, Array.ConvertAll(shares, share => share + (share / SlackDivisor))).Balance(
             order
@@ -168,10 +198,10 @@ public static class Allocator
         return owners;
     }
 
-    private static void ShareDuty(ushort[] owners, int copies, int members, ReadOnlySpan<ushort> order)
+    private static OwnerTable TableOf(ushort[] owners, int copies, NodeId[] ids, ReadOnlySpan<ushort> order)
     {
-        var held = new int[members];
-        var first = new int[members];
+        var held = new int[ids.Length];
+        var first = new int[ids.Length];
         for (var i = 0; i < owners.Length; i++)
         {
             held[owners[i]]++;
@@ -179,5 +209,7 @@ public static class Allocator
         }
 
         new DutyBalancer(owners, copies, first, FairShares.OfDuty(held, copies, [.. first])).Balance(order);
+        _ = OwnerTable.TryCreate(ids, Enumerable.Repeat((byte)copies, Slot.Count).ToArray(), owners, out var table);
+        return table ?? throw new InvariantException("Every slot has different owners");
     }
 }

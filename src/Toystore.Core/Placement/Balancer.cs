@@ -26,6 +26,9 @@ internal abstract class Balancer(int[] loads, int[] targets, int[] limits)
     /// <summary>True if limits that cannot be met are a bug; otherwise balancing ends as close to them as it got.</summary>
     protected abstract bool MustMeetLimits { get; }
 
+    /// <summary>True to repeat a move in the next slots as long as it is needed; false to choose the best one for each slot.</summary>
+    protected virtual bool RepeatsMoves => false;
+
     /// <summary>Returns the members that may give away what they hold of this slot.</summary>
     protected abstract ReadOnlySpan<ushort> Givers(int slot);
 
@@ -65,7 +68,7 @@ internal abstract class Balancer(int[] loads, int[] targets, int[] limits)
     private bool MoveDirectly(ReadOnlySpan<ushort> order)
     {
         var takers = Enumerable.Range(0, loads.Length).Where(m => Surplus(m) < 0).ToList();
-        var moved = false;
+        var last = (From: None, To: None);
         foreach (var slot in order)
         {
             if (takers.Count == 0)
@@ -73,11 +76,11 @@ internal abstract class Balancer(int[] loads, int[] targets, int[] limits)
                 break;
             }
 
-            var (from, to) = BestMove(slot, takers);
+            var (from, to) = RepeatsMoves && CanRepeat(slot, last.From, last.To) ? last : BestMove(slot, takers);
             if (from != None)
             {
                 Move(slot, from, to);
-                moved = true;
+                last = (from, to);
                 if (Surplus(to) == 0)
                 {
                     takers.Remove(to);
@@ -85,8 +88,16 @@ internal abstract class Balancer(int[] loads, int[] targets, int[] limits)
             }
         }
 
-        return moved;
+        return last.From != None;
     }
+
+    private bool CanRepeat(int slot, int from, int to) =>
+        from != None
+        && Surplus(from) > 0
+        && Surplus(to) < 0
+        && Givers(slot).Contains((ushort)from)
+        && (IsFresh(slot, from) || MustGive(from))
+        && CanMove(slot, from, to);
 
     private (int From, int To) BestMove(int slot, List<int> takers)
     {

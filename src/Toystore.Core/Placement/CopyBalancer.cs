@@ -11,6 +11,8 @@ internal sealed class CopyBalancer(ushort[] owners, int copies, ZoneMap zones, D
 
     protected override bool MustMeetLimits => true;
 
+    protected override bool RepeatsMoves => true; // any other move would split an owner set
+
     protected override ReadOnlySpan<ushort> Givers(int slot) => Owners(slot);
 
     protected override bool CanMove(int slot, int from, int to) => CanReplace(Owners(slot), from, to, zones);

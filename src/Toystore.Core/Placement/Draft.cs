@@ -1,5 +1,3 @@
-using Toystore.Core.Bytes;
-
 namespace Toystore.Core.Placement;
 
 /// <summary>
@@ -52,24 +50,29 @@ internal sealed class Draft
         return new Draft(places, width, copies, zones, loads);
     }
 
-    /// <summary>
-    /// Gives every slot its number of owners, well spread over the zones. The loads come close to <paramref name="shares"/>, and are kept
-    /// up to date.
-    /// </summary>
-    /// <returns>The owners, slot after slot.</returns>
-    public ushort[] Complete(int[] shares, ReadOnlySpan<ushort> order)
+    /// <summary>Removes a slot's surplus copies, in all or in one zone, from the members furthest above their share.</summary>
+    public void Trim(int[] shares, ReadOnlySpan<ushort> order)
     {
         foreach (var slot in order)
         {
             Trim(Places(slot), shares);
         }
+    }
 
+    /// <summary>
+    /// Gives every trimmed slot its number of owners, well spread over the zones. The loads come close to <paramref name="shares"/>, and
+    /// are kept up to date.
+    /// </summary>
+    /// <returns>The owners, slot after slot.</returns>
+    public ushort[] Complete(int[] shares, ReadOnlySpan<ushort> order)
+    {
         var owners = new ushort[Slot.Count * _copies];
+        var lastTakers = new int[_copies];
         foreach (var slot in order)
         {
             var row = owners.AsSpan(slot * _copies, _copies);
             Narrow(Places(slot), row);
-            Fill(row, shares, slot);
+            Fill(row, shares, lastTakers);
         }
 
         return owners;
@@ -154,32 +157,31 @@ internal sealed class Draft
         }
     }
 
-    // Where several members are equally far below their share, each slot starts at another one. If all started at the lowest, a crowd of
-    // equal newcomers would be dealt out in the same groups again and again, and each would share its slots with two others only.
-    private void Fill(Span<ushort> row, int[] shares, int slot)
+    // Any other choice would split an owner set. So the member that has taken the first vacant place of the last slot takes that of this
+    // one too, and so on, until it has its share and another member has not.
+    private void Fill(Span<ushort> row, int[] shares, int[] lastTakers)
     {
-        for (var place = row.IndexOf(Vacant); place >= 0; place = row.IndexOf(Vacant))
+        for (var vacancy = 0; row.Contains(Vacant); vacancy++)
         {
             var limits = CountZones(row) + Missing() == _copies ? _zones.Fewest : _zones.Most;
-            var best = -1;
-            var first = SplitMix.Scale(SplitMix.Mix((ulong)((slot * row.Length) + place)), shares.Length);
-            for (var i = 0; i < shares.Length; i++)
+            var (best, last, mayRepeat) = (-1, lastTakers[vacancy], false);
+            for (var member = 0; member < shares.Length; member++)
             {
-                var m = first + i < shares.Length ? first + i : first + i - shares.Length;
-                if (
-                    (best < 0 || Loads[m] - shares[m] < Loads[best] - shares[best])
-                    && _inZone[_zones.Of(m)] < limits[_zones.Of(m)]
-                    && !row.Contains((ushort)m)
-                )
+                if (_inZone[_zones.Of(member)] < limits[_zones.Of(member)] && !row.Contains((ushort)member))
                 {
-                    best = m;
+                    mayRepeat |= member == last;
+                    best = best < 0 || Lacks(member) > Lacks(best) ? member : best;
                 }
             }
 
             Invariant.Require(best >= 0, "a slot with too few copies has a member for one more");
-            row[place] = (ushort)best;
-            Loads[best]++;
+            var taker = mayRepeat && (Lacks(last) > 0 || Lacks(best) <= 0) ? last : best;
+            row[row.IndexOf(Vacant)] = (ushort)taker;
+            Loads[taker]++;
+            lastTakers[vacancy] = taker;
         }
+
+        int Lacks(int member) => shares[member] - Loads[member];
     }
 
     /// <summary>Counts the copies in each zone; returns their sum.</summary>

@@ -16,9 +16,10 @@ internal static class FairShares
 
     /// <summary>
     /// Returns the shares of all members, which add up to <paramref name="copies"/> x 16384. A share that is not whole is rounded up for
-    /// members that hold more already (<paramref name="current"/>), so that rounding moves nothing.
+    /// members that hold more already (<paramref name="current"/>), so that rounding moves nothing. <paramref name="slots"/>: the number
+    /// of slots, or a multiple of up to 16 to count in parts of a slot.
     /// </summary>
-    public static int[] Of(int[] weights, ZoneMap zones, int copies, int[] current)
+    public static int[] Of(int[] weights, ZoneMap zones, int copies, int[] current, int slots = Slot.Count)
     {
         var byZone = Enumerable
             .Range(0, weights.Length)
@@ -26,10 +27,10 @@ internal static class FairShares
             .OrderBy(zone => zone.Key)
             .Select(zone => zone.ToArray())
             .ToArray();
-        var level = Level((long)copies * Slot.Count, at => byZone.Sum(zone => Limit(zone, at)));
+        var level = Level((long)copies * slots, slots, at => byZone.Sum(zone => Limit(zone, at)));
         var zoneTotals = Round(
             [.. byZone.Select(zone => Limit(zone, level))],
-            copies * Slot.Count,
+            copies * slots,
             [.. byZone.Select(zone => zone.Sum(m => current[m]))]
         );
 
@@ -37,7 +38,7 @@ internal static class FairShares
         foreach (var zone in byZone)
         {
             var total = zoneTotals[zones.Of(zone[0])];
-            var zoneLevel = Level(total, at => zone.Sum(m => Poured(m, at)));
+            var zoneLevel = Level(total, slots, at => zone.Sum(m => Poured(m, at)));
             var rounded = Round([.. zone.Select(m => Poured(m, zoneLevel))], total, [.. zone.Select(m => current[m])]);
             for (var i = 0; i < zone.Length; i++)
             {
@@ -47,15 +48,15 @@ internal static class FairShares
 
         return shares;
 
-        long Poured(int member, long at) => Math.Min((long)Slot.Count << PointBits, at * weights[member]);
+        long Poured(int member, long at) => Math.Min((long)slots << PointBits, at * weights[member]);
 
         long Limit(int[] zone, long at)
         {
             var z = zones.Of(zone[0]);
             return Math.Clamp(
                 zone.Sum(m => Poured(m, at)),
-                (long)zones.Fewest[z] * Slot.Count << PointBits,
-                (long)zones.Most[z] * Slot.Count << PointBits
+                (long)zones.Fewest[z] * slots << PointBits,
+                (long)zones.Most[z] * slots << PointBits
             );
         }
     }
@@ -68,10 +69,10 @@ internal static class FairShares
         Round([.. shares.Select(share => ((long)share << PointBits) / copies)], Slot.Count, current);
 
     /// <summary>Finds the highest level at which no more than <paramref name="total"/> is poured.</summary>
-    private static long Level(long total, Func<long, long> poured)
+    private static long Level(long total, int slots, Func<long, long> poured)
     {
         long low = 0,
-            high = (long)Slot.Count << PointBits;
+            high = (long)slots << PointBits;
         while (low < high)
         {
             var middle = high - ((high - low) / 2);

@@ -40,6 +40,9 @@ internal sealed partial class MemberEdit
     /// <summary>True if a change affects which members own which slots.</summary>
     public bool MovesSlots { get; private set; }
 
+    /// <summary>True if the slots are to be laid out in few owner sets.</summary>
+    public bool LaysOut { get; private set; }
+
     /// <summary>The members that were removed.</summary>
     public HashSet<NodeId> Removed { get; } = [];
 
@@ -92,6 +95,9 @@ internal sealed partial class MemberEdit
                 break;
             case TopologyChange.Readdress(var node, var peer, var http, var redis):
                 Put(node, member => member with { PeerEndpoint = peer, HttpEndpoint = http, RedisEndpoint = redis }, movesSlots: false);
+                break;
+            case TopologyChange.Relayout:
+                LaysOut = true;
                 break;
             case TopologyChange.SetPolicies(var rules):
                 SetPolicies(rules);

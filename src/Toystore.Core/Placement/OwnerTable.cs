@@ -52,6 +52,27 @@ public sealed class OwnerTable
         return buffer[..count];
     }
 
+    /// <summary>Returns the sparse table of the owners that are among some nodes, which ascend.</summary>
+    internal OwnerTable Among(NodeId[] nodes)
+    {
+        var places = Array.ConvertAll(_nodes, id => Array.BinarySearch(nodes, id));
+        var isKept = Array.ConvertAll(places, static place => place >= 0);
+        var kept = new Builder(nodes);
+        Span<ushort> buffer = stackalloc ushort[Quorums.CopiesMax];
+        for (var slot = 0; slot < Slot.Count; slot++)
+        {
+            var row = buffer[..OwnersAmong(slot, isKept, buffer).Length];
+            foreach (ref var owner in row)
+            {
+                owner = (ushort)places[owner];
+            }
+
+            kept.Add(row);
+        }
+
+        return kept.Finish();
+    }
+
     /// <summary>Returns the owners of a slot by their ids.</summary>
     internal OwnerList ListOf(int slot)
     {

@@ -1,5 +1,8 @@
 namespace Toystore.Core.Placement;
 
+/// <summary>A method of the <see cref="Allocator"/> that returns the owners of all slots.</summary>
+internal delegate OwnerTable Allocation(IReadOnlyCollection<Member> members, int copies, OwnerTable? previous);
+
 /// <summary>
 /// Runs the <see cref="Allocator"/> once for each region, so a change in one region moves nothing in another. A slot's list begins with
 /// its voters, which come from the front of each voting region's list.
@@ -7,10 +10,17 @@ namespace Toystore.Core.Placement;
 internal static class RegionAllocator
 {
     /// <param name="members">The members that may own slots.</param>
-    /// <param name="layout">The regions.</param>
+    /// <param name="copies">The number of copies in a cluster without regions.</param>
+    /// <param name="layout">The regions, which may be none.</param>
     /// <param name="previous">The present owners, from which as little as possible is moved; null to found a cluster.</param>
-    public static OwnerTable Allocate(Member[] members, RegionLayout layout, OwnerTable? previous)
+    /// <param name="allocate">The method of the allocator for one region.</param>
+    public static OwnerTable Allocate(Member[] members, int copies, RegionLayout layout, OwnerTable? previous, Allocation allocate)
     {
+        if (layout.IsEmpty)
+        {
+            return allocate(members, copies, previous);
+        }
+
         NodeId[] nodes = [.. members.Select(static member => member.Id).Order()];
         var shares = new List<Share>();
         foreach (var name in layout.Voting.Union(layout.All.Select(static region => region.Name)))
@@ -18,7 +28,8 @@ internal static class RegionAllocator
             var inRegion = Array.FindAll(members, member => member.Region == name);
             if (inRegion.Length > 0)
             {
-                var table = Allocator.Allocate(inRegion, layout.Find(name)!.Copies, Among(previous, inRegion));
+                var present = previous?.Among([.. inRegion.Select(static member => member.Id).Order()]);
+                var table = allocate(inRegion, layout.Find(name)!.Copies, present?.Copies > 0 ? present : null);
                 var places = Array.ConvertAll(table.Nodes.ToArray(), id => (ushort)Array.BinarySearch(nodes, id));
                 shares.Add(new Share(table, places, Math.Min(layout.VotersIn(name), inRegion.Length)));
             }
@@ -43,26 +54,6 @@ internal static class RegionAllocator
         }
 
         return joined.Finish();
-    }
-
-    // Returns the part of a table that names some members; null if it names none of them.
-    private static OwnerTable? Among(OwnerTable? table, Member[] members)
-    {
-        if (table is null)
-        {
-            return null;
-        }
-
-        var nodes = table.Nodes.ToArray();
-        var isKept = Array.ConvertAll(nodes, members.Select(static member => member.Id).ToHashSet().Contains);
-        var kept = new OwnerTable.Builder(nodes);
-        Span<ushort> buffer = stackalloc ushort[Quorums.CopiesMax];
-        for (var slot = 0; slot < Slot.Count; slot++)
-        {
-            kept.Add(table.OwnersAmong(slot, isKept, buffer));
-        }
-
-        return kept.Finish() is { Copies: > 0 } part ? part : null;
     }
 
     /// <summary>The owners in one region, the position of each of its members among all nodes, and the number of its voters.</summary>

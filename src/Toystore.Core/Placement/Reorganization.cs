@@ -30,14 +30,16 @@ internal sealed class Reorganization(Topology last, ChangeConsent consent)
             return new ChangeOutcome.Refused(string.Join(" ", reasons));
         }
 
-        if (!_edit.IsTouched)
+        var present = Array.FindAll(members, static member => member.Phase == MemberPhase.Present);
+        var laysOut = _edit.LaysOut && (_edit.MovesSlots || GainsFromLayout(present));
+        if (!_edit.IsTouched && !laysOut)
         {
             return ChangeOutcome.InAlready.Instance;
         }
 
-        if (_edit.MovesSlots)
+        if (_edit.MovesSlots || laysOut)
         {
-            Plan(members);
+            Plan(Allocate(present, Basis(), laysOut ? Allocator.LayOut : Allocator.Allocate));
         }
 
         if (!_edit.Regions.LocalPrefixes.SequenceEqual(last.Regions.LocalPrefixes))
@@ -57,12 +59,25 @@ internal sealed class Reorganization(Topology last, ChangeConsent consent)
         }
     }
 
-    private void Plan(Member[] members)
+    private OwnerTable Allocate(Member[] present, OwnerTable basis, Allocation allocation) =>
+        RegionAllocator.Allocate(present, last.Quorums.Copies, _edit.Regions, basis, allocation);
+
+    // Looks at the owners that the slots will have in the end, so that an order which is repeated during its moves changes nothing.
+    private bool GainsFromLayout(Member[] present)
     {
-        var present = Array.FindAll(members, static member => member.Phase == MemberPhase.Present);
-        var wanted = _edit.Regions.IsEmpty
-            ? Allocator.Allocate(present, last.Quorums.Copies, Basis())
-            : RegionAllocator.Allocate(present, _edit.Regions, Basis());
+        var final = new OwnerTable.Builder([.. last.Owners.Nodes]);
+        for (var slot = 0; slot < Slot.Count; slot++)
+        {
+            var next = last.Gaining.Owners(slot).IsEmpty ? last.Owners : last.Gaining;
+            final.Add((last.Goal.Owners(slot).IsEmpty ? next : last.Goal).Owners(slot));
+        }
+
+        var owners = final.Finish();
+        return OwnerSets.Of(Allocate(present, owners, Allocator.LayOut)).Count < OwnerSets.Of(owners).Count;
+    }
+
+    private void Plan(OwnerTable wanted)
+    {
         for (var slot = 0; slot < Slot.Count; slot++)
         {
             var goal = wanted.ListOf(slot);

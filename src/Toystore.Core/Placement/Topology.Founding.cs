@@ -37,9 +37,7 @@ public sealed partial class Topology
         Member[] sorted = [.. members.OrderBy(member => member.Id)];
         var since = new ulong[sorted.Length];
         Array.Fill(since, 1UL);
-        var owners = regions.IsEmpty
-            ? Allocator.Allocate(sorted, quorums.Copies)
-            : RegionAllocator.Allocate(sorted, regions, previous: null);
+        var owners = RegionAllocator.Allocate(sorted, quorums.Copies, regions, previous: null, Allocator.Allocate);
         return new Topology(
             cluster,
             regions.IsEmpty ? ClusterLevel.Unraised : new ClusterLevel(ClusterLevel.OfRegions, 1),
@@ -90,6 +88,14 @@ public sealed partial class Topology
         Epoch.Number == 1 && level is >= ClusterLevel.First and <= ClusterLevel.Newest
             ? Copy(Epoch, level: level == ClusterLevel.First ? ClusterLevel.Unraised : new ClusterLevel(level, 1))
             : throw new ArgumentException("A cluster is founded by its first document, at a level that the release knows.", nameof(level));
+
+    /// <summary>Returns the first document with few owner sets, or unchanged if a layout would not have fewer.</summary>
+    internal Topology LaidOut()
+    {
+        Invariant.Require(Epoch.Number == 1, "only a cluster without data gets other owners without a move");
+        var owners = RegionAllocator.Allocate(_members, Quorums.Copies, Regions, previous: null, Allocator.LayOut);
+        return OwnerSets.Of(owners).Count < OwnerSets.Of(Owners).Count ? Copy(Epoch, placements: Placements.Settled(owners, 1)) : this;
+    }
 
     /// <summary>Returns the lineage that a cluster begins with.</summary>
     internal static ulong FirstLineage(ClusterId cluster)

@@ -38,6 +38,9 @@ public abstract record TopologyChange
     /// <summary>A member gets other addresses, all of them as given.</summary>
     public sealed record Readdress(NodeId Node, Endpoint Peer, Endpoint? Http, Endpoint? Redis) : TopologyChange;
 
+    /// <summary>The slots move to few owner sets. Does nothing unless that makes the sets fewer.</summary>
+    public sealed record Relayout : TopologyChange;
+
     /// <summary>Replaces all conflict policies by these. (The lists are compared rule by rule.)</summary>
     public sealed record SetPolicies(IReadOnlyList<PolicyRule> Rules) : TopologyChange;
 

@@ -42,12 +42,20 @@ internal static class ChangeText
             "weight" => string.Create(CultureInfo.InvariantCulture, $"{change.Node} has weight {change.Weight}."),
             "zone" => $"{change.Node} is in zone {change.Zone}.",
             "address" => $"{change.Node} has other addresses.",
+            "relayout" => "The slots move to fewer owner sets.",
             _ => RegionText.Describe(change),
         };
 
     // Null if the change makes no sense; then the problems say why.
     private static TopologyChange? Read(ClusterChange change, Topology topology, List<string> problems)
     {
+        if (change.What == "relayout")
+        {
+            return change.Node is null
+                ? new TopologyChange.Relayout()
+                : Missing<TopologyChange>("A relayout concerns the whole cluster: name no node.", problems);
+        }
+
         var before = problems.Count;
         var node = ReadNode(change.Node, problems);
         TopologyChange? read = change.What switch
@@ -66,7 +74,7 @@ internal static class ChangeText
             "zone" => new TopologyChange.Rezone(node, change.Zone ?? Missing<string>($"Give a zone for {node}.", problems) ?? ""),
             "address" => ReadAddress(node, change, topology.Member(node), problems),
             _ => Missing<TopologyChange>(
-                $"\"{change.What}\" is not a change: use join, leave, stay, remove, replace, weight, zone, address, add-region, remove-region, voters, local, global, level, set or cancel.",
+                $"\"{change.What}\" is not a change: use join, leave, stay, remove, replace, weight, zone, address, relayout, add-region, remove-region, voters, local, global, level, set or cancel.",
                 problems
             ),
         };

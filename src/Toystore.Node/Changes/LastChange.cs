@@ -33,7 +33,7 @@ internal static class LastChange
         {
             return (
                 [],
-                "No node is joining or leaving, so there is nothing to cancel. To undo a change of weight or zone, set the old value: `toystore topology history` shows what changed."
+                "No node is joining or leaving, so there is nothing to cancel. A relayout cannot be cancelled. To undo a change of weight or zone, set the old value: `toystore topology history` shows what changed."
             );
         }
 

@@ -6,9 +6,9 @@ namespace Toystore.Node.Changes;
 internal static class PlacementComparison
 {
     /// <summary>
-    /// True if both topologies belong to the same cluster and have the same members, in the same zones and with the same weights, who own
-    /// the same slots in the same order, and the same number of copies. If the first has regions, the second has the same layout.
-    /// If the second has regions, R and W are the same too, since regions allow no others.
+    /// True if both topologies belong to the same cluster and have the same members, in the same zones and with the same weights, and the
+    /// same number of copies. Their owners may differ. If the first has regions, the second has the same layout. If the second has regions,
+    /// R and W are the same too, since regions allow no others.
     /// </summary>
     public static bool AreAlike(Topology one, Topology other)
     {
@@ -28,14 +28,6 @@ internal static class PlacementComparison
         {
             var (its, others) = (one.Members[i], other.Members[i]);
             if (its.Id != others.Id || its.Zone != others.Zone || its.Weight != others.Weight)
-            {
-                return false;
-            }
-        }
-
-        for (var slot = 0; slot < Slot.Count; slot++)
-        {
-            if (!one.Owners.Owners(new Slot((ushort)slot)).SequenceEqual(other.Owners.Owners(new Slot((ushort)slot))))
             {
                 return false;
             }

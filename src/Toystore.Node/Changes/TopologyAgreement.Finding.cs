@@ -166,6 +166,12 @@ internal sealed partial class TopologyAgreement
                 edition = edition with { Topology = edition.Topology.With(_setup.SettingsToFound) };
             }
 
+            // The edition keeps the fingerprint of the options, whose owners stay mixed in every release.
+            if (!_setup.FoundsMixed)
+            {
+                edition = edition with { Topology = edition.Topology.LaidOut() };
+            }
+
             return Decree.First(seeds, topology.Epoch.Lineage, ChooseAcceptors([], topology, disks), edition.Encode());
         }
     }

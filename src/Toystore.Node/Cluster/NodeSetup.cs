@@ -35,6 +35,9 @@ internal sealed record NodeSetup(NodeId Self, Topology Topology)
     /// <summary>The level at which a cluster is founded. Only tests lower it, to get a cluster that has to be raised.</summary>
     public int LevelToFound { get; init; } = ClusterLevel.Newest;
 
+    /// <summary>True to found a cluster with the mixed owners of its options, as earlier releases do. Only tests set it.</summary>
+    public bool FoundsMixed { get; init; }
+
     /// <summary>The settings with which a cluster is founded.</summary>
     public ClusterSettings SettingsToFound { get; init; }
 

@@ -71,7 +71,8 @@ internal sealed class ClusterView(
             Upgrade = upgrade,
             Warnings = MemberSettings.Warnings(members) is { Count: > 0 } warnings ? warnings : null,
         };
-        return ProblemRules.Find(status, time.GetUtcNow()) is { Count: > 0 } problems ? status with { Problems = problems } : status;
+        var problems = ProblemRules.Find(status, snapshot.Topology, time.GetUtcNow());
+        return problems.Count > 0 ? status with { Problems = problems } : status;
     }
 
     /// <inheritdoc/>

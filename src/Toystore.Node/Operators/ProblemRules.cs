@@ -17,7 +17,7 @@ internal static class ProblemRules
     private static readonly TimeSpan CertificateNotice = TimeSpan.FromDays(30);
 
     /// <summary>Returns the problems of a cluster, the most urgent kinds first.</summary>
-    public static List<ClusterProblem> Find(ClusterStatus status, DateTimeOffset now) =>
+    public static List<ClusterProblem> Find(ClusterStatus status, Topology topology, DateTimeOffset now) =>
         [
             .. UnreachableRegions(status),
             .. WrongClocks(status),
@@ -28,6 +28,7 @@ internal static class ProblemRules
             .. OverdueBackup(status),
             .. CollectionsThatDoNotFit(status),
             .. BusyHub(status),
+            .. ManyOwnerSets(status, topology),
             .. StalledFloor(status),
             .. UnfinishedUpgrade(status),
         ];
@@ -151,6 +152,21 @@ internal static class ProblemRules
                 "Give the keys of each transaction or script one hash tag, as in {cart:17}:items and {cart:17}:total."
                     + (ordersAll ? " If pipelines need no order across slots, run `toystore cluster set order slot`." : "")
             );
+    }
+
+    private static IEnumerable<ClusterProblem> ManyOwnerSets(ClusterStatus status, Topology topology)
+    {
+        if (topology.IsSettled && status.Upgrade is null && OwnerSets.AreMany(topology))
+        {
+            yield return new(
+                ClusterProblem.ManyOwnerSets,
+                [],
+                Invariant(
+                    $"The slots have {OwnerSets.Of(topology.Owners).Count:N0} different sets of owners. Requests travel in small batches, so more nodes add less throughput than they could."
+                ),
+                "Run `toystore cluster relayout --plan` to see how much data would move to fewer sets."
+            );
+        }
     }
 
     private static IEnumerable<ClusterProblem> StalledFloor(ClusterStatus status)

@@ -1,3 +1,5 @@
+using Toystore.Core.Placement;
+
 namespace Toystore.Server.Console;
 
 /// <summary>The owners of all slots in the form that the browser draws: members are numbers, to keep it short.</summary>
@@ -39,6 +41,16 @@ internal sealed record RingPicture(IReadOnlyList<string> Members, IReadOnlyList<
         }
     }
 
+    /// <summary>Returns the owner sets, as ascending numbers of members, and their numbers of slots. The largest comes first.</summary>
+    public List<(int[] Owners, int Slots)> OwnerSets() =>
+        [
+            .. Ranges
+                .Select((range, index) => (Owners: range[1..].Order().ToArray(), Slots: EndOf(index) - range[0]))
+                .GroupBy(static range => string.Join(' ', range.Owners), StringComparer.Ordinal)
+                .Select(static set => (set.First().Owners, Slots: set.Sum(static range => range.Slots)))
+                .OrderByDescending(static set => set.Slots),
+        ];
+
     /// <summary>
     /// Returns the colour of a member as CSS. Neighbours in the list are far apart on the colour wheel, and all colours are readable on
     /// light and on dark backgrounds. The browser's script has the same formula.
@@ -47,4 +59,6 @@ internal sealed record RingPicture(IReadOnlyList<string> Members, IReadOnlyList<
         FormattableString.Invariant(
             $"hsl({member * 137.508 % 360:0.#} {(member % 2 == 0 ? 70 : 55)}% {(member % 3 == 0 ? 50 : member % 3 == 1 ? 60 : 42)}%)"
         );
+
+    private int EndOf(int range) => range + 1 < Ranges.Count ? Ranges[range + 1][0] : Slot.Count;
 }

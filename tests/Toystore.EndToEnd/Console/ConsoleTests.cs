@@ -194,6 +194,8 @@ public sealed class ConsoleTests : RealProcessTests
         await visit.Page.GetByLabel("Where does this key live?").FillAsync("toy:1");
         await visit.Button("Find").ClickAsync();
         await visit.SeesAsync("toy:1: slot 4873");
+        await visit.SeesAsync("The slots have 4 owner sets.");
+        await visit.SeesAsync("n1, n2, n4");
 
         await cluster[4].KillAsync();
         await visit.GoToAsync("");

@@ -126,6 +126,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                         setup with
                         {
                             LevelToFound = world.Shape.Upgrade?.From ?? ClusterLevel.Newest,
+                            FoundsMixed = true, // so that a few keys meet many combinations of owners
                             SettingsToFound = world.Shape.Settings,
                             Swim = world.Options.Membership.Over(world.Options.Network),
                         },

@@ -19,6 +19,7 @@ public sealed class ClusterCommandTests
         { "replace n2 n4 h:1 --lost --yes", """{"what":"replace","node":"n2","by":"n4","lost":true,"peer":"h:1"}""" },
         { "replace n2 n3", """{"what":"replace","node":"n2","by":"n3"}""" },
         { "weight n2 4", """{"what":"weight","node":"n2","weight":4}""" },
+        { "relayout", """{"what":"relayout"}""" },
         { "zone n2 b", """{"what":"zone","node":"n2","zone":"b"}""" },
         { "address n2 h:1 --redis h:3", """{"what":"address","node":"n2","peer":"h:1","redis":"h:3"}""" },
         {

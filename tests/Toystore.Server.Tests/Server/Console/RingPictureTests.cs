@@ -27,4 +27,12 @@ public sealed class RingPictureTests
         Assert.Equal([1, 2], picture.Moves[0]);
         Assert.Single(picture.Moves);
     }
+
+    [Fact]
+    public void Ranges_with_the_same_owners_in_any_order_are_one_set()
+    {
+        SlotRange[] ranges = [new(0, 99, ["n1", "n2"]), new(100, 16000, ["n2", "n3"]), new(16001, 16383, ["n2", "n1"])];
+        var sets = RingPicture.Of(new RingStatus("1.1", 16384, ranges)).OwnerSets();
+        Assert.Equal(["1 2: 15901", "0 1: 483"], sets.Select(static set => $"{string.Join(' ', set.Owners)}: {set.Slots}"));
+    }
 }

@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Core.Placement;
 
 namespace Toystore.Tests.Core.Placement;
@@ -75,20 +74,6 @@ public sealed class AllocatorTests
     {
         var table = Allocator.Allocate(Clusters.Of(2), 3);
         Assert.All(Clusters.Slots(), slot => Assert.Equal(2, table.Owners(slot).Length));
-    }
-
-    [Fact]
-    public void The_slots_of_a_member_are_shared_with_nearly_all_others()
-    {
-        var table = Allocator.Allocate(Clusters.Of(100), 3);
-        var sharers = Clusters
-            .Slots()
-            .Select(table.OwnersOf)
-            .Where(owners => owners.Contains(new NodeId(1)))
-            .SelectMany(owners => owners)
-            .Distinct()
-            .Count();
-        Assert.InRange(sharers, 95, 100);
     }
 
     [Fact]

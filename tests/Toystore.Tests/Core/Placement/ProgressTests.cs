@@ -167,7 +167,7 @@ public sealed class ProgressTests
                     new MoveLimits(1, 1)
                 )
                     is { } after
-                && after.StageOf(slot) == MoveStage.Settled;
+                && after.StageOf(slot) != MoveStage.ReadNew; // it is settled, or has begun to replace the removed member
         }
     }
 

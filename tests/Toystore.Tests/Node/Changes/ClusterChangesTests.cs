@@ -56,6 +56,20 @@ public sealed class ClusterChangesTests
         });
 
     [Fact]
+    public void A_relayout_is_planned_and_agreed_on_and_a_second_one_changes_nothing() => Run(6, async (world, changes, _) =>
+        {
+            var relayout = new ChangeOrder([new("relayout")]);
+            Assert.Equal("Nothing to change.", (await changes.ChangeAsync(relayout)).Summary);
+            await changes.ChangeAsync(new ChangeOrder([new("weight", "n1") { Weight = 2 }, new("weight", "n2") { Weight = 2 }]));
+            var epoch = world[0].Agreement.Epoch;
+            var planned = await changes.ChangeAsync(relayout with { PlanOnly = true });
+            Assert.StartsWith("The slots move to fewer owner sets. Slot copies to move: ", planned.Summary, StringComparison.Ordinal);
+            Assert.Equal(epoch, world[0].Agreement.Epoch);
+            Assert.Equal(planned.Plan!.Copies, (await changes.ChangeAsync(relayout)).Plan!.Copies);
+            Assert.Equal("This change is already in progress.", (await changes.ChangeAsync(relayout)).Summary);
+        });
+
+    [Fact]
     public void A_change_succeeds_beside_a_concurrent_one() => Run(4, async (world, changes, _) =>
         {
             var others = world.ChangeAsync(1, "A change.");
@@ -72,6 +86,7 @@ public sealed class ClusterChangesTests
     [InlineData("leave", null, "Name a node")]
     [InlineData("join", "n4", "give its peer address")]
     [InlineData("weight", "n2", "Give a weight")]
+    [InlineData("relayout", "n2", "name no node")]
     [InlineData("paint", "n2", "\"paint\" is not a change")]
     [InlineData("cancel", null, "can only be planned")]
     public void An_impossible_change_is_refused_with_the_reason(string what, string? node, string reason) =>

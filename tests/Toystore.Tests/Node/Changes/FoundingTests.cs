@@ -29,6 +29,42 @@ public sealed class FoundingTests
         });
 
     [Fact]
+    public void Nine_founders_begin_with_three_owner_sets_and_do_not_take_that_for_a_change_of_options() =>
+        AgreementWorld.RunFounded(9, async world =>
+        {
+            world.Crash(4);
+            await world.StartAsync(4);
+            await world.PassAsync(20_000);
+            Assert.All(world.Nodes, node =>
+            {
+                var (topology, options, _) = node.Agreement.Edition!;
+                Assert.Equal((3, true), (OwnerSets.Of(topology.Owners).Count, topology.IsSettled));
+                Assert.Equal(world.Setup.Topology.Fingerprint, options);
+                Assert.DoesNotContain(node.Log.Records, static line => line.Id == 1507);
+            });
+        });
+
+    [Fact]
+    public void A_cluster_that_an_earlier_release_has_founded_keeps_its_owners() => AgreementWorld.Run(9, async world =>
+        {
+            foreach (var setup in new[] { world.Setup with { FoundsMixed = true }, world.Setup })
+            {
+                for (var node = 0; node < 9; node++)
+                {
+                    await world.StartAsync(node, setup);
+                }
+
+                await world.PassAsync(20_000);
+                var topology = world[0].Agreement.Edition!.Topology;
+                Assert.Equal((84, true), (OwnerSets.Of(topology.Owners).Count, topology.IsSettled));
+                for (var node = 0; node < 9; node++)
+                {
+                    world.Crash(node);
+                }
+            }
+        });
+
+    [Fact]
     public void A_founder_whose_initial_settings_were_not_taken_warns_at_its_first_start() => AgreementWorld.Run(3, async world =>
         {
             await world.StartAsync(0);
@@ -166,6 +202,23 @@ public sealed class FoundingTests
                 "Options that all members have. R is 1 now and 2 before. W is 3 now and 2 before. The HTTP address of n2 is 127.0.0.1:80 now and not set before.",
                 world[0].Agreement.Edition!.Notes[^1].What
             );
+        });
+
+    [Fact]
+    public void New_options_are_put_in_force_in_a_cluster_with_few_owner_sets_which_it_keeps() =>
+        AgreementWorld.RunFounded(6, async world =>
+        {
+            var options = AgreementWorld.Options(6);
+            options.W = 3;
+            for (var node = 0; node < 6; node++)
+            {
+                world.Crash(node);
+                await world.StartAsync(node, AgreementWorld.Read(options));
+            }
+
+            await world.PassAsync(20_000);
+            var topology = world[0].Agreement.Edition!.Topology;
+            Assert.Equal((new Quorums(3, 2, 3), 2), (topology.Quorums, OwnerSets.Of(topology.Owners).Count));
         });
 
     [Fact]

@@ -167,8 +167,22 @@ public sealed class ProblemTests
         {
             Layout = new LayoutStatus([new RegionStatus("west", "follower", 3, up, 0, lag, "")], [], [], 0),
         };
-        Assert.Equal(kind, Toystore.Node.Operators.ProblemRules.Find(status, default).SingleOrDefault()?.Kind);
+        var topology = Core.Placement.Clusters.Topology(Core.Placement.Clusters.Of(3));
+        Assert.Equal(kind, Toystore.Node.Operators.ProblemRules.Find(status, topology, default).SingleOrDefault()?.Kind);
     }
+
+    [Fact]
+    public void Nine_members_with_mixed_owners_are_told_of_the_relayout_and_stay_healthy() => TestCluster.Run(new(9), async cluster =>
+        {
+            await AssertOneAsync(cluster, ClusterProblem.ManyOwnerSets, "84 different sets of owners", "toystore cluster relayout --plan");
+            Assert.True((await cluster.Nodes[0].Engine.View.StatusAsync()).Healthy);
+        });
+
+    [Theory]
+    [InlineData(5, false)]
+    [InlineData(10, true)]
+    public void Few_owner_sets_are_no_problem(int members, bool isLaidOut) =>
+        TestCluster.Run(new(members) { IsLaidOut = isLaidOut }, AssertNoneAsync);
 
     internal static async Task AssertNoneAsync(TestCluster cluster) =>
         Assert.Null((await cluster.Nodes[0].Engine.View.StatusAsync()).Problems);

@@ -26,6 +26,9 @@ internal sealed record ClusterShape(int Members = 3, int N = 3, int R = 2, int W
     /// <summary>The regions that the members are in; null if there are none.</summary>
     public RegionPlan? Regions { get; private init; }
 
+    /// <summary>True for the few owner sets of a new cluster; false for mixed ones, among which a test finds any owners.</summary>
+    public bool IsLaidOut { get; init; }
+
     public Action<ToystoreOptions>? Set { get; init; }
 
     /// <summary>Where the first node publishes what it measures.</summary>
@@ -116,12 +119,13 @@ internal sealed class TestCluster
 
         shape.Set?.Invoke(_options);
         var policies = string.Join(',', _options.Policies.Select(static each => $"{each.Prefix}={each.Policy}"));
-        var name = $"{shape.Members} {shape.N} {shape.R} {shape.W} {shape.Settings} {policies} {shape.Regions}";
+        var name = $"{shape.Members} {shape.N} {shape.R} {shape.W} {shape.Settings} {policies} {shape.Regions} {shape.IsLaidOut}";
         _topology = Topologies.GetOrAdd(name, _ =>
         {
             var setup = OptionsReader.Read(_options, out var problems);
             Assert.Empty(problems);
             var founded = (shape.Regions?.Spread(setup!) ?? setup!).Topology.FoundedAt(ClusterLevel.Newest);
+            founded = shape.IsLaidOut ? founded.LaidOut() : founded;
             return shape.Settings is { } settings ? founded.With(settings) : founded;
         });
         for (var i = 0; i < shape.Members; i++)
