@@ -15,6 +15,7 @@ internal sealed class ClusterSnapshot
     private readonly ClusterSnapshot? _local; // these three are set only in the voters' view of a cluster with regions
     private readonly ClusterSnapshot? _fallback;
     private readonly ClusterSnapshot? _whole;
+    private readonly Lazy<bool> _hasOneOwnerSet;
 
     /// <summary>Creates the voters' view, from which the others can be reached.</summary>
     public ClusterSnapshot(NodeId self, Topology topology, Ring ring)
@@ -39,6 +40,7 @@ internal sealed class ClusterSnapshot
         IsWitness = topology.Regions.Find(Region) is { IsWitness: true };
         StandsIn = topology.Member(self) is not { Phase: MemberPhase.Leaving } || ring.Whole.SlotsOf(self).Length > 0;
         _owned = ring.OwnedWords(self).ToArray();
+        _hasOneOwnerSet = voters?._hasOneOwnerSet ?? new(() => OwnerSets.Of(topology.Groups[0].Owners).Count == 1);
     }
 
     /// <summary>This node.</summary>
@@ -79,6 +81,9 @@ internal sealed class ClusterSnapshot
     /// report that it has nothing left untrue, and acknowledged writes would go with the node.
     /// </summary>
     public bool StandsIn { get; }
+
+    /// <summary>True if all slots have the same voters, so that each of these stores every write, whichever node leads.</summary>
+    public bool HasOneOwnerSet => _hasOneOwnerSet.Value;
 
     /// <summary>The identity of the cluster.</summary>
     public ClusterId ClusterId => Topology.ClusterId;

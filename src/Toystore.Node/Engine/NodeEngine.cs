@@ -13,6 +13,7 @@ using Toystore.Node.Operators;
 using Toystore.Node.Peers;
 using Toystore.Node.Publishing;
 using Toystore.Node.Requests;
+using Toystore.Node.Rounds;
 using Toystore.Node.Routing;
 using Toystore.Node.Runtime;
 using Toystore.Node.Watching;
@@ -141,6 +142,9 @@ internal sealed class NodeEngine : IAsyncDisposable
 
     /// <summary>The number of interrupted atomic operations that this node has recovered.</summary>
     public long Recoveries => _jobs.Events.Recoveries;
+
+    /// <summary>This node as the leader of slots, and as the hub.</summary>
+    public Leader Leader => _jobs.Leader;
 
     /// <summary>The cluster as backups read it and restores write it.</summary>
     public IClusterBackup Backup { get; }

@@ -154,8 +154,8 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     /// <summary>True if a backup may need the images of the keys that the work changes in a slot.</summary>
     public bool HasSnapshotIn(Slot slot) => SnapshotsBefore > 0 && parts.Snapshots.Has(slot);
 
-    /// <summary>Notes that a job for several slots uses these keys.</summary>
-    public virtual void NoteUse(ReadOnlySpan<Key> keys) { }
+    /// <summary>Notes that a job for several slots uses a slot.</summary>
+    public virtual void NoteUse(Slot slot) { }
 
     /// <summary>Notes that a job has turned out to use a slot that the work has entered.</summary>
     public virtual void NoteFound(Slot slot) { }

@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
@@ -124,13 +123,7 @@ internal sealed class Borrowed(LeaderParts parts, ClusterSnapshot cluster, Round
     }
 
     /// <inheritdoc/>
-    public override void NoteUse(ReadOnlySpan<Key> keys)
-    {
-        foreach (var key in keys)
-        {
-            Queues.NoteUse(Slot.Of(key));
-        }
-    }
+    public override void NoteUse(Slot slot) => Queues.NoteUse(slot);
 
     /// <inheritdoc/>
     public override void NoteFound(Slot slot) => (_found ??= []).Add(slot);

@@ -68,6 +68,14 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
     public ValueTask<JobOutcome> RunAsync(JobRequest request, Job job) =>
         job.Purpose == SlotPurpose.None ? RunOnKeysAsync(request, job) : SlotJobs.RunAsync(authority, opened, request, job);
 
+    private void NoteUseOfSlots(Job job)
+    {
+        foreach (var key in job.Keys)
+        {
+            authority.NoteUse(Slot.Of(key));
+        }
+    }
+
     private static Certainty CertaintyNeededBy(JobRequest request, Job job) =>
         job.IsAtomic ? Certainty.Strict
         : job.OnlyWrites ? Certainty.Alone
@@ -79,7 +87,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
     {
         if (request.Role == LeaderRole.Borrower)
         {
-            authority.NoteUse(job.Keys);
+            NoteUseOfSlots(job);
         }
 
         if (!Execution.TryActAsUserOf(job))

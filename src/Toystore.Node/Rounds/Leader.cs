@@ -33,7 +33,10 @@ internal sealed partial class Leader : ILeader
     {
         (_coordination, _coordinator) = (parts.Coordination, parts.Coordinator);
         _shares = new OpenShares(_coordination.Random, _coordination.ShareTime);
-        _queues = new WorkQueues(work => Round.Run(_parts!, work), () => new CommandWork(_parts!), _coordination);
+        _queues = new WorkQueues(work => Round.Run(_parts!, work), () => new CommandWork(_parts!), _coordination)
+        {
+            Snapshots = parts.Snapshots,
+        };
         _parts = parts with { Leads = new Leads(voting, _queues), Wake = Wake };
         Upkeep = new LeaderUpkeep(_queues, Leads, parts.Snapshots, _coordination.Time);
     }

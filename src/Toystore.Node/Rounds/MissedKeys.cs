@@ -65,7 +65,7 @@ internal sealed class MissedKeys(Authority authority, OpenedKeys opened, JobChan
         // Half of the time is left for the other jobs, and for the commit. Loaded collections stay, so the next round gets further.
         _misses++;
         _openUntil ??= Deadline.After(deadline.Remaining(Time) / 2, Time);
-        if (await TryOpenAsync(job, missing, _openUntil.Value, seed))
+        if (await TryOpenAsync(request, job, missing, _openUntil.Value, seed))
         {
             return JobOutcome.Runnable;
         }
@@ -95,7 +95,7 @@ internal sealed class MissedKeys(Authority authority, OpenedKeys opened, JobChan
         Parts.Coordination.NoteCacheUse(key);
         if (authority.LetsSpanSlots(job))
         {
-            authority.NoteUse([key]);
+            NoteUse(request.SlotOf(job), slot);
             authority.NoteFound(slot);
         }
 
@@ -160,7 +160,7 @@ internal sealed class MissedKeys(Authority authority, OpenedKeys opened, JobChan
     }
 
     // Opens the keys that a job has missed, with those that later jobs are likely to miss. Returns false if the time is up.
-    private async ValueTask<bool> TryOpenAsync(Job job, IReadOnlyList<Key> missing, Deadline until, ulong? seed)
+    private async ValueTask<bool> TryOpenAsync(JobRequest request, Job job, IReadOnlyList<Key> missing, Deadline until, ulong? seed)
     {
         if (_misses > RunsInAnyCase && until.HasPassed(Time))
         {
@@ -173,10 +173,23 @@ internal sealed class MissedKeys(Authority authority, OpenedKeys opened, JobChan
         var isInTime = await opened.TryOpenAsync(wanted, until);
         if (isInTime && authority.LetsSpanSlots(job))
         {
-            authority.NoteUse([.. missing]);
+            foreach (var key in missing)
+            {
+                NoteUse(request.SlotOf(job), Slot.Of(key));
+            }
         }
 
         return isInTime;
+    }
+
+    // A script uses several slots only once it leaves its own. Then the hub needs both.
+    private void NoteUse(Slot own, Slot found)
+    {
+        if (found != own)
+        {
+            authority.NoteUse(own);
+            authority.NoteUse(found);
+        }
     }
 
     private KeyScout NewScout()

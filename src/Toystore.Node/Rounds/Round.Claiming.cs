@@ -145,6 +145,11 @@ internal sealed partial class Round
     {
         var (work, slots) = claimant;
         work.Claim = slots.Contains(work.Slot) ? claims[work.Slot] : work.Claim;
+        if (work is { IsAtHub: true, MayGoToOwners: false })
+        {
+            work.Lines.ForEach(line => work.Queues!.NoteUse(line.Slot)); // or a slow loan would count as unused when it arrives
+        }
+
         var failed = slots.FindAll(slot => claims[slot].Lead is null);
         if (failed.Count == 0)
         {

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Toystore.Commands;
 using Toystore.Node.Jobs;
+using Toystore.Node.Peers.Messages;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Rounds;
@@ -14,10 +15,28 @@ internal static class SlotJobs
     {
         await authority.EnterAsync([request.Slot]);
         var admission = authority.Admit(request, job, request.Slot);
-        return admission is Admission.Admitted
-            ? JobOutcome.Replied(ReplyOf(authority, opened, request, job))
-            : JobOutcome.Denied(job, admission);
+        if (admission is not Admission.Admitted)
+        {
+            return JobOutcome.Denied(job, admission);
+        }
+
+        // A loan ends a snapshot, and the next loan would end the next one. So the backup's second try begins at the hub, which keeps the
+        // slot meanwhile.
+        if (
+            MayLoseSnapshotToLoan(authority, request, job)
+            && authority.Parts.Snapshots.DropBroken(request.Slot, TenureOf(authority, request))
+        )
+        {
+            return JobOutcome.Redirected(Redirect.ToHub);
+        }
+
+        return JobOutcome.Replied(ReplyOf(authority, opened, request, job));
     }
+
+    private static bool MayLoseSnapshotToLoan(Authority authority, JobRequest request, Job job) =>
+        authority is OwnBallot && !authority.Cluster.HasOneOwnerSet && request.Replies.Count == 0 && SnapshotJobs.Begins(job);
+
+    private static Tenure TenureOf(Authority authority, JobRequest request) => new(request.Since, authority.LeadOf(request.Slot));
 
     private static Reply ReplyOf(Authority authority, OpenedKeys opened, JobRequest request, Job job)
     {
@@ -43,7 +62,7 @@ internal static class SlotJobs
     {
         try
         {
-            var tenure = new Tenure(request.Since, authority.LeadOf(request.Slot));
+            var tenure = TenureOf(authority, request);
             var reply = SnapshotJobs.Answer(authority.Parts, request.Slot, tenure, job.Commands[0], out var mustConfirm);
             if (mustConfirm)
             {

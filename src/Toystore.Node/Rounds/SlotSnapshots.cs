@@ -71,6 +71,17 @@ internal sealed class SlotSnapshots(long bytesMax, NodeRandom random, TimeProvid
         }
     }
 
+    /// <summary>Drops the snapshots of a slot that were begun in another tenure. Returns true if there were any.</summary>
+    public bool DropBroken(Slot slot, Tenure tenure)
+    {
+        lock (_lock)
+        {
+            var broken = _bySlot.GetValueOrDefault(slot)?.FindAll(each => each.Tenure != tenure) ?? [];
+            broken.ForEach(each => Drop(slot, each));
+            return broken.Count > 0;
+        }
+    }
+
     /// <summary>Drops a snapshot that its backup has read.</summary>
     public void End(Slot slot, Snapshot snapshot)
     {

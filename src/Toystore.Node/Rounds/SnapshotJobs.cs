@@ -31,6 +31,9 @@ internal static class SnapshotJobs
     /// <summary>Returns the job that begins a snapshot. Its reply is the id.</summary>
     public static Job ToBegin() => JobOf(Step.Begin, 0);
 
+    /// <summary>True for the job of <see cref="ToBegin"/>.</summary>
+    public static bool Begins(Job job) => job.Purpose == SlotPurpose.Snapshot && job.Commands[0].Word(1).SequenceEqual("0"u8);
+
     /// <summary>Returns the job that keeps a snapshot for longer.</summary>
     public static Job ToKeep(long id) => JobOf(Step.Keep, id);
 

@@ -12,6 +12,9 @@ internal sealed partial class WorkQueues : ISlotQueues
     private long[]? _usedAt; // by slot: when a job for several slots last used it; 0 unless it is borrowed
     private int _borrowed;
 
+    /// <summary>The snapshots of backups, which end with the ballots of their slots.</summary>
+    public required SlotSnapshots Snapshots { get; init; }
+
     /// <summary>The number of slots that this node has borrowed.</summary>
     public int Borrowed => Volatile.Read(ref _borrowed);
 
@@ -37,6 +40,31 @@ internal sealed partial class WorkQueues : ISlotQueues
         if (_usedAt is { } usedAt && Volatile.Read(ref usedAt[slot.Index]) is not 0 and var last)
         {
             Interlocked.CompareExchange(ref usedAt[slot.Index], Time.GetTimestamp() | 1, last);
+        }
+    }
+
+    /// <inheritdoc/>
+    public bool HasWork(Slot slot)
+    {
+        lock (_lock)
+        {
+            return _busy.ContainsKey(slot);
+        }
+    }
+
+    /// <inheritdoc/>
+    public bool IsUnusedByHub(Slot slot, TimeSpan span)
+    {
+        if (Snapshots.Has(slot))
+        {
+            return false;
+        }
+
+        lock (_lock)
+        {
+            return IsBorrowed(slot)
+                && Time.GetElapsedTime(_usedAt![slot.Index]) >= span
+                && _busy.GetValueOrDefault(slot)?.Waiting.Exists(static work => work is { IsAtHub: true, MayGoToOwners: false }) != true;
         }
     }
 

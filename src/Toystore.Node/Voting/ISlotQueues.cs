@@ -14,6 +14,14 @@ internal interface ISlotQueues
     /// <summary>True if work runs in a slot now.</summary>
     bool IsInUse(Slot slot);
 
+    /// <summary>True if work runs in a slot, or waits for it.</summary>
+    bool HasWork(Slot slot);
+
+    /// <summary>
+    /// True if a slot is borrowed, no job for several slots has used it for some time, none waits for it, and it has no snapshot.
+    /// </summary>
+    bool IsUnusedByHub(Slot slot, TimeSpan span);
+
     /// <summary>Marks a slot as borrowed. Waits only for work that this node runs there as an owner.</summary>
     Task BorrowAsync(Slot slot);
 

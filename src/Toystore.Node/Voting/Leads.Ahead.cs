@@ -7,8 +7,9 @@ using Toystore.Tasks;
 namespace Toystore.Node.Voting;
 
 /// <content>
-/// Gets ballots ahead of their use, once a program keeps bringing new slots: an owner those of all slots that it would lead, and the hub
-/// all there are. These are ordinary elections and loans, so safety does not depend on this file (docs/protocols/atomic.md).
+/// Gets ballots ahead of their use, once a program keeps bringing new slots: an owner takes those of all slots that it would lead. The
+/// hub borrows every slot, but only if all have the same owners. These are ordinary elections and loans, so safety does not depend on this
+/// file (docs/protocols/atomic.md).
 /// </content>
 internal sealed partial class Leads
 {
@@ -19,9 +20,27 @@ internal sealed partial class Leads
     private readonly SlotDemand _hubDemand = new(parts.Ahead.Threshold, parts.Time);
     private int _isClaimingAhead;
 
-    private void NoteDemand(ClusterSnapshot cluster, Dictionary<Slot, Claim> claims, bool asHub)
+    // A hub that returns unused loans must not borrow ahead, or it would borrow and return the same slots endlessly.
+    private void NoteClaims(ClusterSnapshot cluster, Dictionary<Slot, Claim> claims, bool asHub)
     {
-        var won = claims.Where(static each => each.Value.Lead is not null).Select(static each => each.Key);
+        if (!asHub || cluster.HasOneOwnerSet)
+        {
+            NoteDemand(cluster, claims.Where(static each => each.Value.Lead is not null).Select(static each => each.Key), asHub);
+        }
+    }
+
+    // Where the hub borrows nothing ahead, its lenders get their ballots ahead, which they can then lend without an election.
+    private void NoteElectionForLoans(ClusterSnapshot cluster, Election election)
+    {
+        if (!cluster.HasOneOwnerSet)
+        {
+            var won = election.Claims.Where(static each => each.Claim.Lead is not null).Select(static each => each.Slot);
+            NoteDemand(cluster, won, asHub: false);
+        }
+    }
+
+    private void NoteDemand(ClusterSnapshot cluster, IEnumerable<Slot> won, bool asHub)
+    {
         if ((asHub ? _hubDemand : _ownDemand).Add(won) && Interlocked.Exchange(ref _isClaimingAhead, 1) == 0)
         {
             _ = ClaimAheadAsync(cluster, asHub);

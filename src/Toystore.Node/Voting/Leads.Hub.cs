@@ -12,6 +12,7 @@ namespace Toystore.Node.Voting;
 internal sealed partial class Leads
 {
     private const int LoanRoundsMax = 3;
+    private static readonly TimeSpan UnusedLoanMax = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<Slot, bool> _borrowing = new(); // the slots of the one attempt that is under way
 
@@ -20,19 +21,26 @@ internal sealed partial class Leads
         queues.IsBorrowed(slot) && ReadyFor(cluster, slot) is { } lead && parts.TooFew(cluster, slot) is null ? lead : null;
 
     /// <summary>
-    /// Gives a slot back if it would need a new loan, or if this node is leaving. A slot stays while its loan is under way, since a
-    /// recovery may depend on it. Only for work that has the slot, and has not read its keys.
+    /// Gives a slot back if it would need a new loan, if its loan is unused, or if this node is leaving. A slot stays while its loan is
+    /// under way, since a recovery may depend on it. Only for work that has the slot, needs no hub, and has not read its keys.
     /// </summary>
     public void ReturnIfStale(ClusterSnapshot cluster, Slot slot)
     {
         // The owners would only send an interrupted transaction back.
         var isInterrupted = Held(cluster, slot) is { IsRecovered: false, SlotsToRecover.IsEmpty: false };
         var needsLoan = ReadyFor(cluster, slot) is null && !isInterrupted;
-        if (queues.IsBorrowed(slot) && (IsLeaving(cluster) || needsLoan) && !_borrowing.ContainsKey(slot))
+        if (queues.IsBorrowed(slot) && (IsLeaving(cluster) || needsLoan || IsUnusedLoan(cluster, slot)) && !_borrowing.ContainsKey(slot))
         {
             Return(slot);
         }
     }
+
+    // Where the slots have different owners, a hub that kept unused loans would end up with the work of all leaders.
+    private bool IsUnusedLoan(ClusterSnapshot cluster, Slot slot) =>
+        !cluster.HasOneOwnerSet
+        && queues.IsUnusedByHub(slot, UnusedLoanMax)
+        && ReadyFor(cluster, slot) is not null
+        && !_borrowing.ContainsKey(slot);
 
     private static bool IsLeaving(ClusterSnapshot cluster) => Leadership.RankAsHub(cluster, cluster.Self).IsLeaving;
 
@@ -195,6 +203,7 @@ internal sealed partial class Leads
             Array.ForEach(slots, question => parts.Log.Observe(question.Vote.Ballot.Number));
             var election = ElectionFor(cluster, slots.Select(static question => question.Slot), node, isForHub: true, deadline);
             await election.RunAsync();
+            NoteElectionForLoans(cluster, election);
             return [.. election.Claims.Select(static each => AsLoan(each.Claim))];
         }
 

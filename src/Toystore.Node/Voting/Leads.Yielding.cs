@@ -56,8 +56,8 @@ internal sealed partial class Leads
             _ => SlotAnswer.Of(claim.Refusal == Refusals.NoLeader ? VoteVerdict.Busy : VoteVerdict.Unreachable),
         };
 
-    // Returns null if this node gives the slot up. The hub yields only to a hub that ranks before it. An owner yields to any hub, and to an
-    // sound owner that comes before it. A node that cannot do its work yields to anybody.
+    // Returns null if this node gives the slot up. The hub yields to a hub that ranks before it, and an unused loan to an owner. An owner
+    // yields to any hub, and to a sound owner that comes before it. A node that cannot do its work yields to anybody.
     private SlotAnswer? Keeps(ClusterSnapshot cluster, SlotQuestion question, NodeId asker, bool isLoan)
     {
         var (slot, isForHub) = (question.Slot, isLoan || question.Options.HasFlag(VoteOptions.IsForHub));
@@ -70,6 +70,12 @@ internal sealed partial class Leads
         var isAskerSound = !question.Options.HasFlag(VoteOptions.IsUnwritable);
         if (queues.IsBorrowed(slot))
         {
+            // The asker must not wait behind the hub's work, which may be waiting for a loan from it.
+            if (!isForHub && !queues.HasWork(slot) && IsUnusedLoan(cluster, slot))
+            {
+                return null;
+            }
+
             // While all disks are full, a slot would otherwise go back and forth between its owner and the hub.
             var keeps = isForHub
                 ? fitness.IsSound && Leadership.RankAsHub(cluster, cluster.Self).CompareTo(Leadership.RankAsHub(cluster, asker)) <= 0
@@ -118,6 +124,7 @@ internal sealed partial class Leads
         }
 
         await election.RunAsync();
+        NoteElectionForLoans(cluster, election);
         var won = new Queue<Claim>(election.Claims.Select(static each => each.Claim));
         return Array.ConvertAll(answers, answer => answer ?? AnswerOf(won.Dequeue()));
     }

@@ -91,7 +91,7 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
     public async Task<Dictionary<Slot, Claim>> ClaimAsync(ClusterSnapshot cluster, List<Slot> slots, bool asHub)
     {
         var claims = await ClaimUntilAsync(cluster, slots, asHub, Deadline.After(ClaimTimeout, parts.Time));
-        NoteDemand(cluster, claims, asHub);
+        NoteClaims(cluster, claims, asHub);
         return claims;
     }
 

@@ -42,6 +42,23 @@ public sealed class SnapshotTests
         );
 
     [Fact]
+    public void A_slot_that_the_hub_borrows_every_few_seconds_is_backed_up_whole() =>
+        BackupWorld.Run(
+            async world =>
+            {
+                await FillAsync(world, 5);
+                var backup = await BackUpAsync(world, async () =>
+                {
+                    await MoveAsync(world, 0);
+                    await world.Cluster.ExecAsync(0, "incr {t}moves", "del other");
+                    await world.Cluster.PassAsync(1200);
+                });
+                Assert.Empty(DoubtsOf(backup));
+            },
+            members: 5
+        );
+
+    [Fact]
     public void A_slot_is_read_again_if_its_leader_dies() =>
         BackupWorld.Run(
             async world =>
