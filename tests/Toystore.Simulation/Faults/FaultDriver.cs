@@ -1,6 +1,7 @@
 using System.Globalization;
 using Toystore.Core;
 using Toystore.Core.Healing;
+using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Changes;
 using Toystore.Simulation.Chances;
@@ -43,7 +44,7 @@ internal sealed class FaultDriver
         {
             _world.Loop.At(_world.Loop.Now + fault.At.Ticks, _world.Loop.World, () =>
             {
-                if (!_isOver)
+                if (!_isOver && !WouldCostMajority())
                 {
                     _underway.Add(HappenAsync(fault));
                 }
@@ -86,6 +87,13 @@ internal sealed class FaultDriver
                 .Disk.DamageAny(StoreArea.Data, _chance.Hits(0.5) ? Damage.FlippedBit : Damage.UnreadableBlock, _chance);
         }
     }
+
+    // A member of a new cluster does not count in a majority until it has heard from the others that its slots are empty. A history whose
+    // writes would merge without a majority is linearizable only if the first fault comes after that.
+    private bool WouldCostMajority() =>
+        Begun == 0
+        && _world.Shape is { Order.Mix.IsAtomicOnly: false, Settings.WithoutMajority: WithoutMajority.Merge }
+        && _world.Nodes.Any(static node => node.Engine is { Known.LacksAny: true });
 
     private async Task HappenAsync(Fault fault)
     {

@@ -42,6 +42,10 @@ public sealed class SeedTests
     public void A_replay_must_name_its_branch() => Assert.Throws<ArgumentOutOfRangeException>(static () => Replay.Failure(1, reaches: []));
 
     [Fact]
+    public void A_history_that_needs_a_majority_has_no_fault_before_all_founders_know_their_slots() =>
+        AssertPasses(30_830_046, reaches: [SlotsAreRefilled]);
+
+    [Fact]
     public void The_bank_survives_a_disk_that_is_lost_during_a_move() =>
         AssertPasses(26_500_000, reaches: ["its disk is wiped while slots move", SlotsAreLost]);
 
