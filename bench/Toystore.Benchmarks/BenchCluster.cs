@@ -51,6 +51,9 @@ internal sealed class BenchCluster : IAsyncDisposable
     /// <summary>True if the nodes present themselves as single Redis servers, which earlier builds cannot.</summary>
     public bool IsStandalone { get; init; }
 
+    /// <summary>More arguments of <c>toystore serve</c>.</summary>
+    public string[] Arguments { get; init; } = [];
+
     /// <summary>How many nodes there have been.</summary>
     public int Count => _nodes.Count;
 
@@ -145,6 +148,7 @@ internal sealed class BenchCluster : IAsyncDisposable
             "--data",
             data,
             .. IsStandalone ? (string[])["--redis-mode", "standalone"] : [],
+            .. Arguments,
             "--log-level",
             "Warning",
             "--parent-pid",

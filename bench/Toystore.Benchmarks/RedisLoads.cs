@@ -96,10 +96,25 @@ internal static partial class RedisLoads
 
     /// <summary>Runs <c>redis-benchmark</c> with its last arguments, which may be a request; returns the requests per second.</summary>
     /// <exception cref="InvalidOperationException">The server has replied with an error.</exception>
-    public static async Task<double> BenchmarkAsync(int port, int keys, string[] load, int pipeline, long requests)
+    public static async Task<double> BenchmarkAsync(int port, int keys, string[] load, int pipeline, long requests, int clients = 50)
     {
         // With -e, versions before 6.2 report error replies too. Later ones stop at the first.
-        string[] words = ["-p", $"{port}", "-c", "50", "-r", $"{keys}", "-q", "-e", "-n", $"{requests}", "-P", $"{pipeline}", .. load];
+        string[] words =
+        [
+            "-p",
+            $"{port}",
+            "-c",
+            $"{clients}",
+            "-r",
+            $"{keys}",
+            "-q",
+            "-e",
+            "-n",
+            $"{requests}",
+            "-P",
+            $"{pipeline}",
+            .. load,
+        ];
         var start = new ProcessStartInfo("redis-benchmark", words) { RedirectStandardOutput = true, RedirectStandardError = true };
         using var benchmark = Process.Start(start)!;
         var text = string.Concat(await Task.WhenAll(benchmark.StandardOutput.ReadToEndAsync(), benchmark.StandardError.ReadToEndAsync()));

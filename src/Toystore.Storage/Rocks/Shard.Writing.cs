@@ -73,7 +73,10 @@ internal sealed unsafe partial class Shard
 
             foreach (ref readonly var change in batch.Changes)
             {
-                if (change is not ({ Key.Area: StoreArea.Votes } or { Key.Area: StoreArea.Data, Delete: false }) && share.Has(change.Key.Slot))
+                if (
+                    change is not ({ Key.Area: StoreArea.Votes } or { Key.Area: StoreArea.Data, Delete: false })
+                    && share.Has(change.Key.Slot)
+                )
                 {
                     return false;
                 }
