@@ -11,9 +11,9 @@ internal static class ScaleOut
 {
     private const int FirstPort = 20_700;
     private const int PortsOfCluster = 40;
-    private const int Keys = 10_000;
+    private const int Keys = 100_000;
     private const int Pipeline = 16;
-    private const int WarmUps = 3;
+    private const int WarmUps = 2;
     private const int RequestsPerScript = 100;
     private const string Timeout = "20s"; // many nodes that still compile their code share a few cores
 

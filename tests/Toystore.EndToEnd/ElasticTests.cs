@@ -3,8 +3,8 @@ using Toystore.EndToEnd.Processes;
 namespace Toystore.EndToEnd;
 
 /// <summary>
-/// A cluster changes its members while it is used: three become six, are laid out again, and become four; one is lost with its disk and
-/// replaced, one is removed and comes back with what it had.
+/// A cluster changes its members while it is used: three become six, then four; one is lost with its disk and replaced, one is removed and
+/// comes back with what it had. Another one is laid out again.
 /// </summary>
 [ManyProcessors]
 public sealed class ElasticTests : RealProcessTests
@@ -47,13 +47,6 @@ public sealed class ElasticTests : RealProcessTests
         Use(n4);
         await WorkAsync();
         Took("three nodes more");
-
-        (await cluster[1].RunAsync("cluster", "relayout", "--plan")).Expect(0);
-        Assert.InRange(await OwnerSetsAsync(cluster[1]), 3, 20);
-        (await cluster[1].RunAsync("cluster", "relayout", "--watch")).Expect(0);
-        Assert.Equal(2, await OwnerSetsAsync(cluster[1]));
-        await WorkAsync();
-        Took("laid out again");
 
         (await cluster[1].RunAsync("cluster", "leave", "n2", "n3", "--watch")).Expect(0);
         await UntilMembersAsync(cluster[1], "n1", "n4", "n5", "n6");
@@ -112,6 +105,27 @@ public sealed class ElasticTests : RealProcessTests
                 Cancel
             );
         }
+    }
+
+    [Fact]
+    public async Task A_relayout_under_load_leaves_fewer_owner_sets_and_loses_no_write()
+    {
+        var cluster = await StartClusterAsync(new ClusterShape(4) { Durability = "os" });
+        var history = new WriteHistory();
+        await cluster.NewNode(cluster[1], isNamed: true).StartAsync(Cancel);
+        await UntilMembersAsync(cluster[1], "n1", "n2", "n3", "n4", "n5");
+        await Copies.WriteAsync(cluster[1], history, KeysBefore, LongestBefore);
+        (await cluster[1].RunAsync("cluster", "relayout", "--plan")).Expect(0);
+        Assert.InRange(await OwnerSetsAsync(cluster[1]), 6, 10);
+
+        using var load = new Load(history) { DeleteEvery = 7, Retries = 1 };
+        var client = load.RunAsync(cluster[2], "client");
+        (await cluster[1].RunAsync("cluster", "relayout", "--watch")).Expect(0);
+        load.End();
+        await client;
+        Assert.Empty(load.Failures);
+        Assert.InRange(await OwnerSetsAsync(cluster[1]), 4, 5);
+        await Copies.CheckAsync(cluster[3], history, r: 2);
     }
 
     // These and no others, each with its share, three copies of everything, and nothing is on its way.

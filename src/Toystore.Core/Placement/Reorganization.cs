@@ -30,16 +30,15 @@ internal sealed class Reorganization(Topology last, ChangeConsent consent)
             return new ChangeOutcome.Refused(string.Join(" ", reasons));
         }
 
-        var present = Array.FindAll(members, static member => member.Phase == MemberPhase.Present);
-        var laysOut = _edit.LaysOut && (_edit.MovesSlots || GainsFromLayout(present));
-        if (!_edit.IsTouched && !laysOut)
+        var wanted = WantedOwners(members);
+        if (!_edit.IsTouched && wanted is null)
         {
             return ChangeOutcome.InAlready.Instance;
         }
 
-        if (_edit.MovesSlots || laysOut)
+        if (wanted is not null)
         {
-            Plan(Allocate(present, Basis(), laysOut ? Allocator.LayOut : Allocator.Allocate));
+            Plan(wanted);
         }
 
         if (!_edit.Regions.LocalPrefixes.SequenceEqual(last.Regions.LocalPrefixes))
@@ -59,11 +58,22 @@ internal sealed class Reorganization(Topology last, ChangeConsent consent)
         }
     }
 
-    private OwnerTable Allocate(Member[] present, OwnerTable basis, Allocation allocation) =>
-        RegionAllocator.Allocate(present, last.Quorums.Copies, _edit.Regions, basis, allocation);
+    // Returns null if the slots keep their goals.
+    private OwnerTable? WantedOwners(Member[] members)
+    {
+        if (!_edit.MovesSlots && !_edit.LaysOut)
+        {
+            return null;
+        }
 
-    // Looks at the owners that the slots will have in the end, so that an order which is repeated during its moves changes nothing.
-    private bool GainsFromLayout(Member[] present)
+        var present = Array.FindAll(members, static member => member.Phase == MemberPhase.Present);
+        Allocation allocation = _edit.LaysOut ? Allocator.LayOut : Allocator.Allocate;
+        var wanted = RegionAllocator.Allocate(present, last.Quorums.Copies, _edit.Regions, Basis(), allocation);
+        return _edit.MovesSlots || OwnerSets.Of(wanted).Count < OwnerSets.Of(FinalOwners()).Count ? wanted : null;
+    }
+
+    // A relayout is compared with the owners that the slots will have in the end, so that it changes nothing if it is repeated.
+    private OwnerTable FinalOwners()
     {
         var final = new OwnerTable.Builder([.. last.Owners.Nodes]);
         for (var slot = 0; slot < Slot.Count; slot++)
@@ -72,8 +82,7 @@ internal sealed class Reorganization(Topology last, ChangeConsent consent)
             final.Add((last.Goal.Owners(slot).IsEmpty ? next : last.Goal).Owners(slot));
         }
 
-        var owners = final.Finish();
-        return OwnerSets.Of(Allocate(present, owners, Allocator.LayOut)).Count < OwnerSets.Of(owners).Count;
+        return final.Finish();
     }
 
     private void Plan(OwnerTable wanted)

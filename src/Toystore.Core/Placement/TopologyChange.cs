@@ -39,7 +39,7 @@ public abstract record TopologyChange
     public sealed record Readdress(NodeId Node, Endpoint Peer, Endpoint? Http, Endpoint? Redis) : TopologyChange;
 
     /// <summary>The slots move to few owner sets. Does nothing unless that makes the sets fewer.</summary>
-    public sealed record Relayout : TopologyChange;
+    internal sealed record Relayout : TopologyChange;
 
     /// <summary>Replaces all conflict policies by these. (The lists are compared rule by rule.)</summary>
     public sealed record SetPolicies(IReadOnlyList<PolicyRule> Rules) : TopologyChange;

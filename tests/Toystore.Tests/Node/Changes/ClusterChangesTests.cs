@@ -56,11 +56,11 @@ public sealed class ClusterChangesTests
         });
 
     [Fact]
-    public void A_relayout_is_planned_and_agreed_on_and_a_second_one_changes_nothing() => Run(6, async (world, changes, _) =>
+    public void A_relayout_is_planned_and_agreed_on_and_a_second_one_changes_nothing() => Run(9, async (world, changes, _) =>
         {
             var relayout = new ChangeOrder([new("relayout")]);
             Assert.Equal("Nothing to change.", (await changes.ChangeAsync(relayout)).Summary);
-            await changes.ChangeAsync(new ChangeOrder([new("weight", "n1") { Weight = 2 }, new("weight", "n2") { Weight = 2 }]));
+            await changes.ChangeAsync(new ChangeOrder([new("leave", "n9")]));
             var epoch = world[0].Agreement.Epoch;
             var planned = await changes.ChangeAsync(relayout with { PlanOnly = true });
             Assert.StartsWith("The slots move to fewer owner sets. Slot copies to move: ", planned.Summary, StringComparison.Ordinal);

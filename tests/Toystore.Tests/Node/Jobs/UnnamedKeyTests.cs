@@ -126,6 +126,17 @@ public sealed class UnnamedKeyTests
         );
 
     [Fact]
+    public void A_script_with_more_than_1000_keys_is_run_again_for_the_rest() =>
+        Run(
+            async (cluster, _) =>
+            {
+                var before = Runs(cluster);
+                Assert.Equal("1", await EvalAsync(cluster, ReadMany, "1001"));
+                Assert.InRange(Runs(cluster) - before, 2, 3); // one of them may only guess keys
+            }
+        );
+
+    [Fact]
     public void The_expiry_of_the_key_joins_the_proposal() =>
         Run(
             async (cluster, leader) =>
