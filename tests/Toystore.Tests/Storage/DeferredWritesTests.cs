@@ -129,6 +129,17 @@ public sealed class DeferredWritesTests : IDisposable
     }
 
     [Fact]
+    public async Task A_small_record_that_follows_a_large_one_of_its_key_in_a_batch_survives_a_crash()
+    {
+        await using var store = Open(_temporary["store"], tableBytes: 16 << 20, bufferBytes: 64 << 20);
+        var (key, last) = (StoreKey.Data("k"), RecordOf("k", 3, 100));
+        await store.WriteAsync(new StoreBatch().Put(key, RecordOf("k", 1, 100)), Durability.Os, Cancel);
+        await store.WriteAsync(new StoreBatch().Put(key, RecordOf("k", 2, Large)).Put(key, last), Durability.Os, Cancel);
+        await using var crashed = Open(StoreFiles.Copy(_temporary["store"], _temporary["crashed"]));
+        Assert.Equal(last, (await crashed.GetAsync(key, Cancel)).Bytes.ToArray());
+    }
+
+    [Fact]
     public async Task Batches_of_large_and_small_records_for_the_same_keys_survive_a_crash_in_their_order()
     {
         var (random, expected) = (new Random(1), new Dictionary<string, byte[]>());

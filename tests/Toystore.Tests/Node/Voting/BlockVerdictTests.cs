@@ -1,5 +1,6 @@
 using Toystore.Core.Placement;
 using Toystore.Core.Voting;
+using Toystore.Node.Peers.Messages;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
@@ -22,7 +23,12 @@ public sealed class BlockVerdictTests
                 Assert.True(await owner.Engine.Votes.StorePromiseAsync(Slot.Of(outvoted), higher));
             }
 
+            cluster.Fabric.Sent.Clear();
             Assert.Equal("[2 2]", await cluster.ExecAsync(0, "incr a", "incr b"));
+
+            // No store may be asked for before the outvoted slot has a new ballot.
+            var kinds = cluster.Fabric.Sent.Select(static sent => (sent.Request as PeerRequest.Votes)?.Kind);
+            Assert.Equal(VoteKind.Promise, kinds.First(static kind => kind is VoteKind.Promise or VoteKind.Store));
             cluster.Crash(0);
             Assert.Equal(["2", "2"], [await cluster.ReadAsync(1, "a"), await cluster.ReadAsync(1, "b")]);
         });

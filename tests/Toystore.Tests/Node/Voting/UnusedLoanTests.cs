@@ -1,6 +1,8 @@
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node;
+using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
@@ -95,13 +97,15 @@ public sealed class UnusedLoanTests
                     request is PeerRequest.Votes { Kind: VoteKind.Lend } ? TimeSpan.FromMilliseconds(1200) : TimeSpan.Zero;
             }
 
-            var transaction = cluster.ExecAsync(0, $"incr {a}", $"incr {b}");
-            for (var step = 0; step < 100 && !transaction.IsCompleted; step++)
-            {
-                await cluster.PassAsync(100);
-                _ = cluster.AskAsync(3, $"incr {{{a}}}other");
-            }
+            var transaction = cluster.ExecAsync(2, $"incr {a}", $"incr {b}");
+            await cluster.PassAsync(100);
 
+            // This job waits behind the transaction at the hub, and runs while that is sent again.
+            var job = new Job([Asking.WordsOf($"incr {{{a}}}other")]);
+            var since = cluster.Nodes[0].Engine.Snapshot.Topology.SinceOf(Slot.Of(a));
+            var deadline = Deadline.After(TimeSpan.FromSeconds(10), cluster.Nodes[0].Clock);
+            var batch = new JobBatch([job], IsToFallback: false) { Role = LeaderRole.Hub };
+            Assert.Null((await cluster.Nodes[0].Engine.Leader.RunAsync(Slot.Of(a), batch, since, deadline)).Redirect);
             Assert.Equal("[1 1]", await transaction);
             Assert.Equal(2, cluster.Fabric.Sent.Count(static sent => sent.Request is PeerRequest.Votes { Kind: VoteKind.Lend }));
         });
