@@ -6,8 +6,8 @@ internal sealed record SizedSet(ushort[] Owners, int Slots);
 /// <summary>
 /// Chooses few owner sets that give each member its share (Cidon et al., <em>Copysets</em>, 2013). For one use.
 /// <para>
-/// It takes N members that still lack copies, and gives them as many slots as it can: until one of them has its share, or until another
-/// member or zone needs a place in every slot that is left. Each set thus settles a member or a zone, so there are about as many sets as
+/// Each set has N members that still lack copies, and gets as many slots as it can: until one of them has its share, or until another
+/// member or zone needs a place in every slot that is left. A set thus settles a member or a zone, so there are about as many sets as
 /// members at most. Equal members are settled N at a time.
 /// </para>
 /// <para>
