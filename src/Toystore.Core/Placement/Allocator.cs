@@ -73,7 +73,7 @@ public static class Allocator
 
     /// <summary>
     /// Returns owners that form few sets. The parameters are those of <see cref="Allocate"/>, but <paramref name="previous"/> only decides
-    /// between equally good layouts. Each member holds its share, to within 1 %.
+    /// between equally good layouts. Each member holds its share, to within 2 %.
     /// </summary>
     internal static OwnerTable LayOut(IReadOnlyCollection<Member> members, int copies, OwnerTable? previous)
     {
