@@ -46,6 +46,10 @@ public sealed class SeedTests
         AssertPasses(30_830_046, reaches: [SlotsAreRefilled]);
 
     [Fact]
+    public void A_recovery_ends_although_a_round_trip_takes_more_than_half_of_the_timeout() =>
+        AssertPasses(25_880_025, reaches: ["Recovering an interrupted atomic operation"]);
+
+    [Fact]
     public void The_bank_survives_a_disk_that_is_lost_during_a_move() =>
         AssertPasses(26_500_000, reaches: ["its disk is wiped while slots move", SlotsAreLost]);
 

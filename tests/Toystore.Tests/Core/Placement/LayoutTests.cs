@@ -103,9 +103,9 @@ public sealed class LayoutTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [InlineData(9, 1, 34)]
+    [InlineData(9, 1, 28)]
     [InlineData(9, 3, 34)]
-    [InlineData(27, 1, 349)]
+    [InlineData(27, 1, 307)]
     public void Members_that_join_one_by_one_add_at_most_a_set_for_each_member_that_gives(int count, int zones, int setsMax)
     {
         var table = Allocator.Allocate(Clusters.Of(3, zones), 3);
@@ -134,16 +134,15 @@ public sealed class LayoutTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [InlineData(9, 0.5)]
-    [InlineData(27, 0.65)]
-    public void A_relayout_of_mixed_owners_keeps_the_copies_that_it_can(int count, double movedMax)
+    [InlineData(9, 0.43)]
+    [InlineData(27, 0.59)]
+    public void A_relayout_of_mixed_owners_keeps_the_copies_that_it_can(int count, double share)
     {
         var mixed = Allocator.Allocate(Clusters.Of(count), 3);
         var table = Allocator.LayOut(Clusters.Of(count), 3, mixed);
         var moved = AllocatorMoveTests.Moved(mixed, table) / (double)mixed.Copies;
-        output.WriteLine($"{moved:P0} of the copies move");
         Assert.Equal(count / 3, OwnerSets.Of(table).Count);
-        Assert.InRange(moved, 0, movedMax);
+        Assert.Equal(share, moved, precision: 2);
     }
 
     [Fact]

@@ -28,6 +28,21 @@ public sealed class RegionTopologyTests
     }
 
     [Fact]
+    public void A_relayout_gives_each_region_few_sets_of_its_own_members()
+    {
+        Member[] members = [.. Enumerable.Range(1, 15).Select(static id => In(id <= 9 ? "east" : "west", id))];
+        var mixed = Topology.Found(Clusters.Id, members, Quorums.Default, [], new RegionLayout([new("east"), new("west")], ["east"], []));
+        var laidOut = new Ring(mixed.After(new Relayout()).Finish());
+
+        Assert.Equal((84, 3, 2), (SetsOf(new Ring(mixed), "east"), SetsOf(laidOut, "east"), SetsOf(laidOut, "west")));
+        AssertOwners("eee", laidOut.Voters);
+        AssertOwners("www", laidOut.OfRegion("west"));
+
+        static int SetsOf(Ring ring, string region) =>
+            Clusters.Slots().DistinctBy(slot => string.Join(' ', ring.OfRegion(region).Owners(slot).ToArray().Order())).Count();
+    }
+
+    [Fact]
     public void Without_regions_all_rings_are_one()
     {
         var ring = new Ring(Clusters.Topology(Clusters.Of(3)));
