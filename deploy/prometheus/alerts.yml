@@ -136,6 +136,22 @@ groups:
           summary: "The cache {{ $labels.toystore_cache }} holds {{ $value | humanize }} times its size. Eviction needs a majority of each key's owners."
           runbook: docs/operations/caches.md#the-size
 
+      - alert: ToystoreDeadLetters
+        expr: max by (job, toystore_database, toystore_queue) (toystore_queue_dead) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The queue {{ $labels.toystore_queue }} has dead letters (jobs: {{ $value }}). `toystore queue dead` shows their errors."
+          runbook: docs/dotnet/queues.md#dead-letters
+
+      - alert: ToystoreJobsWait
+        expr: max by (job, toystore_database, toystore_queue) (toystore_queue_age_seconds) > 600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A job in the queue {{ $labels.toystore_queue }} has waited for {{ $value | humanizeDuration }}. Check that its workers run, or add more."
+          runbook: docs/dotnet/queues.md#monitoring
+
       - alert: ToystoreBackupOld
         expr: |
           min by (job) (toystore_backup_age_seconds) > 2 * max by (job) (toystore_backup_interval_seconds > 0)

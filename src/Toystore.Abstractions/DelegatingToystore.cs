@@ -7,7 +7,7 @@ namespace Toystore;
 /// A store that passes every call on to another one. Derive from it to change some calls, and to keep those of later releases.
 /// </summary>
 /// <param name="inner">The store that gets the calls.</param>
-public abstract class DelegatingToystore(IToystore inner) : IToystore, IHasClock, IHasDatabase
+public abstract class DelegatingToystore(IToystore inner) : IToystore, IHasClock, IHasDatabase, IHasOrigin
 {
     private object? _passesRequests; // a boxed bool, so that threads can share it
 
@@ -22,6 +22,9 @@ public abstract class DelegatingToystore(IToystore inner) : IToystore, IHasClock
 
     /// <inheritdoc/>
     int IHasDatabase.Database => IHasDatabase.Of(inner);
+
+    /// <inheritdoc/>
+    StoreOrigin? IHasOrigin.Origin => IHasOrigin.Of(inner);
 
     /// <inheritdoc/>
     public virtual ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default) =>

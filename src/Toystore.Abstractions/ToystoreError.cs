@@ -24,7 +24,7 @@ public enum ToystoreError
     /// <summary>The credentials are missing or wrong, or the user lacks the right.</summary>
     AccessDenied,
 
-    /// <summary>The value or the collection exceeds the cluster's size limit.</summary>
+    /// <summary>A value, a collection, a transaction or a reply exceeds a limit, which the message names.</summary>
     TooLarge,
 
     /// <summary>The key has too many concurrent values.</summary>
@@ -35,4 +35,7 @@ public enum ToystoreError
 
     /// <summary>The owners' disks are read-only.</summary>
     ReadOnly,
+
+    /// <summary>A work queue has as many jobs or bytes as it may. The call can be retried when workers have caught up.</summary>
+    QueueFull,
 }

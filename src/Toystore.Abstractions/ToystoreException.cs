@@ -110,6 +110,10 @@ public sealed class ToystoreException : Exception
                 ToystoreError.WrongType,
                 "The key holds another type. Use another key, or delete this one."
             ),
+            CommandOutcome.Invalid(var problem) when problem.StartsWith(Queues.QueueScripts.IsFull, StringComparison.Ordinal) => (
+                ToystoreError.QueueFull,
+                problem
+            ),
             CommandOutcome.Invalid invalid => (ReasonOf(invalid.IsDenied, isWrongType: false), invalid.Problem),
             _ => throw new InvalidOperationException($"No failure: {outcome}."),
         };

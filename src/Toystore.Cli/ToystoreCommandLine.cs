@@ -69,6 +69,7 @@ internal static class ToystoreCommandLine
                     DeleteCommand.Create(shared, terminal),
                     ListCommand.Create(shared, terminal),
                     WatchCommand.Create(shared, terminal),
+                    QueueCommand.Create(shared, terminal),
                     StatusCommand.Create(shared, terminal),
                     TopCommand.Create(shared, terminal),
                     InsightCommands.Slow(shared, terminal),
@@ -137,7 +138,10 @@ internal static class ToystoreCommandLine
             UsageException or ClusterUnreachableException { IsRejection: true } or BackupException { IsRejection: true } => ExitCode.Usage,
             Backup.NotFoundException => ExitCode.NotFound,
             ClusterUnreachableException or BackupException { IsTransient: true } => ExitCode.Unavailable,
-            IOException or UnauthorizedAccessException => ExitCode.Failed,
+            ToystoreException { Reason: ToystoreError.AccessDenied } => ExitCode.Usage,
+            ToystoreException { Reason: ToystoreError.Unavailable or ToystoreError.Overloaded } => ExitCode.Unavailable,
+            ToystoreException { MayBeDone: true } => ExitCode.Unknown,
+            ToystoreException or IOException or UnauthorizedAccessException => ExitCode.Failed,
             _ => null,
         };
 

@@ -56,7 +56,7 @@ internal sealed class NodeSender : IDisposable
     public NodeSender(ToystoreHttpOptions options, Func<string, CancellationToken, Task<IPAddress[]>>? lookUp = null)
     {
         _options = options;
-        _turns = new NodeTurns(options.Nodes, options.AvoidFor, options.TimeProvider);
+        _turns = new NodeTurns(options.Nodes, options.AvoidFor, options.TimeProvider) { Probe = AnswersAsync };
         _authorization =
             options is { User: not null } or { Secret: not null } ? Basic(options.Secret)
             : options.Token is { } token ? new AuthenticationHeaderValue("Bearer", token)
@@ -143,12 +143,12 @@ internal sealed class NodeSender : IDisposable
             catch (OperationCanceledException) when (linked.IsCancellationRequested)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                _turns.Avoid(uri);
+                _turns.NoteHung(uri);
                 return new Sent.Lost($"{uri} did not answer within {limit.TotalSeconds:0.###} s.");
             }
             catch (OperationCanceledException)
             {
-                _turns.Avoid(uri);
+                _turns.NoteHung(uri);
                 refusals.Add($"{uri} (no TLS handshake within {HandshakeMax.TotalSeconds:0} s)");
             }
             catch (HttpRequestException e) when (IsRedisError(e))
@@ -156,6 +156,11 @@ internal sealed class NodeSender : IDisposable
                 _turns.Avoid(uri);
                 refusals.Add($"{uri} (it speaks the Redis protocol)");
                 remedy = "Use the node's HTTP port, 8101 by default.";
+            }
+            catch (HttpRequestException e) when (NeverConnected(e) && e.GetBaseException() is TimeoutException timeout)
+            {
+                _turns.NoteHung(uri);
+                refusals.Add($"{uri} ({timeout.Message})");
             }
             catch (HttpRequestException e) when (NeverConnected(e))
             {
@@ -215,6 +220,21 @@ internal sealed class NodeSender : IDisposable
             : "If the node does not use TLS, use http:// instead of https://.";
 
         bool Names(string word) => cause.Contains(word, StringComparison.Ordinal);
+    }
+
+    private async Task<bool> AnswersAsync(Uri node)
+    {
+        try
+        {
+            using var deadline = new CancellationTokenSource(_options.Timeout, _options.TimeProvider);
+            using var request = Requests.To(node, HttpMethod.Get, "/health/live");
+            using var response = await _http.SendAsync(request, deadline.Token);
+            return true;
+        }
+        catch (Exception) // also if the client was disposed of
+        {
+            return false;
+        }
     }
 
     private AuthenticationHeaderValue Basic(string? secret) =>

@@ -8,11 +8,12 @@ namespace Toystore.Client;
 /// <see cref="WriteOutcome.Unknown"/>, and the caller may retry it with the same <see cref="WriteOptions.RequestId"/>. Safe to call from
 /// any thread; keep one client for the life of the application.
 /// </summary>
-public sealed partial class ToystoreHttpClient : IToystore, IDisposable
+public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposable
 {
     private readonly ToystoreHttpOptions _options;
     private readonly NodeSender _sender;
     private readonly OwnerMap _map;
+    private readonly StoreOrigin _origin;
 
     /// <summary>Creates a client of the cluster at these nodes. Connects with the first call.</summary>
     /// <exception cref="ArgumentException">No node is named, an address is not an http or https URL, or a time is negative.</exception>
@@ -30,7 +31,11 @@ public sealed partial class ToystoreHttpClient : IToystore, IDisposable
         _options = options.WithFiniteTimes();
         _sender = new NodeSender(_options);
         _map = new OwnerMap(_options.RingInterval, options.Nodes[0].Scheme, () => RingAsync().AsTask(), WhoIsAsync, options.TimeProvider);
+        _origin = new StoreOrigin(AskForClusterAsync);
     }
+
+    /// <inheritdoc/>
+    StoreOrigin IHasOrigin.Origin => _origin;
 
     /// <inheritdoc/>
     public async ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default)
@@ -219,6 +224,20 @@ public sealed partial class ToystoreHttpClient : IToystore, IDisposable
             CommandCalls.TryGuessKey(request, out var key) ? _map.OwnersOf(key) : null
         );
         return CommandCalls.OutcomeOf(sent, onlyReads);
+    }
+
+    private async ValueTask<string?> AskForClusterAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await StatusAsync(cancellationToken)).Cluster;
+        }
+        catch (ClusterUnreachableException problem)
+        {
+            return problem.IsRejection
+                ? null
+                : throw new ToystoreException(problem.Message, innerException: problem) { IsTransient = true };
+        }
     }
 
     private async Task<ClusterStatus?> WhoIsAsync(Uri? door)

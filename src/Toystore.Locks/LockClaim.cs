@@ -11,6 +11,7 @@ internal sealed class LockClaim(LockCommands commands)
     private readonly string _caller = RandomNumberGenerator.GetHexString(32, lowercase: true);
     private readonly HashSet<string> _mayHold = [];
     private int _attempts;
+    private long? _leaseCheckedAt;
 
     /// <summary>The reason why the cluster has not served the last attempt; null if it has.</summary>
     public string? Failure { get; private set; }
@@ -19,7 +20,7 @@ internal sealed class LockClaim(LockCommands commands)
     /// <exception cref="ToystoreException">The cluster refuses the request.</exception>
     public async Task<ToystoreLockHandle?> TryAsync()
     {
-        var id = $"{_caller}:{++_attempts}";
+        var id = commands.IdOf(_caller, ++_attempts);
         switch (Checked(await commands.TakeAsync(id)))
         {
             case CommandOutcome.Nothing:
@@ -28,6 +29,10 @@ internal sealed class LockClaim(LockCommands commands)
             case CommandOutcome.Text holder when _mayHold.Contains($"{holder}"):
                 id = $"{holder}";
                 break;
+            case CommandOutcome.Text holder when _leaseCheckedAt is not { } last || commands.Time.GetElapsedTime(last) >= ClockSteps.Skew:
+                _leaseCheckedAt = commands.Time.GetTimestamp();
+                await commands.CorrectLeaseAsync($"{holder}");
+                return null;
             case CommandOutcome.Unknown:
                 _mayHold.Add(id);
                 return null;

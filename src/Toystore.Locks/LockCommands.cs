@@ -1,3 +1,4 @@
+using System.Globalization;
 using Toystore.Core;
 
 namespace Toystore.Locks;
@@ -29,18 +30,61 @@ internal sealed record LockCommands(IToystore Store, Key Key, Key Counter, TimeS
     /// <summary>Starts a new lease if the holder is still the same. The reply is a text if so, and nothing otherwise.</summary>
     public ValueTask<CommandOutcome> RenewAsync(string id) => RunAsync("SET", Key, id, "IFEQ", id, "PX", LeaseMs);
 
-    /// <summary>Frees the lock if the holder is still the same. If the cluster does not answer, the lock expires with its lease.</summary>
+    /// <summary>Returns an id for an attempt. It ends with the lease, so that others can tell if the lock expires too late.</summary>
+    public string IdOf(string caller, int attempt) => FormattableString.Invariant($"{caller}:{attempt}:{LeaseMs}");
+
+    /// <summary>
+    /// Starts another holder's lease again if it began before the clock stepped back. That is a renewal, so it does the holder no harm.
+    /// </summary>
+    public async Task CorrectLeaseAsync(string holder)
+    {
+        if (
+            holder.Split(':') is [_, _, var lease]
+            && long.TryParse(lease, CultureInfo.InvariantCulture, out var leaseMs)
+            && await RunAsync("PTTL", Key) is CommandOutcome.Number(var leftMs)
+            && leftMs > leaseMs + ClockSteps.Skew.TotalMilliseconds
+        )
+        {
+            await RunAsync("SET", Key, holder, "IFEQ", holder, "PX", leaseMs);
+        }
+    }
+
+    /// <summary>
+    /// Frees the lock if the holder is still the same. Returns after a second and two tries at the latest, since the first may have gone to
+    /// a node that hangs. The tries go on in the background until the lock expires with its lease.
+    /// </summary>
     public async Task ReleaseAsync(string id)
     {
         var began = Time.GetTimestamp();
-        while (
-            await RunAsync("DELEX", Key, "IFEQ", id) is CommandOutcome.NotDone or CommandOutcome.Unknown
-            && Time.GetElapsedTime(began) < ReleasePatience
-        )
+        for (var tries = 1; !await TryReleaseAsync(id); tries++)
         {
+            if (tries > 1 && Time.GetElapsedTime(began) >= ReleasePatience)
+            {
+                _ = KeepReleasingAsync(id, began);
+                return;
+            }
+
             await Task.Delay(ReleasePause, Time, CancellationToken.None);
         }
     }
+
+    private async Task KeepReleasingAsync(string id, long began)
+    {
+        try
+        {
+            do
+            {
+                await Task.Delay(ReleasePatience, Time, CancellationToken.None);
+            } while (Time.GetElapsedTime(began) < Lease && !await TryReleaseAsync(id));
+        }
+        catch (ObjectDisposedException)
+        {
+            // The application has stopped, and the lock expires.
+        }
+    }
+
+    private async Task<bool> TryReleaseAsync(string id) =>
+        await RunAsync("DELEX", Key, "IFEQ", id) is not (CommandOutcome.NotDone or CommandOutcome.Unknown);
 
     private ValueTask<CommandOutcome> RunAsync(string name, Key key, params object[] arguments) =>
         Store.ExecuteAsync(KeyCommand.Of(name, key, arguments), CancellationToken.None);

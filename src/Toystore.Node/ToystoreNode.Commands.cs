@@ -44,7 +44,7 @@ public sealed partial class ToystoreNode
                     request.IsNoTouch
                 )
                 : await RunAloneAsync(parsed.Commands[0], request, cancellationToken);
-            return parsed.OutcomeOf(reply);
+            return parsed.OutcomeOf(reply, _options.ValueBytesMax);
         }
         catch (CommandException problem)
         {

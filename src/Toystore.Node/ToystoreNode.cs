@@ -32,6 +32,7 @@ public sealed partial class ToystoreNode
     : IHostedService,
         IToystore,
         IHasClock,
+        IHasOrigin,
         IClusterView,
         IClusterInspection,
         IClusterKeys,
@@ -65,6 +66,7 @@ public sealed partial class ToystoreNode
     private readonly ILoggerFactory _loggers;
     private readonly ILogger _logger;
     private readonly RecentEvents _events;
+    private readonly StoreOrigin _origin;
     private readonly TaskCompletionSource _settled = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private NodeLifetime? _node;
     private Meter? _meter;
@@ -84,6 +86,7 @@ public sealed partial class ToystoreNode
         Activity = new ClientActivity(time);
         _loggers = new RememberingLoggers(loggers, _events);
         _logger = _loggers.CreateLogger<ToystoreNode>();
+        _origin = new StoreOrigin(_ => new(Running?.Snapshot.ClusterId.ToString()));
 
         // Its lines are not among the events, which are shown to users who may not read the audit log.
         var hasFiles = !_options.Audit.ToLog && _options is { DataDirectory.Length: > 0 };
@@ -111,6 +114,9 @@ public sealed partial class ToystoreNode
 
     /// <inheritdoc/>
     TimeProvider IHasClock.Clock => Clock;
+
+    /// <inheritdoc/>
+    StoreOrigin IHasOrigin.Origin => _origin;
 
     /// <inheritdoc cref="ClusterClock"/>
     internal ClusterClock Clock { get; }

@@ -5,11 +5,12 @@ namespace Toystore.RateLimiting;
 /// <summary>The script that takes permits from a bucket, by the clock of the key's leader.</summary>
 /// <remarks>
 /// The key holds the number of permits in use and the time of the last refill, and expires when the bucket is full. A refusal writes
-/// nothing. If a new leader's clock is behind, refills wait for it to catch up.
+/// nothing. If a new leader's clock is behind, refills wait for it to catch up. If the clock has stepped back further, the
+/// period begins again.
 /// </remarks>
 internal static class TokenBucket
 {
-    private const string Script = """
+    private const string Script = $$"""
         local limit, refill, period, wanted = tonumber(ARGV[1]), tonumber(ARGV[2]), tonumber(ARGV[3]), tonumber(ARGV[4])
         local time = redis.call('TIME')
         local now = time[1] * 1000 + math.floor(time[2] / 1000)
@@ -18,6 +19,8 @@ internal static class TokenBucket
           return redis.error_reply('WRONGTYPE ' .. KEYS[1] .. ' is not a rate limit. Use another key, or delete this one.')
         end
 
+        local hasSteppedBack = tonumber(refilled) > now + {{ClockSteps.SkewMilliseconds}}
+        if hasSteppedBack then refilled = now end
         local periods = math.max(0, math.floor((now - refilled) / period))
         used = used - periods * refill
         refilled = refilled + periods * period
@@ -29,6 +32,11 @@ internal static class TokenBucket
           return refilled + math.ceil(permits / refill) * period - now
         end
 
+        local function save()
+          redis.call('SET', KEYS[1], string.format('%d %d', used, refilled), 'PX', time_to_refill(used))
+        end
+
+        if hasSteppedBack and used > 0 then save() end
         local missing = used + math.max(wanted, 1) - limit
         if used > limit then -- the limit was lowered, so the key may expire before the new refills add up
           return {0, math.min(time_to_refill(missing), math.max(1, redis.call('PTTL', KEYS[1])))}
@@ -38,7 +46,7 @@ internal static class TokenBucket
 
         if wanted > 0 then
           used = used + wanted
-          redis.call('SET', KEYS[1], string.format('%d %d', used, refilled), 'PX', time_to_refill(used))
+          save()
         end
         return {limit - used, 0}
         """;

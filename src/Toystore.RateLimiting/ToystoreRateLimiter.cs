@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.RateLimiting;
@@ -18,7 +19,11 @@ public sealed class ToystoreRateLimiter : RateLimiter
     // A refusal is repeated without asking for up to this long, so that a flood of requests does not reach the cluster.
     private static readonly TimeSpan RefusalAgeMax = TimeSpan.FromSeconds(1);
 
+    // A partitioned limiter has one of these for each caller, and all of them have to learn of an outage together.
+    private static readonly ConditionalWeakTable<IToystore, OutageProbe> Outages = [];
+
     private readonly IToystore _store;
+    private readonly OutageProbe? _outage; // null unless requests are allowed in an outage
     private readonly Key _key;
     private readonly RateLimit _limit;
     private readonly TimeProvider _time;
@@ -38,6 +43,7 @@ public sealed class ToystoreRateLimiter : RateLimiter
         _key = key.Length > 0 ? key : throw new ArgumentException("A rate limiter needs a key.", nameof(key));
         _limit = limit;
         _time = IHasClock.Of(store);
+        _outage = limit.AllowWithoutMajority ? Outages.GetValue(store, _ => new OutageProbe(_time)) : null;
         _lastUsed = _time.GetTimestamp();
         _available = limit.PermitLimit;
     }
@@ -113,6 +119,12 @@ public sealed class ToystoreRateLimiter : RateLimiter
 
     private async ValueTask<ClusterLease> AskClusterAsync(int permits, CancellationToken cancellationToken)
     {
+        if (_outage?.IsHung() == true)
+        {
+            return LeaseWithoutCount(new ToystoreException("The cluster does not answer.") { Reason = ToystoreError.Unavailable });
+        }
+
+        var began = _time.GetTimestamp();
         try
         {
             var (available, retryAfter) = await TokenBucket.TakeAsync(_store, _key, _limit, permits, cancellationToken);
@@ -128,10 +140,16 @@ public sealed class ToystoreRateLimiter : RateLimiter
         catch (ToystoreException failure)
             when (failure.Reason is not (ToystoreError.Invalid or ToystoreError.AccessDenied or ToystoreError.WrongType))
         {
-            OnFailure?.Invoke(failure);
-            var isAllowed = _limit.AllowWithoutMajority;
-            return new(isAllowed) { Reason = failure.Message, RetryAfter = isAllowed ? null : RetryAfterFailure };
+            _outage?.NoteFailure(began, async () => await TokenBucket.TakeAsync(_store, _key, _limit, permits: 0, CancellationToken.None));
+            return LeaseWithoutCount(failure);
         }
+    }
+
+    private ClusterLease LeaseWithoutCount(ToystoreException failure)
+    {
+        OnFailure?.Invoke(failure);
+        var isAllowed = _limit.AllowWithoutMajority;
+        return new(isAllowed) { Reason = failure.Message, RetryAfter = isAllowed ? null : RetryAfterFailure };
     }
 
     private sealed record Refusal(int Permits, TimeSpan RetryAfter, long Timestamp);

@@ -26,6 +26,7 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
         builder.AddToystoreClient("store");
         builder.Services.AddToystoreLocks().AddToystoreDistributedCache();
         builder.Services.AddToystoreWorker<Cart, Packer>("carts", Json.Default.Cart);
+        builder.Services.AddToystoreRecurringJob("carts", "yearly", "0 0 29 2 *", _ => new Cart("cake"));
         builder.Logging.ClearProviders();
         var services = builder.Build().Services;
         var (store, cache) = (services.GetRequiredService<IToystore>(), services.GetRequiredService<IDistributedCache>());
@@ -60,17 +61,17 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
         Console.Write($"{await browser.GetStringAsync("/")} {await browser.GetStringAsync("/")} ");
         Console.WriteLine((int)(await browser.GetAsync("/")).StatusCode);
 
-        await store.GetWorkQueue("carts", Json.Default.Cart).EnqueueAsync(cart);
+        await store.GetWorkQueue("carts", Json.Default.Cart).EnqueueAsync(cart with { Line = (3, 4) });
         await services.GetRequiredService<IHost>().StartAsync();
         await services.GetRequiredService<IHost>().WaitForShutdownAsync();
 
-        record Cart(string Item);
+        record Cart(string Item, (int Count, decimal Price) Line = default);
 
         class Packer(IHostApplicationLifetime lifetime) : IJobHandler<Cart>
         {
             public async Task HandleAsync(Job<Cart> job, CancellationToken cancellationToken)
             {
-                await Console.Out.WriteLineAsync($"packed {job.Value.Item}");
+                await Console.Out.WriteLineAsync($"packed {job.Value.Item} {job.Value.Line}");
                 lifetime.StopApplication();
             }
         }
@@ -235,7 +236,7 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
                 .EndAsync(Cancel);
 
         Assert.Equal(
-            "milk milk eggs 1 3 True 1\n{\"a\":\"base64:/w==\"} True\n1 1 429\npacked eggs\n",
+            "milk milk eggs 1 3 True 1\n{\"a\":\"base64:/w==\"} True\n1 1 429\npacked eggs (3, 4)\n",
             (await RunAsync(secret)).Expect(0).Output
         );
         Assert.Contains("ToystoreException", (await RunAsync("wrong")).Error, StringComparison.Ordinal);

@@ -20,7 +20,8 @@ public sealed class WorkQueueRightsTests : RealProcessTests
         await queue.EnqueueAsync("b", cancellationToken: Cancel);
         Assert.True(await (await queue.ReceiveAsync(Cancel)).CompleteAsync(Cancel));
         Assert.True(await (await queue.ReceiveAsync(Cancel)).DeadLetterAsync("bad", Cancel));
-        await DeniedAsync(writer.GetWorkQueue<string>("other").EnqueueAsync("a", cancellationToken: Cancel).AsTask());
+        var refusal = await DeniedAsync(writer.GetWorkQueue<string>("other").EnqueueAsync("a", cancellationToken: Cancel).AsTask());
+        Assert.Matches("the key queue:{other}:jobs .* `toystore user set mail-writer '~queue:{other}\\*'`", refusal);
 
         var view = reader.GetWorkQueue<string>("mail");
         Assert.Equal(new(0, 0, 0, 1), await view.GetCountsAsync(Cancel));
@@ -40,7 +41,11 @@ public sealed class WorkQueueRightsTests : RealProcessTests
             return new(ToystoreHttpOptions.Parse($"{node.HttpAddress},user=mail-{role},password={secret},timeout=00:01:00"));
         }
 
-        static async Task DeniedAsync(Task call) =>
-            Assert.Equal(ToystoreError.AccessDenied, (await Assert.ThrowsAsync<ToystoreException>(() => call)).Reason);
+        static async Task<string> DeniedAsync(Task call)
+        {
+            var refusal = await Assert.ThrowsAsync<ToystoreException>(() => call);
+            Assert.Equal(ToystoreError.AccessDenied, refusal.Reason);
+            return refusal.Message;
+        }
     }
 }

@@ -17,7 +17,8 @@ internal sealed class EngineStore(TestCluster cluster, int node) : DelegatingToy
         return parsed.OutcomeOf(
             parsed.Transaction is { } transaction
                 ? await commands.RunAsync(new Job(transaction) { IsTransaction = true })
-                : await commands.RunAsync(parsed.Commands[0])
+                : await commands.RunAsync(parsed.Commands[0]),
+            valueBytesMax: 16 << 20
         );
     }
 }

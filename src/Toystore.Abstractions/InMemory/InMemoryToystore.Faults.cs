@@ -63,7 +63,7 @@ public sealed partial class InMemoryToystore
     [RequiresUnreferencedCode(ObjectFormat.NeedsReflection)]
     [RequiresDynamicCode(ObjectFormat.NeedsReflection)]
     public void AddSibling<T>(Key key, T value) =>
-        AddSibling(key, new ObjectFormat<T>(ObjectFormat.TypeOf<T>(this), StringsAsJson).ToValue(value));
+        AddSibling(key, new ObjectFormat<T>(this, ObjectFormat.TypeOf<T>(this), StringsAsJson).ToValue(value));
 
     private void RequireAvailable()
     {

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text.Json;
 using Toystore.Core;
 using Toystore.Core.Placement;
@@ -14,7 +15,8 @@ namespace Toystore;
 /// <param name="policy">The policy for concurrent writes, unless a call names another one.</param>
 public sealed partial class InMemoryToystore(TimeProvider? time = null, ConflictPolicy policy = ConflictPolicy.Siblings)
     : IToystore,
-        IHasClock
+        IHasClock,
+        IHasOrigin
 {
     private static readonly ClusterId Cluster = new(new Guid("746f7973-746f-4265-a06d-656d6f727921"));
 
@@ -40,6 +42,9 @@ public sealed partial class InMemoryToystore(TimeProvider? time = null, Conflict
 
     /// <inheritdoc/>
     TimeProvider IHasClock.Clock => _time;
+
+    /// <inheritdoc/>
+    StoreOrigin IHasOrigin.Origin { get; } = NewOrigin();
 
     /// <inheritdoc/>
     public ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default)
@@ -240,5 +245,11 @@ public sealed partial class InMemoryToystore(TimeProvider? time = null, Conflict
         var isOurs = CausalContext.TryParse(given.Text, Cluster, Slot.Of(key), out var context, out problem);
         seen = context.Seen;
         return isOurs;
+    }
+
+    private static StoreOrigin NewOrigin()
+    {
+        var id = RandomNumberGenerator.GetHexString(32);
+        return new StoreOrigin(_ => new(id));
     }
 }

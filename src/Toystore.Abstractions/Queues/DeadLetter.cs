@@ -13,4 +13,7 @@ public sealed record DeadLetter<T>(string Id, ReadOnlyMemory<byte> Payload, int 
 
     /// <summary>The object that was enqueued; <c>default</c> unless <see cref="IsReadable"/>.</summary>
     public T? Value { get; init; }
+
+    /// <summary>The full name of the type that was enqueued; empty for a job that 0.7.0 has enqueued.</summary>
+    public string Type { get; init; } = "";
 }

@@ -21,4 +21,15 @@ internal static partial class Log
 
     [LoggerMessage(2505, LogLevel.Warning, "The worker for the queue {Queue} stopped with unfinished jobs. Their leases will expire")]
     public static partial void StoppedUnfinished(this ILogger logger, string queue);
+
+    [LoggerMessage(
+        2506,
+        LogLevel.Warning,
+        "Job {JobId} in the queue {Queue} was enqueued as {Enqueued}, but is read as {Read}. Unless the two have the same JSON, use a queue "
+            + "for each type, or register a worker for each. This is logged once"
+    )]
+    public static partial void OtherType(this ILogger logger, string jobId, string queue, string enqueued, string read);
+
+    [LoggerMessage(2507, LogLevel.Warning, "Cannot enqueue the recurring job {Name} in the queue {Queue}. This instance keeps trying")]
+    public static partial void CannotRecur(this ILogger logger, string name, string queue, Exception problem);
 }

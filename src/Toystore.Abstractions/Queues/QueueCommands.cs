@@ -16,11 +16,15 @@ internal sealed class QueueCommands(IToystore store, QueueKeys keys, WorkQueueOp
     public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(250);
 
     private const int ErrorBytesMax = 400; // every job of a full queue may have an error
+    private const int TakenAtOnce = 32;
 
-    private readonly Key[] _keys = [keys.Jobs, keys.States, keys.Waiting, keys.Leased, keys.Dead, keys.Completed, keys.Signal];
+    private readonly Key[] _keys = [keys.Jobs, keys.States, keys.Waiting, keys.Leased, keys.Dead, keys.Completed, keys.Signal, keys.Clock];
 
     /// <summary>The name of the queue.</summary>
     public string Name => keys.Name;
+
+    /// <summary>The store.</summary>
+    public IToystore Store => store;
 
     /// <summary>The length of a lease.</summary>
     public TimeSpan Lease => options.Lease;
@@ -35,23 +39,27 @@ internal sealed class QueueCommands(IToystore store, QueueKeys keys, WorkQueueOp
     public static bool IsTransient(ToystoreException failure) =>
         failure.Reason is ToystoreError.OutcomeUnknown or ToystoreError.Unavailable or ToystoreError.Overloaded;
 
-    /// <summary>Adds a job. Returns false if its id is known.</summary>
-    public async Task<bool> EnqueueAsync(string id, ReadOnlyMemory<byte> payload, TimeSpan delay, CancellationToken cancellationToken) =>
-        IsTrue(
-            await WriteAsync($"Enqueueing job {id}", QueueScripts.Enqueue, _keys, EnqueueArguments(id, payload, delay), cancellationToken)
-        );
+    /// <summary>
+    /// Adds a job. Returns false if its id is known. Without <paramref name="keepsReceipt"/>, that may be because of this call's own first
+    /// try.
+    /// </summary>
+    public async Task<bool> EnqueueAsync(NewJob job, bool keepsReceipt, CancellationToken cancellationToken)
+    {
+        var scriptKeys = keepsReceipt ? KeysWithNewReceipt() : _keys;
+        return IsTrue(await WriteAsync($"Enqueueing job {job.Id}", QueueScripts.Enqueue, scriptKeys, ArgumentsOf(job), cancellationToken));
+    }
 
     /// <summary>Adds a job as part of a transaction.</summary>
-    public ToystoreTransaction EnqueueIn(ToystoreTransaction transaction, string id, ReadOnlyMemory<byte> payload, TimeSpan delay)
+    public ToystoreTransaction EnqueueIn(ToystoreTransaction transaction, NewJob job)
     {
-        transaction.RequireDatabaseOf(store);
-        return transaction.Evaluate(QueueScripts.Enqueue, _keys, EnqueueArguments(id, payload, delay));
+        transaction.RequireStoreOf(store);
+        return transaction.Evaluate(QueueScripts.Enqueue, _keys, ArgumentsOf(job));
     }
 
     /// <summary>Sends a receiver's request once. It cannot be cancelled, because the reply may hold jobs.</summary>
     public async Task<SyncReply> SyncAsync(SyncRequest request)
     {
-        List<object> arguments = [request.Token, request.Sequence, request.Answered, request.Wanted];
+        List<object> arguments = [request.Token, request.Sequence, request.Answered, request.Wanted, request.Isolates ? 1 : 0];
         arguments.AddRange(Milliseconds(options.Lease), options.MaxAttempts);
         arguments.AddRange(
             Milliseconds(options.RetryDelay),
@@ -118,17 +126,33 @@ internal sealed class QueueCommands(IToystore store, QueueKeys keys, WorkQueueOp
             foreach (var letter in page.Select(Items))
             {
                 var failedAt = DateTimeOffset.FromUnixTimeMilliseconds(Number(letter[4]));
-                yield return new DeadLetter<T>($"{letter[0]}", Bytes(letter[1]), (int)Number(letter[2]), $"{letter[3]}", failedAt);
+                yield return new DeadLetter<T>($"{letter[0]}", Bytes(letter[1]), (int)Number(letter[2]), $"{letter[3]}", failedAt)
+                {
+                    Type = $"{letter[6]}",
+                };
                 from = $"({letter[5]}";
             }
         }
     }
 
-    /// <summary>Runs the script that retries or deletes a dead letter. Returns false if there is none with this id.</summary>
-    public async ValueTask<bool> TakeDeadLetterAsync(string script, string id, CancellationToken cancellationToken)
+    /// <summary>Runs the script that retries, deletes or cancels a job. Returns false if it finds none with this id.</summary>
+    public async ValueTask<bool> TakeAsync(string script, string id, CancellationToken cancellationToken)
     {
         ArgumentException.ThrowIfNullOrEmpty(id);
-        return IsTrue(await WriteAsync($"Changing dead letter {id}", script, [.. _keys, keys.ReceiptOf(NewId())], [id], cancellationToken));
+        return IsTrue(await WriteAsync($"Changing job {id}", script, KeysWithNewReceipt(), [id], cancellationToken));
+    }
+
+    /// <summary>Runs the script that retries or deletes a dead letter on all that are there now. Returns their number.</summary>
+    public async Task<long> TakeDeadLettersAsync(string script, CancellationToken cancellationToken)
+    {
+        var taken = 0L;
+        await foreach (var ids in DeadLettersAsync<object>(cancellationToken).Select(static letter => letter.Id).Chunk(TakenAtOnce))
+        {
+            var results = await Task.WhenAll(ids.Select(id => TakeAsync(script, id, cancellationToken).AsTask()));
+            taken += results.Count(static wasThere => wasThere);
+        }
+
+        return taken;
     }
 
     // A refusal is thrown at once, as by other typed calls. An unknown outcome is resolved by repeating the script.
@@ -175,8 +199,18 @@ internal sealed class QueueCommands(IToystore store, QueueKeys keys, WorkQueueOp
     private ValueTask<CommandOutcome> RunAsync(string operation, ToystoreCommand command, CancellationToken cancellationToken) =>
         store.RequireReplyAsync($"{operation} in the queue {Name}", new CommandRequest([command]), cancellationToken);
 
-    private object[] EnqueueArguments(string id, ReadOnlyMemory<byte> payload, TimeSpan delay) =>
-        [id, payload, Milliseconds(delay), Activity.Current?.Id ?? "", Activity.Current?.TraceStateString ?? "", options.Capacity];
+    private Key[] KeysWithNewReceipt() => [.. _keys, keys.ReceiptOf(NewId())];
+
+    private object[] ArgumentsOf(NewJob job) =>
+        [
+            job.Id,
+            job.Payload,
+            Milliseconds(job.Delay),
+            Activity.Current?.Id ?? "",
+            Activity.Current?.TraceStateString ?? "",
+            options.Capacity,
+            job.Type,
+        ];
 
     private static byte[] Truncate(string error)
     {
@@ -186,7 +220,11 @@ internal sealed class QueueCommands(IToystore store, QueueKeys keys, WorkQueueOp
     }
 
     private static Delivery DeliveryOf(IReadOnlyList<CommandOutcome> job, string token) =>
-        new($"{job[0]}", token, Bytes(job[1]), (int)Number(job[2]), TimeSpan.FromMilliseconds(Number(job[3])), $"{job[4]}", $"{job[5]}");
+        new($"{job[0]}", token, Bytes(job[1]), (int)Number(job[2]), TimeSpan.FromMilliseconds(Number(job[3])), $"{job[4]}", $"{job[5]}")
+        {
+            Type = $"{job[6]}",
+            IsSuspect = IsTrue(job[7]),
+        };
 
     private static WorkQueueCounts CountsOf(CommandOutcome reply)
     {
@@ -204,3 +242,6 @@ internal sealed class QueueCommands(IToystore store, QueueKeys keys, WorkQueueOp
 
     private static bool IsTrue(CommandOutcome reply) => Number(reply) == 1;
 }
+
+/// <summary>A job that is about to be enqueued. <c>Type</c> is the name of the type that its payload was made of.</summary>
+internal sealed record NewJob(string Id, ReadOnlyMemory<byte> Payload, string Type, TimeSpan Delay);

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Text;
 using Toystore.Core;
 
 namespace Toystore.Queues;
@@ -28,7 +29,7 @@ internal sealed class QueueKeys
     /// <summary>A hash from id to payload, with every job that is waiting, leased or dead.</summary>
     public Key Jobs => Prefix + Name + JobsSuffix;
 
-    /// <summary>A hash from id to JSON: a job's attempts, lease token, last error and trace context.</summary>
+    /// <summary>A hash from id to JSON: a job's type, attempts, lease token, last error and trace context.</summary>
     public Key States => KeyOf("states");
 
     /// <summary>A sorted set of ids, by the time when they are due.</summary>
@@ -46,6 +47,12 @@ internal sealed class QueueKeys
     /// <summary>A list that has an item while idle receivers should check the queue.</summary>
     public Key Signal => KeyOf("signal");
 
+    /// <summary>A hash with the latest time at which the queue was written, by which receivers notice that the clock stepped back.</summary>
+    public Key Clock => KeyOf("clock");
+
+    /// <summary>A hash from the name of a recurring job to the time up to which its occurrences were enqueued.</summary>
+    public Key Recurring => KeyOf("recurring");
+
     /// <summary>Returns the key of an expiring string that records what a caller's last script did.</summary>
     public Key ReceiptOf(string caller) => KeyOf($"receipt:{caller}");
 
@@ -59,7 +66,48 @@ internal sealed class QueueKeys
         return queue is not null;
     }
 
-    private static bool IsValid(string name) => name.Length is > 0 and <= NameLengthMax && !name.AsSpan().ContainsAny('{', '}');
+    /// <summary>
+    /// True for the keys that workers write to drain a queue, and for their elements. These may use the reserve of a full disk: they hold
+    /// no payloads, and their size is bounded by the jobs that are already there.
+    /// </summary>
+    public static bool IsBookkeeping(Key key)
+    {
+        var name = Databases.NameOf((ElementKeys.TryGetCollection(key, out var collection) ? collection : key).Span);
+        if (!name.StartsWith("queue:{"u8))
+        {
+            return false;
+        }
+
+        var part = Encoding.Latin1.GetString(name[(name.IndexOf((byte)'}') + 1)..]);
+        return part is ":states" or ":waiting" or ":leased" or ":dead" or ":completed" or ":signal" or ":clock"
+            || part.StartsWith(":receipt:", StringComparison.Ordinal);
+    }
+
+    /// <summary>Returns the queues of a database that have any key, at most <paramref name="limit"/>, by name.</summary>
+    /// <exception cref="ToystoreException">The keys could not be listed.</exception>
+    public static async Task<List<QueueKeys>> FindAsync(Func<ListOptions, ValueTask<ListOutcome>> list, int database, int limit)
+    {
+        var found = new List<QueueKeys>();
+        var options = new ListOptions
+        {
+            Prefix = Databases.Join(database, Encoding.UTF8.GetBytes(Prefix)),
+            Order = ListOrder.Name,
+            Delimiter = "}:"u8.ToArray(),
+        };
+        do
+        {
+            var outcome = await list(options);
+            var page = outcome as ListOutcome.Page ?? throw ToystoreException.Of(outcome);
+            var names = page.Prefixes.Select(static prefix => Encoding.UTF8.GetString(Databases.NameOf(prefix.Span))[Prefix.Length..^2]);
+            found.AddRange(names.Where(IsValid).Take(limit - found.Count).Select(static name => new QueueKeys(name)));
+            options = options with { After = page.Next };
+        } while (options.After is not null && found.Count < limit);
+
+        return found;
+    }
+
+    /// <summary>True if a queue can have this name.</summary>
+    public static bool IsValid(string name) => name.Length is > 0 and <= NameLengthMax && !name.AsSpan().ContainsAny('{', '}');
 
     private Key KeyOf(string part) => $"{Prefix}{Name}}}:{part}";
 }

@@ -34,6 +34,9 @@ internal sealed class QueueReceiver(QueueCommands commands)
     /// <summary>Raised for each reply, before the callers get their results.</summary>
     public event Action<SyncReply>? Synced;
 
+    /// <inheritdoc cref="SyncRequest.Isolates"/>
+    public bool Isolates { get; init; }
+
     private TimeSpan Now => commands.Time.GetElapsedTime(_created);
 
     /// <summary>Leases a job. Returns null if none is due within <paramref name="wait"/>; the queue is checked at least once.</summary>
@@ -61,14 +64,18 @@ internal sealed class QueueReceiver(QueueCommands commands)
         return await waiter.Task;
     }
 
-    /// <summary>Ends a lease. Returns false if it had been taken back. Cannot be cancelled, because it shares its request.</summary>
+    /// <summary>Ends or changes a lease. Returns false if it had been taken back. Cannot be cancelled, because it shares its request.</summary>
     public Task<bool> SettleAsync(JobLease lease, SettleAction action, string error = "")
     {
         var pending = new PendingSettlement(new Settlement(lease.Job, action, error), Now);
         lock (_lock)
         {
-            lease.Dispose();
-            _leases.Remove(lease);
+            if (action != SettleAction.Isolate)
+            {
+                lease.Dispose();
+                _leases.Remove(lease);
+            }
+
             _settlements.Add(pending);
             Wake();
         }
@@ -189,7 +196,10 @@ internal sealed class QueueReceiver(QueueCommands commands)
             Math.Min(_waiters.Count, BatchMax),
             settlements.ConvertAll(static pending => pending.Settlement),
             renewals.ConvertAll(static lease => lease.Job)
-        );
+        )
+        {
+            Isolates = Isolates,
+        };
         return new Batch(request, commands.Time.GetTimestamp(), settlements, renewals, _waiters.FindAll(waiter => waiter.Deadline <= now));
     }
 

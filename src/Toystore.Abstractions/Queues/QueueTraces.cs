@@ -1,4 +1,7 @@
 using System.Diagnostics;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Toystore.Queues;
 
@@ -9,6 +12,10 @@ internal static class QueueTraces
     public const string Name = "Toystore.Queues";
 
     private static readonly ActivitySource Source = new(Name);
+
+    /// <summary>Returns the logger of an application's work queues.</summary>
+    public static ILogger LoggerOf(IServiceProvider services) =>
+        services.GetService<ILoggerFactory>()?.CreateLogger(Name) ?? NullLogger.Instance;
 
     /// <summary>Starts the span of an enqueue; null if nobody listens.</summary>
     public static Activity? StartSend(string queue, string id) => Start("send", ActivityKind.Producer, default, queue, id);

@@ -3,7 +3,6 @@ using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Toystore.Queues;
 
@@ -11,17 +10,17 @@ namespace Toystore.Queues;
 /// Runs <see cref="WorkerOptions.Concurrency"/> loops that each receive a job, handle it and settle it. Errors of the store or of a handler
 /// are logged, and never stop the host.
 /// </summary>
-internal sealed class QueueWorker<T, THandler>(WorkQueue<T> queue, WorkerOptions options, IServiceProvider services)
+internal sealed class QueueWorker(JobHandler own, JobHandlers handlers, WorkerOptions options, IServiceProvider services)
     : IHostedLifecycleService,
         IDisposable
-    where THandler : IJobHandler<T>
 {
     private static readonly TimeSpan ErrorPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly ILogger _logger = services.GetService<ILoggerFactory>()?.CreateLogger(QueueTraces.Name) ?? NullLogger.Instance;
+    private readonly ILogger _logger = QueueTraces.LoggerOf(services);
+    private readonly QueueReceiver _receiver = new(own.Queue) { Isolates = true };
     private readonly WorkerMetrics? _metrics = services.GetService<IMeterFactory>() is { } meters
-        ? new(meters.Create(QueueTraces.Name), queue.Name)
+        ? new(meters.Create(QueueTraces.Name), own.Queue.Name)
         : null;
 
     private readonly CancellationTokenSource _stopping = new(); // ends receiving
@@ -30,13 +29,17 @@ internal sealed class QueueWorker<T, THandler>(WorkQueue<T> queue, WorkerOptions
     private Task? _drained;
     private bool _hasLoggedOutage;
 
+    private string Name => own.Queue.Name;
+
+    private TimeProvider Time => own.Queue.Time;
+
     /// <inheritdoc/>
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <inheritdoc/>
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        queue.Receiver.Synced += OnSynced;
+        _receiver.Synced += OnSynced;
 #pragma warning disable RS0030 // handlers must not run on the synchronization context that starts the host
         _loops = Task.WhenAll(Enumerable.Range(0, options.Concurrency).Select(_ => Task.Run(RunAsync)));
 #pragma warning restore RS0030
@@ -74,12 +77,11 @@ internal sealed class QueueWorker<T, THandler>(WorkQueue<T> queue, WorkerOptions
         _aborting.CancelSafely();
         try
         {
-            await Task.WhenAll(_loops, queue.Receiver.WhenIdleAsync())
-                .WaitAsync(CleanupTimeout, TimeProvider.System, CancellationToken.None);
+            await Task.WhenAll(_loops, _receiver.WhenIdleAsync()).WaitAsync(CleanupTimeout, TimeProvider.System, CancellationToken.None);
         }
         catch (TimeoutException)
         {
-            _logger.StoppedUnfinished(queue.Name);
+            _logger.StoppedUnfinished(Name);
         }
     }
 
@@ -89,70 +91,137 @@ internal sealed class QueueWorker<T, THandler>(WorkQueue<T> queue, WorkerOptions
 
         // A settlement is awaited after the next receive, so that the two share a request.
         var settling = Task.CompletedTask;
-        while (await ReceiveAsync() is { } job)
+        while (await ReceiveAsync() is { } lease)
         {
             await settling;
-            var (action, error) = await HandleAsync(job);
-            settling = SettleAsync(job, action, error);
+            settling = await DispatchAsync(lease);
         }
 
         await settling;
     }
 
     // Returns null when the worker stops.
-    private async Task<ReceivedJob<T>?> ReceiveAsync()
+    private async Task<JobLease?> ReceiveAsync()
     {
         while (!_stopping.IsCancellationRequested)
         {
             try
             {
-                return await queue.ReceiveAsync(_stopping.Token);
+                return await _receiver.ReceiveAsync(TimeSpan.MaxValue, _stopping.Token);
             }
             catch (Exception problem)
             {
                 if (!_stopping.IsCancellationRequested && !Interlocked.Exchange(ref _hasLoggedOutage, true))
                 {
-                    _logger.CannotReceive(queue.Name, problem);
+                    _logger.CannotReceive(Name, problem);
                 }
 
-                await Task.WhenAny(Task.Delay(ErrorPause, queue.Time, _stopping.Token));
+                await Task.WhenAny(Task.Delay(ErrorPause, Time, _stopping.Token));
             }
         }
 
         return null;
     }
 
-    private async Task<(SettleAction Action, string Error)> HandleAsync(ReceivedJob<T> job)
+    // Returns when the job has run, with the task of its settlement.
+    private async Task<Task> DispatchAsync(JobLease lease)
     {
-        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(job.LeaseLostToken, _aborting.Token);
+        if (handlers.Find(own, lease.Job) is not { } handler)
+        {
+            return SettleAsync(lease, SettleAction.DeadLetter, $"The worker has no handler for {lease.Job.Type}. Register one, and retry.");
+        }
+
+        try
+        {
+            await handler.Places.WaitAsync(_stopping.Token);
+            try
+            {
+                return await RunInGateAsync(handler, lease);
+            }
+            finally
+            {
+                handler.Places.Release();
+            }
+        }
+        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
+        {
+            return SettleAsync(lease, SettleAction.Release, "");
+        }
+    }
+
+    private async Task<Task> RunInGateAsync(JobHandler handler, JobLease lease)
+    {
+        var isAlone = false;
+        if (lease.Job.IsSuspect)
+        {
+            isAlone = await handlers.Gate.TryEnterAloneAsync(options.Lease, Time, _stopping.Token);
+        }
+        else
+        {
+            await handlers.Gate.EnterAsync(_stopping.Token);
+        }
+
+        try
+        {
+            var mayRun = !isAlone || await TryIsolateAsync(lease);
+            var (action, error) = mayRun ? await HandleAsync(handler, lease) : (SettleAction.Release, "");
+            var settling = SettleAsync(lease, action, error);
+            if (isAlone)
+            {
+                await settling; // until then, this job would get the blame for the next one's crash
+            }
+
+            return settling;
+        }
+        finally
+        {
+            handlers.Gate.Leave(isAlone);
+        }
+    }
+
+    private async Task<bool> TryIsolateAsync(JobLease lease)
+    {
+        try
+        {
+            return await _receiver.SettleAsync(lease, SettleAction.Isolate);
+        }
+        catch (Exception) // the job is put back, and that reports the problem
+        {
+            return false;
+        }
+    }
+
+    private async Task<(SettleAction Action, string Error)> HandleAsync(JobHandler handler, JobLease lease)
+    {
+        var job = lease.Job;
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(lease.LostToken, _aborting.Token);
         if (cancellation.IsCancellationRequested || _stopping.IsCancellationRequested)
         {
             return (SettleAction.Release, "");
         }
 
-        using var span = QueueTraces.StartProcess(queue.Name, job.Delivery);
-        var began = queue.Time.GetTimestamp();
+        using var span = QueueTraces.StartProcess(Name, job);
+        var began = Time.GetTimestamp();
         try
         {
             await using (var scope = services.CreateAsyncScope())
             {
-                var handler = scope.ServiceProvider.GetRequiredService<THandler>();
-                await handler.HandleAsync(new Job<T>(job.Id, job.Value, job.Attempt), cancellation.Token);
+                await handler.RunAsync(job, scope.ServiceProvider, cancellation.Token);
             }
 
-            _metrics?.Handled(queue.Time.GetElapsedTime(began), problem: null);
+            _metrics?.Handled(Time.GetElapsedTime(began), problem: null);
             return (SettleAction.Complete, "");
         }
         catch (Exception problem)
         {
-            _metrics?.Handled(queue.Time.GetElapsedTime(began), problem);
+            _metrics?.Handled(Time.GetElapsedTime(began), problem);
             span?.Fail(problem).AddException(problem);
             if (_aborting.IsCancellationRequested && problem is not DeadLetterException)
             {
                 return (SettleAction.Release, "");
             }
 
-            _logger.AttemptFailed(job.Attempt, job.Id, queue.Name, problem);
+            _logger.AttemptFailed(job.Attempt, job.Id, Name, problem);
             return problem switch
             {
                 DeadLetterException => (SettleAction.DeadLetter, problem.Message),
@@ -165,18 +234,18 @@ internal sealed class QueueWorker<T, THandler>(WorkQueue<T> queue, WorkerOptions
         }
     }
 
-    private async Task SettleAsync(ReceivedJob<T> job, SettleAction action, string error)
+    private async Task SettleAsync(JobLease lease, SettleAction action, string error)
     {
         try
         {
-            if (!await job.SettleAsync(action, error, CancellationToken.None))
+            if (!await _receiver.SettleAsync(lease, action, error))
             {
-                _logger.LeaseLost(job.Id, queue.Name);
+                _logger.LeaseLost(lease.Job.Id, Name);
             }
         }
         catch (Exception problem)
         {
-            _logger.CannotSettle(job.Id, queue.Name, problem);
+            _logger.CannotSettle(lease.Job.Id, Name, problem);
         }
     }
 
@@ -186,7 +255,7 @@ internal sealed class QueueWorker<T, THandler>(WorkQueue<T> queue, WorkerOptions
         _metrics?.Synced(reply);
         foreach (var (id, error) in reply.DeadLettered)
         {
-            _logger.DeadLettered(id, queue.Name, error);
+            _logger.DeadLettered(id, Name, error);
         }
     }
 }

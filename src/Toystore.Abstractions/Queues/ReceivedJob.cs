@@ -32,7 +32,7 @@ public sealed class ReceivedJob<T> : IAsyncDisposable
     /// <summary>Cancelled when the job was taken back, or after four fifths of a lease without a renewal.</summary>
     public CancellationToken LeaseLostToken => _lease.LostToken;
 
-    internal Delivery Delivery => _lease.Job;
+    private Delivery Delivery => _lease.Job;
 
     /// <summary>Removes the job from the queue. Cancelling ends only the wait for the result.</summary>
     public ValueTask<bool> CompleteAsync(CancellationToken cancellationToken = default) =>
@@ -65,7 +65,7 @@ public sealed class ReceivedJob<T> : IAsyncDisposable
         }
     }
 
-    internal ValueTask<bool> SettleAsync(SettleAction action, string error, CancellationToken cancellationToken)
+    private ValueTask<bool> SettleAsync(SettleAction action, string error, CancellationToken cancellationToken)
     {
         if (_settling is null or { IsFaulted: true })
         {

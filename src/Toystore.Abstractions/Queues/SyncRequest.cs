@@ -16,6 +16,9 @@ internal sealed record SyncRequest(
     IReadOnlyList<Delivery> Renewals
 )
 {
+    /// <summary>True if the jobs run beside others, and the receiver runs a suspect alone (<see cref="JobGate"/>).</summary>
+    public bool Isolates { get; init; }
+
     /// <summary>The token of the leases that this request takes.</summary>
     public string Token => FormattableString.Invariant($"{Receiver}:{Sequence}");
 }
@@ -45,12 +48,19 @@ internal sealed record Delivery(
     TimeSpan Waited,
     string TraceParent,
     string TraceState
-);
+)
+{
+    /// <summary>The name of the type that was enqueued; empty if the producer has recorded none.</summary>
+    public string Type { get; init; } = "";
+
+    /// <summary>True if a worker has died while running this job, and another such death would dead-letter it.</summary>
+    public bool IsSuspect { get; init; }
+}
 
 /// <summary>The end of a lease.</summary>
 internal sealed record Settlement(Delivery Job, SettleAction Action, string Error = "");
 
-/// <summary>The ways to end a lease. The script uses the same names.</summary>
+/// <summary>The ways to end or change a lease. The script uses the same names.</summary>
 internal enum SettleAction
 {
     /// <summary>Removes the job, and remembers its id.</summary>
@@ -64,4 +74,7 @@ internal enum SettleAction
 
     /// <summary>Puts the job back in its place, without counting the attempt.</summary>
     Release,
+
+    /// <summary>Keeps the lease, and records that the job now runs alone, so that it is to blame if its worker dies.</summary>
+    Isolate,
 }

@@ -1,4 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
+using Microsoft.Extensions.Logging;
 
 namespace Toystore.Queues;
 
@@ -10,8 +12,11 @@ namespace Toystore.Queues;
 [SuppressMessage("Naming", "CA1711", Justification = "It is a queue, but its members are asynchronous.")]
 public sealed class WorkQueue<T>
 {
+    private static readonly string TypeName = typeof(T).ToString();
+
     private readonly QueueCommands _commands;
     private readonly ObjectFormat<T> _format;
+    private bool _hasWarned;
 
     internal WorkQueue(QueueCommands commands, ObjectFormat<T> format)
     {
@@ -25,26 +30,29 @@ public sealed class WorkQueue<T>
 
     internal QueueReceiver Receiver { get; }
 
-    internal TimeProvider Time => _commands.Time;
+    internal QueueCommands Commands => _commands;
+
+    private TimeProvider Time => _commands.Time;
 
     /// <summary>Adds a job, and returns its id. If the reply is lost, the call is repeated with the same id for up to 30 s.</summary>
     /// <exception cref="ArgumentException">The job is null, or an option is out of range.</exception>
     public async ValueTask<string> EnqueueAsync(T job, EnqueueOptions? options = null, CancellationToken cancellationToken = default)
     {
-        var (id, payload, delay) = Prepare(job, options);
-        using var span = QueueTraces.StartSend(Name, id);
-        try
-        {
-            var isNew = await _commands.EnqueueAsync(id, payload, delay, cancellationToken);
-            span?.SetTag("toystore.queue.deduplicated", !isNew);
-            return id;
-        }
-        catch (ToystoreException failure)
-        {
-            span?.Fail(failure);
-            throw;
-        }
+        var prepared = Prepare(job, options);
+        await SendAsync(prepared, keepsReceipt: false, cancellationToken);
+        return prepared.Id;
     }
+
+    /// <summary>Adds a job like <see cref="EnqueueAsync"/>. Returns false, and adds nothing, if the queue already knows its id.</summary>
+    /// <exception cref="ArgumentException">The job is null, or an option is out of range.</exception>
+    public async ValueTask<bool> TryEnqueueAsync(T job, EnqueueOptions options, CancellationToken cancellationToken = default) =>
+        await SendAsync(Prepare(job, options), keepsReceipt: true, cancellationToken);
+
+    /// <summary>
+    /// Deletes a job that is ready or delayed, and frees its id. Returns false if there is none with this id, or a worker has it.
+    /// </summary>
+    public ValueTask<bool> CancelAsync(string id, CancellationToken cancellationToken = default) =>
+        _commands.TakeAsync(QueueScripts.Cancel, id, cancellationToken);
 
     /// <summary>Waits for the next job, and leases it. Jobs that cannot be deserialized are dead-lettered and skipped.</summary>
     /// <exception cref="ToystoreException">The queue has been unavailable for 30 s, or the user lacks a right.</exception>
@@ -60,6 +68,7 @@ public sealed class WorkQueue<T>
         var began = Time.GetTimestamp();
         while (await Receiver.ReceiveAsync(limit - Time.GetElapsedTime(began), cancellationToken) is { } lease)
         {
+            WarnOfOtherType(lease.Job, IHasOrigin.LoggerOf(_commands.Store));
             if (TryRead(lease.Job.Payload, out var value, out var error))
             {
                 return new ReceivedJob<T>(Receiver, lease, value);
@@ -83,26 +92,26 @@ public sealed class WorkQueue<T>
 
     /// <summary>Enqueues a dead letter again, starting at attempt 1. Returns false if there is none with this id.</summary>
     public ValueTask<bool> RetryDeadLetterAsync(string id, CancellationToken cancellationToken = default) =>
-        _commands.TakeDeadLetterAsync(QueueScripts.RetryDeadLetter, id, cancellationToken);
+        _commands.TakeAsync(QueueScripts.RetryDeadLetter, id, cancellationToken);
 
     /// <summary>Deletes a dead letter, and frees its id. Returns false if there is none with this id.</summary>
     public ValueTask<bool> DeleteDeadLetterAsync(string id, CancellationToken cancellationToken = default) =>
-        _commands.TakeDeadLetterAsync(QueueScripts.DeleteDeadLetter, id, cancellationToken);
+        _commands.TakeAsync(QueueScripts.DeleteDeadLetter, id, cancellationToken);
 
-    internal ToystoreTransaction EnqueueIn(ToystoreTransaction transaction, T job, EnqueueOptions? options)
+    internal ToystoreTransaction EnqueueIn(ToystoreTransaction transaction, T job, EnqueueOptions? options) =>
+        _commands.EnqueueIn(transaction, Prepare(job, options));
+
+    /// <summary>Logs the first job that was enqueued as another type, unless this queue reads payloads of any type.</summary>
+    internal void WarnOfOtherType(Delivery job, ILogger logger)
     {
-        var (id, payload, delay) = Prepare(job, options);
-        return _commands.EnqueueIn(transaction, id, payload, delay);
+        if (job.Type.Length > 0 && job.Type != TypeName && !ReadsAnyType() && !Interlocked.Exchange(ref _hasWarned, true))
+        {
+            logger.OtherType(job.Id, Name, job.Type, TypeName);
+        }
     }
 
-    private (string Id, ReadOnlyMemory<byte> Payload, TimeSpan Delay) Prepare(T job, EnqueueOptions? options)
-    {
-        ArgumentNullException.ThrowIfNull(job);
-        options?.Validate();
-        return (options?.Id ?? QueueCommands.NewId(), _format.ToBytes(job), options?.Delay ?? TimeSpan.Zero);
-    }
-
-    private bool TryRead(ReadOnlyMemory<byte> payload, [NotNullWhen(true)] out T? value, out string error)
+    /// <summary>Deserializes a payload, or returns false and the reason.</summary>
+    internal bool TryRead(ReadOnlyMemory<byte> payload, [NotNullWhen(true)] out T? value, out string error)
     {
         try
         {
@@ -115,6 +124,36 @@ public sealed class WorkQueue<T>
             value = default;
             error = $"The payload cannot be read as {typeof(T).Name}: {(problem.InnerException ?? problem).Message}";
             return false;
+        }
+    }
+
+    private static bool ReadsAnyType() =>
+        typeof(T) == typeof(object)
+        || typeof(T) == typeof(byte[])
+        || typeof(T) == typeof(ReadOnlyMemory<byte>)
+        || typeof(T).Assembly == typeof(JsonElement).Assembly;
+
+    private NewJob Prepare(T job, EnqueueOptions? options)
+    {
+        ArgumentNullException.ThrowIfNull(job);
+        options?.Validate();
+        var type = typeof(T) == typeof(object) ? job.GetType().ToString() : TypeName;
+        return new NewJob(options?.Id ?? QueueCommands.NewId(), _format.ToBytes(job), type, options?.Delay ?? TimeSpan.Zero);
+    }
+
+    private async Task<bool> SendAsync(NewJob job, bool keepsReceipt, CancellationToken cancellationToken)
+    {
+        using var span = QueueTraces.StartSend(Name, job.Id);
+        try
+        {
+            var isNew = await _commands.EnqueueAsync(job, keepsReceipt, cancellationToken);
+            span?.SetTag("toystore.queue.deduplicated", !isNew);
+            return isNew;
+        }
+        catch (ToystoreException failure)
+        {
+            span?.Fail(failure);
+            throw;
         }
     }
 }

@@ -10,12 +10,17 @@ namespace Toystore;
 /// Converts between objects and stored bytes. Strings and bytes are stored raw, so that other clients read them, unless the application has
 /// a converter for them. Everything else is JSON. Both forms are read, since releases differ in which one they write.
 /// </summary>
-/// <param name="type">The contract for JSON.</param>
+/// <param name="store">The store, for its logger.</param>
+/// <param name="given">The contract for JSON.</param>
 /// <param name="isJsonOnly">True to write and read nothing but JSON: see <see cref="IToystore.StringsAsJson"/>.</param>
-internal sealed class ObjectFormat<T>(JsonTypeInfo<T> type, bool isJsonOnly = false)
+internal sealed class ObjectFormat<T>(IToystore store, JsonTypeInfo<T> given, bool isJsonOnly = false)
 {
     private const string Json = "application/json";
     private const string Binary = "application/octet-stream";
+
+    private JsonContracts? Contracts => field ??= JsonContracts.For(given);
+
+    private JsonTypeInfo<T> Contract => field ??= Contracts?.Of<T>() ?? given;
 
     // The content type of the raw form; null if there is none.
     private string? RawType =>
@@ -24,13 +29,13 @@ internal sealed class ObjectFormat<T>(JsonTypeInfo<T> type, bool isJsonOnly = fa
         : typeof(T) == typeof(byte[]) || typeof(T) == typeof(ReadOnlyMemory<byte>) ? Binary
         : null;
 
-    private bool HasCustomConverter => type.Converter.GetType().Assembly != typeof(JsonSerializer).Assembly;
+    private bool HasCustomConverter => given.Converter.GetType().Assembly != typeof(JsonSerializer).Assembly;
 
     private bool WritesRaw => RawType is not null && !HasCustomConverter;
 
     /// <summary>Returns the value that holds an object.</summary>
-    public Value ToValue(T value) =>
-        WritesRaw && value is not null ? new(ToBytes(value), RawType) : new(JsonSerializer.SerializeToUtf8Bytes(value, type), Json);
+    /// <exception cref="ArgumentException">None of the object's data would be stored.</exception>
+    public Value ToValue(T value) => WritesRaw && value is not null ? new(ToBytes(value), RawType) : new(ToJson(value), Json);
 
     /// <summary>Returns the bytes of an object, for an element or a message, which have no content type.</summary>
     /// <exception cref="ArgumentNullException">The object is a string or an array, and null.</exception>
@@ -63,7 +68,7 @@ internal sealed class ObjectFormat<T>(JsonTypeInfo<T> type, bool isJsonOnly = fa
         var contentType = value.ContentType ?? Binary;
         try
         {
-            return contentType == RawType ? Raw(value.Bytes) : JsonSerializer.Deserialize(value.Bytes.Span, type);
+            return contentType == RawType ? Raw(value.Bytes) : JsonSerializer.Deserialize(value.Bytes.Span, Contract);
         }
         catch (JsonException) when (WritesRaw || (contentType != Json && MayBeRaw(value.Bytes)))
         {
@@ -93,7 +98,7 @@ internal sealed class ObjectFormat<T>(JsonTypeInfo<T> type, bool isJsonOnly = fa
     {
         try
         {
-            return WritesRaw ? Raw(bytes) : JsonSerializer.Deserialize(bytes.Span, type)!;
+            return WritesRaw ? Raw(bytes) : JsonSerializer.Deserialize(bytes.Span, Contract)!;
         }
         catch (JsonException) when (MayBeRaw(bytes))
         {
@@ -116,7 +121,7 @@ internal sealed class ObjectFormat<T>(JsonTypeInfo<T> type, bool isJsonOnly = fa
     // A string that the converter leaves as it is stays raw. Earlier releases store it so, and members of sets are compared by their bytes.
     private byte[] Serialize(T value)
     {
-        var json = JsonSerializer.SerializeToUtf8Bytes(value, type);
+        var json = ToJson(value);
         if (RawType is null || value is not string text || text.Trim() is "null" or ['"', ..])
         {
             return json;
@@ -126,6 +131,21 @@ internal sealed class ObjectFormat<T>(JsonTypeInfo<T> type, bool isJsonOnly = fa
         reader.Read();
         return reader.TokenType == JsonTokenType.String && reader.ValueTextEquals(text) ? Encoding.UTF8.GetBytes(text) : json;
     }
+
+    private byte[] ToJson(T value)
+    {
+        var json = JsonSerializer.SerializeToUtf8Bytes(value, Contract);
+        if (json is [(byte)'{', (byte)'}'] && value?.GetType() is { } actual && MemberLoss.OfAll(ContractFor(actual), actual) is { } loss)
+        {
+            throw new ArgumentException($"{actual} would be stored as {{}}, without {loss.Members}. {loss.Remedy}.", nameof(value));
+        }
+
+        Contracts?.Report(IHasOrigin.LoggerOf(store));
+        return json;
+    }
+
+    private JsonTypeInfo ContractFor(Type actual) =>
+        typeof(T) == typeof(object) || Nullable.GetUnderlyingType(typeof(T)) is not null ? Contract.Options.GetTypeInfo(actual) : Contract;
 
     private static T Raw(ReadOnlyMemory<byte> bytes) =>
         (T)(
@@ -154,7 +174,7 @@ internal sealed class ObjectFormat<T>(JsonTypeInfo<T> type, bool isJsonOnly = fa
 
         try
         {
-            found = JsonSerializer.Deserialize($"\"{JsonEncodedText.Encode(text)}\"", type);
+            found = JsonSerializer.Deserialize($"\"{JsonEncodedText.Encode(text)}\"", Contract);
             return true;
         }
         catch (JsonException)

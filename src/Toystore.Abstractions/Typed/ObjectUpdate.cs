@@ -24,7 +24,7 @@ internal sealed class ObjectUpdate<T>(
 {
     private static readonly TimeSpan RetryFor = TimeSpan.FromSeconds(5);
 
-    private readonly ObjectFormat<T> _format = new(type, store.StringsAsJson);
+    private readonly ObjectFormat<T> _format = new(store, type, store.StringsAsJson);
 
     private readonly ReadOptions _read = readOptions?.Policy is null or ConflictPolicy.Siblings
         ? (readOptions ?? new()) with

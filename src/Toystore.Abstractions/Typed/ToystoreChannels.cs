@@ -27,7 +27,7 @@ public static class ToystoreChannels
         T message,
         JsonTypeInfo<T> type,
         CancellationToken cancellationToken = default
-    ) => store.PublishAsync(channel, new ObjectFormat<T>(type).ToBytes(message), cancellationToken);
+    ) => store.PublishAsync(channel, new ObjectFormat<T>(store, type).ToBytes(message), cancellationToken);
 
     /// <summary>Subscribes to a channel. Messages that are published after this has returned reach the subscription.</summary>
     /// <exception cref="ToystoreException">The name is invalid, the user lacks the right, or no node can be reached.</exception>
@@ -47,7 +47,7 @@ public static class ToystoreChannels
         CancellationToken cancellationToken = default
     )
     {
-        var subscription = new Subscription<T>(store, channel, new(type));
+        var subscription = new Subscription<T>(store, channel, new(store, type));
         try
         {
             await subscription.NextAsync(cancellationToken);

@@ -17,7 +17,7 @@ public static class ToystoreCollections
     public static ToystoreSet<T> GetSet<T>(this IToystore store, Key key) => GetSet(store, key, ObjectFormat.TypeOf<T>(store));
 
     /// <inheritdoc cref="GetSet{T}(IToystore, Key)"/>
-    public static ToystoreSet<T> GetSet<T>(this IToystore store, Key key, JsonTypeInfo<T> type) => new(store, key, new(type));
+    public static ToystoreSet<T> GetSet<T>(this IToystore store, Key key, JsonTypeInfo<T> type) => new(store, key, new(store, type));
 
     /// <summary>Returns a view of a hash.</summary>
     [RequiresUnreferencedCode(ObjectFormat.NeedsReflection)]
@@ -26,7 +26,8 @@ public static class ToystoreCollections
         GetDictionary(store, key, ObjectFormat.TypeOf<T>(store));
 
     /// <inheritdoc cref="GetDictionary{T}(IToystore, Key)"/>
-    public static ToystoreDictionary<T> GetDictionary<T>(this IToystore store, Key key, JsonTypeInfo<T> type) => new(store, key, new(type));
+    public static ToystoreDictionary<T> GetDictionary<T>(this IToystore store, Key key, JsonTypeInfo<T> type) =>
+        new(store, key, new(store, type));
 
     /// <summary>Returns a view of a sorted set.</summary>
     [RequiresUnreferencedCode(ObjectFormat.NeedsReflection)]
@@ -35,7 +36,8 @@ public static class ToystoreCollections
         GetSortedSet(store, key, ObjectFormat.TypeOf<T>(store));
 
     /// <inheritdoc cref="GetSortedSet{T}(IToystore, Key)"/>
-    public static ToystoreSortedSet<T> GetSortedSet<T>(this IToystore store, Key key, JsonTypeInfo<T> type) => new(store, key, new(type));
+    public static ToystoreSortedSet<T> GetSortedSet<T>(this IToystore store, Key key, JsonTypeInfo<T> type) =>
+        new(store, key, new(store, type));
 
     /// <summary>Returns a view of a list that is used as a queue.</summary>
     [RequiresUnreferencedCode(ObjectFormat.NeedsReflection)]
@@ -43,5 +45,5 @@ public static class ToystoreCollections
     public static ToystoreQueue<T> GetQueue<T>(this IToystore store, Key key) => GetQueue(store, key, ObjectFormat.TypeOf<T>(store));
 
     /// <inheritdoc cref="GetQueue{T}(IToystore, Key)"/>
-    public static ToystoreQueue<T> GetQueue<T>(this IToystore store, Key key, JsonTypeInfo<T> type) => new(store, key, new(type));
+    public static ToystoreQueue<T> GetQueue<T>(this IToystore store, Key key, JsonTypeInfo<T> type) => new(store, key, new(store, type));
 }

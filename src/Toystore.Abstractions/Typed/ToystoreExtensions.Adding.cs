@@ -32,7 +32,7 @@ public static partial class ToystoreExtensions
         JsonTypeInfo<T> type,
         TimeSpan? expiry = null,
         CancellationToken cancellationToken = default
-    ) => WriteIfAbsentAsync(store, key, new ObjectFormat<T>(type, store.StringsAsJson).ToValue(value), expiry, cancellationToken);
+    ) => WriteIfAbsentAsync(store, key, new ObjectFormat<T>(store, type, store.StringsAsJson).ToValue(value), expiry, cancellationToken);
 
     /// <summary>Stores a string unless its key exists, atomically and without a serializer. Returns false if the key exists.</summary>
     /// <inheritdoc cref="TryAddAsync{T}(IToystore, Key, T, TimeSpan?, CancellationToken)"/>

@@ -9,7 +9,10 @@ namespace Toystore;
 /// <content>Watches of prefixes that are text, and of objects.</content>
 public static partial class ToystoreExtensions
 {
-    /// <inheritdoc cref="IToystore.WatchAsync"/>
+    private static readonly TimeSpan WatchPause = TimeSpan.FromSeconds(1);
+
+    /// <summary>Watches a prefix as <see cref="IToystore.WatchAsync"/> does, but waits for a cluster that is down at the start.</summary>
+    /// <exception cref="ToystoreException">The store refuses the watch, or has ended it.</exception>
     public static IAsyncEnumerable<WatchEvent> WatchAsync(
         this IToystore store,
         string prefix,
@@ -21,7 +24,7 @@ public static partial class ToystoreExtensions
 
         // The store itself refuses a prefix that is too long.
         var bytes = Encoding.UTF8.GetByteCount(prefix) > Key.BytesMax ? Encoding.UTF8.GetBytes(prefix) : BytesOfPrefix(prefix);
-        return store.WatchAsync(bytes, options, cancellationToken);
+        return WatchWhenUpAsync(store, bytes, options, cancellationToken);
     }
 
     /// <summary>
@@ -29,7 +32,7 @@ public static partial class ToystoreExtensions
     /// merged with <paramref name="merge"/>; without it the last of them counts. A collection, or a value that is not such an object, is
     /// reported as a plain <see cref="WatchEvent.Written"/>.
     /// </summary>
-    /// <exception cref="ToystoreException">As for <see cref="IToystore.WatchAsync"/>.</exception>
+    /// <exception cref="ToystoreException">The store refuses the watch, or has ended it.</exception>
     [RequiresUnreferencedCode(NeedsReflection)]
     [RequiresDynamicCode(NeedsReflection)]
     [OverloadResolutionPriority(1)] // new() for the options fits the JsonTypeInfo of the other overload too
@@ -51,10 +54,45 @@ public static partial class ToystoreExtensions
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        var format = new ObjectFormat<T>(type, store.StringsAsJson);
+        var format = new ObjectFormat<T>(store, type, store.StringsAsJson);
         await foreach (var change in store.WatchAsync(prefix, (options ?? new()) with { IncludesValues = true }, cancellationToken))
         {
             yield return change is WatchEvent.Written { Values.Count: > 0 } written ? Deserialize(written, format, merge) : change;
+        }
+    }
+
+    private static async IAsyncEnumerable<WatchEvent> WatchWhenUpAsync(
+        IToystore store,
+        ReadOnlyMemory<byte> prefix,
+        WatchOptions? options,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        for (var isFirstTry = true; ; isFirstTry = false)
+        {
+            await using var events = store.WatchAsync(prefix, options, cancellationToken).GetAsyncEnumerator(cancellationToken);
+            bool hasEvent;
+            try
+            {
+                hasEvent = await events.MoveNextAsync();
+            }
+            catch (ToystoreException problem) when (problem.IsTransient)
+            {
+                if (isFirstTry)
+                {
+                    IHasOrigin.LoggerOf(store).WatchWaits(problem);
+                }
+
+                await Task.Delay(WatchPause, IHasClock.Of(store), cancellationToken);
+                continue;
+            }
+
+            for (; hasEvent; hasEvent = await events.MoveNextAsync())
+            {
+                yield return events.Current;
+            }
+
+            yield break;
         }
     }
 

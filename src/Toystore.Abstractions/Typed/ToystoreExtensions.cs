@@ -70,7 +70,7 @@ public static partial class ToystoreExtensions
     {
         var usual = merge is null ? LastRead : AllValues;
         var options = readOptions is null ? usual : readOptions with { Policy = readOptions.Policy ?? usual.Policy };
-        return new ObjectFormat<T>(type, store.StringsAsJson).FromValues(
+        return new ObjectFormat<T>(store, type, store.StringsAsJson).FromValues(
             key,
             await ReadValuesAsync(store, key, options, cancellationToken),
             merge
@@ -117,7 +117,7 @@ public static partial class ToystoreExtensions
         JsonTypeInfo<T> type,
         TimeSpan? expiry = null,
         CancellationToken cancellationToken = default
-    ) => WriteLastAsync(store, key, new ObjectFormat<T>(type, store.StringsAsJson).ToValue(value), expiry, cancellationToken);
+    ) => WriteLastAsync(store, key, new ObjectFormat<T>(store, type, store.StringsAsJson).ToValue(value), expiry, cancellationToken);
 
     /// <summary>
     /// Stores a string, in place of any present value. The string never expires unless <paramref name="expiry"/> is given.

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace Toystore;
@@ -16,9 +17,10 @@ public sealed class ToystoreJsonOptions
     /// <summary>True to turn on <see cref="IToystore.StringsAsJson"/>, to share keys with programs built before 0.6.0.</summary>
     public bool StringsAsJson { get; set; }
 
-    /// <summary>Returns a store with the application's options, if it has any.</summary>
+    /// <summary>Returns a store with the application's options, if it has any, and gives it the application's logger.</summary>
     internal static IToystore ApplyTo(IToystore store, IServiceProvider services)
     {
+        IHasOrigin.Of(store)?.Logger ??= services.GetService<ILoggerFactory>()?.CreateLogger(nameof(Toystore));
         var options = services.GetService<IOptions<ToystoreJsonOptions>>()?.Value;
         store = options?.SerializerOptions is { } serializer ? store.WithJsonOptions(serializer) : store;
         return options is { StringsAsJson: true } ? store.WithStringsAsJson() : store;

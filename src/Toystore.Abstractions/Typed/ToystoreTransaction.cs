@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
@@ -17,6 +18,7 @@ public sealed class ToystoreTransaction
     private readonly List<ToystoreCommand> _reads = []; // locked while a read is added
     private readonly List<ToystoreCommand> _conditions = [];
     private readonly List<ToystoreCommand> _commands = [];
+    private ImmutableHashSet<StoreOrigin> _otherOrigins = []; // of the collections and queues that another client has created
 
     internal ToystoreTransaction(IToystore store) => _store = store;
 
@@ -44,6 +46,7 @@ public sealed class ToystoreTransaction
     public async ValueTask<T?> GetAsync<T>(ToystoreDictionary<T> dictionary, string field, CancellationToken cancellationToken = default)
     {
         var key = KeyOf(dictionary);
+        await RequireOneClusterAsync(cancellationToken);
         var seen = await _store.ReplyAsync(KeyCommand.Of("HGET", key, field), cancellationToken);
         AddRead(ToystoreCommand.Of("HGET", key, field), seen);
         return dictionary.ObjectOf(seen);
@@ -151,8 +154,10 @@ public sealed class ToystoreTransaction
     /// </summary>
     /// <exception cref="ToystoreException">Nothing was written because a command failed or the cluster is unavailable, or the outcome is
     /// unknown (<see cref="ToystoreException.MayBeDone"/>): then either everything is written or nothing.</exception>
+    /// <exception cref="ArgumentException">A collection or a queue belongs to another cluster. Nothing was written.</exception>
     public async ValueTask<TransactionResult> CommitAsync(CancellationToken cancellationToken = default)
     {
+        await RequireOneClusterAsync(cancellationToken);
         var (reads, checks) = (_reads.Count, _reads.Count + _conditions.Count);
         var request = new CommandRequest([.. _reads, .. _conditions, .. _commands]) { IsTransaction = true };
         return await _store.RequireReplyAsync("The transaction", request, cancellationToken) switch
@@ -164,8 +169,8 @@ public sealed class ToystoreTransaction
         };
     }
 
-    /// <summary>Throws unless a collection's store uses the same database as this transaction.</summary>
-    internal void RequireDatabaseOf(IToystore store)
+    /// <summary>Throws unless a collection's store uses the same database as this transaction. Its cluster is checked later.</summary>
+    internal void RequireStoreOf(IToystore store)
     {
         var (own, other) = (IHasDatabase.Of(_store), IHasDatabase.Of(store));
         if (own != other)
@@ -174,16 +179,34 @@ public sealed class ToystoreTransaction
                 $"The transaction is in database {own}, but the collection is in database {other}. Create both from the same store."
             );
         }
+
+        if (IHasOrigin.Of(store) is { } origin && origin != IHasOrigin.Of(_store))
+        {
+            ImmutableInterlocked.Update(ref _otherOrigins, origins => origins.Add(origin));
+        }
+    }
+
+    private async ValueTask RequireOneClusterAsync(CancellationToken cancellationToken)
+    {
+        foreach (var other in _otherOrigins)
+        {
+            if (IHasOrigin.Of(_store) is { } own && await own.DiffersFromAsync(other, cancellationToken))
+            {
+                throw new ArgumentException(
+                    "A collection or a queue of the transaction belongs to another cluster. Create both from the same store."
+                );
+            }
+        }
     }
 
     private Key KeyOf<T>(TypedCollection<T> collection)
     {
         ArgumentNullException.ThrowIfNull(collection);
-        RequireDatabaseOf(collection.Store);
+        RequireStoreOf(collection.Store);
         return collection.Key;
     }
 
-    private ObjectFormat<T> FormatOf<T>(JsonTypeInfo<T> type) => new(type, _store.StringsAsJson);
+    private ObjectFormat<T> FormatOf<T>(JsonTypeInfo<T> type) => new(_store, type, _store.StringsAsJson);
 
     private ToystoreTransaction IfHolds(Key key, ReadOnlyMemory<byte> bytes) =>
         If(ToystoreCommand.Of("GET", key), new CommandOutcome.Text(bytes));

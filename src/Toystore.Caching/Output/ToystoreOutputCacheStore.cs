@@ -27,6 +27,8 @@ internal sealed class ToystoreOutputCacheStore(IToystore store, ToystoreCacheOpt
 
     private readonly TagVersions _tags = new(store, options);
     private readonly RunningRenders _renders = new();
+    private readonly TimeProvider _time = IHasClock.Of(store);
+    private readonly OutageProbe _outage = new(IHasClock.Of(store));
     private readonly ReadOptions _read = new() { Policy = ConflictPolicy.LastWriteWins, Timeout = options.Timeout };
     private readonly WriteOptions _write = new()
     {
@@ -42,12 +44,63 @@ internal sealed class ToystoreOutputCacheStore(IToystore store, ToystoreCacheOpt
     public async ValueTask<byte[]?> GetAsync(string key, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(key);
-        var entry = await store.GetAsync(KeyOf(key), _read, cancellationToken) switch
+        var began = BeginCall();
+        try
+        {
+            return await FindAsync(key, cancellationToken);
+        }
+        catch (ToystoreCacheException)
+        {
+            _outage.NoteFailure(began, () => ReadAsync(key, CancellationToken.None));
+            throw;
+        }
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask SetAsync(string key, byte[] value, string[]? tags, TimeSpan validFor, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        ArgumentNullException.ThrowIfNull(value);
+        ArgumentOutOfRangeException.ThrowIfLessThan(validFor, TimeSpan.Zero);
+        var began = BeginCall();
+        try
+        {
+            await StoreAsync(key, value, tags, validFor, cancellationToken);
+        }
+        catch (ToystoreCacheException)
+        {
+            _outage.NoteFailure(began, () => ReadAsync(key, CancellationToken.None));
+            throw;
+        }
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask EvictByTagAsync(string tag, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(tag);
+        await _tags.DeleteAsync(AnyTag, cancellationToken);
+        await _tags.DeleteAsync(IdOf(tag), cancellationToken);
+    }
+
+    // Names are hashed, because they can be longer than a key, and can contain a request's headers.
+    private static Guid IdOf(string name) => new(SHA256.HashData(MemoryMarshal.AsBytes(name.AsSpan())).AsSpan(0, 16));
+
+    private Key KeyOf(string key) => $"{options.Prefix}output:{IdOf(key):N}";
+
+    // The middleware renders the response if a call throws. Evictions are always tried, since nothing makes up for them.
+    private long BeginCall() => _outage.IsHung() ? throw new ToystoreCacheException("The cluster does not answer.") : _time.GetTimestamp();
+
+    private async Task<OutputEntry?> ReadAsync(string key, CancellationToken cancellationToken) =>
+        await store.GetAsync(KeyOf(key), _read, cancellationToken) switch
         {
             ReadOutcome.Found found => OutputEntry.Parse(found.Values[^1].Bytes),
             ReadOutcome.NotFound => null,
             var failure => throw ToystoreCacheException.Of(failure),
         };
+
+    private async Task<byte[]?> FindAsync(string key, CancellationToken cancellationToken)
+    {
+        var entry = await ReadAsync(key, cancellationToken);
         if (entry is not null && await _tags.AreCurrentAsync(entry.Tags, cancellationToken))
         {
             // A policy may still reject the entry, and have the response rendered again.
@@ -65,12 +118,8 @@ internal sealed class ToystoreOutputCacheStore(IToystore store, ToystoreCacheOpt
         return null;
     }
 
-    /// <inheritdoc/>
-    public async ValueTask SetAsync(string key, byte[] value, string[]? tags, TimeSpan validFor, CancellationToken cancellationToken)
+    private async Task StoreAsync(string key, byte[] value, string[]? tags, TimeSpan validFor, CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(key);
-        ArgumentNullException.ThrowIfNull(value);
-        ArgumentOutOfRangeException.ThrowIfLessThan(validFor, TimeSpan.Zero);
         var lifetime = validFor < LifetimeMax ? validFor : LifetimeMax;
         var versions = await _tags.KeepAsync((tags ?? []).Select(IdOf), lifetime, cancellationToken);
         if (await MayBeEvictedAsync(versions, cancellationToken))
@@ -85,19 +134,6 @@ internal sealed class ToystoreOutputCacheStore(IToystore store, ToystoreCacheOpt
             throw ToystoreCacheException.Of(outcome);
         }
     }
-
-    /// <inheritdoc/>
-    public async ValueTask EvictByTagAsync(string tag, CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(tag);
-        await _tags.DeleteAsync(AnyTag, cancellationToken);
-        await _tags.DeleteAsync(IdOf(tag), cancellationToken);
-    }
-
-    // Names are hashed, because they can be longer than a key, and can contain a request's headers.
-    private static Guid IdOf(string name) => new(SHA256.HashData(MemoryMarshal.AsBytes(name.AsSpan())).AsSpan(0, 16));
-
-    private Key KeyOf(string key) => $"{options.Prefix}output:{IdOf(key):N}";
 
     // True if one of a response's tags may have been evicted since its request looked in the cache.
     private async Task<bool> MayBeEvictedAsync(List<TagVersion> versions, CancellationToken cancellationToken)

@@ -25,7 +25,7 @@ internal sealed class InMemoryCommands(InMemoryToystore store) : IInMemoryComman
             var parsed = ParsedRequest.Of(request);
             if (parsed.Transaction is { } transaction)
             {
-                return new InMemoryAttempt(parsed.OutcomeOf(Run(transaction, keys => keys.RunAll(transaction))));
+                return new InMemoryAttempt(parsed.OutcomeOf(Run(transaction, keys => keys.RunAll(transaction)), store.ValueBytesMax));
             }
 
             Words words = parsed.Commands[0];
@@ -35,7 +35,7 @@ internal sealed class InMemoryCommands(InMemoryToystore store) : IInMemoryComman
                 words = InMemoryKeys.ResultOf(prepare(this, words));
             }
 
-            var outcome = parsed.OutcomeOf(Run(words));
+            var outcome = parsed.OutcomeOf(Run(words), store.ValueBytesMax);
             if (outcome is not CommandOutcome.Nothing || wait is not { } time)
             {
                 return new InMemoryAttempt(outcome);

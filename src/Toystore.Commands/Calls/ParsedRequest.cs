@@ -34,8 +34,13 @@ internal sealed class ParsedRequest
             : new ParsedRequest(request, [.. request.Commands.Select(command => WordsOf(command, request))]);
 
     /// <summary>Returns the outcome for the reply to <see cref="Transaction"/>, or else to the only command.</summary>
-    public CommandOutcome OutcomeOf(Reply reply)
+    public CommandOutcome OutcomeOf(Reply reply, long valueBytesMax)
     {
+        if (SizeErrors.OutcomeOf(reply, valueBytesMax) is { } tooLarge)
+        {
+            return tooLarge;
+        }
+
         if (Transaction is not { } transaction)
         {
             return CommandOutcomes.Of(reply);

@@ -1,6 +1,7 @@
 using Toystore.Core;
 using Toystore.Core.Access;
 using Toystore.Core.Placement;
+using Toystore.Queues;
 
 namespace Toystore.Commands;
 
@@ -439,13 +440,14 @@ internal abstract record Change
 {
     private Change() { }
 
-    /// <summary>True if the change removes a key or an element, or affects only the head of a collection.</summary>
+    /// <summary>True if the change removes a key or an element, affects only the head of a collection, or drains a queue.</summary>
     public bool NeedsNoRoom =>
         this switch
         {
+            OfKey(var key, _) when QueueKeys.IsBookkeeping(key.Key) => true,
             OfKey(var key, var before) => key.Content is { String: null } now
                 && (now.Type == KeyType.None || now.Collection == before.Collection),
-            OfElement element => element.After is null,
+            OfElement element => element.After is null || QueueKeys.IsBookkeeping(element.Key.Key),
             _ => true,
         };
 

@@ -22,11 +22,11 @@ internal static class PartReader
             throw new BackupException(invalid);
         }
 
-        var (reply, doubt) = (await commands.ReadForBackupAsync(ElementCommands.ToRead(key, options, isStrict: true)), default(string));
+        var (reply, doubt) = (await commands.ReadUncountedAsync(ElementCommands.ToRead(key, options, isStrict: true)), default(string));
         if (reply is Reply.Error { Cause: ErrorCause.Unavailable })
         {
             (reply, doubt) = (
-                await commands.ReadForBackupAsync(ElementCommands.ToRead(key, options)),
+                await commands.ReadUncountedAsync(ElementCommands.ToRead(key, options)),
                 "too few owners of a collection have answered"
             );
         }

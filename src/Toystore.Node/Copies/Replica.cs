@@ -4,6 +4,7 @@ using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Runtime;
+using Toystore.Queues;
 using Toystore.Storage;
 
 namespace Toystore.Node.Copies;
@@ -240,6 +241,7 @@ internal sealed partial class Replica(
             isNothing
             || next.Container.IsTombstone
             || dropsRepair
+            || (Store.Writable == StoreWrite.Full && QueueKeys.IsBookkeeping(place.Key))
             || (next.Container.Has(ValueKind.Collection) && held.Container.Has(ValueKind.Collection) && !AddsPacked(before, after));
         byte[]? record = isNothing
             ? default

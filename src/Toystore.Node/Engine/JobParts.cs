@@ -1,6 +1,7 @@
 using Toystore.Commands;
 using Toystore.Node.Collections;
 using Toystore.Node.Copies;
+using Toystore.Node.Operators;
 using Toystore.Node.Publishing;
 using Toystore.Node.Requests;
 using Toystore.Node.Rounds;
@@ -89,6 +90,7 @@ internal sealed class JobParts
             Voting.Metrics.Publish(meter, () => Leader.Borrowed);
             Commands.PublishWaits(meter);
             Reloads.Publish(meter, Cache);
+            new QueueMetrics(parts, new KeyLister(parts, requests.Scanner, coordinator, requests.Counter), Commands).Publish(meter);
         }
     }
 

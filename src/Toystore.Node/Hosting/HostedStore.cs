@@ -10,13 +10,19 @@ namespace Toystore.Node;
 /// The store as the hosting application sees it. Requests that come before the node has started wait for the start, and their callers
 /// continue on the thread pool.
 /// </summary>
-internal sealed class HostedStore(ToystoreNode node, IOptions<ToystoreOptions> options, TimeProvider time) : IToystore, IHasClock
+internal sealed class HostedStore(ToystoreNode node, IOptions<ToystoreOptions> options, TimeProvider time)
+    : IToystore,
+        IHasClock,
+        IHasOrigin
 {
     private readonly StartingStore _starting = new(node, options.Value.Timeout, time);
     private readonly ObservedStore _running = new(node, node.Activity, time);
 
     /// <inheritdoc/>
     public TimeProvider Clock => node.Clock;
+
+    /// <inheritdoc/>
+    public StoreOrigin? Origin => IHasOrigin.Of(node);
 
     private IToystore Store => node.IsStarting ? _starting : _running;
 

@@ -111,8 +111,8 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
     /// <summary>Has the leader of a slot recover it (<see cref="Job.Recovery"/>). Returns true if it has.</summary>
     public async Task<bool> RecoverAsync(Slot slot) => await jobs.RunAsync(slot, Job.Recovery()) == Reply.Ok;
 
-    /// <summary>Reads one key for a backup. This needs no ballot, so it works wherever a quorum can be read.</summary>
-    public ValueTask<Reply> ReadForBackupAsync(Words request)
+    /// <summary>Reads one key for a backup or a metric. This needs no ballot, so it works wherever a quorum can be read.</summary>
+    public ValueTask<Reply> ReadUncountedAsync(Words request)
     {
         var job = new Job([request.Kept()]) { RefusesStale = true };
         return Problem() is { } problem ? new(problem) : RouteToLeaderAsync(job);

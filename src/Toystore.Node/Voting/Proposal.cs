@@ -8,6 +8,7 @@ using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
+using Toystore.Queues;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Voting;
@@ -128,10 +129,7 @@ internal sealed class Proposal(Deadline deadline)
             set.Dots[index] = draft.Newest;
             Context = draft.Result.Context;
             _records.Add(new ProposalEntry(place.Slot, place.Key, draft.Result, draft.Newest.Time));
-            NeedsRoom |=
-                write.Value is not null
-                && (write.Kind != ValueKind.Collection || write.Packed is { Added.IsEmpty: false })
-                && ElementKeys.NameInSlot(place.Key.Span).IsEmpty; // a pop has a receipt
+            NeedsRoom = NeedsRoom || Grows(place.Key, write);
         }
 
         IsKnown = set.IsKnown;
@@ -207,6 +205,12 @@ internal sealed class Proposal(Deadline deadline)
 
     private static async Task<LocalWrite> InTimeAsync(Task<LocalWrite> drafting, Deadline deadline, TimerWheel wheel) =>
         await Alarm.EndsBeforeAsync(drafting, deadline, wheel) ? await drafting : LocalWrite.Refused(CopyRefusal.TooLate);
+
+    private static bool Grows(Key key, in ClientWrite write) =>
+        write.Value is not null
+        && (write.Kind != ValueKind.Collection || write.Packed is { Added.IsEmpty: false })
+        && ElementKeys.NameInSlot(key.Span).IsEmpty // a pop has a receipt
+        && !QueueKeys.IsBookkeeping(key);
 
     private void Begin(CoordinationParts parts, WriteOptions options) =>
         (Name, IsVoted, W, Durability) = (parts.Random.Next() | 1, true, options.W, options.Durability ?? parts.Limits.Durability);

@@ -1,3 +1,4 @@
+using System.Text;
 using Toystore.Core;
 using Toystore.Core.Access;
 using Toystore.Node.Access;
@@ -83,9 +84,9 @@ internal sealed class Caller(DoorAccess access, Identity identity, Origin origin
                 KeyUse.Both => "read and write",
                 _ => "read",
             };
-            throw new NotAllowedException(
-                $"{Name} may not {verb} this key with '{right}': no key pattern in the user's rules allows that."
-            );
+            var name = Databases.NameOf(key);
+            var rule = (use is KeyUse.Write or KeyUse.Both ? "~" : "%R~") + PatternFor(name);
+            throw new NotAllowedException($"{Name} may not {verb} the key {Printable.Of(name)} with '{right}'. {Remedy(rule)}");
         }
 
         if (DataAudit?.Covers(key, use) == true && !Log(Entry(right, "allowed", key) with { RequestId = requestId }))
@@ -103,7 +104,7 @@ internal sealed class Caller(DoorAccess access, Identity identity, Origin origin
             Require(right);
             var entry = Entry(right, "refused", channel);
             access.Refuse(entry, "channel", entry.Key ?? "");
-            throw new NotAllowedException($"{Name} may not use this channel: no channel pattern in the user's rules allows that.");
+            throw new NotAllowedException($"{Name} may not use the channel {Printable.Of(channel)}. {Remedy($"&{PatternFor(channel)}")}");
         }
     }
 
@@ -116,6 +117,21 @@ internal sealed class Caller(DoorAccess access, Identity identity, Origin origin
 
     /// <summary>The message for a caller whose login has become invalid.</summary>
     public string Gone => $"{Name} is no longer logged in: the user was removed or disabled, or the secret has changed. Log in again.";
+
+    // Covers the name up to its first colon, or all keys of a work queue. Characters that a glob or a shell would misread become a `?`.
+    private static string PatternFor(ReadOnlySpan<byte> name)
+    {
+        var end = name.StartsWith("queue:{"u8) ? name.IndexOf((byte)'}') : name.IndexOf((byte)':');
+        var pattern = new StringBuilder();
+        foreach (var each in end < 0 ? name : name[..(end + 1)])
+        {
+            pattern.Append(each is > (byte)' ' and <= (byte)'~' && !@"*[]\'"u8.Contains(each) ? (char)each : '?');
+        }
+
+        return end < 0 ? $"{pattern}" : $"{pattern}*";
+    }
+
+    private string Remedy(string rule) => $"An admin can allow it with `toystore user set {Name} '{rule}'`.";
 
     private Judged Judge()
     {

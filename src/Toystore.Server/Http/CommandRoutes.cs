@@ -69,7 +69,7 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
     {
         if (RequestBody.IsTooLarge(context.Request, bytesMax))
         {
-            await Answer.Problem(context, Problem.TooLarge(options.ValueBytesMax));
+            await Answer.Problem(context, Problem.BodyTooLarge(bytesMax, options.ValueBytesMax));
             return;
         }
 
@@ -80,7 +80,7 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
         await (
             !place.IsThere ? Answer.Problem(context, Problem.NoRoomForBody)
             : await RequestBody.ReadAsync(context, bytesMax) is { } body ? handle(body)
-            : Answer.Problem(context, Problem.TooLarge(options.ValueBytesMax))
+            : Answer.Problem(context, Problem.BodyTooLarge(bytesMax, options.ValueBytesMax))
         );
     }
 

@@ -143,6 +143,16 @@ internal sealed class Problem(string name, int status, string title, string deta
             $"The content type is '{contentType}'; send application/x-www-form-urlencoded or multipart/form-data, or use PUT /v1/keys/{{key}}."
         );
 
+    public static Problem BodyTooLarge(int bytesMax, int valueBytesMax) =>
+        bytesMax == valueBytesMax
+            ? TooLarge(bytesMax)
+            : new(
+                "too-large",
+                413,
+                "The request is too large",
+                FormattableString.Invariant($"A request has at most {bytesMax} bytes as JSON, and each value {valueBytesMax}. Split it.")
+            );
+
     public static Problem TooLarge(int bytesMax) =>
         new(
             "too-large",

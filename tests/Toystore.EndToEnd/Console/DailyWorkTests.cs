@@ -155,6 +155,34 @@ public sealed class DailyWorkTests : RealProcessTests
         await Page.GetByRole(AriaRole.Link, new() { Name = "orders" }).ClickAsync();
         await SeesRowAsync("Consumer groups", Markup, "3", "0", "1", "2-0");
         await LookAsync("stream");
+        await CheckDeadLettersAsync(store);
+    }
+
+    private async Task CheckDeadLettersAsync(IToystore store)
+    {
+        var queue = store.GetWorkQueue<string>("a&b");
+        foreach (var id in (string[])["retried", "deleted", "third", "fourth"])
+        {
+            await queue.EnqueueAsync($"{Markup} of {id}", new() { Id = id }, Cancel);
+            await (await queue.ReceiveAsync(Cancel)).DeadLetterAsync($"{Markup} failed", Cancel);
+        }
+
+        await _visit.GoToAsync("queues");
+        await Page.GetByRole(AriaRole.Link, new() { Name = "4", Exact = true }).ClickAsync();
+        await _visit.SeesAsync($"{Markup} of retried");
+        await LookAsync("dead-letters");
+        await PressAsync(Page.GetByLabel("retried", new() { Exact = true }), "Retry");
+        await _visit.SeesAsync("3 dead letters");
+        await PressAsync(Page.GetByLabel("deleted", new() { Exact = true }), "Delete");
+        await PressAsync(Page.GetByRole(AriaRole.Dialog), "Delete");
+        await _visit.SeesAsync("2 dead letters");
+        await _visit.PressAsync("Retry all");
+        await PressAsync(Page.GetByRole(AriaRole.Dialog), "Retry");
+        await _visit.SeesAsync("This queue has no dead letters.");
+        Assert.Equal(new(3, 0, 0, 0), await queue.GetCountsAsync(Cancel));
+
+        static Task PressAsync(ILocator within, string name) =>
+            within.GetByRole(AriaRole.Button, new() { Name = name, Exact = true }).ClickAsync();
     }
 
     private Task SeesRowAsync(string table, params string[] firstCells) =>

@@ -70,7 +70,7 @@ public sealed class UsersTests : RealProcessTests
         }
 
         await shop.GoToAsync("keys?key=salaries");
-        await shop.SeesAsync("shop may not read this key");
+        await shop.SeesAsync("shop may not read the key");
         await shop.GoToAsync("cli");
         await shop.RunAsync("GET shop:cart", "\"bread\"");
         await shop.RunAsync("GET salaries", "NOPERM");

@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Toystore.Caching;
 using Toystore.Core;
 using Toystore.Tests.Node.Worlds;
+using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Caching;
 
@@ -46,6 +47,26 @@ public sealed class OutputCacheTests
         Assert.Equal("1", await site.TextAsync(path));
         Assert.Equal(expected, await site.TextAsync(path));
         Assert.Equal(expected, await site.TextAsync(path));
+    }
+
+    [Fact]
+    public async Task Requests_stop_waiting_for_a_store_that_hangs_and_use_it_again_when_it_is_back()
+    {
+        var store = new HangingStore(_store, _time) { Hangs = true };
+        var cache = CacheOf(store);
+        var first = cache.GetAsync("k", Cancel).AsTask();
+        _time.Advance(HangingStore.Timeout);
+        await Assert.ThrowsAsync<ToystoreCacheException>(() => first);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        await Assert.ThrowsAsync<ToystoreCacheException>(async () => await cache.GetAsync("k", Cancel));
+        await Assert.ThrowsAsync<ToystoreCacheException>(async () => await cache.SetAsync("k", [1], ["tag"], Hour, Cancel));
+        Assert.Equal(2, store.HungCalls);
+
+        store.Hangs = false;
+        _time.Advance(HangingStore.Timeout);
+        await RedisServer.UntilAsync("the cache is used", async () =>
+            await Record.ExceptionAsync(async () => await cache.GetAsync("k", Cancel)) is null
+        );
     }
 
     [Fact]

@@ -7,6 +7,35 @@ public sealed class NodeTurnsTests
     private readonly FakeTimeProvider _time = new();
 
     [Fact]
+    public void A_node_that_has_hung_comes_last_until_it_answers_a_probe()
+    {
+        var probes = new List<TaskCompletionSource<bool>>();
+        var turns = new NodeTurns([Node('a'), Node('b')], TimeSpan.FromSeconds(2), _time)
+        {
+            Probe = _ =>
+            {
+                probes.Add(new());
+                return probes[^1].Task;
+            },
+        };
+        SynchronizationContext.SetSynchronizationContext(null); // so that a probe's result takes effect at once
+        turns.NoteHung(Node('a'));
+        Assert.Equal(("ba", 0), Order(afterSeconds: 1));
+        Assert.Equal(("ba", 1), Order(afterSeconds: 1));
+        Assert.Equal(("ba", 1), Order(afterSeconds: 60));
+        probes[0].SetResult(false);
+        Assert.Equal(("ba", 2), Order(afterSeconds: 2));
+        probes[1].SetResult(true);
+        Assert.Equal(("ab", 2), Order(afterSeconds: 0));
+
+        (string, int) Order(int afterSeconds)
+        {
+            _time.Advance(TimeSpan.FromSeconds(afterSeconds));
+            return (Text(turns.Next([Node('a')], inTurn: false)), probes.Count);
+        }
+    }
+
+    [Fact]
     public void Calls_begin_at_each_node_in_turn()
     {
         var turns = Of("a", "b", "c");

@@ -6,6 +6,33 @@ namespace Toystore.Tests.Client;
 public abstract partial class TypedApiTests
 {
     [Fact]
+    public async Task A_waiting_job_can_be_cancelled_and_a_leased_one_cannot()
+    {
+        var queue = Store.GetWorkQueue<string>("q");
+        Assert.True(await queue.TryEnqueueAsync("a", new() { Id = "leased" }, Cancel));
+        Assert.True(await queue.TryEnqueueAsync("b", new() { Id = "later", Delay = TimeSpan.FromDays(1) }, Cancel));
+        Assert.False(await queue.TryEnqueueAsync("c", new() { Id = "later" }, Cancel));
+        await using var leased = await queue.ReceiveAsync(Cancel);
+
+        Assert.Equal((false, true), (await queue.CancelAsync("leased", Cancel), await queue.CancelAsync("later", Cancel)));
+        Assert.False(await queue.CancelAsync("later", Cancel));
+        Assert.Equal(new(0, 0, 1, 0), await queue.GetCountsAsync(Cancel));
+        Assert.True(await queue.TryEnqueueAsync("d", new() { Id = "later" }, Cancel));
+    }
+
+    [Fact]
+    public async Task A_full_queue_has_a_reason_of_its_own()
+    {
+        var queue = Store.GetWorkQueue<string>("q", new() { Capacity = 1 });
+        await queue.EnqueueAsync("a", cancellationToken: Cancel);
+        var alone = await Assert.ThrowsAsync<ToystoreException>(async () => await queue.EnqueueAsync("b", cancellationToken: Cancel));
+        var together = await Assert.ThrowsAsync<ToystoreException>(async () =>
+            await Store.CreateTransaction().Enqueue(queue, "b").CommitAsync(Cancel)
+        );
+        Assert.Equal((ToystoreError.QueueFull, ToystoreError.QueueFull), (alone.Reason, together.Reason));
+    }
+
+    [Fact]
     public async Task Jobs_are_leased_in_order_and_an_id_is_enqueued_once()
     {
         var queue = Store.GetWorkQueue<Item>("q");

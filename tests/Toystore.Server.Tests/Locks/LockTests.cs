@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Medallion.Threading;
 using Microsoft.Extensions.DependencyInjection;
 using Toystore.Locks;
+using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Locks;
 
@@ -19,6 +20,49 @@ public sealed class LockTests
     }
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task A_release_is_repeated_when_it_has_timed_out(int timeouts)
+    {
+        var store = new HangingStore(_store, _time);
+        var provider = new ToystoreLockProvider(store, new ToystoreLockOptions { Lease = TimeSpan.FromHours(1) });
+        var handle = await provider.CreateLock("report").AcquireAsync(cancellationToken: Cancel);
+        store.Hangs = true;
+        var releasing = handle.DisposeAsync().AsTask();
+        await AdvanceUntilAsync(() => Task.FromResult(store.HungCalls >= timeouts));
+        Assert.Equal(timeouts > 2, releasing.IsCompleted);
+        store.Hangs = false;
+        await AdvanceUntilAsync(async () => await _lock.TryAcquireAsync(cancellationToken: Cancel) is not null);
+        Assert.InRange(_time.GetUtcNow() - _time.Start, TimeSpan.Zero, TimeSpan.FromMinutes(30));
+
+        Task AdvanceUntilAsync(Func<Task<bool>> holds) => RedisServer.UntilAsync("the lock reacts", async () =>
+            {
+                var isDone = await holds();
+                _time.Advance(TimeSpan.FromSeconds(isDone ? 0 : 1));
+                return isDone;
+            });
+    }
+
+    [Fact]
+    public async Task The_lock_of_a_dead_holder_ends_after_its_own_lease_when_the_clock_has_stepped_back()
+    {
+        var time = new SteppingClock { Ahead = TimeSpan.FromDays(1) };
+        var store = new InMemoryToystore(time);
+        var link = new HangingStore(store, time);
+        var provider = new ToystoreLockProvider(link, new ToystoreLockOptions { Lease = TimeSpan.FromHours(1) });
+        await provider.CreateLock("report").AcquireAsync(cancellationToken: Cancel);
+        link.Hangs = true;
+        time.Ahead = TimeSpan.Zero;
+
+        var other = new ToystoreLockProvider(store).CreateLock("report");
+        Assert.Null(await other.TryAcquireAsync(cancellationToken: Cancel));
+        time.Advance(TimeSpan.FromMinutes(59));
+        Assert.Null(await other.TryAcquireAsync(cancellationToken: Cancel));
+        time.Advance(TimeSpan.FromMinutes(2));
+        Assert.NotNull(await other.TryAcquireAsync(cancellationToken: Cancel));
+    }
 
     [Fact]
     public async Task A_lock_has_one_holder_for_many_leases_and_the_next_gets_a_higher_token()

@@ -18,6 +18,9 @@ internal sealed class TestWorker(IHost host) : IAsyncDisposable
         where record.Category == ToystoreQueues.TelemetryName
         select record.Id.Id;
 
+    /// <summary>The number of handlers that have started, and that <see cref="NextAsync"/> has not returned.</summary>
+    public int Unclaimed => Services.GetRequiredService<Channel<Handler>>().Reader.Count;
+
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     public static async Task<TestWorker> StartAsync(IToystore store, Action<WorkerOptions>? configure = null)

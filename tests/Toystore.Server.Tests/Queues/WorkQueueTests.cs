@@ -28,6 +28,17 @@ public sealed class WorkQueueTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
+    public async Task A_caller_is_told_that_it_added_a_job_although_its_first_reply_was_lost()
+    {
+        _link.LoseNextReply();
+        Assert.True(await _queue.TryEnqueueAsync("a", new() { Id = "a" }, Cancel));
+        _link.LoseNextReply();
+        Assert.False(await _queue.TryEnqueueAsync("a", new() { Id = "a" }, Cancel));
+        _link.LoseNextReply();
+        Assert.True(await _queue.CancelAsync("a", Cancel));
+    }
+
+    [Fact]
     public async Task A_waiting_receiver_is_woken_without_polling()
     {
         var receiving = _queue.ReceiveAsync(Cancel).AsTask();

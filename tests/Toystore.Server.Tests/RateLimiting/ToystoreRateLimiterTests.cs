@@ -1,6 +1,7 @@
 using System.Threading.RateLimiting;
 using Toystore.RateLimiting;
 using Toystore.Tests.Node.Worlds;
+using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.RateLimiting;
 
@@ -15,6 +16,34 @@ public sealed class ToystoreRateLimiterTests
     public ToystoreRateLimiterTests() => _store = new InMemoryToystore(_time);
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Limiters_that_fail_open_stop_waiting_for_a_store_that_hangs_and_count_again_when_it_is_back()
+    {
+        var store = new HangingStore(_store, _time) { Hangs = true };
+        var limit = RateLimit.FixedWindow(1, TimeSpan.FromDays(1)) with { AllowWithoutMajority = true };
+        var first = AcquireAsync(store, limit, 1);
+        _time.Advance(HangingStore.Timeout);
+        Assert.Equal("ok", await first);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal(("ok ok ok", 2), (await AcquireAsync(store, limit, 1, 1, 1), store.HungCalls));
+
+        store.Hangs = false;
+        _time.Advance(HangingStore.Timeout);
+        await RedisServer.UntilAsync("requests are counted", async () => await AcquireAsync(store, limit, 1) != "ok");
+    }
+
+    [Fact]
+    public async Task A_period_that_began_before_the_clock_stepped_back_begins_again()
+    {
+        var time = new SteppingClock { Ahead = TimeSpan.FromDays(1) };
+        var (store, limit) = (new InMemoryToystore(time), RateLimit.FixedWindow(1, Minute));
+        Assert.Equal("ok", await AcquireAsync(store, limit, 1));
+        time.Ahead = TimeSpan.Zero;
+        Assert.Equal("60000", await AcquireAsync(store, limit, 1));
+        time.Advance(Minute);
+        Assert.Equal("ok", await AcquireAsync(store, limit, 1));
+    }
 
     [Fact]
     public async Task A_window_starts_with_its_first_request_and_leaves_no_key()

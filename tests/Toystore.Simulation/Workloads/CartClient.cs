@@ -19,7 +19,7 @@ internal sealed class CartClient(World world, string name)
 
     /// <summary>Returns the items in all values of a cart.</summary>
     public static string[] ItemsIn(Key cart, IReadOnlyList<Value> values) =>
-        new ObjectFormat<string[]>(Items).FromValues(cart, values, Merge) ?? [];
+        new ObjectFormat<string[]>(new InMemoryToystore(), Items).FromValues(cart, values, Merge) ?? [];
 
     /// <summary>Adds items to any cart through any node, until the world's time has come.</summary>
     public async Task RunAsync(CartPlan plan, Chance chance, long until)

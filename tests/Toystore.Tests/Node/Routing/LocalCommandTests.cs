@@ -109,7 +109,7 @@ public sealed class LocalCommandTests
             SetLocal(isLocal: true);
             await cluster.PassAsync(10_000);
             Assert.Equal(Errors.LocalKey("late/"), await RunAsync(cluster, "spop late/set"));
-            var page = await cluster.Nodes[3].Engine.Commands.ReadForBackupAsync(ElementCommands.ToRead("late/set", new(), isStrict: true));
+            var page = await cluster.Nodes[3].Engine.Commands.ReadUncountedAsync(ElementCommands.ToRead("late/set", new(), isStrict: true));
             Assert.Equal(300, ElementCommands.PageOf(page, isRaw: false)!.Elements.Count);
             SetLocal(isLocal: false);
             Assert.Equal("300", await cluster.CallAsync(3, "scard late/set"));

@@ -76,7 +76,10 @@ public sealed class AllOrNothingTests
     private static async Task<CommandOutcome> CommitAsync(TestCluster cluster, params ToystoreCommand[] commands)
     {
         var parsed = ParsedRequest.Of(new CommandRequest(commands) { IsTransaction = true });
-        return parsed.OutcomeOf(await cluster.Nodes[2].Engine.Commands.RunAsync(new Job(parsed.Transaction!) { IsTransaction = true }));
+        return parsed.OutcomeOf(
+            await cluster.Nodes[2].Engine.Commands.RunAsync(new Job(parsed.Transaction!) { IsTransaction = true }),
+            valueBytesMax: 16 << 20
+        );
     }
 
     private static void Run(Func<TestCluster, Key, Key, Task> scenario) =>

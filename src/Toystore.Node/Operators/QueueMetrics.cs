@@ -1,0 +1,124 @@
+using System.Diagnostics.Metrics;
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Node.Requests;
+using Toystore.Node.Routing;
+using Toystore.Queues;
+
+namespace Toystore.Node.Operators;
+
+/// <summary>
+/// The dead letters and the oldest job of each work queue, so that alerts fire even if no worker runs. The reachable member with the lowest
+/// id reports all queues. It reads them in the background when its metrics are collected, so the values are those of an earlier collection.
+/// </summary>
+internal sealed class QueueMetrics(CoordinationParts parts, KeyLister lister, CommandRouter commands)
+{
+    private const int QueuesMax = 1000; // of a database
+    private static readonly TimeSpan AgeMax = TimeSpan.FromSeconds(30);
+
+    private volatile List<Backlog> _backlogs = [];
+    private long? _readAt;
+    private bool _isReading;
+
+    /// <summary>Creates the instruments.</summary>
+    public void Publish(Meter meter)
+    {
+        meter.CreateObservableGauge("toystore.queue.dead", () => Observe(static each => each.Dead), "{job}", "Dead letters of a queue.");
+        meter.CreateObservableGauge(
+            "toystore.queue.age",
+            () => Observe(static each => each.AgeSeconds),
+            "s",
+            "Time for which the oldest job of a queue has waited for a worker."
+        );
+    }
+
+    private IEnumerable<Measurement<double>> Observe(Func<Backlog, double> valueOf)
+    {
+        var self = parts.Cluster.Now.Self;
+        if (parts.Leaders.Others().Exists(other => other.CompareTo(self) < 0 && parts.Leaders.CanReach(other)))
+        {
+            _backlogs = [];
+        }
+        else if (!Interlocked.Exchange(ref _isReading, true))
+        {
+            _ = RefreshAsync();
+        }
+
+        return _backlogs.Select(each => new Measurement<double>(
+            valueOf(each),
+            new("toystore.queue", each.Name),
+            new("toystore.database", each.Database)
+        ));
+    }
+
+    private async Task RefreshAsync()
+    {
+        try
+        {
+            if (_readAt is not { } last || parts.Time.GetElapsedTime(last) >= AgeMax)
+            {
+                _readAt = parts.Time.GetTimestamp();
+                _backlogs = await ReadAllAsync();
+            }
+        }
+        catch (ToystoreException)
+        {
+            // The last values stay, so that an outage does not resolve an alert.
+        }
+        finally
+        {
+            Volatile.Write(ref _isReading, false);
+        }
+    }
+
+    private async Task<List<Backlog>> ReadAllAsync()
+    {
+        var all = new List<Backlog>();
+        for (var database = 0; database < Databases.Count; database++)
+        {
+            foreach (var queue in await QueueKeys.FindAsync(ListAsync, database, QueuesMax))
+            {
+                var backlog = await ReadAsync(queue, database)
+                    ?? _backlogs.Find(last => last.Name == queue.Name && last.Database == database);
+                all.AddRange(backlog is null ? [] : [backlog]);
+            }
+        }
+
+        return all;
+    }
+
+    private ValueTask<ListOutcome> ListAsync(ListOptions options) =>
+        lister.ListAsync(parts.Cluster.Now, options, silent: [], Deadline.After(parts.Limits.Timeout, parts.Time), CancellationToken.None);
+
+    // A job whose lease has expired waits for a worker too. Returns null if the queue cannot be read.
+    private async Task<Backlog?> ReadAsync(QueueKeys queue, int database)
+    {
+        var (dead, waiting, leased) = (
+            await AskAsync("zcard", queue.Dead),
+            await FirstOfAsync(queue.Waiting),
+            await FirstOfAsync(queue.Leased)
+        );
+        if (dead is not CommandOutcome.Number(var count) || waiting is not { } due || leased is not { } leaseEnd)
+        {
+            return null;
+        }
+
+        var ageMs = parts.Time.GetUtcNow().ToUnixTimeMilliseconds() - Math.Min(due, leaseEnd);
+        return new Backlog(queue.Name, database, count, Math.Max(0, ageMs / 1000));
+
+        async Task<double?> FirstOfAsync(Key key) =>
+            await AskAsync("zrange", key, 0, 0, "withscores") switch
+            {
+                CommandOutcome.Many([]) => double.PositiveInfinity,
+                CommandOutcome.Many([_, CommandOutcome.Text(var text)]) when Doubles.TryParse(text.Span, out var score) => score,
+                _ => null,
+            };
+
+        async Task<CommandOutcome> AskAsync(params object[] words) =>
+            CommandOutcomes.Of(
+                await commands.ReadUncountedAsync(new WordList([.. words.Select(KeyCommand.BytesOf)]) { Database = database })
+            );
+    }
+
+    private sealed record Backlog(string Name, int Database, long Dead, double AgeSeconds);
+}

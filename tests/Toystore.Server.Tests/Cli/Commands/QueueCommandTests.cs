@@ -1,0 +1,103 @@
+using System.Diagnostics.Metrics;
+using System.Text.Json;
+using Toystore.Cli;
+using Toystore.Node;
+using Toystore.Queues;
+using Toystore.Tests.Queues;
+using Toystore.Tests.Server.Access;
+using Toystore.Tests.Storage.Redis;
+
+namespace Toystore.Tests.Cli.Commands;
+
+/// <summary>The queue <c>operated</c> of database 2 has the dead letters <c>job0</c> to <c>job119</c>, and one job that waits.</summary>
+public sealed class QueueCommandTests : IAsyncLifetime
+{
+    private readonly TestTerminal _terminal = new() { Environment = { ["TOYSTORE_TOKEN"] = GuardedServer.Token } };
+    private GuardedServer _server = null!;
+    private WorkQueue<string> _queue = null!;
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        _server = await GuardedServer.StartAsync();
+        _queue = _server.Node.InDatabase(2).GetWorkQueue<string>("operated");
+        for (var number = 0; number < 120; number++)
+        {
+            await _queue.EnqueueAsync("to ann", new() { Id = $"job{number}" }, Cancel);
+            await (await _queue.ReceiveAsync(Cancel)).DeadLetterAsync("No such \u001b[31muser.", Cancel);
+        }
+
+        await _queue.EnqueueAsync("waiting", cancellationToken: Cancel);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _terminal.Dispose();
+        await _server.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Queues_and_dead_letters_are_shown_as_text()
+    {
+        Assert.Equal(ExitCode.Done, await RunAsync("queue list"));
+        Assert.Matches(@"operated\W+1\W+0\W+0\W+120", _terminal.Output);
+        Assert.Equal(ExitCode.Done, await RunAsync("queue dead operated --limit 1"));
+        Assert.Matches(
+            @"job0\n.*after 1 attempt\n +type +System.String\n +error +No such \\u001b\[31muser.\n +payload +to ann\n",
+            _terminal.Output
+        );
+        Assert.Contains("has 120 dead letters. --limit shows more", _terminal.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Dead_letters_are_printed_as_json()
+    {
+        Assert.Equal(ExitCode.Done, await RunAsync("queue dead operated --limit 200 --json"));
+        var letters = JsonElement.Parse(_terminal.Output);
+        Assert.Equal((120, "to ann"), (letters.GetArrayLength(), letters[119].GetProperty("payload").GetString()));
+    }
+
+    [Fact]
+    public async Task One_or_all_are_retried_or_deleted_with_their_payloads()
+    {
+        Assert.Equal(ExitCode.Usage, await RunAsync("queue delete operated"));
+        Assert.Equal(ExitCode.NotFound, await RunAsync("queue retry operated none"));
+        Assert.Equal(ExitCode.Done, await RunAsync("queue retry operated job7"));
+        Assert.Equal(ExitCode.Done, await RunAsync("queue delete operated --all"));
+        Assert.Contains("Deleted 119 dead letters.", _terminal.Output, StringComparison.Ordinal);
+
+        Assert.Equal(new("job7", "to ann", 1), (await _queue.DrainAsync())[^1]);
+        Assert.False(await _server.Node.InDatabase(2).ExistsAsync("queue:{operated}:jobs", Cancel));
+    }
+
+    [Fact]
+    public async Task The_node_reports_the_dead_letters_and_the_age_of_the_oldest_job_without_a_worker()
+    {
+        await _server.Node.InDatabase(2).CallAsync("ZADD", ["queue:{operated}:leased", 0, "expired in 1970"], Cancel);
+        var values = new Dictionary<string, double>();
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = static (instrument, its) =>
+        {
+            if (instrument.Meter.Name == ToystoreNode.MeterName && instrument.Name.StartsWith("toystore.queue.", StringComparison.Ordinal))
+            {
+                its.EnableMeasurementEvents(instrument);
+            }
+        };
+        listener.SetMeasurementEventCallback<double>(
+            (instrument, value, tags, _) => values[$"{instrument.Name} {tags[0].Value} {tags[1].Value}"] = value
+        );
+        listener.Start();
+        await RedisServer.UntilAsync("the queue is reported", () =>
+        {
+            listener.RecordObservableInstruments();
+            return Task.FromResult(
+                values.ContainsKey("toystore.queue.dead operated 2") && values.ContainsKey("toystore.queue.age operated 2")
+            );
+        });
+        Assert.Equal(120, values["toystore.queue.dead operated 2"]);
+        Assert.InRange(values["toystore.queue.age operated 2"], 1e9, 1e10);
+    }
+
+    private Task<int> RunAsync(string words) => _terminal.RunAsync([.. words.Split(' '), "--db", "2", "--node", _server.Address.Authority]);
+}
