@@ -288,10 +288,16 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
         return proposal;
     }
 
-    // A recovery gets a timeout for each of its two steps, longer for more records. One that timed out would leave another open vote to
-    // recover, so a large proposal or a slow network would block its slots for ever.
-    private Deadline Later(Deadline deadline, long bytes) =>
-        new(Math.Max(deadline.Timestamp, Deadline.After(2 * parts.Coordination.Limits.TimeoutOf(2 * bytes), parts.Time).Timestamp));
+    // A recovery gets a timeout of its own, longer for more records. One that timed out would leave another open vote to recover, so a
+    // large proposal or a slow network would block its slots for ever. A step may take half of that time, so after an election that has
+    // taken so long, it gets a second timeout. Otherwise that would only prolong the wait for an owner that has failed.
+    private Deadline Later(Deadline deadline, long bytes)
+    {
+        var limits = parts.Coordination.Limits;
+        var wasElectionSlow = deadline.Remaining(parts.Time) < ClaimTimeout - (limits.Timeout / 2);
+        var timeout = limits.TimeoutOf(4 * bytes) + (wasElectionSlow ? limits.Timeout : TimeSpan.Zero);
+        return new(Math.Max(deadline.Timestamp, Deadline.After(timeout, parts.Time).Timestamp));
+    }
 
     /// <summary>Takes new ballots for a proposal that has failed. Their recovery completes it, or shows that it is void (rule 6).</summary>
     public async Task<ProposalFate> SettleAsync(Proposal proposal)
