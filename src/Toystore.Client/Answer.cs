@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
+using Toystore.Calls;
 
 namespace Toystore.Client;
 
@@ -37,6 +38,19 @@ internal sealed record Answer(HttpStatusCode Status, HttpResponseHeaders Headers
 
     /// <summary>The delay before a retry that the server asks for; 1 s if it names none.</summary>
     public TimeSpan RetryAfter => Headers.RetryAfter?.Delta is { } delta && delta > TimeSpan.Zero ? delta : TimeSpan.FromSeconds(1);
+
+    /// <summary>Returns the answer that a call on a shared connection would have got as a request of its own.</summary>
+    public static Answer Of(SharedReply.Failed failed, Uri node)
+    {
+        using var response = new HttpResponseMessage();
+        response.Content.Headers.ContentType = new MediaTypeHeaderValue("application/problem+json");
+        foreach (var (name, value) in failed.Headers)
+        {
+            response.Headers.TryAddWithoutValidation(name, value);
+        }
+
+        return new Answer((HttpStatusCode)failed.Status, response.Headers, response.Content.Headers, failed.Problem.ToArray(), node);
+    }
 
     /// <summary>Returns the first value of a header; null if the header is missing.</summary>
     public string? Header(string name) =>

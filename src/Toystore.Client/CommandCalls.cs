@@ -23,10 +23,16 @@ internal static class CommandCalls
     );
 
     /// <summary>True if a request is known to change nothing.</summary>
-    public static bool OnlyReads(CommandRequest request) => request.Commands.All(static command => Reads.Contains(command.Name));
+    public static bool OnlyReads(CommandRequest request) => request.Commands.All(static command => OnlyReads(command.Name));
+
+    /// <summary>True if a command is known to change nothing.</summary>
+    public static bool OnlyReads(string command) => Reads.Contains(command);
 
     /// <summary>True if a request may wait for an element.</summary>
-    public static bool MayBlock(CommandRequest request) => !request.IsTransaction && Blocking.Contains(request.Commands[0].Name);
+    public static bool MayBlock(CommandRequest request) => !request.IsTransaction && MayBlock(request.Commands[0].Name);
+
+    /// <summary>True if a command may wait for an element.</summary>
+    public static bool MayBlock(string command) => Blocking.Contains(command);
 
     /// <summary>Guesses the first key of a request, to send it to an owner. A wrong guess only costs a hop.</summary>
     public static bool TryGuessKey(CommandRequest request, out Key key)
@@ -57,6 +63,7 @@ internal static class CommandCalls
     public static CommandOutcome OutcomeOf(Sent sent, bool onlyReads) =>
         sent switch
         {
+            Sent.Succeeded(CommandOutcome outcome) => outcome,
             Sent.Answered({ Status: HttpStatusCode.OK } answer) => CommandJson.ReadReply(answer.Body)
                 ?? new CommandOutcome.Unknown("The answer is not a reply to a command: check the address."),
             Sent.Answered(var answer) when IsFromOlderNode(answer) => new CommandOutcome.Invalid(

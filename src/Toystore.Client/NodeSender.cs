@@ -16,6 +16,9 @@ internal abstract record Sent
     /// <summary>A node sent a complete answer.</summary>
     public sealed record Answered(Answer Answer) : Sent;
 
+    /// <summary>A node sent the outcome of a call that has succeeded, on a shared connection.</summary>
+    public sealed record Succeeded(object Outcome) : Sent;
+
     /// <summary>A node has begun the stream of events that was asked for. The receiver disposes of the response.</summary>
     public sealed record Streaming(HttpResponseMessage Response, Uri Node) : Sent
     {
@@ -40,7 +43,7 @@ internal abstract record Sent
 /// Sends one request to the first node that accepts it. A node that accepts no connection has seen nothing, so the next one is tried. After
 /// a connection, only reads are retried, since a write may have been done.
 /// </summary>
-internal sealed class NodeSender : IDisposable
+internal sealed partial class NodeSender : IDisposable
 {
     // The first TLS handshake of a process loads libraries and certificates, which takes a busy machine more than a second.
     private static readonly TimeSpan HandshakeMax = TimeSpan.FromSeconds(10);
@@ -102,12 +105,7 @@ internal sealed class NodeSender : IDisposable
             try
             {
                 using var request = make(uri);
-                request.Headers.Authorization = _options.CurrentSecret is { } secret ? Basic(secret()) : _authorization;
-                if (_options.Agent is { } agent)
-                {
-                    request.Headers.UserAgent.ParseAdd(agent);
-                }
-
+                Sign(request);
                 var received = await _http.SendAsync(request, linked.Token);
                 if (
                     received is { StatusCode: HttpStatusCode.OK, Content.Headers.ContentType.MediaType: Sent.Streaming.MediaType }
@@ -126,12 +124,9 @@ internal sealed class NodeSender : IDisposable
                     await ReadBodyAsync(response, linked.Token),
                     uri
                 );
-                if (
-                    response.Headers.ConnectionClose == true
-                    || response.StatusCode is HttpStatusCode.ServiceUnavailable or HttpStatusCode.TooManyRequests or HttpStatusCode.Gone
-                )
+                if (response.Headers.ConnectionClose == true || IsBetterAvoided(response.StatusCode))
                 {
-                    _turns.Avoid(uri); // the node is stopping, is overloaded, or cannot do it: another one may
+                    _turns.Avoid(uri);
                 }
                 else
                 {
@@ -143,8 +138,7 @@ internal sealed class NodeSender : IDisposable
             catch (OperationCanceledException) when (linked.IsCancellationRequested)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                _turns.NoteHung(uri);
-                return new Sent.Lost($"{uri} did not answer within {limit.TotalSeconds:0.###} s.");
+                return TimedOut(uri, limit);
             }
             catch (OperationCanceledException)
             {
@@ -192,10 +186,18 @@ internal sealed class NodeSender : IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _http.Dispose();
+    public void Dispose()
+    {
+        CloseShared();
+        _http.Dispose();
+    }
 
     /// <summary>Has other nodes tried first for a while.</summary>
     public void Avoid(Uri node) => _turns.Avoid(node);
+
+    // The node is stopping, is overloaded, or cannot do it: another one may.
+    private static bool IsBetterAvoided(HttpStatusCode status) =>
+        status is HttpStatusCode.ServiceUnavailable or HttpStatusCode.TooManyRequests or HttpStatusCode.Gone;
 
     private static bool NeverConnected(HttpRequestException e) =>
         e.HttpRequestError
@@ -220,6 +222,21 @@ internal sealed class NodeSender : IDisposable
             : "If the node does not use TLS, use http:// instead of https://.";
 
         bool Names(string word) => cause.Contains(word, StringComparison.Ordinal);
+    }
+
+    private void Sign(HttpRequestMessage request)
+    {
+        request.Headers.Authorization = _options.CurrentSecret is { } secret ? Basic(secret()) : _authorization;
+        if (_options.Agent is { } agent)
+        {
+            request.Headers.UserAgent.ParseAdd(agent);
+        }
+    }
+
+    private Sent.Lost TimedOut(Uri node, TimeSpan limit)
+    {
+        _turns.NoteHung(node);
+        return new Sent.Lost($"{node} did not answer within {limit.TotalSeconds:0.###} s.");
     }
 
     private async Task<bool> AnswersAsync(Uri node)

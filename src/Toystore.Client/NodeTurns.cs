@@ -12,6 +12,7 @@ internal sealed class NodeTurns(IReadOnlyList<Uri> nodes, TimeSpan avoidFor, Tim
     private readonly long _epoch = time.GetTimestamp();
     private readonly ConcurrentDictionary<Uri, bool> _hung = new(); // true while a probe is under way
     private uint _turn = uint.MaxValue;
+    private uint _turnOfFirst = uint.MaxValue;
 
     /// <summary>Asks a node for any answer, and returns true if one comes in time. Never throws.</summary>
     public Func<Uri, Task<bool>> Probe { get; init; } = static _ => Task.FromResult(true);
@@ -40,6 +41,27 @@ internal sealed class NodeTurns(IReadOnlyList<Uri> nodes, TimeSpan avoidFor, Tim
                     list.Add(node);
                 }
             }
+        }
+    }
+
+    /// <summary>Returns the node with which <see cref="Next"/> could begin.</summary>
+    public Uri First(IReadOnlyList<Uri> owners, bool inTurn)
+    {
+        var turn = Interlocked.Increment(ref _turnOfFirst);
+        return Find(owners, inTurn ? turn : 0) ?? Find(nodes, turn) ?? nodes[(int)(turn % (uint)nodes.Count)];
+
+        Uri? Find(IReadOnlyList<Uri> some, uint from)
+        {
+            for (var i = 0; i < some.Count; i++)
+            {
+                var node = some[(int)((from + (uint)i) % (uint)some.Count)];
+                if (!IsAvoided(node))
+                {
+                    return node;
+                }
+            }
+
+            return null;
         }
     }
 

@@ -13,6 +13,7 @@ internal static class Replies
     public static ReadOutcome Read(Sent sent) =>
         sent switch
         {
+            Sent.Succeeded(ReadOutcome outcome) => outcome,
             Sent.Answered { Answer: var answer } => WithMarks(Read(answer), answer),
             Sent.Unanswered(var detail) => new ReadOutcome.Unavailable(0, 0, detail),
             _ => throw new ArgumentOutOfRangeException(nameof(sent)),
@@ -22,6 +23,7 @@ internal static class Replies
     public static WriteOutcome Write(Sent sent) =>
         sent switch
         {
+            Sent.Succeeded(WriteOutcome outcome) => outcome,
             Sent.Answered { Answer: var answer } => Write(answer),
             Sent.Nowhere nowhere => new WriteOutcome.NotDone(NotDoneReason.Unavailable, nowhere.Detail),
             Sent.Lost lost => new WriteOutcome.Unknown(0, 0, lost.Detail),

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net.Http.Headers;
+using Toystore.Calls;
 using Toystore.Core;
 using Toystore.Core.Placement;
 
@@ -54,6 +55,17 @@ internal static class Requests
         write.Headers.ExpectContinue = body.Length >= announcedBytesMin ? true : null;
         return write;
     }
+
+    /// <summary>Creates the request for a call that does not travel on a shared connection.</summary>
+    public static HttpRequestMessage Of(Uri node, SharedCall call, int announcedBytesMin) =>
+        call switch
+        {
+            SharedCall.Read(var key, var options) => Get(node, key, options),
+            SharedCall.Write(var key, var value, var options) => Write(node, key, value, options, announcedBytesMin),
+            SharedCall.OnKey(var command) => CommandCalls.Execute(node, command.ToRequest(), CommandJson.Of(command), announcedBytesMin),
+            SharedCall.Commands(var request) => CommandCalls.Execute(node, request, CommandJson.Of(request), announcedBytesMin),
+            _ => throw new ArgumentOutOfRangeException(nameof(call)),
+        };
 
     /// <summary>Creates a read of one key.</summary>
     public static HttpRequestMessage Get(Uri node, Key key, ReadOptions options)

@@ -1,10 +1,12 @@
+using Toystore.Calls;
 using Toystore.Core;
 
 namespace Toystore.Client;
 
 /// <summary>
 /// A client of a cluster over HTTP. Calls begin at an owner of their key, once the cluster has reported the owners, and continue at another
-/// node if one accepts no connection. A write that may have reached a node is never sent twice: its outcome is
+/// node if one accepts no connection. Small calls that overlap share a connection to each node.
+/// A write that may have reached a node is never sent twice: its outcome is
 /// <see cref="WriteOutcome.Unknown"/>, and the caller may retry it with the same <see cref="WriteOptions.RequestId"/>. Safe to call from
 /// any thread; keep one client for the life of the application.
 /// </summary>
@@ -37,6 +39,9 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
     /// <inheritdoc/>
     StoreOrigin IHasOrigin.Origin => _origin;
 
+    /// <inheritdoc cref="NodeSender.SharedConnections"/>
+    internal int SharedConnections => _sender.SharedConnections;
+
     /// <inheritdoc/>
     public async ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default)
     {
@@ -48,11 +53,11 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
 
         return Replies.Read(
             await _sender.SendAsync(
-                node => Requests.Get(node, key, options),
+                new SharedCall.Read(key, options),
                 repeatable: true,
                 Limit(options.Timeout),
-                cancellationToken,
-                _map.OwnersOf(key)
+                _map.OwnersOf(key),
+                cancellationToken
             )
         );
     }
@@ -112,16 +117,37 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
     public async ValueTask<CommandOutcome> ExecuteAsync(KeyCommand command, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(command);
-        return await SendCommandsAsync(command.ToRequest(), CommandJson.Of(command), cancellationToken);
+        var onlyReads = CommandCalls.OnlyReads(command.Name);
+        var owners = command.Key.Length > 0 ? _map.OwnersOf(command.Key) : null;
+        var sending = SendCommandsAsync(
+            new SharedCall.OnKey(command),
+            onlyReads,
+            CommandCalls.MayBlock(command.Name),
+            owners,
+            cancellationToken
+        );
+        return CommandCalls.OutcomeOf(await sending, onlyReads);
     }
 
     /// <inheritdoc/>
     public async ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(request);
-        return RequestRules.Check(request) is { } problem
-            ? new CommandOutcome.Invalid(problem)
-            : await SendCommandsAsync(request, CommandJson.Of(request), cancellationToken);
+        if (RequestRules.Check(request) is { } problem)
+        {
+            return new CommandOutcome.Invalid(problem);
+        }
+
+        var onlyReads = CommandCalls.OnlyReads(request);
+        var owners = CommandCalls.TryGuessKey(request, out var key) ? _map.OwnersOf(key) : null;
+        var sending = SendCommandsAsync(
+            new SharedCall.Commands(request),
+            onlyReads,
+            CommandCalls.MayBlock(request),
+            owners,
+            cancellationToken
+        );
+        return CommandCalls.OutcomeOf(await sending, onlyReads);
     }
 
     /// <inheritdoc/>
@@ -208,22 +234,20 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
     /// <summary>Closes the connections. Calls in progress end as if their connections had broken.</summary>
     public void Dispose() => _sender.Dispose();
 
-    private async ValueTask<CommandOutcome> SendCommandsAsync(
-        CommandRequest request,
-        ReadOnlyMemory<byte> body,
+    // A command that blocks gets a request of its own, so that the node notices when its caller has left.
+    private ValueTask<Sent> SendCommandsAsync(
+        SharedCall call,
+        bool onlyReads,
+        bool mayBlock,
+        IReadOnlyList<Uri>? owners,
         CancellationToken cancellationToken
     )
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var onlyReads = CommandCalls.OnlyReads(request);
-        var sent = await _sender.SendAsync(
-            node => CommandCalls.Execute(node, request, body, _options.AnnouncedBytesMin),
-            repeatable: onlyReads,
-            _options.Timeout + (CommandCalls.MayBlock(request) ? KeyCommand.WaitMax : TimeSpan.Zero),
-            onlyReads ? cancellationToken : CancellationToken.None,
-            CommandCalls.TryGuessKey(request, out var key) ? _map.OwnersOf(key) : null
-        );
-        return CommandCalls.OutcomeOf(sent, onlyReads);
+        var stop = onlyReads ? cancellationToken : CancellationToken.None;
+        return mayBlock
+            ? new(_sender.SendAloneAsync(call, repeatable: onlyReads, _options.Timeout + KeyCommand.WaitMax, owners, stop))
+            : _sender.SendAsync(call, repeatable: onlyReads, _options.Timeout, owners, stop);
     }
 
     private async ValueTask<string?> AskForClusterAsync(CancellationToken cancellationToken)
@@ -267,11 +291,11 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
 
         return Replies.Write(
             await _sender.SendAsync(
-                node => Requests.Write(node, key, value, options, _options.AnnouncedBytesMin),
+                new SharedCall.Write(key, value, options),
                 repeatable: false,
                 Limit(options.Timeout),
-                cancellationToken,
-                _map.OwnersOf(key)
+                _map.OwnersOf(key),
+                cancellationToken
             )
         );
     }

@@ -1,9 +1,11 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Unicode;
 using Microsoft.AspNetCore.Http;
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Tasks;
 
 namespace Toystore.Server.Http;
 
@@ -37,6 +39,25 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
             : Answer.Problem(context, Problem.MethodNotAllowed("GET, POST"));
     }
 
+    /// <summary>Returns the problem of a command that has failed; null for a reply.</summary>
+    public static Problem? ProblemOf(CommandOutcome outcome) =>
+        outcome is CommandOutcome.Invalid { IsDenied.Value: true } denied ? Problem.NotAllowed(denied.Problem)
+        : outcome.AsFailure() is { } failure ? Problem.Of(failure)
+        : null;
+
+    /// <summary>Runs a request, and takes room for its reply until the client has that.</summary>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    public async ValueTask<(CommandOutcome Outcome, ValuePlace Room)> RunAsync(CommandRequest request, CancellationToken cancellationToken)
+    {
+        var (padded, isWrite) = CostOf(request);
+        using var padding = await rooms.Writes.TakeAsync(Math.Min(padded, options.ValueBytesMax), cancellationToken: cancellationToken);
+        var outcome = padding.IsThere ? await CallStoreAsync(request, cancellationToken) : NoRoom;
+
+        // The reply to a write is sent whatever its size, since it may hold what was popped.
+        var room = await rooms.Reads.TakeAsync(isWrite ? 0 : 2 * BytesOf(outcome), cancellationToken: cancellationToken);
+        return (room.IsThere ? outcome : NoRoom, room);
+    }
+
     private static void Write(IBufferWriter<byte> to, ChannelEvent happened)
     {
         to.Write("data: "u8);
@@ -60,9 +81,12 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
     }
 
     // An application's own store may implement only ExecuteAsync.
-    private ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken) =>
+    private ValueTask<CommandOutcome> CallStoreAsync(CommandRequest request, CancellationToken cancellationToken) =>
         request is { IsOnOneKey: true, Commands: [{ Expected: null, ContentType: null } only] }
-            ? store.ExecuteAsync(new KeyCommand(only.Name, Key.From(only.Arguments[0]), [.. only.Arguments.Skip(1)]), cancellationToken)
+            ? store.ExecuteAsync(
+                new KeyCommand(only.Name, Key.From(Databases.Join(request.Database, only.Arguments[0])), [.. only.Arguments.Skip(1)]),
+                cancellationToken
+            )
             : store.RunAsync(request, cancellationToken);
 
     private async ValueTask WithBodyAsync(HttpContext context, int bytesMax, Func<byte[], ValueTask> handle)
@@ -101,21 +125,15 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
             return;
         }
 
-        var (padded, isWrite) = CostOf(request);
-        using var padding = await rooms.Writes.TakeAsync(
-            Math.Min(padded, options.ValueBytesMax),
-            cancellationToken: context.RequestAborted
-        );
-        var outcome = padding.IsThere ? await RunAsync(request, context.RequestAborted) : NoRoom;
-
-        // The reply to a write is sent whatever its size, since it may hold what was popped.
-        using var place = await rooms.Reads.TakeAsync(isWrite ? 0 : 2 * BytesOf(outcome), cancellationToken: context.RequestAborted);
-        outcome = place.IsThere ? outcome : NoRoom;
-        await (
-            outcome is CommandOutcome.Invalid { IsDenied.Value: true } denied ? Answer.Problem(context, Problem.NotAllowed(denied.Problem))
-            : outcome.AsFailure() is { } failure ? Answer.Problem(context, Problem.Of(failure))
-            : CollectionRoutes.Json(context, CommandJson.Of(outcome))
-        );
+        var (outcome, room) = await RunAsync(request, context.RequestAborted);
+        using (room)
+        {
+            await (
+                ProblemOf(outcome) is { } failure
+                    ? Answer.Problem(context, failure)
+                    : CollectionRoutes.Json(context, CommandJson.Of(outcome))
+            );
+        }
     }
 
     private async ValueTask PublishAsync(HttpContext context, string channel, byte[] message)

@@ -29,6 +29,7 @@ internal sealed class HttpDoor(
 
     private readonly AccessPassage _passage = new(access, "http");
     private readonly EventStreams _streams = new(rooms.BacklogsWith(logger), rooms.Watched, time);
+    private readonly SharedCalls _shared = new(health, time);
     private readonly HealthRoutes _health = new(health);
     private readonly CopiesHeader? _copies = health is null ? null : new CopiesHeader(health);
 
@@ -139,12 +140,13 @@ internal sealed class HttpDoor(
 
         if (path is "commands" or "transactions" || path.StartsWith("channels/", StringComparison.Ordinal))
         {
-            var routes = new CommandRoutes(
-                new GuardedStore(Observed(caller), caller, throws: true).InDatabase(database),
-                options,
-                rooms,
-                _streams
-            );
+            var checking = new GuardedStore(Observed(caller), caller, throws: true).InDatabase(database);
+            var routes = new CommandRoutes(checking, options, rooms, _streams);
+            if (path is "commands" && SharedCalls.IsAskedFor(context))
+            {
+                return _shared.ServeAsync(context, caller, new SharedCallRoutes(checking, routes, options, logger));
+            }
+
             return path is "commands" or "transactions"
                 ? routes.HandleCommand(context, target, isTransaction: path is "transactions")
                 : routes.HandleChannel(context, target, path[9..]);
@@ -236,7 +238,7 @@ internal sealed class HttpDoor(
         }
         catch (NotAllowedException refusal) when (!context.Response.HasStarted)
         {
-            await Answer.Problem(context, refusal.IsUnlogged ? Problem.Later(refusal.Message) : Problem.NotAllowed(refusal.Message));
+            await Answer.Problem(context, Problem.Of(refusal));
         }
         catch (BadHttpRequestException exception) when (!context.Response.HasStarted)
         {
@@ -250,7 +252,7 @@ internal sealed class HttpDoor(
         }
         catch (OperationCanceledException) when (!context.Response.HasStarted)
         {
-            await Answer.Problem(context, Problem.Unavailable("The node is stopping. Ask another one."));
+            await Answer.Problem(context, Problem.Stopping);
         }
         catch (Exception exception) when (!context.Response.HasStarted)
         {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using Toystore.Server.Access;
 
 namespace Toystore.Server.Http;
 
@@ -36,6 +37,8 @@ internal sealed class Problem(string name, int status, string title, string deta
         "There is nothing at this path",
         "GET /v1/openapi.json lists the routes. Values are at /v1/keys/{key}."
     );
+
+    public static readonly Problem Stopping = Unavailable("The node is stopping. Ask another one.");
 
     public static readonly Problem Internal = new(
         "internal",
@@ -175,6 +178,9 @@ internal sealed class Problem(string name, int status, string title, string deta
             ReadOutcome.Invalid invalid => Invalid(invalid.Problem),
             _ => throw new Core.InvariantException($"{outcome} is not a problem"),
         };
+
+    /// <summary>Returns the problem of a caller that may not do what it has asked for.</summary>
+    public static Problem Of(NotAllowedException refusal) => refusal.IsUnlogged ? Later(refusal.Message) : NotAllowed(refusal.Message);
 
     /// <summary>Returns the problem that a write or delete ended with.</summary>
     public static Problem Of(WriteOutcome outcome) =>

@@ -12,21 +12,7 @@ internal static class ReadAnswer
     /// <param name="isLastWrite">True if the request asked for the last write only.</param>
     public static ValueTask WriteAsync(HttpContext context, ReadOutcome outcome, bool isLastWrite)
     {
-        if (outcome.StandIns > 0)
-        {
-            context.Response.Headers[HeaderName.StandIns] = outcome.StandIns.ToString(CultureInfo.InvariantCulture);
-        }
-
-        if (outcome.IsLocal.Value)
-        {
-            context.Response.Headers[HeaderName.Local] = "true";
-        }
-
-        if (outcome.MayBeStale)
-        {
-            context.Response.Headers[HeaderName.Stale] = "true";
-        }
-
+        WithMarks(context.Response.Headers, outcome);
         if (outcome is ReadOutcome.Found found)
         {
             return Found(context, found, isLastWrite);
@@ -38,6 +24,27 @@ internal static class ReadAnswer
         }
 
         return Answer.Problem(context, Problem.Of(outcome));
+    }
+
+    /// <summary>Adds the headers that say where a read was answered, and returns all headers.</summary>
+    public static IHeaderDictionary WithMarks(IHeaderDictionary headers, ReadOutcome outcome)
+    {
+        if (outcome.StandIns > 0)
+        {
+            headers[HeaderName.StandIns] = outcome.StandIns.ToString(CultureInfo.InvariantCulture);
+        }
+
+        if (outcome.IsLocal.Value)
+        {
+            headers[HeaderName.Local] = "true";
+        }
+
+        if (outcome.MayBeStale)
+        {
+            headers[HeaderName.Stale] = "true";
+        }
+
+        return headers;
     }
 
     /// <summary>Writes a single value as the response, its bytes as they are.</summary>

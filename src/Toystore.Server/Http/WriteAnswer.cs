@@ -42,16 +42,18 @@ internal static class WriteAnswer
             return ValueTask.CompletedTask;
         }
 
-        if ((outcome as WriteOutcome.PreconditionFailed)?.Context is { } now)
-        {
-            headers[HeaderName.Context] = now.Text;
-        }
-
-        if ((outcome as WriteOutcome.Unknown)?.Context is { } wentBy)
-        {
-            headers[HeaderName.Context] = wentBy.Text;
-        }
-
+        WithContextOfFailure(headers, outcome);
         return Answer.Problem(context, Problem.Of(outcome));
+    }
+
+    /// <summary>Adds the context with which a failed write can be repeated, if it has one, and returns all headers.</summary>
+    public static IHeaderDictionary WithContextOfFailure(IHeaderDictionary headers, WriteOutcome outcome)
+    {
+        if (((outcome as WriteOutcome.PreconditionFailed)?.Context ?? (outcome as WriteOutcome.Unknown)?.Context) is { } context)
+        {
+            headers[HeaderName.Context] = context.Text;
+        }
+
+        return headers;
     }
 }

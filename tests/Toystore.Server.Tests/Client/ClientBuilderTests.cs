@@ -185,7 +185,9 @@ public sealed class ClientBuilderTests
 
         Assert.Equal(
             [("INCRBY", null), ("get", "Unavailable")],
-            spans.Ended.Where(static span => span.Source.Name != ToystoreQueues.TelemetryName).Select(static span => (span.DisplayName, (string?)span.GetTagItem("error.type")))
+            spans
+                .Ended.Where(static span => span.Source.Name != ToystoreQueues.TelemetryName)
+                .Select(static span => (span.DisplayName, (string?)span.GetTagItem("error.type")))
         );
         Assert.Equal(["INCRBY", "INCRBY", "get"], durations.GetMeasurementSnapshot().Select(static each => each.Tags["db.operation.name"]));
         var health = await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(Cancel);

@@ -268,5 +268,16 @@ public abstract partial class TypedApiTests : IAsyncLifetime
             );
     }
 
+    public sealed class ThroughSharedConnection : TypedApiTests
+    {
+        protected override async Task<IToystore> OpenAsync(Func<Task<ToystoreTestNode>> startNode)
+        {
+            var options = ToystoreHttpOptions.Parse($"{(await startNode()).ConnectionString},timeout=00:01:00,listTimeout=00:01:00");
+            var client = new ToystoreHttpClient(options with { RingInterval = null });
+            await SharedConnectionTests.ShareAsync(client);
+            return client;
+        }
+    }
+
     private sealed record Item(string Name, int UnitCount);
 }

@@ -1,0 +1,126 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Runtime.InteropServices;
+using Toystore.Core.Bytes;
+
+namespace Toystore.Calls;
+
+/// <summary>
+/// One end of a shared connection. A frame is the u32 length of its body, the u32 number of its call, and the body. The frames that are
+/// sent while a write is due or under way share the next write. Any thread may send.
+/// </summary>
+/// <param name="stream">The connection.</param>
+/// <param name="abort">Breaks the connection after a write has failed, so that reading ends too.</param>
+internal sealed class CallStream(Stream stream, Action abort) : IThreadPoolWorkItem
+{
+    private const int HeaderBytes = 8;
+    private const int ReadBytes = 16 << 10;
+    private const int KeptBytesMax = 128 << 10;
+
+    private readonly Lock _lock = new(); // guards the three fields below
+    private ArrayBufferWriter<byte> _gathered = new();
+    private TaskCompletionSource? _gatheredSent; // null if nothing has gathered
+    private bool _isWriting;
+
+    private ArrayBufferWriter<byte> _outgoing = new(); // used by the one writer
+
+    /// <summary>Sends a call. The task ends when the frame is written or the connection has failed, and never throws.</summary>
+    public Task Send(uint number, SharedCall call) => Send(number, call, CallCodec.Write);
+
+    /// <inheritdoc cref="Send(uint, SharedCall)"/>
+    public Task Send(uint number, SharedReply reply) => Send(number, reply, ReplyCodec.Write);
+
+    /// <summary>Hands each frame to <paramref name="receive"/>, with the number of its call, until the other end closes the connection.</summary>
+    /// <exception cref="IOException">The connection broke, or a body has more than <paramref name="bytesMax"/>.</exception>
+    public async Task ReceiveAsync(int bytesMax, Func<uint, byte[], ValueTask> receive)
+    {
+        var buffer = new byte[ReadBytes];
+        var (start, end) = (0, 0);
+        while (true)
+        {
+            if (end - start < HeaderBytes)
+            {
+                buffer.AsSpan(start..end).CopyTo(buffer);
+                (start, end) = (0, end - start);
+                var read = await stream.ReadAsync(buffer.AsMemory(end));
+                if (read == 0)
+                {
+                    return;
+                }
+
+                end += read;
+                continue;
+            }
+
+            var length = BinaryPrimitives.ReadUInt32LittleEndian(buffer.AsSpan(start));
+            var number = BinaryPrimitives.ReadUInt32LittleEndian(buffer.AsSpan(start + sizeof(uint)));
+            var body = length <= bytesMax ? new byte[length] : throw new IOException($"a frame has more than {bytesMax} bytes");
+            var buffered = Math.Min(body.Length, end - start - HeaderBytes);
+            buffer.AsSpan(start + HeaderBytes, buffered).CopyTo(body);
+            start += HeaderBytes + buffered;
+            if (buffered < body.Length)
+            {
+                await stream.ReadExactlyAsync(body.AsMemory(buffered));
+            }
+
+            await receive(number, body);
+        }
+    }
+
+    /// <inheritdoc/>
+    void IThreadPoolWorkItem.Execute() => _ = WriteAllAsync();
+
+    private Task Send<T>(uint number, T message, Action<ByteWriter, T> write)
+    {
+        lock (_lock)
+        {
+            var start = _gathered.WrittenCount;
+            var to = new ByteWriter(_gathered);
+            to.U32(0);
+            to.U32(number);
+            write(to, message);
+            var frame = MemoryMarshal.AsMemory(_gathered.WrittenMemory).Span[start..];
+            BinaryPrimitives.WriteInt32LittleEndian(frame, frame.Length - HeaderBytes);
+            if (!_isWriting)
+            {
+                _isWriting = true;
+                ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false); // behind the work that may add frames
+            }
+
+            return (_gatheredSent ??= new TaskCompletionSource()).Task;
+        }
+    }
+
+    private async Task WriteAllAsync()
+    {
+        while (TakeGathered() is { } sent)
+        {
+            try
+            {
+                await stream.WriteAsync(_outgoing.WrittenMemory);
+                await stream.FlushAsync();
+            }
+            catch (Exception) // streams differ in what they throw once they are closed
+            {
+                abort();
+            }
+
+            _outgoing = _outgoing.Capacity > KeptBytesMax ? new() : _outgoing;
+            _outgoing.ResetWrittenCount();
+            sent.SetResult();
+        }
+    }
+
+    // Makes the gathered frames the outgoing ones. Returns null, and ends the writing, if there are none.
+    private TaskCompletionSource? TakeGathered()
+    {
+        lock (_lock)
+        {
+            var sent = _gatheredSent;
+            _gatheredSent = null;
+            _isWriting = sent is not null;
+            (_outgoing, _gathered) = (_gathered, _outgoing);
+            return sent;
+        }
+    }
+}

@@ -1,0 +1,48 @@
+using Toystore.Core;
+
+namespace Toystore.Calls;
+
+/// <summary>A call that may travel on the connection which a client's callers share (docs/protocols/calls.md).</summary>
+internal abstract record SharedCall
+{
+    /// <summary>The name of the protocol in the header <c>Upgrade</c>.</summary>
+    public const string Protocol = "toystore-calls/1";
+
+    /// <summary>The number of calls of one connection that a node runs at once.</summary>
+    public const int UnderwayMax = 256;
+
+    /// <summary>The size of a call or of a value, in bytes, above which it gets a request of its own.</summary>
+    public const int BytesMax = 16 << 10;
+
+    private SharedCall() { }
+
+    /// <summary>A read of a key.</summary>
+    public sealed record Read(Key Key, ReadOptions Options) : SharedCall;
+
+    /// <summary>A write or, without a value, a delete.</summary>
+    public sealed record Write(Key Key, Value? Value, WriteOptions Options) : SharedCall;
+
+    /// <summary>A command on one key.</summary>
+    public sealed record OnKey(KeyCommand Command) : SharedCall;
+
+    /// <summary>Any command, or a transaction.</summary>
+    public sealed record Commands(CommandRequest Request) : SharedCall;
+}
+
+/// <summary>What a node sends on a shared connection.</summary>
+internal abstract record SharedReply
+{
+    private SharedReply() { }
+
+    /// <summary>The call has succeeded, with a <see cref="ReadOutcome"/>, a <see cref="WriteOutcome"/> or a <see cref="CommandOutcome"/>.</summary>
+    public sealed record Succeeded(object Outcome) : SharedReply;
+
+    /// <summary>The call has failed, with the status, the headers and the body that a request of its own would have got.</summary>
+    public sealed record Failed(int Status, (string Name, string Value)[] Headers, ReadOnlyMemory<byte> Problem) : SharedReply;
+
+    /// <summary>The call has changed nothing, and has to be sent as a request of its own.</summary>
+    public sealed record SendAlone : SharedReply;
+
+    /// <summary>The node asks for no new calls, and for the connection to be closed when the others are answered.</summary>
+    public sealed record Closing : SharedReply;
+}

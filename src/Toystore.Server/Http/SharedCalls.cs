@@ -1,0 +1,160 @@
+using System.Diagnostics;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Toystore.Calls;
+using Toystore.Node.Peers;
+using Toystore.Server.Access;
+using Toystore.Tasks;
+
+namespace Toystore.Server.Http;
+
+/// <summary>Serves the connections on which a client has many calls under way at once (docs/protocols/calls.md).</summary>
+internal sealed class SharedCalls(INodeHealth? health, TimeProvider time)
+{
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan IdleMax = TimeSpan.FromSeconds(130); // as for other connections; clients close theirs sooner
+    private static readonly TimeSpan UnreadMax = TimeSpan.FromSeconds(90); // longer than any call runs
+    private static readonly TimeSpan ClosingMax = TimeSpan.FromSeconds(10);
+
+    private int _open;
+
+    /// <summary>True if a request asks for such a connection.</summary>
+    public static bool IsAskedFor(HttpContext context) =>
+        context.Request.Headers.Upgrade == SharedCall.Protocol
+        && HttpMethods.IsPost(context.Request.Method)
+        && context.Features.Get<IHttpUpgradeFeature>() is { IsUpgradableRequest: true };
+
+    /// <summary>Upgrades a connection, and answers its calls until it ends.</summary>
+    public async ValueTask ServeAsync(HttpContext context, Caller caller, SharedCallRoutes routes)
+    {
+        try
+        {
+            // The server's own limit does not count upgraded connections.
+            if (Interlocked.Increment(ref _open) > DescriptorRoom.OfOneAddress / 2 || health is { IsDraining: true })
+            {
+                await Answer.Problem(
+                    context,
+                    Problem.Unavailable("This node shares no more connections now. Send each call as a request.")
+                );
+                return;
+            }
+
+            context.Response.Headers.Upgrade = SharedCall.Protocol;
+            var stream = await context.Features.GetRequiredFeature<IHttpUpgradeFeature>().UpgradeAsync();
+            Activity.Current = null; // the calls are not part of this request
+            using var connection = new Connection(context, stream, caller, routes, health, time);
+            await connection.RunAsync();
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _open);
+        }
+    }
+
+    // A call keeps its place until its reply is written, so a client that does not read stops being read.
+    private sealed class Connection(
+        HttpContext context,
+        Stream stream,
+        Caller caller,
+        SharedCallRoutes routes,
+        INodeHealth? health,
+        TimeProvider time
+    ) : IDisposable
+    {
+        private readonly CallStream _calls = new(stream, context.Abort);
+        private readonly SemaphoreSlim _places = new(SharedCall.UnderwayMax);
+        private readonly CancellationToken _aborted = context.RequestAborted;
+        private long _lastCallAt = time.GetTimestamp();
+        private long _lastWrittenAt = time.GetTimestamp();
+        private long _closingAt; // 0 until the client is asked to close
+        private volatile Task _closingSent = Task.CompletedTask;
+
+        public async Task RunAsync()
+        {
+            var stopping = context.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? default;
+            await using (stopping.Register(AskToClose))
+            await using (time.CreateTimer(_ => Check(), null, CheckInterval, CheckInterval))
+            {
+                try
+                {
+                    await _calls.ReceiveAsync(SharedCall.BytesMax, BeginAsync);
+                }
+                catch (Exception problem) when (problem is IOException or OperationCanceledException)
+                {
+                    context.Abort();
+                }
+
+                // The calls that are still running write to the connection.
+                for (var place = 0; place < SharedCall.UnderwayMax; place++)
+                {
+                    await _places.WaitAsync(CancellationToken.None);
+                }
+            }
+
+            await _closingSent;
+        }
+
+        public void Dispose() => _places.Dispose();
+
+        private async ValueTask BeginAsync(uint number, byte[] frame)
+        {
+            if (_places.CurrentCount == SharedCall.UnderwayMax)
+            {
+                Volatile.Write(ref _lastWrittenAt, time.GetTimestamp());
+            }
+
+            await _places.WaitAsync(_aborted);
+            Volatile.Write(ref _lastCallAt, time.GetTimestamp());
+
+            // A request of its own has the client's current credentials, and gets the error for a call that this release cannot read.
+            var isIn = caller.IsIn;
+            if (!isIn || health is { IsDraining: true })
+            {
+                AskToClose();
+            }
+
+            _ = AnswerAsync(number, isIn ? CallCodec.Read(frame) : null);
+        }
+
+        private async Unawaited AnswerAsync(uint number, SharedCall? call)
+        {
+            try
+            {
+                var (reply, room) = call is null ? (new SharedReply.SendAlone(), default) : await routes.RunAsync(call, _aborted);
+                using (room)
+                {
+                    await _calls.Send(number, reply);
+                }
+
+                Volatile.Write(ref _lastWrittenAt, time.GetTimestamp());
+            }
+            finally
+            {
+                _places.Release();
+            }
+        }
+
+        private void Check()
+        {
+            var isUnread =
+                _places.CurrentCount < SharedCall.UnderwayMax && time.GetElapsedTime(Volatile.Read(ref _lastWrittenAt)) > UnreadMax;
+            if (isUnread || (Volatile.Read(ref _closingAt) is not 0 and var asked && time.GetElapsedTime(asked) > ClosingMax))
+            {
+                context.Abort();
+            }
+            else if (health is { IsDraining: true } || time.GetElapsedTime(Volatile.Read(ref _lastCallAt)) > IdleMax)
+            {
+                AskToClose();
+            }
+        }
+
+        private void AskToClose()
+        {
+            if (Interlocked.CompareExchange(ref _closingAt, time.GetTimestamp() | 1, 0) == 0)
+            {
+                _closingSent = _calls.Send(0, new SharedReply.Closing());
+            }
+        }
+    }
+}
