@@ -54,6 +54,11 @@ internal sealed partial class NodeSender
                 connection.Forget(number);
                 return TimedOut(node, limit);
             }
+            catch (OperationCanceledException)
+            {
+                _ = ForgetLaterAsync(connection, number, replying, limit);
+                throw;
+            }
 
             limit = TimeSpan.FromTicks(Math.Max(0, (limit - _options.TimeProvider.GetElapsedTime(began)).Ticks));
         }
@@ -81,6 +86,19 @@ internal sealed partial class NodeSender
         IReadOnlyList<Uri>? owners,
         CancellationToken cancellationToken
     ) => SendAsync(node => Requests.Of(node, call, _options.AnnouncedBytesMin), repeatable, limit, cancellationToken, owners);
+
+    // A cancelled call still times out, or callers that all give up early would never leave a dead connection.
+    private async Task ForgetLaterAsync(SharedConnection connection, uint number, Task replying, TimeSpan limit)
+    {
+        try
+        {
+            await replying.WaitAsync(limit, _options.TimeProvider);
+        }
+        catch (TimeoutException)
+        {
+            connection.Forget(number);
+        }
+    }
 
     // Returns null if the call is to be sent again.
     private Sent? SentOf(SharedReply? reply, Uri node, bool repeatable)

@@ -8,6 +8,9 @@ namespace Toystore.Client;
 /// </summary>
 internal sealed class SharedConnection : IDisposable
 {
+    private const int FrameBytesMax = 1 << 30;
+
+    private readonly int _answerBytesMax;
     private readonly Stream _stream;
     private readonly CallStream _calls;
     private readonly Action _whenClosing;
@@ -27,14 +30,16 @@ internal sealed class SharedConnection : IDisposable
         _whenClosing = whenClosing;
         var period = TimeSpan.FromTicks(Math.Max(options.IdleTimeout.Ticks / 2, TimeSpan.TicksPerSecond));
         _idleCheck = options.TimeProvider.CreateTimer(_ => RetireIfIdle(), null, period, period);
-        _ = ReceiveAsync(options.AnswerBytesMax);
+        _answerBytesMax = options.AnswerBytesMax;
+        _ = ReceiveAsync();
     }
 
     /// <summary>True if the connection takes no new calls.</summary>
     public bool IsRetired => Volatile.Read(ref _isRetired);
 
     /// <summary>
-    /// Sends a call, unless the connection is retired or full. The task's result is null if the connection was lost. A caller whose time is
+    /// Sends a call, unless the connection is retired or full. The task's result is null if the connection was lost, or the
+    /// reply was too large. A caller whose time is
     /// up has to call <see cref="Forget"/>.
     /// </summary>
     public Task<SharedReply?>? TrySend(SharedCall call, out uint number)
@@ -76,11 +81,11 @@ internal sealed class SharedConnection : IDisposable
         lost.ForEach(static call => call.SetResult(null));
     }
 
-    private async Task ReceiveAsync(int bytesMax)
+    private async Task ReceiveAsync()
     {
         try
         {
-            await _calls.ReceiveAsync(bytesMax, Receive);
+            await _calls.ReceiveAsync(FrameBytesMax, Receive);
         }
         catch (Exception)
         {
@@ -100,7 +105,7 @@ internal sealed class SharedConnection : IDisposable
         }
         else
         {
-            End(number, reply);
+            End(number, frame.Length <= _answerBytesMax ? reply : null);
         }
 
         return default;

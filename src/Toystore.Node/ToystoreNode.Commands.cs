@@ -85,6 +85,12 @@ public sealed partial class ToystoreNode
         }
     }
 
+    private async ValueTask<string?> AskForClusterAsync(CancellationToken cancellationToken)
+    {
+        await Task.WhenAny(Settled.WaitAsync(_options.Timeout, _time, cancellationToken));
+        return Running?.Snapshot.ClusterId.ToString() ?? throw new ToystoreException(WhyNotRunning) { IsTransient = true };
+    }
+
     private async ValueTask<Reply> RunAloneAsync(WordList request, CommandRequest whole, CancellationToken cancellationToken)
     {
         var command = Job.CommandOf(request);

@@ -39,7 +39,7 @@ internal sealed class RequestLimit(string name, RateLimit limit, Func<HttpContex
 
     private void WarnOnceAMinute(ILogger logger, ToystoreException failure, DateTimeOffset now)
     {
-        if (now.UtcTicks >= Volatile.Read(ref _nextWarningTicks))
+        if (Volatile.Read(ref _nextWarningTicks) - now.UtcTicks is <= 0 or > TimeSpan.TicksPerMinute) // the clock may have stepped back
         {
             Volatile.Write(ref _nextWarningTicks, now.UtcTicks + TimeSpan.TicksPerMinute);
             logger.CannotCount(name, limit.AllowWithoutMajority ? "allowed" : "refused", failure);

@@ -20,8 +20,8 @@ internal static class ProgramRates
         var rounds = BenchOptions.Count("--rounds", 3, "The runs of each program at each server, after one to warm up.");
         var builds = BenchOptions.Builds();
         var sizes = BenchOptions.Sizes(3, 5);
-        var only = BenchOptions.Only("ASP.NET cache", WorkQueueLoad.Name, "Hangfire", "BullMQ, hash tag", "BullMQ");
-        var command = new RootCommand("Compares the rates of the work queue, Hangfire, BullMQ and ASP.NET's Redis cache.")
+        var only = BenchOptions.Only(CacheLoad.RedisName, CacheLoad.OwnName, WorkQueueLoad.Name, "Hangfire", "BullMQ, hash tag", "BullMQ");
+        var command = new RootCommand("Compares the rates of the work queue, Hangfire, BullMQ and two caches.")
         {
             jobs,
             rounds,
@@ -46,8 +46,14 @@ internal static class ProgramRates
     // BullMQ's default prefix comes last, because it draws all slots to the hub, where the other programs would then run too.
     private static async Task<RedisLoad[]> LoadsAsync(TextWriter output, int jobs, List<BenchCluster> clusters, string[] chosen)
     {
-        var workQueue = WorkQueueLoad.Of(jobs, Callers, port => clusters.Find(cluster => cluster.RedisPortOf(1) == port));
-        RedisLoad[] loads = [CacheLoad.Of(CacheCallsPerJob * jobs, CacheKeys), workQueue, HangfireLoad.Of(jobs, Callers)];
+        BenchCluster? ClusterAt(int port) => clusters.Find(cluster => cluster.RedisPortOf(1) == port);
+        RedisLoad[] loads =
+        [
+            CacheLoad.Of(CacheLoad.RedisName, CacheCallsPerJob * jobs, CacheKeys, static _ => null),
+            CacheLoad.Of(CacheLoad.OwnName, CacheCallsPerJob * jobs, CacheKeys, port => ClusterAt(port)?.Client),
+            WorkQueueLoad.Of(jobs, Callers, ClusterAt),
+            HangfireLoad.Of(jobs, Callers),
+        ];
         if (!chosen.Any(static name => name.StartsWith("BullMQ", StringComparison.Ordinal)))
         {
             return loads;

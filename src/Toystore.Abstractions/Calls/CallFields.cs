@@ -29,8 +29,8 @@ internal static class CallFields
     /// <summary>Reads UTF-8 after its length.</summary>
     public static string Text(this ref ByteReader from) => Encoding.UTF8.GetString(from.Take(from.Count(bytesEach: 1)));
 
-    /// <summary>Writes a number that is not negative plus one, or 0 for null.</summary>
-    public static void Optional(this ByteWriter to, int? number) => to.Number(number is { } given ? (ulong)given + 1 : 0);
+    /// <summary>Writes a number plus one, or 0 for null. A negative number makes the frame malformed.</summary>
+    public static void Optional(this ByteWriter to, int? number) => to.Number(number is { } given ? (ulong)(uint)given + 1 : 0);
 
     /// <summary>Reads a number of at most <paramref name="max"/>, or null.</summary>
     public static int? Optional(this ref ByteReader from, int max = int.MaxValue)

@@ -29,14 +29,19 @@ internal static class ReplyCodec
         Error,
     }
 
-    /// <summary>Writes a reply. A value that was found must have no siblings.</summary>
+    /// <summary>Writes a reply.</summary>
     public static void Write(ByteWriter to, SharedReply reply)
     {
         switch (reply)
         {
-            case SharedReply.Succeeded(ReadOutcome.Found([var value], var context) found):
+            case SharedReply.Succeeded(ReadOutcome.Found(var values, var context) found):
                 to.U8((byte)Kind.Found);
-                to.Value(value);
+                to.Count(values.Count);
+                for (var index = 0; index < values.Count; index++)
+                {
+                    to.Value(values[index]);
+                }
+
                 to.Token(context);
                 WriteMarks(to, found);
                 break;
@@ -161,7 +166,10 @@ internal static class ReplyCodec
     private static object ReadOutcomeOf(Kind kind, ref ByteReader from) =>
         kind switch
         {
-            Kind.Found => new ReadOutcome.Found([from.Value()], from.Token().GetValueOrDefault())
+            Kind.Found => new ReadOutcome.Found(
+                from.Items(from.Count(bytesEach: 4), static (ref reader) => reader.Value()),
+                from.Token().GetValueOrDefault()
+            )
             {
                 StandIns = from.Number(int.MaxValue),
                 MayBeStale = from.Bool(),

@@ -11,8 +11,11 @@ internal abstract record SharedCall
     /// <summary>The number of calls of one connection that a node runs at once.</summary>
     public const int UnderwayMax = 256;
 
-    /// <summary>The size of a call or of a value, in bytes, above which it gets a request of its own.</summary>
+    /// <summary>The size of a call, in bytes, above which it gets a request of its own.</summary>
     public const int BytesMax = 16 << 10;
+
+    /// <summary>The size of the reply to a read, in bytes, above which the read is repeated as a request of its own.</summary>
+    public const int ReadBytesMax = 1 << 20;
 
     private SharedCall() { }
 

@@ -40,6 +40,9 @@ public sealed partial class InMemoryToystore(TimeProvider? time = null, Conflict
     /// <summary>The N of the imitated cluster, which is the highest R or W that a call may ask for. 3 by default.</summary>
     public int Copies { get; init; } = 3;
 
+    /// <summary>The size limit of a collection in commands, in bytes.</summary>
+    internal long CollectionBytesMax { get; init; } = 1L << 30;
+
     /// <inheritdoc/>
     TimeProvider IHasClock.Clock => _time;
 

@@ -9,7 +9,7 @@ namespace Toystore.Queues;
 [SuppressMessage("Design", "CA1001", Justification = "Jobs may outlast their host, and the semaphore has no handle.")]
 internal sealed class JobGate
 {
-    private readonly SemaphoreSlim _entry = new(1); // a job that runs alone keeps it until it leaves
+    private readonly SemaphoreSlim _entry = new(1); // a job that runs alone keeps it until it opens the gate
     private readonly Lock _lock = new(); // guards both fields below
     private int _running;
     private TaskCompletionSource? _emptied;
@@ -41,8 +41,11 @@ internal sealed class JobGate
         return isAlone;
     }
 
+    /// <summary>Lets other jobs in again, after <see cref="TryEnterAloneAsync"/> has returned true.</summary>
+    public void Open() => _entry.Release();
+
     /// <summary>Notes that a job has ended.</summary>
-    public void Leave(bool wasAlone)
+    public void Leave()
     {
         lock (_lock)
         {
@@ -50,11 +53,6 @@ internal sealed class JobGate
             {
                 _emptied?.TrySetResult();
             }
-        }
-
-        if (wasAlone)
-        {
-            _entry.Release();
         }
     }
 
@@ -67,7 +65,7 @@ internal sealed class JobGate
 
         if (!isAlone)
         {
-            _entry.Release();
+            Open();
         }
     }
 }

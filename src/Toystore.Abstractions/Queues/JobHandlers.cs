@@ -22,14 +22,16 @@ internal sealed class JobHandlers
             return own;
         }
 
-        var others = _all.FindAll(handler => handler.Type != own.Type && IsSameQueue(handler.Queue, own.Queue));
-        return others.Count == 0 ? own : others.Find(handler => handler.Type == job.Type);
+        // Two clients may be of one cluster, so a handler for the right type is taken whatever its client.
+        var others = _all.FindAll(handler => handler.Type != own.Type && HaveSameName(handler.Queue, own.Queue));
+        return others.Find(handler => handler.Type == job.Type)
+            ?? (others.Exists(handler => OriginOf(handler.Queue) == OriginOf(own.Queue)) ? null : own);
     }
 
-    private static bool IsSameQueue(QueueCommands one, QueueCommands other) =>
-        one.Name == other.Name
-        && IHasDatabase.Of(one.Store) == IHasDatabase.Of(other.Store)
-        && ReferenceEquals(IHasOrigin.Of(one.Store) ?? (object)one.Store, IHasOrigin.Of(other.Store) ?? (object)other.Store);
+    private static bool HaveSameName(QueueCommands one, QueueCommands other) =>
+        one.Name == other.Name && IHasDatabase.Of(one.Store) == IHasDatabase.Of(other.Store);
+
+    private static object OriginOf(QueueCommands queue) => IHasOrigin.Of(queue.Store) ?? (object)queue.Store;
 }
 
 /// <summary>The handler that one worker has for one type of jobs.</summary>

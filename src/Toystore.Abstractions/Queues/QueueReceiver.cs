@@ -70,7 +70,7 @@ internal sealed class QueueReceiver(QueueCommands commands)
         var pending = new PendingSettlement(new Settlement(lease.Job, action, error), Now);
         lock (_lock)
         {
-            if (action != SettleAction.Isolate)
+            if (action is not (SettleAction.Isolate or SettleAction.Share))
             {
                 lease.Dispose();
                 _leases.Remove(lease);

@@ -142,8 +142,8 @@ internal static partial class QueueScripts
         local function settle(id, holder, action, problem, at)
           local state = stateOf(id)
           if state.token ~= holder then return false end
-          state.shared = nil
-          if action == 'Isolate' then
+          state.shared = action == 'Share' and holder or nil
+          if action == 'Isolate' or action == 'Share' then
             save(id, state)
           else
             state.token = nil
@@ -155,29 +155,30 @@ internal static partial class QueueScripts
         """;
 
     // Once the clock has stepped back, the delays, leases and deduplication windows that began in its future begin again. The hash `clock`
-    // has the latest time at which the queue was written, and a cursor in `waiting` while this is under way. Returns true if there is more.
+    // has the latest time at which the queue was written, and a cursor in each sorted set while this is under way. Returns true if there is more.
     private const string Rewinding = """
-        local function rewind()
-          local writtenAt, cursor = unpack(call('HMGET', clock, 'at', 'cursor'))
-          if (tonumber(writtenAt) or 0) > horizon then
-            for _, id in ipairs(call('ZRANGEBYSCORE', leased, horizon, '+inf')) do
-              call('ZADD', leased, 'LT', now + math.max(lease, stateOf(id).lease or 0), id)
-            end
-            call('HSET', clock, 'at', now)
-            cursor = horizon
-          end
+        local function rewindPage(key, name, cursor, restart)
           if not cursor then return false end
-          local last = call('ZRANGEBYSCORE', waiting, '(' .. cursor, '+inf', 'WITHSCORES', 'LIMIT', batchMax, 1)[2]
-          local found = call('ZRANGEBYSCORE', waiting, '(' .. cursor, last or '+inf', 'WITHSCORES')
-          for i = 1, #found, 2 do
-            local state = stateOf(found[i])
-            if (state.at or 0) > horizon then schedule(found[i], state, now + math.max(0, math.floor(found[i + 1]) - state.at)) end
+          local last = call('ZRANGEBYSCORE', key, '(' .. cursor, '+inf', 'WITHSCORES', 'LIMIT', batchMax, 1)[2]
+          local found = call('ZRANGEBYSCORE', key, '(' .. cursor, last or '+inf', 'WITHSCORES')
+          for i = 1, #found, 2 do restart(found[i], found[i + 1]) end
+          if last then call('HSET', clock, name, last) else call('HDEL', clock, name) end
+          return last
+        end
+        local function rewind()
+          if (tonumber(call('HGET', clock, 'at')) or 0) > horizon then
+            call('HSET', clock, 'at', now, 'waiting', horizon, 'leased', horizon, 'completed', horizon + window)
           end
-          local remembered = call('ZRANGEBYSCORE', completed, horizon + window, '+inf', 'LIMIT', 0, batchMax)
-          for _, id in ipairs(remembered) do call('ZADD', completed, now + window, id) end
-          local hasMore = last or #remembered > 0
-          if hasMore then call('HSET', clock, 'cursor', last or cursor) else call('HDEL', clock, 'cursor') end
-          return hasMore
+          local cursors = call('HMGET', clock, 'waiting', 'leased', 'completed')
+          local hasDelays = rewindPage(waiting, 'waiting', cursors[1], function(id, due)
+            local state = stateOf(id)
+            if (state.at or 0) > horizon then schedule(id, state, now + math.max(0, math.floor(due) - state.at)) end
+          end)
+          local hasLeases = rewindPage(leased, 'leased', cursors[2], function(id)
+            call('ZADD', leased, 'LT', now + math.max(lease, stateOf(id).lease or 0), id)
+          end)
+          local hasIds = rewindPage(completed, 'completed', cursors[3], function(id) call('ZADD', completed, 'LT', now + window, id) end)
+          return hasDelays or hasLeases or hasIds
         end
         """;
 }

@@ -26,15 +26,18 @@ internal static partial class QueueScripts
         if call('HLEN', jobs) >= tonumber(ARGV[6]) then
           return redis.error_reply('ERR {{IsFull}} (' .. ARGV[6] .. ' jobs). Add workers, delete dead letters, or raise Capacity.')
         end
-        local added = redis.pcall('HSET', jobs, id, ARGV[2])
-        if type(added) == 'table' then
-          local size = string.match(added.err, '^OOM A collection has to fit into (%d+ MiB)')
-          if not size then return added end
-          return redis.error_reply('ERR {{IsFull}} (' .. size .. '). Add workers, delete dead letters, or keep large data out of jobs.')
-        end
         local state = {attempts = 0, type = ARGV[7]}
         if ARGV[4] ~= '' then state.traceparent, state.tracestate = ARGV[4], ARGV[5] end
-        schedule(id, state, now + ARGV[3])
+        local isAdded, problem = pcall(function()
+          call('HSET', jobs, id, ARGV[2])
+          schedule(id, state, now + ARGV[3])
+        end)
+        if not isAdded then
+          problem = type(problem) == 'table' and problem.err or problem
+          local size = string.match(problem, '^OOM A collection has to fit into (%d+ MiB)')
+          local advice = 'Add workers, delete dead letters, or keep large data out of jobs.'
+          return redis.error_reply(size and 'ERR {{IsFull}} (' .. size .. '). ' .. advice or problem)
+        end
         noteTime()
         wake()
         if receipt then call('SET', receipt, 1, 'PX', {{ReceiptMilliseconds}}) end

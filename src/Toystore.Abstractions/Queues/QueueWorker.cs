@@ -14,6 +14,8 @@ internal sealed class QueueWorker(JobHandler own, JobHandlers handlers, WorkerOp
     : IHostedLifecycleService,
         IDisposable
 {
+    private const int IsolationDoublingsMax = 16;
+
     private static readonly TimeSpan ErrorPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(5);
 
@@ -41,7 +43,7 @@ internal sealed class QueueWorker(JobHandler own, JobHandlers handlers, WorkerOp
     {
         _receiver.Synced += OnSynced;
 #pragma warning disable RS0030 // handlers must not run on the synchronization context that starts the host
-        _loops = Task.WhenAll(Enumerable.Range(0, options.Concurrency).Select(_ => Task.Run(RunAsync)));
+        _loops = Task.WhenAll(Enumerable.Range(0, options.Concurrency).Select(_ => Task.Run(LoopAsync)));
 #pragma warning restore RS0030
         return Task.CompletedTask;
     }
@@ -85,7 +87,7 @@ internal sealed class QueueWorker(JobHandler own, JobHandlers handlers, WorkerOp
         }
     }
 
-    private async Task RunAsync()
+    private async Task LoopAsync()
     {
         Activity.Current = null;
 
@@ -149,43 +151,71 @@ internal sealed class QueueWorker(JobHandler own, JobHandlers handlers, WorkerOp
         }
     }
 
+    // A suspect holds up the host only for so long. That time doubles with each further attempt, so a job that crashes late is found too.
     private async Task<Task> RunInGateAsync(JobHandler handler, JobLease lease)
     {
-        var isAlone = false;
-        if (lease.Job.IsSuspect)
-        {
-            isAlone = await handlers.Gate.TryEnterAloneAsync(options.Lease, Time, _stopping.Token);
-        }
-        else
+        var doublings = Math.Clamp(lease.Job.Attempt - Math.Max(2, options.MaxAttempts), 0, IsolationDoublingsMax);
+        var isolation = TimeSpan.FromTicks(Math.Min(options.Lease.Ticks << doublings, TimeSpan.TicksPerDay));
+        var isAlone = lease.Job.IsSuspect && await handlers.Gate.TryEnterAloneAsync(isolation, Time, _stopping.Token);
+        if (!lease.Job.IsSuspect)
         {
             await handlers.Gate.EnterAsync(_stopping.Token);
         }
 
         try
         {
-            var mayRun = !isAlone || await TryIsolateAsync(lease);
-            var (action, error) = mayRun ? await HandleAsync(handler, lease) : (SettleAction.Release, "");
-            var settling = SettleAsync(lease, action, error);
-            if (isAlone)
-            {
-                await settling; // until then, this job would get the blame for the next one's crash
-            }
-
-            return settling;
+            return isAlone ? await RunAloneAsync(handler, lease, isolation) : await RunAsync(handler, lease);
         }
         finally
         {
-            handlers.Gate.Leave(isAlone);
+            handlers.Gate.Leave();
         }
     }
 
-    private async Task<bool> TryIsolateAsync(JobLease lease)
+    private async Task<Task> RunAloneAsync(JobHandler handler, JobLease lease, TimeSpan isolation)
+    {
+        Task running;
+        try
+        {
+            running = RunAndSettleAsync();
+            await Task.WhenAny(running.WaitAsync(isolation, Time));
+
+            // The gate stays closed until the queue knows, or this job would get the blame for the next one's crash.
+            if (!running.IsCompleted && !await TryChangeAsync(lease, SettleAction.Share))
+            {
+                await running;
+            }
+        }
+        finally
+        {
+            handlers.Gate.Open();
+        }
+
+        await running;
+        return Task.CompletedTask;
+
+        async Task RunAndSettleAsync()
+        {
+            var settling = await TryChangeAsync(lease, SettleAction.Isolate)
+                ? await RunAsync(handler, lease)
+                : SettleAsync(lease, SettleAction.Release, "");
+            await settling;
+        }
+    }
+
+    private async Task<Task> RunAsync(JobHandler handler, JobLease lease)
+    {
+        var (action, error) = await HandleAsync(handler, lease);
+        return SettleAsync(lease, action, error);
+    }
+
+    private async Task<bool> TryChangeAsync(JobLease lease, SettleAction action)
     {
         try
         {
-            return await _receiver.SettleAsync(lease, SettleAction.Isolate);
+            return await _receiver.SettleAsync(lease, action);
         }
-        catch (Exception) // the job is put back, and that reports the problem
+        catch (Exception) // the job's settlement reports the problem
         {
             return false;
         }

@@ -77,4 +77,7 @@ internal enum SettleAction
 
     /// <summary>Keeps the lease, and records that the job now runs alone, so that it is to blame if its worker dies.</summary>
     Isolate,
+
+    /// <summary>Keeps the lease, and records that other jobs run beside this one again.</summary>
+    Share,
 }

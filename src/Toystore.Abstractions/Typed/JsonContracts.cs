@@ -89,10 +89,14 @@ internal sealed class JsonContracts
                 AddItems(contract);
             }
         }
-        else if (contract.Properties.Count > 0 || contract.OriginatingResolver is DefaultJsonTypeInfoResolver)
+        else if (contract.Properties.Count > 0 || contract.Type.IsAbstract || contract.OriginatingResolver is DefaultJsonTypeInfoResolver)
+        {
+            contract.OnSerializing += value => Check(contract, value.GetType());
+        }
+        else
         {
             // A generated contract without properties may only have code for writing, which a callback would turn off.
-            contract.OnSerializing += value => Check(contract, value.GetType());
+            Check(contract, contract.Type);
         }
     }
 

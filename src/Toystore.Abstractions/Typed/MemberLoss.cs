@@ -19,7 +19,12 @@ internal sealed record MemberLoss(Type Type, string Members, string Remedy)
     /// <summary>Returns what an object loses under a contract, which may be that of a base type; null if it loses nothing public.</summary>
     public static MemberLoss? Of(JsonTypeInfo contract, Type actual)
     {
-        var lost = FieldsOf(actual).Select(MemberOf).OfType<MemberInfo>().Where(member => IsLost(contract, member)).ToList();
+        var withSetters = contract
+            .Properties.Select(static each => each.AttributeProvider)
+            .OfType<PropertyInfo>()
+            .Where(static each => each.CanWrite);
+        var members = FieldsOf(actual).Select(MemberOf).OfType<MemberInfo>().Concat(withSetters).DistinctBy(static member => member.Name);
+        var lost = members.Where(member => IsLost(contract, member)).ToList();
         return lost.Count == 0 ? null : Describe(contract, actual, lost);
     }
 

@@ -10,8 +10,6 @@ namespace Toystore.Commands;
 /// </summary>
 internal sealed class InMemoryCommands(InMemoryToystore store) : IInMemoryCommands, ICommandRunner
 {
-    private const long CollectionBytesMax = 1L << 30;
-
     private static readonly Reply NoServer = new Reply.Error("ERR InMemoryToystore has no server commands: test this with a real node.");
 
     private readonly NodeRandom _random = new(1);
@@ -88,7 +86,7 @@ internal sealed class InMemoryCommands(InMemoryToystore store) : IInMemoryComman
 
     private Reply Run(IEnumerable<Words> requests, Func<Keyspace, Reply> run)
     {
-        var limits = new KeyspaceLimits(store.ValueBytesMax, CollectionBytesMax);
+        var limits = new KeyspaceLimits(store.ValueBytesMax, store.CollectionBytesMax);
         var keys = new Keyspace(IHasClock.Of(store).GetUtcNow(), _random, limits) { SpansSlots = true };
         var (seed, results) = (_random.Next(), new QueryResults(limits.ReplyBytesMax));
         try

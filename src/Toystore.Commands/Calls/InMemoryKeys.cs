@@ -32,7 +32,7 @@ internal sealed class InMemoryKeys(InMemoryToystore store)
 
             if (keys.Keys.Count == Keyspace.KeysMax)
             {
-                throw new CommandException($"ERR A request may use at most {Keyspace.KeysMax} keys. Split it.");
+                throw new CommandException(Errors.Of(ErrorCause.TooLarge, $"A request may use at most {Keyspace.KeysMax} keys. Split it."));
             }
 
             keys.Open(new OpenKey(key, ContentOf(key, keys.Now)));

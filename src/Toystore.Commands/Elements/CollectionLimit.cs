@@ -1,3 +1,6 @@
+using Toystore.Core;
+using Toystore.Queues;
+
 namespace Toystore.Commands;
 
 /// <summary>
@@ -7,7 +10,7 @@ namespace Toystore.Commands;
 /// <remarks>
 /// A command may add one element to a full collection if it removes as much, as <c>XADD MAXLEN</c> does, or <c>LMOVE</c> within one list.
 /// Consumer groups have to write in order to read, so they have a reserve that producers cannot use. Deliveries get only half of it, so
-/// that a new consumer can still claim and acknowledge what is pending.
+/// that a new consumer can still claim and acknowledge what is pending. The workers of a work queue use that reserve to update its jobs.
 /// </remarks>
 /// <param name="bytesMax">The <see cref="Collection.Size"/> of a full collection, in bytes.</param>
 internal sealed class CollectionLimit(long bytesMax)
@@ -22,7 +25,7 @@ internal sealed class CollectionLimit(long bytesMax)
 
     /// <summary>Checks the change of an element.</summary>
     /// <exception cref="CommandException">The collection is full.</exception>
-    public void BeforeChange(Collection collection, Element? before, Element? after)
+    public void BeforeChange(Key key, Collection collection, Element? before, Element? after)
     {
         if (after is null || after.Length <= before?.Length)
         {
@@ -32,6 +35,8 @@ internal sealed class CollectionLimit(long bytesMax)
         var excess = collection.Size + after.Length - bytesMax;
         switch (collection.RoleOf(after))
         {
+            case ElementRole.Content when excess > 0 && excess <= ReserveBytes && before is not null && QueueKeys.IsBookkeeping(key):
+                break;
             case ElementRole.Content when excess > Math.Min(collection.SizeOfGroups, DeliveryReserveBytes / 2):
                 _overfilled = _overfilled is null ? collection : throw Full();
                 break;

@@ -359,7 +359,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
             throw new CommandException(Errors.TooLong);
         }
 
-        _collectionLimit.BeforeChange(collection, before, after);
+        _collectionLimit.BeforeChange(key.Key, collection, before, after);
         Note(key, new Change.OfElement(key, collection, before, after));
         AddedBytes += after is null ? 0 : Collection.BytesOfElement + after.Length;
     }

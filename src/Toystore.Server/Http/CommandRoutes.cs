@@ -45,6 +45,10 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
         : outcome.AsFailure() is { } failure ? Problem.Of(failure)
         : null;
 
+    /// <summary>Returns the length of all strings in a reply.</summary>
+    public static long BytesOf(CommandOutcome reply) =>
+        reply is CommandOutcome.Many(var items) ? items.Sum(BytesOf) : (reply as CommandOutcome.Text)?.Bytes.Length ?? 0;
+
     /// <summary>Runs a request, and takes room for its reply until the client has that.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<(CommandOutcome Outcome, ValuePlace Room)> RunAsync(CommandRequest request, CancellationToken cancellationToken)
@@ -63,9 +67,6 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
         to.Write("data: "u8);
         to.Write(CommandJson.Of(happened).Span);
     }
-
-    private static long BytesOf(CommandOutcome reply) =>
-        reply is CommandOutcome.Many(var items) ? items.Sum(BytesOf) : (reply as CommandOutcome.Text)?.Bytes.Length ?? 0;
 
     private static (long PaddedBytes, bool IsWrite) CostOf(CommandRequest request)
     {

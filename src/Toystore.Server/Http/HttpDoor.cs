@@ -144,7 +144,7 @@ internal sealed class HttpDoor(
             var routes = new CommandRoutes(checking, options, rooms, _streams);
             if (path is "commands" && SharedCalls.IsAskedFor(context))
             {
-                return _shared.ServeAsync(context, caller, new SharedCallRoutes(checking, routes, options, logger));
+                return _shared.ServeAsync(context, caller, new SharedCallRoutes(checking, routes, options, rooms, logger));
             }
 
             return path is "commands" or "transactions"

@@ -12,8 +12,9 @@ namespace Toystore.Server.Http;
 /// <param name="store">The store, which checks the caller's rights.</param>
 /// <param name="commands">The routes of commands, on the same store.</param>
 /// <param name="options">The options of the HTTP endpoint.</param>
+/// <param name="rooms">The memory for large values.</param>
 /// <param name="logger">The logger.</param>
-internal sealed class SharedCallRoutes(IToystore store, CommandRoutes commands, HttpDoorOptions options, ILogger logger)
+internal sealed class SharedCallRoutes(IToystore store, CommandRoutes commands, HttpDoorOptions options, ValueRooms rooms, ILogger logger)
 {
     /// <summary>Returns the reply to a call, and the memory that it holds until it is written. Never throws.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
@@ -24,7 +25,8 @@ internal sealed class SharedCallRoutes(IToystore store, CommandRoutes commands, 
             switch (call)
             {
                 case SharedCall.Read(var key, var read):
-                    return (ReplyOf(await store.GetAsync(key, read, cancellationToken)), default);
+                    var (found, place) = await rooms.Reads.ReadAsync(store, key, read, cancellationToken);
+                    return (ReplyOf(found), place);
                 case SharedCall.Write(var key, null, var write):
                     return (ReplyOf(await store.DeleteAsync(key, write, CancellationToken.None)), default);
                 case SharedCall.Write(var key, { } value, var write):
@@ -42,7 +44,7 @@ internal sealed class SharedCallRoutes(IToystore store, CommandRoutes commands, 
                     );
                 default:
                     var (outcome, room) = await commands.RunAsync(RequestOf(call), cancellationToken);
-                    return (CommandRoutes.ProblemOf(outcome) is { } problem ? Failed(problem) : new SharedReply.Succeeded(outcome), room);
+                    return (ReplyOf(outcome, isRead: room.Lease is not null), room); // only a read takes room for its reply
             }
         }
         catch (NotAllowedException refusal)
@@ -71,15 +73,17 @@ internal sealed class SharedCallRoutes(IToystore store, CommandRoutes commands, 
     private static SharedReply ReplyOf(ReadOutcome outcome) =>
         outcome switch
         {
-            ReadOutcome.Found { Values: [{ Bytes.Length: <= SharedCall.BytesMax } value] } found => new SharedReply.Succeeded(
-                ContentTypes.Sendable(value.ContentType) is var type && type == value.ContentType
-                    ? found
-                    : found with
-                    {
-                        Values = [value with { ContentType = type }],
-                    }
+            ReadOutcome.Found found when found.Values.Sum(static value => (long)value.Bytes.Length) > SharedCall.ReadBytesMax =>
+                new SharedReply.SendAlone(),
+            ReadOutcome.Found found => new SharedReply.Succeeded(
+                found with
+                {
+                    Values =
+                    [
+                        .. found.Values.Select(static value => value with { ContentType = ContentTypes.Sendable(value.ContentType) }),
+                    ],
+                }
             ),
-            ReadOutcome.Found => new SharedReply.SendAlone(),
             ReadOutcome.NotFound => new SharedReply.Succeeded(outcome),
             _ => Failed(Problem.Of(outcome), ReadAnswer.WithMarks(new HeaderDictionary(), outcome)),
         };
@@ -88,6 +92,11 @@ internal sealed class SharedCallRoutes(IToystore store, CommandRoutes commands, 
         outcome is WriteOutcome.Done
             ? new SharedReply.Succeeded(outcome)
             : Failed(Problem.Of(outcome), WriteAnswer.WithContextOfFailure(new HeaderDictionary(), outcome));
+
+    private static SharedReply ReplyOf(CommandOutcome outcome, bool isRead) =>
+        CommandRoutes.ProblemOf(outcome) is { } problem ? Failed(problem)
+        : isRead && CommandRoutes.BytesOf(outcome) > SharedCall.ReadBytesMax ? new SharedReply.SendAlone()
+        : new SharedReply.Succeeded(outcome);
 
     private static SharedReply.Failed Failed(Problem problem, IHeaderDictionary? headers = null)
     {

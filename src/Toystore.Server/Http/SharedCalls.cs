@@ -12,10 +12,10 @@ namespace Toystore.Server.Http;
 /// <summary>Serves the connections on which a client has many calls under way at once (docs/protocols/calls.md).</summary>
 internal sealed class SharedCalls(INodeHealth? health, TimeProvider time)
 {
-    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan IdleMax = TimeSpan.FromSeconds(130); // as for other connections; clients close theirs sooner
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan AgeMax = TimeSpan.FromMinutes(5); // a proxy or an application checks only the upgrade
     private static readonly TimeSpan UnreadMax = TimeSpan.FromSeconds(90); // longer than any call runs
-    private static readonly TimeSpan ClosingMax = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ClosingMax = TimeSpan.FromSeconds(2);
 
     private int _open;
 
@@ -43,6 +43,7 @@ internal sealed class SharedCalls(INodeHealth? health, TimeProvider time)
             context.Response.Headers.Upgrade = SharedCall.Protocol;
             var stream = await context.Features.GetRequiredFeature<IHttpUpgradeFeature>().UpgradeAsync();
             Activity.Current = null; // the calls are not part of this request
+            using var stay = caller.Access.TokenNotes.Follow(caller);
             using var connection = new Connection(context, stream, caller, routes, health, time);
             await connection.RunAsync();
         }
@@ -65,10 +66,13 @@ internal sealed class SharedCalls(INodeHealth? health, TimeProvider time)
         private readonly CallStream _calls = new(stream, context.Abort);
         private readonly SemaphoreSlim _places = new(SharedCall.UnderwayMax);
         private readonly CancellationToken _aborted = context.RequestAborted;
-        private long _lastCallAt = time.GetTimestamp();
+        private readonly bool _hadUsers = caller.Access.Now.Section.IsEnforced;
+        private readonly long _openedAt = time.GetTimestamp();
         private long _lastWrittenAt = time.GetTimestamp();
         private long _closingAt; // 0 until the client is asked to close
         private volatile Task _closingSent = Task.CompletedTask;
+
+        private bool IsOverdue => Volatile.Read(ref _closingAt) is not 0 and var asked && time.GetElapsedTime(asked) > ClosingMax;
 
         public async Task RunAsync()
         {
@@ -105,16 +109,16 @@ internal sealed class SharedCalls(INodeHealth? health, TimeProvider time)
             }
 
             await _places.WaitAsync(_aborted);
-            Volatile.Write(ref _lastCallAt, time.GetTimestamp());
 
             // A request of its own has the client's current credentials, and gets the error for a call that this release cannot read.
-            var isIn = caller.IsIn;
+            // A node without users has ignored the credentials of the upgrade.
+            var isIn = caller.IsIn && _hadUsers == caller.Access.Now.Section.IsEnforced;
             if (!isIn || health is { IsDraining: true })
             {
                 AskToClose();
             }
 
-            _ = AnswerAsync(number, isIn ? CallCodec.Read(frame) : null);
+            _ = AnswerAsync(number, isIn && !IsOverdue ? CallCodec.Read(frame) : null);
         }
 
         private async Unawaited AnswerAsync(uint number, SharedCall? call)
@@ -137,13 +141,13 @@ internal sealed class SharedCalls(INodeHealth? health, TimeProvider time)
 
         private void Check()
         {
-            var isUnread =
-                _places.CurrentCount < SharedCall.UnderwayMax && time.GetElapsedTime(Volatile.Read(ref _lastWrittenAt)) > UnreadMax;
-            if (isUnread || (Volatile.Read(ref _closingAt) is not 0 and var asked && time.GetElapsedTime(asked) > ClosingMax))
+            var quiet = time.GetElapsedTime(Volatile.Read(ref _lastWrittenAt));
+            var hasCalls = _places.CurrentCount < SharedCall.UnderwayMax;
+            if (hasCalls ? quiet > UnreadMax : IsOverdue && quiet > ClosingMax)
             {
                 context.Abort();
             }
-            else if (health is { IsDraining: true } || time.GetElapsedTime(Volatile.Read(ref _lastCallAt)) > IdleMax)
+            else if (health is { IsDraining: true } || time.GetElapsedTime(_openedAt) > AgeMax)
             {
                 AskToClose();
             }

@@ -93,6 +93,18 @@ public sealed class SharedConnectionFaultTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_connection_is_closed_when_a_cancelled_call_gets_no_answer()
+    {
+        await SharedConnectionTests.ShareAsync(_client);
+        using var stop = new CancellationTokenSource();
+        var read = _client.GetAsync("k", cancellationToken: stop.Token).AsTask();
+        stop.Cancel();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => read);
+        _time.Advance(TimeSpan.FromSeconds(5));
+        await _closed.Task.WaitAsync(TimeSpan.FromMinutes(1), Cancel);
+    }
+
+    [Fact]
     public async Task An_idle_connection_is_closed()
     {
         await SharedConnectionTests.ShareAsync(_client);

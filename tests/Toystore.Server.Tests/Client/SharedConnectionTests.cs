@@ -51,6 +51,16 @@ public sealed class SharedConnectionTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_answer_that_is_too_large_fails_its_own_call_and_no_other()
+    {
+        using var client = new ToystoreHttpClient(Options() with { Token = GuardedServer.Token, AnswerBytesMax = 1000 });
+        await ShareAsync(client);
+        await client.SetAsync("large", new byte[2000], cancellationToken: Cancel);
+        Assert.IsType<ReadOutcome.Unavailable>(await client.GetAsync("large", cancellationToken: Cancel));
+        Assert.Equal(1, client.SharedConnections);
+    }
+
+    [Fact]
     public async Task A_changed_secret_ends_the_connection_and_the_call_is_sent_with_the_current_one()
     {
         var secret = GuardedServer.Secret;
@@ -158,6 +168,11 @@ public sealed class SharedConnectionTests : IAsyncLifetime
         await PutAsync("a:3", new Value(new byte[SharedCall.BytesMax + 1]), null);
         await GetAsync("a:3");
         await GetAsync("a:3", new() { R = 9 });
+        await GetAsync("a:3", new() { R = -1 });
+        await PutAsync("a:3", default, new() { W = -1 });
+        await PutAsync("a:3", new Value(new byte[SharedCall.ReadBytesMax + 1]), null);
+        await GetAsync("a:3");
+        Note(((CommandOutcome.Text)await client.CallAsync("GET", ["a:3"], Cancel)).Bytes.Length);
         await GetAsync("denied");
         await PutAsync("denied", default, null);
         foreach (

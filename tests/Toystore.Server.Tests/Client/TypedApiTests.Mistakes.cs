@@ -69,9 +69,10 @@ public abstract partial class TypedApiTests
             );
         }
 
-        Assert.Equal("""{"kept":0,"fixed":7,"computed":1}""", await store.GetStringAsync("partly", Cancel));
+        await store.SetAsync("generated", [new OnlyFields()], new MistakeJson(new()).OnlyFieldsArray, cancellationToken: Cancel);
+        Assert.Equal("""{"kept":0,"fixed":7,"items":[],"computed":1}""", await store.GetStringAsync("partly", Cancel));
         Assert.Equal(
-            ["Field, Fixed", "Legs"],
+            ["Field, Items, Fixed", "Legs", "Count"],
             logger.Collector.GetSnapshot().Select(static record => record.GetStructuredStateValue("Members"))
         );
     }
@@ -128,7 +129,15 @@ public abstract partial class TypedApiTests
 
         public int Kept { get; set; }
 
-        public int Fixed { get; private set; } = 7;
+        private int _fixed = 7;
+
+        public int Fixed
+        {
+            get => _fixed;
+            private set => _fixed = Math.Abs(value);
+        }
+
+        public List<int> Items { get; } = [];
 
         public int Computed => Kept + 1;
 
@@ -137,5 +146,6 @@ public abstract partial class TypedApiTests
     }
 
     [JsonSerializable(typeof(Order))]
+    [JsonSerializable(typeof(OnlyFields[]))]
     private sealed partial class MistakeJson : JsonSerializerContext;
 }

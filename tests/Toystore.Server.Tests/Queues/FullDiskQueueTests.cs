@@ -4,7 +4,7 @@ using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Queues;
 
-/// <summary>The commands of a queue's scripts, on nodes whose disks are full.</summary>
+/// <summary>The commands of a queue's scripts, when the disks or a collection are full.</summary>
 public sealed class FullDiskQueueTests
 {
     [Theory]
@@ -50,4 +50,23 @@ public sealed class FullDiskQueueTests
                     commands.EnqueueAsync(new(id, new byte[100], "", default), keepsReceipt: false, CancellationToken.None);
             }
         );
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(5000)]
+    public async Task A_queue_whose_payloads_or_states_fill_a_collection_is_full_and_can_be_drained(int payloadBytes)
+    {
+        var commands = new QueueCommands(new InMemoryToystore { CollectionBytesMax = 100_000 }, new("q"), new());
+        var jobs = 0;
+        var refusal = await Assert.ThrowsAsync<ToystoreException>(async () =>
+        {
+            for (; jobs < 100; jobs++)
+            {
+                var job = new NewJob($"{jobs}", new byte[payloadBytes], Type: new string('T', 2000), default);
+                await commands.EnqueueAsync(job, keepsReceipt: false, CancellationToken.None);
+            }
+        });
+        Assert.Equal(ToystoreError.QueueFull, refusal.Reason);
+        Assert.Equal(jobs, (await commands.SyncAsync(new("worker", 1, 0, Wanted: 100, [], []))).Received.Count);
+    }
 }

@@ -82,6 +82,33 @@ public sealed class PoisonJobTests
     }
 
     [Fact]
+    public async Task A_suspect_that_runs_for_long_lets_other_jobs_in_and_is_not_blamed_for_their_crash()
+    {
+        await _queue.EnqueueAsync("long", cancellationToken: Cancel);
+        await RunHostAsync(attempts: 2, static worker => worker.NextAsync());
+        await RunHostAsync(attempts: 2, async worker =>
+        {
+            await worker.NextAsync();
+            await _queue.EnqueueAsync("other", cancellationToken: Cancel);
+            var (other, began) = (worker.NextAsync(), _time.GetUtcNow());
+            await RedisServer.UntilAsync("the other job runs", async () =>
+            {
+                // The clock must not outrun the renewals.
+                var leaseEnd = await _store.EvaluateAsync(
+                    "return redis.call('ZRANGE', KEYS[1], 0, 0, 'WITHSCORES')[2] + 0",
+                    ["queue:{q}:leased"],
+                    cancellationToken: Cancel
+                );
+                var isRenewed = ((CommandOutcome.Number)leaseEnd).Value > _time.GetUtcNow().AddSeconds(19).ToUnixTimeMilliseconds();
+                _time.Advance(TimeSpan.FromSeconds(isRenewed ? 5 : 0));
+                return other.IsCompleted;
+            });
+            Assert.True(_time.GetUtcNow() - began >= new WorkQueueOptions().Lease);
+        });
+        Assert.Equal(["long", "other"], (await _queue.DrainAsync()).Select(static job => job.Value).Order());
+    }
+
+    [Fact]
     public async Task A_suspect_waits_for_running_jobs_and_keeps_new_ones_out()
     {
         var gate = new JobGate();
@@ -89,10 +116,10 @@ public sealed class PoisonJobTests
         var suspect = gate.TryEnterAloneAsync(TimeSpan.FromSeconds(30), _time, Cancel);
         var next = gate.EnterAsync(Cancel);
         Assert.False(suspect.IsCompleted);
-        gate.Leave(wasAlone: false);
+        gate.Leave();
         Assert.True(await suspect);
         Assert.False(next.IsCompleted);
-        gate.Leave(wasAlone: true);
+        gate.Open();
         await next;
     }
 
