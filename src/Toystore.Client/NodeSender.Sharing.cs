@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Net;
 using Toystore.Calls;
 
@@ -30,9 +29,7 @@ internal sealed partial class NodeSender
     )
     {
         cancellationToken.ThrowIfCancellationRequested();
-
-        // A request of its own carries a sampled trace to the node.
-        if (CallCodec.BytesOf(call) > SharedCall.BytesMax || Activity.Current is { Recorded: true })
+        if (!call.MayShare())
         {
             return await SendAloneAsync(call, repeatable, limit, owners, cancellationToken);
         }

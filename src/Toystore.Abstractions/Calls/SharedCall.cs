@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Toystore.Core;
 
 namespace Toystore.Calls;
@@ -18,6 +19,9 @@ internal abstract record SharedCall
     public const int ReadBytesMax = 1 << 20;
 
     private SharedCall() { }
+
+    /// <summary>True unless the call is large, or is made in a sampled trace, which only a request of its own carries to the node.</summary>
+    public bool MayShare() => Activity.Current is not { Recorded: true } && CallCodec.BytesOf(this) <= BytesMax;
 
     /// <summary>A read of a key.</summary>
     public sealed record Read(Key Key, ReadOptions Options) : SharedCall;

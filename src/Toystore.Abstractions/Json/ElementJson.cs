@@ -13,7 +13,13 @@ namespace Toystore;
 /// </summary>
 internal static class ElementJson
 {
-    private const int WriteTokensMax = 64 * ElementReadOptions.LimitMax; // an element has up to 14
+    /// <summary>The number of JSON tokens that the body of a write may have.</summary>
+    public const int WriteTokensMax = 64 * ElementReadOptions.LimitMax; // an element has up to 14
+
+    /// <summary>The end of the problem of a body that has more.</summary>
+    public static readonly string TooManyTokens =
+        $"A write must have 1 to {ElementReadOptions.LimitMax} elements; this JSON has far more tokens than those need.";
+
     private const int MemberNameBytesMax = 256;
 
     private static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
@@ -152,9 +158,7 @@ internal static class ElementJson
         {
             if (tokens == WriteTokensMax)
             {
-                throw new FormatException(
-                    $"A write must have 1 to {ElementReadOptions.LimitMax} elements; this JSON has far more tokens than those need."
-                );
+                throw new FormatException(TooManyTokens);
             }
 
             if (reader.TokenType == JsonTokenType.PropertyName && reader.ValueSpan.Length > MemberNameBytesMax)

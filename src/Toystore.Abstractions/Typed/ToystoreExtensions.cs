@@ -72,7 +72,7 @@ public static partial class ToystoreExtensions
         var options = readOptions is null ? usual : readOptions with { Policy = readOptions.Policy ?? usual.Policy };
         return new ObjectFormat<T>(store, type, store.StringsAsJson).FromValues(
             key,
-            await ReadValuesAsync(store, key, options, cancellationToken),
+            ValuesOf(key, await store.GetAsync(key, options, cancellationToken)),
             merge
         );
     }
@@ -80,7 +80,7 @@ public static partial class ToystoreExtensions
     /// <summary>Returns a string; null if the key has no value.</summary>
     /// <exception cref="ToystoreException">The key could not be read.</exception>
     public static async ValueTask<string?> GetStringAsync(this IToystore store, Key key, CancellationToken cancellationToken = default) =>
-        await ReadValuesAsync(store, key, LastRead, cancellationToken) is [.., var value]
+        ValuesOf(key, await store.GetAsync(key, LastRead, cancellationToken)) is [.., var value]
             ? Encoding.UTF8.GetString(value.Bytes.Span)
             : null;
 
@@ -197,12 +197,14 @@ public static partial class ToystoreExtensions
         Key key,
         ReadOptions options,
         CancellationToken cancellationToken
-    ) =>
-        await store.GetAsync(key, options, cancellationToken) switch
+    ) => ValuesOf(key, await store.GetAsync(key, options, cancellationToken));
+
+    private static IReadOnlyList<Value> ValuesOf(Key key, ReadOutcome outcome) =>
+        outcome switch
         {
             ReadOutcome.Found found => found.Values,
             ReadOutcome.NotFound => [],
-            var outcome => throw ToystoreException.Of(key, outcome),
+            _ => throw ToystoreException.Of(key, outcome),
         };
 
     private static ReadOnlyMemory<byte> BytesOfPrefix(string prefix) => prefix is "" ? default : Key.From(prefix).Memory;

@@ -122,7 +122,8 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
         if (request is null)
         {
             var example = isTransaction ? $$"""{"commands":[{{Example}}]}""" : Example;
-            await Answer.Problem(context, Problem.Invalid($"{problem} Send, for example, {example}."));
+            var isTooLarge = problem.EndsWith(ElementJson.TooManyTokens, StringComparison.Ordinal);
+            await Answer.Problem(context, isTooLarge ? Problem.TooManyWords : Problem.Invalid($"{problem} Send, for example, {example}."));
             return;
         }
 

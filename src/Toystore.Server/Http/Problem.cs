@@ -38,6 +38,13 @@ internal sealed class Problem(string name, int status, string title, string deta
         "GET /v1/openapi.json lists the routes. Values are at /v1/keys/{key}."
     );
 
+    public static readonly Problem TooManyWords = new(
+        "too-large",
+        413,
+        "The request is too large",
+        $"The commands of a request have at most {ElementJson.WriteTokensMax} JSON tokens, which is about one for each argument. Split it."
+    );
+
     public static readonly Problem Stopping = Unavailable("The node is stopping. Ask another one.");
 
     public static readonly Problem Internal = new(

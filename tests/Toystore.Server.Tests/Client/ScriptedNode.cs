@@ -21,7 +21,8 @@ internal sealed class ScriptedNode : IAsyncDisposable
 
     public string HostAndPort => Address.Authority;
 
-    public static async Task<ScriptedNode> StartAsync(Func<HttpContext, Task> answer)
+    /// <summary>Starts a node. Unless it <paramref name="sharesConnections"/>, it refuses their upgrades as 0.7.0 does.</summary>
+    public static async Task<ScriptedNode> StartAsync(Func<HttpContext, Task> answer, bool sharesConnections = false)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
@@ -30,6 +31,12 @@ internal sealed class ScriptedNode : IAsyncDisposable
         var node = new ScriptedNode(builder.Build());
         node._app.Run(async context =>
         {
+            if (context.Request.Headers.Upgrade.Count > 0 && !sharesConnections)
+            {
+                context.Response.StatusCode = StatusCodes.Status400BadRequest;
+                return;
+            }
+
             var body = new MemoryStream();
             if (!context.Request.Headers.ContainsKey("Expect"))
             {

@@ -24,19 +24,22 @@ public sealed class SharedConnectionFaultTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _node = await ScriptedNode.StartAsync(async context =>
-        {
-            if (context.Request.Headers.Upgrade.Count == 0 || (Interlocked.Increment(ref _upgrades) > 0 && _refuses))
+        _node = await ScriptedNode.StartAsync(
+            async context =>
             {
-                await ScriptedNode.WriteAsync(context, context.Request.Method == "GET" ? 404 : 400, "", ("Toystore-Context", "alone"));
-                return;
-            }
+                if (context.Request.Headers.Upgrade.Count == 0 || (Interlocked.Increment(ref _upgrades) > 0 && _refuses))
+                {
+                    await ScriptedNode.WriteAsync(context, context.Request.Method == "GET" ? 404 : 400, "", ("Toystore-Context", "alone"));
+                    return;
+                }
 
-            _break = context.Abort;
-            _calls = new CallStream(await context.Features.GetRequiredFeature<IHttpUpgradeFeature>().UpgradeAsync(), _break);
-            await Task.WhenAny(_calls.ReceiveAsync(SharedCall.BytesMax, ReceiveAsync));
-            _closed.TrySetResult();
-        });
+                _break = context.Abort;
+                _calls = new CallStream(await context.Features.GetRequiredFeature<IHttpUpgradeFeature>().UpgradeAsync(), _break);
+                await Task.WhenAny(_calls.ReceiveAsync(SharedCall.BytesMax, ReceiveAsync));
+                _closed.TrySetResult();
+            },
+            sharesConnections: true
+        );
         _client = new ToystoreHttpClient(
             new()
             {

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using Microsoft.Extensions.Logging.Testing;
 using Toystore.Client;
 
 namespace Toystore.Tests.Client;
@@ -99,6 +98,8 @@ public abstract partial class TypedApiTests
         await TooLargeAsync(Store.GetWorkQueue<byte[]>("q").EnqueueAsync(large, cancellationToken: Cancel).AsTask(), "16777216 bytes.");
         await TooLargeAsync(Store.CreateTransaction().Set("k", large).CommitAsync(Cancel).AsTask(), "16777216 bytes. (in SET k)");
         await TooLargeAsync(Store.CallAsync("SETRANGE", ["k", 1 << 25, "x"], Cancel).AsTask(), "16777216 bytes.");
+        var many = Enumerable.Range(0, 50_000).Aggregate(Store.CreateTransaction(), static (all, number) => all.Set($"{{t}}{number}", "v"));
+        await TooLargeAsync(many.CommitAsync(Cancel).AsTask(), ".");
 
         static async Task TooLargeAsync(Task call, string ending)
         {

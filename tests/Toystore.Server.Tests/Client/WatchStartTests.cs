@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging.Testing;
 using Toystore.Client;
 using Toystore.Tests.Storage.Redis;
 
