@@ -3,7 +3,9 @@ using StackExchange.Redis;
 
 namespace Toystore.Benchmarks;
 
-/// <summary>What a small call costs the client and three nodes, through <c>Toystore.Client</c> and through StackExchange.Redis in turn.</summary>
+/// <summary>
+/// The cost of a small call to the client and three nodes, through <c>Toystore.Client</c> and through StackExchange.Redis in turn.
+/// </summary>
 internal static class ClientCosts
 {
     private const int FirstPort = 20_700;

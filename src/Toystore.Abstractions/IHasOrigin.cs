@@ -33,7 +33,7 @@ internal interface IHasOrigin
     }
 }
 
-/// <summary>What a client, a node or a store in memory shares with all its wrappers.</summary>
+/// <summary>The cluster and the logger that a client, a node or a store in memory shares with all its wrappers.</summary>
 /// <param name="askForCluster">Returns the id of the cluster; null if it will not say.</param>
 internal sealed class StoreOrigin(Func<CancellationToken, ValueTask<string?>> askForCluster)
 {

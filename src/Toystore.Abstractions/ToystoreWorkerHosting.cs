@@ -69,7 +69,9 @@ public static class ToystoreWorkerHosting
     /// <param name="cron">Minute, hour, day, month and weekday, as in <c>30 2 * * *</c>. A sixth field in front is the second.</param>
     /// <param name="job">Creates the job for an occurrence. Several instances may call it for the same one.</param>
     /// <param name="timeZone">The time zone of the expression; null for UTC.</param>
-    /// <exception cref="ArgumentException">The name or the expression is invalid, or the queue already has a schedule of this name.</exception>
+    /// <exception cref="ArgumentException">
+    /// The name or the expression is invalid, or the queue already has a schedule of this name.
+    /// </exception>
     public static IServiceCollection AddToystoreRecurringJob<T>(
         this IServiceCollection services,
         string queue,

@@ -70,7 +70,9 @@ internal sealed class NodeTurns(IReadOnlyList<Uri> nodes, TimeSpan avoidFor, Tim
     /// </summary>
     public void Avoid(Uri node) => _avoidUntil[node] = Now() + avoidFor.Ticks;
 
-    /// <summary>Moves a node to the end of the order until it answers a probe. Finding out with a call would cost that call's timeout.</summary>
+    /// <summary>
+    /// Moves a node to the end of the order until it answers a probe. Finding out with a call would cost that call's timeout.
+    /// </summary>
     public void NoteHung(Uri node)
     {
         Avoid(node);

@@ -22,7 +22,9 @@ internal sealed class SharedConnection : IDisposable
     private uint _numberAtCheck;
     private bool _isRetired;
 
-    /// <summary>Begins to use an upgraded connection. <paramref name="whenClosing"/> is called if the node asks its clients to leave.</summary>
+    /// <summary>
+    /// Begins to use an upgraded connection. <paramref name="whenClosing"/> is called if the node asks its clients to leave.
+    /// </summary>
     public SharedConnection(Stream stream, ToystoreHttpOptions options, Action whenClosing)
     {
         _stream = stream;

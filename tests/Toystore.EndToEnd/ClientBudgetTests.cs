@@ -3,7 +3,9 @@ using Toystore.EndToEnd.Processes;
 
 namespace Toystore.EndToEnd;
 
-/// <summary>What small calls of 32 callers cost at three nodes. No other test runs meanwhile, since this counts the process's memory.</summary>
+/// <summary>
+/// The cost of small calls of 32 callers at three nodes. No other test runs meanwhile, since this counts the process's memory.
+/// </summary>
 [Collection(nameof(TimedTests))]
 public sealed class ClientBudgetTests : RealProcessTests
 {

@@ -30,7 +30,9 @@ internal sealed class CallStream(Stream stream, Action abort) : IThreadPoolWorkI
     /// <inheritdoc cref="Send(uint, SharedCall)"/>
     public Task Send(uint number, SharedReply reply) => Send(number, reply, ReplyCodec.Write);
 
-    /// <summary>Hands each frame to <paramref name="receive"/>, with the number of its call, until the other end closes the connection.</summary>
+    /// <summary>
+    /// Hands each frame to <paramref name="receive"/>, with the number of its call, until the other end closes the connection.
+    /// </summary>
     /// <exception cref="IOException">The connection broke, or a body has more than <paramref name="bytesMax"/>.</exception>
     public async Task ReceiveAsync(int bytesMax, Func<uint, byte[], ValueTask> receive)
     {

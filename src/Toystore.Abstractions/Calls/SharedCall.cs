@@ -20,7 +20,9 @@ internal abstract record SharedCall
 
     private SharedCall() { }
 
-    /// <summary>True unless the call is large, or is made in a sampled trace, which only a request of its own carries to the node.</summary>
+    /// <summary>
+    /// True unless the call is large, or is made in a sampled trace, which only a request of its own carries to the node.
+    /// </summary>
     public bool MayShare() => Activity.Current is not { Recorded: true } && CallCodec.BytesOf(this) <= BytesMax;
 
     /// <summary>A read of a key.</summary>
@@ -36,12 +38,14 @@ internal abstract record SharedCall
     public sealed record Commands(CommandRequest Request) : SharedCall;
 }
 
-/// <summary>What a node sends on a shared connection.</summary>
+/// <summary>A frame that a node sends on a shared connection.</summary>
 internal abstract record SharedReply
 {
     private SharedReply() { }
 
-    /// <summary>The call has succeeded, with a <see cref="ReadOutcome"/>, a <see cref="WriteOutcome"/> or a <see cref="CommandOutcome"/>.</summary>
+    /// <summary>
+    /// The call has succeeded, with a <see cref="ReadOutcome"/>, a <see cref="WriteOutcome"/> or a <see cref="CommandOutcome"/>.
+    /// </summary>
     public sealed record Succeeded(object Outcome) : SharedReply;
 
     /// <summary>The call has failed, with the status, the headers and the body that a request of its own would have got.</summary>

@@ -25,8 +25,8 @@ internal static partial class Log
     [LoggerMessage(
         2506,
         LogLevel.Warning,
-        "Job {JobId} in the queue {Queue} was enqueued as {Enqueued}, but is read as {Read}. Unless the two have the same JSON, use a queue "
-            + "for each type, or register a worker for each. This is logged once"
+        "Job {JobId} in the queue {Queue} was enqueued as {Enqueued}, but is read as {Read}. Unless the two have the same JSON, use a "
+            + "queue for each type, or register a worker for each. This is logged once"
     )]
     public static partial void OtherType(this ILogger logger, string jobId, string queue, string enqueued, string read);
 

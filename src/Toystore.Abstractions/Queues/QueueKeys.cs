@@ -47,7 +47,9 @@ internal sealed class QueueKeys
     /// <summary>A list that has an item while idle receivers should check the queue.</summary>
     public Key Signal => KeyOf("signal");
 
-    /// <summary>A hash with the latest time at which the queue was written, by which receivers notice that the clock stepped back.</summary>
+    /// <summary>
+    /// A hash with the latest time at which the queue was written, by which receivers notice that the clock stepped back.
+    /// </summary>
     public Key Clock => KeyOf("clock");
 
     /// <summary>A hash from the name of a recurring job to the time up to which its occurrences were enqueued.</summary>

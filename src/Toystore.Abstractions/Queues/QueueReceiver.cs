@@ -64,7 +64,9 @@ internal sealed class QueueReceiver(QueueCommands commands)
         return await waiter.Task;
     }
 
-    /// <summary>Ends or changes a lease. Returns false if it had been taken back. Cannot be cancelled, because it shares its request.</summary>
+    /// <summary>
+    /// Ends or changes a lease. Returns false if it had been taken back. Cannot be cancelled, because it shares its request.
+    /// </summary>
     public Task<bool> SettleAsync(JobLease lease, SettleAction action, string error = "")
     {
         var pending = new PendingSettlement(new Settlement(lease.Job, action, error), Now);

@@ -155,7 +155,7 @@ internal static partial class QueueScripts
         """;
 
     // Once the clock has stepped back, the delays, leases and deduplication windows that began in its future begin again. The hash `clock`
-    // has the latest time at which the queue was written, and a cursor in each sorted set while this is under way. Returns true if there is more.
+    // has the latest time at which the queue was written, and a cursor in each sorted set meanwhile. Returns true if there is more.
     private const string Rewinding = """
         local function rewindPage(key, name, cursor, restart)
           if not cursor then return false end
