@@ -21,7 +21,7 @@ public sealed class WorkQueueRightsTests : RealProcessTests
         Assert.True(await (await queue.ReceiveAsync(Cancel)).CompleteAsync(Cancel));
         Assert.True(await (await queue.ReceiveAsync(Cancel)).DeadLetterAsync("bad", Cancel));
         var refusal = await DeniedAsync(writer.GetWorkQueue<string>("other").EnqueueAsync("a", cancellationToken: Cancel).AsTask());
-        Assert.Matches("the key queue:{other}:jobs .* `toystore user set mail-writer '~queue:{other}\\*'`", refusal);
+        Assert.Matches("a key: queue:{other}:jobs. .* `toystore user set mail-writer '~queue:{other}\\*'`", refusal);
 
         var view = reader.GetWorkQueue<string>("mail");
         Assert.Equal(new(0, 0, 0, 1), await view.GetCountsAsync(Cancel));

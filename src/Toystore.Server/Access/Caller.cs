@@ -85,8 +85,8 @@ internal sealed class Caller(DoorAccess access, Identity identity, Origin origin
                 _ => "read",
             };
             var name = Databases.NameOf(key);
-            var rule = (use is KeyUse.Write or KeyUse.Both ? "~" : "%R~") + PatternFor(name);
-            throw new NotAllowedException($"{Name} may not {verb} the key {Printable.Of(name)} with '{right}'. {Remedy(rule)}");
+            var remedy = RemedyForKey(name, writes: use is KeyUse.Write or KeyUse.Both);
+            throw new NotAllowedException($"{Name} may not {verb} the key {Printable.Of(name)} with '{right}'. {remedy}");
         }
 
         if (DataAudit?.Covers(key, use) == true && !Log(Entry(right, "allowed", key) with { RequestId = requestId }))
@@ -104,7 +104,7 @@ internal sealed class Caller(DoorAccess access, Identity identity, Origin origin
             Require(right);
             var entry = Entry(right, "refused", channel);
             access.Refuse(entry, "channel", entry.Key ?? "");
-            throw new NotAllowedException($"{Name} may not use the channel {Printable.Of(channel)}. {Remedy($"&{PatternFor(channel)}")}");
+            throw new NotAllowedException($"{Name} may not use the channel {Printable.Of(channel)}. {RemedyForChannel(channel)}");
         }
     }
 
@@ -117,6 +117,12 @@ internal sealed class Caller(DoorAccess access, Identity identity, Origin origin
 
     /// <summary>The message for a caller whose login has become invalid.</summary>
     public string Gone => $"{Name} is no longer logged in: the user was removed or disabled, or the secret has changed. Log in again.";
+
+    /// <summary>Returns the sentence with the rule that would allow a key of this name.</summary>
+    public string RemedyForKey(ReadOnlySpan<byte> name, bool writes) => Remedy((writes ? "~" : "%R~") + PatternFor(name));
+
+    /// <summary>Returns the sentence with the rule that would allow a channel.</summary>
+    public string RemedyForChannel(ReadOnlySpan<byte> channel) => Remedy($"&{PatternFor(channel)}");
 
     // Covers the name up to its first colon, or all keys of a work queue. Characters that a glob or a shell would misread become a `?`.
     private static string PatternFor(ReadOnlySpan<byte> name)

@@ -40,8 +40,15 @@ internal static class CommandRights
                 var right = RightOf(request);
                 caller.LogRefusal(denial, right, request, isTransaction);
                 var reason = denial.ToError(permit, right, request).Detail.TrimEnd('.');
+                var word = denial.IsOfWord ? request.Word(denial.Word) : default;
                 throw new NotAllowedException(
-                    $"{reason}. An admin can allow this use of '{right}' with `toystore user set {caller.Name}`."
+                    denial switch
+                    {
+                        { IsOfWord: true, Kind: DenialKind.Key } =>
+                            $"{reason}: {Printable.Of(word)}. {caller.RemedyForKey(word, request.Command!.IsWrite)}",
+                        { IsOfWord: true, Kind: DenialKind.Channel } => $"{reason}: {Printable.Of(word)}. {caller.RemedyForChannel(word)}",
+                        _ => $"{reason}. An admin can allow this use of '{right}' with `toystore user set {caller.Name}`.",
+                    }
                 );
             }
         }

@@ -40,6 +40,26 @@ public sealed class SharedConnectionTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_refusal_names_the_key_and_a_rule_that_allows_it()
+    {
+        await _server.SetAsync("ann", "~a:* +@all");
+        using var client = Connect("ann");
+        await ShareAsync(client);
+        await AllowAsync("cart:17:items", "%R~cart:*", async () => await client.GetStringAsync("cart:17:items", Cancel));
+        await AllowAsync("queue:{q}:jobs", "~queue:{q}*", async () => await client.GetWorkQueue<int>("q").EnqueueAsync(1, null, Cancel));
+        await AllowAsync("it's *", "~it?s??", async () => await client.IncrementAsync("it's *", 1, Cancel));
+
+        async Task AllowAsync(string key, string rule, Func<Task> call)
+        {
+            var refusal = await Assert.ThrowsAsync<ToystoreException>(call);
+            Assert.Contains(key, refusal.Message, StringComparison.Ordinal);
+            Assert.EndsWith($"`toystore user set ann '{rule}'`.", refusal.Message, StringComparison.Ordinal);
+            await _server.ChangeAsync("ann", [rule]);
+            await call();
+        }
+    }
+
+    [Fact]
     public async Task Many_callers_each_get_their_own_reply()
     {
         using var client = Connect();
