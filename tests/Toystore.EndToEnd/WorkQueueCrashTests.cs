@@ -11,6 +11,9 @@ public sealed class WorkQueueCrashTests : RealProcessTests
 {
     private const int Jobs = 10_000;
     private const int MaxAttempts = 4;
+
+    // Three jobs crash once. The one that always does gets further attempts while slow jobs keep it from running alone.
+    private const int CrashesMax = 3 + MaxAttempts + 3;
     private const int KilledExitCode = 128 + 9;
 
     [Fact]
@@ -26,11 +29,11 @@ public sealed class WorkQueueCrashTests : RealProcessTests
         var dead = await queue.DeadLettersAsync(Cancel).ToDictionaryAsync(static letter => Number(letter.Id), cancellationToken: Cancel);
         var done = records.Where(static record => record.What == "done").Select(static record => record.Job).ToHashSet();
         Assert.DoesNotContain(Enumerable.Range(0, Jobs), job => !done.Contains(job) && !dead.ContainsKey(job));
-        Assert.All(dead.Values, static letter => Assert.Equal(MaxAttempts, letter.Attempts));
-        Assert.InRange(dead.Count, 11, 50); // ten always fail, one always crashes, and a few may have died beside it each time
+        Assert.Equal(Enumerable.Range(0, Jobs).Where(static job => KindOf(job) is "fail" or "crash"), dead.Keys.Order());
+        Assert.All(dead.Values, static letter => Assert.InRange(letter.Attempts, MaxAttempts, MaxAttempts + CrashesMax));
         Assert.Contains(done, static job => KindOf(job) == "slow");
         Assert.Contains(done, static job => KindOf(job) == "crash once");
-        Assert.InRange(records.Count(static record => record.What == "crashed"), 3, 3 + MaxAttempts);
+        Assert.InRange(records.Count(static record => record.What == "crashed"), 3, CrashesMax);
 
         foreach (var job in records.GroupBy(static record => record.Job))
         {
