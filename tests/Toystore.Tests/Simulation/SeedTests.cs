@@ -51,7 +51,7 @@ public sealed class SeedTests
 
     [Fact]
     public void A_recovery_that_waits_for_a_failed_owner_ends_while_senders_still_ask_for_their_receipts() =>
-        AssertPasses(29_910_113, reaches: ["Recovering an interrupted atomic operation", "loses power"], faults: [1]);
+        AssertPasses(29_910_113, reaches: ["loses power", "Recovering an interrupted atomic operation"], faults: [1]);
 
     [Fact]
     public void The_bank_survives_a_disk_that_is_lost_during_a_move() =>
