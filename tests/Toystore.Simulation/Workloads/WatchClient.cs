@@ -142,7 +142,8 @@ internal sealed class WatchClient(World world, string name, bool includesValues)
         _replaced.Clear();
         try
         {
-            await foreach (var change in store.WatchAsync("", options, leaving.Token))
+            // A prefix that is text would wait for this node instead of trying another.
+            await foreach (var change in store.WatchAsync(ReadOnlyMemory<byte>.Empty, options, leaving.Token))
             {
                 Take(change, node.Index);
                 await (includesValues ? Task.CompletedTask : ReadAsync(store));
