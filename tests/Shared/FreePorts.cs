@@ -25,9 +25,8 @@ internal static class FreePorts
         using var turn = Turn.EnterScope();
         for (var tries = 0; tries < Last - First; tries++)
         {
-            var first = _next;
-            _next += wanted.Max() + 1;
-            _next = _next > Last ? First : _next;
+            var first = _next + wanted.Max() > Last ? First : _next;
+            _next = first + wanted.Max() + 1;
             if (wanted.All(distance => IsFree(first + distance)))
             {
                 return first;
