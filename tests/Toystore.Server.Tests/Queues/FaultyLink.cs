@@ -4,6 +4,7 @@ namespace Toystore.Tests.Queues;
 internal sealed class FaultyLink(IToystore store) : DelegatingToystore(store)
 {
     private readonly TaskCompletionSource _waiting = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Lock _running = new(); // held while a script runs
     private Func<CommandRequest, Task<CommandOutcome>>? _next;
     private int _scripts;
 
@@ -11,8 +12,16 @@ internal sealed class FaultyLink(IToystore store) : DelegatingToystore(store)
 
     public static CommandOutcome Unknown { get; } = new CommandOutcome.Unknown("The reply was lost.");
 
-    /// <summary>The outcome of all scripts; null to run them.</summary>
-    public CommandOutcome? Refusal { get; set; }
+    /// <summary>The outcome of all scripts; null to run them. Setting it waits for a script that is running.</summary>
+    public CommandOutcome? Refusal
+    {
+        get;
+        set
+        {
+            using var turn = _running.EnterScope();
+            field = value;
+        }
+    }
 
     public int Scripts => Volatile.Read(ref _scripts);
 
@@ -30,6 +39,7 @@ internal sealed class FaultyLink(IToystore store) : DelegatingToystore(store)
 
     public override ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default)
     {
+        using var turn = _running.EnterScope();
         Interlocked.Increment(ref _scripts);
         return Interlocked.Exchange(ref _next, null) is { } run ? new(run(request))
             : Refusal is { } refusal ? new(refusal)
