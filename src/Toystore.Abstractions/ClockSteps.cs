@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Toystore;
 
 /// <summary>The limit by which queues, rate limits and locks recognize a time that a wrong clock has left behind.</summary>
@@ -9,5 +11,5 @@ internal static class ClockSteps
     /// <summary>
     /// The largest difference between clocks that needs no correction. By default, a node that is further off does not lead.
     /// </summary>
-    public static readonly TimeSpan Skew = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan Skew = TimeSpan.FromMilliseconds(long.Parse(SkewMilliseconds, CultureInfo.InvariantCulture));
 }

@@ -11,6 +11,14 @@ internal sealed class QueueKeys
     public const string Prefix = "queue:{";
 
     private const string JobsSuffix = "}:jobs";
+    private const string StatesPart = ":states";
+    private const string WaitingPart = ":waiting";
+    private const string LeasedPart = ":leased";
+    private const string DeadPart = ":dead";
+    private const string CompletedPart = ":completed";
+    private const string SignalPart = ":signal";
+    private const string ClockPart = ":clock";
+    private const string ReceiptPart = ":receipt:";
     private const int NameLengthMax = 200;
 
     /// <summary>Creates the keys of a queue.</summary>
@@ -30,33 +38,33 @@ internal sealed class QueueKeys
     public Key Jobs => Prefix + Name + JobsSuffix;
 
     /// <summary>A hash from id to JSON: a job's type, attempts, lease token, last error and trace context.</summary>
-    public Key States => KeyOf("states");
+    public Key States => KeyOf(StatesPart);
 
     /// <summary>A sorted set of ids, by the time when they are due.</summary>
-    public Key Waiting => KeyOf("waiting");
+    public Key Waiting => KeyOf(WaitingPart);
 
     /// <summary>A sorted set of ids, by the end of their leases.</summary>
-    public Key Leased => KeyOf("leased");
+    public Key Leased => KeyOf(LeasedPart);
 
     /// <summary>A sorted set of ids, by the time when they were dead-lettered.</summary>
-    public Key Dead => KeyOf("dead");
+    public Key Dead => KeyOf(DeadPart);
 
     /// <summary>A sorted set of the ids of completed jobs, by the time when they can be used again.</summary>
-    public Key Completed => KeyOf("completed");
+    public Key Completed => KeyOf(CompletedPart);
 
     /// <summary>A list that has an item while idle receivers should check the queue.</summary>
-    public Key Signal => KeyOf("signal");
+    public Key Signal => KeyOf(SignalPart);
 
     /// <summary>
     /// A hash with the latest time at which the queue was written, by which receivers notice that the clock stepped back.
     /// </summary>
-    public Key Clock => KeyOf("clock");
+    public Key Clock => KeyOf(ClockPart);
 
     /// <summary>A hash from the name of a recurring job to the time up to which its occurrences were enqueued.</summary>
-    public Key Recurring => KeyOf("recurring");
+    public Key Recurring => KeyOf(":recurring");
 
     /// <summary>Returns the key of an expiring string that records what a caller's last script did.</summary>
-    public Key ReceiptOf(string caller) => KeyOf($"receipt:{caller}");
+    public Key ReceiptOf(string caller) => KeyOf(ReceiptPart + caller);
 
     /// <summary>Recognizes the key <see cref="Jobs"/>, so that a listing of <see cref="Prefix"/> finds each queue with jobs once.</summary>
     public static bool TryParse(Key key, [NotNullWhen(true)] out QueueKeys? queue)
@@ -81,8 +89,8 @@ internal sealed class QueueKeys
         }
 
         var part = Encoding.Latin1.GetString(name[(name.IndexOf((byte)'}') + 1)..]);
-        return part is ":states" or ":waiting" or ":leased" or ":dead" or ":completed" or ":signal" or ":clock"
-            || part.StartsWith(":receipt:", StringComparison.Ordinal);
+        return part is StatesPart or WaitingPart or LeasedPart or DeadPart or CompletedPart or SignalPart or ClockPart
+            || part.StartsWith(ReceiptPart, StringComparison.Ordinal);
     }
 
     /// <summary>Returns the queues of a database that have any key, at most <paramref name="limit"/>, by name.</summary>
@@ -111,5 +119,5 @@ internal sealed class QueueKeys
     /// <summary>True if a queue can have this name.</summary>
     public static bool IsValid(string name) => name.Length is > 0 and <= NameLengthMax && !name.AsSpan().ContainsAny('{', '}');
 
-    private Key KeyOf(string part) => $"{Prefix}{Name}}}:{part}";
+    private Key KeyOf(string part) => $"{Prefix}{Name}}}{part}";
 }

@@ -92,14 +92,14 @@ internal sealed class QueueWorker(JobHandler own, JobHandlers handlers, WorkerOp
         Activity.Current = null;
 
         // A settlement is awaited after the next receive, so that the two share a request.
-        var settling = Task.CompletedTask;
+        var settlement = Settlement.None;
         while (await ReceiveAsync() is { } lease)
         {
-            await settling;
-            settling = await DispatchAsync(lease);
+            await settlement.Completion;
+            settlement = await DispatchAsync(lease);
         }
 
-        await settling;
+        await settlement.Completion;
     }
 
     // Returns null when the worker stops.
@@ -125,12 +125,16 @@ internal sealed class QueueWorker(JobHandler own, JobHandlers handlers, WorkerOp
         return null;
     }
 
-    // Returns when the job has run, with the task of its settlement.
-    private async Task<Task> DispatchAsync(JobLease lease)
+    // Returns when the job has run.
+    private async Task<Settlement> DispatchAsync(JobLease lease)
     {
         if (handlers.Find(own, lease.Job) is not { } handler)
         {
-            return SettleAsync(lease, SettleAction.DeadLetter, $"The worker has no handler for {lease.Job.Type}. Register one, and retry.");
+            return BeginSettlement(
+                lease,
+                SettleAction.DeadLetter,
+                $"The worker has no handler for {lease.Job.Type}. Register one, and retry."
+            );
         }
 
         try
@@ -147,12 +151,12 @@ internal sealed class QueueWorker(JobHandler own, JobHandlers handlers, WorkerOp
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
-            return SettleAsync(lease, SettleAction.Release, "");
+            return BeginSettlement(lease, SettleAction.Release, "");
         }
     }
 
     // A suspect holds up the host only for so long. That time doubles with each further attempt, so a job that crashes late is found too.
-    private async Task<Task> RunInGateAsync(JobHandler handler, JobLease lease)
+    private async Task<Settlement> RunInGateAsync(JobHandler handler, JobLease lease)
     {
         var doublings = Math.Clamp(lease.Job.Attempt - Math.Max(2, options.MaxAttempts), 0, IsolationDoublingsMax);
         var isolation = TimeSpan.FromTicks(Math.Min(options.Lease.Ticks << doublings, TimeSpan.TicksPerDay));
@@ -172,7 +176,7 @@ internal sealed class QueueWorker(JobHandler own, JobHandlers handlers, WorkerOp
         }
     }
 
-    private async Task<Task> RunAloneAsync(JobHandler handler, JobLease lease, TimeSpan isolation)
+    private async Task<Settlement> RunAloneAsync(JobHandler handler, JobLease lease, TimeSpan isolation)
     {
         Task running;
         try
@@ -192,21 +196,21 @@ internal sealed class QueueWorker(JobHandler own, JobHandlers handlers, WorkerOp
         }
 
         await running;
-        return Task.CompletedTask;
+        return Settlement.None;
 
         async Task RunAndSettleAsync()
         {
-            var settling = await TryChangeAsync(lease, SettleAction.Isolate)
+            var settlement = await TryChangeAsync(lease, SettleAction.Isolate)
                 ? await RunAsync(handler, lease)
-                : SettleAsync(lease, SettleAction.Release, "");
-            await settling;
+                : BeginSettlement(lease, SettleAction.Release, "");
+            await settlement.Completion;
         }
     }
 
-    private async Task<Task> RunAsync(JobHandler handler, JobLease lease)
+    private async Task<Settlement> RunAsync(JobHandler handler, JobLease lease)
     {
         var (action, error) = await HandleAsync(handler, lease);
-        return SettleAsync(lease, action, error);
+        return BeginSettlement(lease, action, error);
     }
 
     private async Task<bool> TryChangeAsync(JobLease lease, SettleAction action)
@@ -264,6 +268,8 @@ internal sealed class QueueWorker(JobHandler own, JobHandlers handlers, WorkerOp
         }
     }
 
+    private Settlement BeginSettlement(JobLease lease, SettleAction action, string error) => new(SettleAsync(lease, action, error));
+
     private async Task SettleAsync(JobLease lease, SettleAction action, string error)
     {
         try
@@ -287,5 +293,11 @@ internal sealed class QueueWorker(JobHandler own, JobHandlers handlers, WorkerOp
         {
             _logger.DeadLettered(id, Name, error);
         }
+    }
+
+    // A job's result on its way to the queue.
+    private readonly record struct Settlement(Task Completion)
+    {
+        public static Settlement None => new(Task.CompletedTask);
     }
 }

@@ -2,7 +2,7 @@ namespace Toystore.Tests.Model;
 
 /// <summary>
 /// Each rule left out, each mistake planted, is caught: by a scene, or by random runs within a stated number of seeds. Decisions 0009 and
-/// 0011 have the tables.
+/// 0011 name the exceptions.
 /// </summary>
 public sealed class BrokenRuleTests
 {
