@@ -210,7 +210,7 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
         options ??= new ElementWriteOptions();
         if (ElementRules.Check(type, elements, options) is { } problem)
         {
-            return new(new ElementWriteOutcome.Invalid(problem));
+            return new(ElementRules.RefusalOf(problem));
         }
 
         var page = new ElementReadOutcome.Page(type, elements.Count, elements, null)
@@ -228,7 +228,7 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
         CancellationToken cancellationToken = default
     ) =>
         ElementRules.Check(names.Count) is { } problem
-            ? new(new ElementWriteOutcome.Invalid(problem))
+            ? new(ElementRules.RefusalOf(problem))
             : WriteAsync(HttpMethod.Delete, key, ElementJson.OfNames(names), cancellationToken);
 
     /// <summary>Closes the connections. Calls in progress end as if their connections had broken.</summary>

@@ -69,7 +69,7 @@ public sealed partial class InMemoryToystore
         options ??= new ElementWriteOptions();
         if ((RequestRules.Check(key) ?? ElementRules.Check(type, elements, options with { IsRaw = false })) is { } problem)
         {
-            return new(new ElementWriteOutcome.Invalid(problem));
+            return new(ElementRules.RefusalOf(problem));
         }
 
         if (elements.Any(element => (long)element.Name.Length + element.Value.Length > ValueBytesMax))
@@ -113,7 +113,7 @@ public sealed partial class InMemoryToystore
         cancellationToken.ThrowIfCancellationRequested();
         if ((RequestRules.Check(key) ?? ElementRules.Check(names.Count)) is { } problem)
         {
-            return new(new ElementWriteOutcome.Invalid(problem));
+            return new(ElementRules.RefusalOf(problem));
         }
 
         lock (_lock)

@@ -19,6 +19,7 @@ internal static class ElementRules
     public const string TooLarge = "An element and its name together exceed the cluster's value size limit.";
     public const string StreamIsReadOnly = "Only Redis commands change a stream: use XADD, XDEL or XTRIM.";
 
+    private static readonly string TooMany = $"A write has at most {ElementReadOptions.LimitMax} elements.";
     private static readonly SearchValues<byte> HexDigits = SearchValues.Create("0123456789abcdef"u8);
 
     /// <summary>Returns the problem of a key that holds a single value (null), or a collection of a type that was not meant.</summary>
@@ -36,15 +37,24 @@ internal static class ElementRules
 
     /// <summary>Returns the problem of a write of so many elements.</summary>
     public static string? Check(int count) =>
-        count is < 1 or > ElementReadOptions.LimitMax
-            ? $"A write must have 1 to {ElementReadOptions.LimitMax} elements; this one has {count}."
-            : null;
+        count switch
+        {
+            < 1 => "A write needs at least one element.",
+            > ElementReadOptions.LimitMax => $"{TooMany} This one has {count}. Split it.",
+            _ => null,
+        };
 
     /// <summary>Returns the problem of adding elements.</summary>
     public static string? Check(CollectionType type, IReadOnlyList<CollectionElement> elements, ElementWriteOptions options) =>
         !Enum.IsDefined(type) ? $"{type} is not a collection type."
         : type == CollectionType.Stream && !options.IsRaw ? StreamIsReadOnly
         : Check(elements.Count) ?? elements.Select(element => Check(type, element)).FirstOrDefault(static problem => problem is not null);
+
+    /// <summary>Returns the outcome of a write that has a problem.</summary>
+    public static ElementWriteOutcome RefusalOf(string problem) =>
+        problem.Contains(TooMany, StringComparison.Ordinal) || problem.Contains(ElementJson.TooManyTokens, StringComparison.Ordinal)
+            ? new ElementWriteOutcome.NotDone(NotDoneReason.TooLarge, problem)
+            : new ElementWriteOutcome.Invalid(problem);
 
     /// <summary>
     /// True if a name has the form of a position in a list. Such positions always have room for others before and after them.

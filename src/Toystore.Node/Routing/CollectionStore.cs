@@ -55,7 +55,7 @@ internal sealed class CollectionStore(
         CancellationToken cancellationToken = default
     ) =>
         ElementRules.Check(type, elements, options ??= new ElementWriteOptions()) is { } problem
-            ? Refuse(Operation.AddElements, key, new ElementWriteOutcome.Invalid(problem))
+            ? Refuse(Operation.AddElements, key, ElementRules.RefusalOf(problem))
             : OutcomeOf(await RunAsync(Operation.AddElements, ElementCommands.ToAdd(key, type, elements, options), cancellationToken));
 
     /// <inheritdoc/>
@@ -65,7 +65,7 @@ internal sealed class CollectionStore(
         CancellationToken cancellationToken = default
     ) =>
         ElementRules.Check(names.Count) is { } problem
-            ? Refuse(Operation.RemoveElements, key, new ElementWriteOutcome.Invalid(problem))
+            ? Refuse(Operation.RemoveElements, key, ElementRules.RefusalOf(problem))
             : OutcomeOf(await RunAsync(Operation.RemoveElements, ElementCommands.ToRemove(key, names), cancellationToken));
 
     /// <summary>Returns the outcome of a write of elements. An error without a cause is the command's own: nothing was done.</summary>

@@ -219,9 +219,7 @@ internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options,
                 },
                 CancellationToken.None
             )
-            : new ElementWriteOutcome.Invalid(
-                $$"""{{problem}} Send, for example, {"type":"hash","elements":[{"name":"a","value":"b"}]}."""
-            );
+            : ElementRules.RefusalOf($$"""{{problem}} Send, for example, {"type":"hash","elements":[{"name":"a","value":"b"}]}.""");
 
     private async ValueTask<ElementWriteOutcome> RemoveAsync(Key key, byte[]? name, byte[] body) =>
         name is null == (body.Length == 0)
@@ -230,5 +228,5 @@ internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options,
             )
         : name is not null ? await store.RemoveElementsAsync(key, [name], CancellationToken.None)
         : ElementJson.ReadNames(body, out var problem) is { } names ? await store.RemoveElementsAsync(key, names, CancellationToken.None)
-        : new ElementWriteOutcome.Invalid(problem);
+        : ElementRules.RefusalOf(problem);
 }

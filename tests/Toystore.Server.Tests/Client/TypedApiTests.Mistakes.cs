@@ -100,6 +100,14 @@ public abstract partial class TypedApiTests
         await TooLargeAsync(Store.CallAsync("SETRANGE", ["k", 1 << 25, "x"], Cancel).AsTask(), "16777216 bytes.");
         var many = Enumerable.Range(0, 50_000).Aggregate(Store.CreateTransaction(), static (all, number) => all.Set($"{{t}}{number}", "v"));
         await TooLargeAsync(many.CommitAsync(Cancel).AsTask(), ".");
+        List<ReadOnlyMemory<byte>> names = [.. Enumerable.Range(0, 5001).Select(static number => BitConverter.GetBytes(number))];
+        var tooMany = new ElementWriteOutcome.NotDone(
+            NotDoneReason.TooLarge,
+            "A write has at most 5000 elements. This one has 5001. Split it."
+        );
+        List<CollectionElement> elements = [.. names.Select(static name => new CollectionElement(name))];
+        Assert.Equal(tooMany, await Store.AddElementsAsync("s", CollectionType.Set, elements, cancellationToken: Cancel));
+        Assert.Equal(tooMany, await Store.RemoveElementsAsync("s", names, Cancel));
 
         static async Task TooLargeAsync(Task call, string ending)
         {
