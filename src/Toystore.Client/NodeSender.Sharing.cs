@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Security.Cryptography;
 using Toystore.Calls;
 
 namespace Toystore.Client;
@@ -10,6 +11,8 @@ namespace Toystore.Client;
 /// </content>
 internal sealed partial class NodeSender
 {
+    private const int BatchCalls = 64; // under way at one node; larger batches save little, so further calls go to the next owner
+
     private static readonly TimeSpan RefusedFor = TimeSpan.FromSeconds(30); // the node may be upgraded meanwhile
 
     private readonly ConcurrentDictionary<Uri, Sharing> _sharing = new();
@@ -34,8 +37,8 @@ internal sealed partial class NodeSender
             return await SendAloneAsync(call, repeatable, limit, owners, cancellationToken);
         }
 
-        var node = _turns.First(owners ?? [], inTurn: repeatable);
-        var sharing = _sharing.GetOrAdd(node, static _ => new Sharing());
+        var node = (call.SuitsAnyOwner ? FindPreferred(owners ?? []) : null) ?? _turns.First(owners ?? [], inTurn: repeatable);
+        var sharing = SharingOf(node);
         if (sharing.Connection is { } connection && connection.TrySend(call, out var number) is { } replying)
         {
             var began = _options.TimeProvider.GetTimestamp();
@@ -83,6 +86,26 @@ internal sealed partial class NodeSender
         IReadOnlyList<Uri>? owners,
         CancellationToken cancellationToken
     ) => SendAsync(node => Requests.Of(node, call, _options.AnnouncedBytesMin), repeatable, limit, cancellationToken, owners);
+
+    // Calls at one owner join the same batches, which costs the cluster far less than a share of them at each owner.
+    private Uri? FindPreferred(IReadOnlyList<Uri> owners)
+    {
+        Uri? preferred = null;
+        var highest = -1;
+        for (var index = 0; index < owners.Count; index++)
+        {
+            var sharing = SharingOf(owners[index]);
+            if (sharing.Rank > highest && sharing.Connection is not { Underway: >= BatchCalls } && !_turns.IsAvoided(owners[index]))
+            {
+                preferred = owners[index];
+                highest = sharing.Rank;
+            }
+        }
+
+        return preferred;
+    }
+
+    private Sharing SharingOf(Uri node) => _sharing.GetOrAdd(node, static _ => new Sharing());
 
     // A cancelled call still times out, or callers that all give up early would never leave a dead connection.
     private async Task ForgetLaterAsync(SharedConnection connection, uint number, Task replying, TimeSpan limit)
@@ -187,6 +210,7 @@ internal sealed partial class NodeSender
 
     private sealed class Sharing
     {
+        public readonly int Rank = RandomNumberGenerator.GetInt32(int.MaxValue); // so that clients prefer different nodes
         public volatile SharedConnection? Connection;
         public bool IsOpening;
         public long RetryAt = long.MinValue;

@@ -89,7 +89,8 @@ internal sealed class NodeTurns(IReadOnlyList<Uri> nodes, TimeSpan avoidFor, Tim
         }
     }
 
-    private bool IsAvoided(Uri node)
+    /// <summary>True if a node is at the end of the order. Probes one that has hung, when that is due.</summary>
+    public bool IsAvoided(Uri node)
     {
         if (!_avoidUntil.TryGetValue(node, out var until))
         {

@@ -39,10 +39,21 @@ internal sealed class SharedConnection : IDisposable
     /// <summary>True if the connection takes no new calls.</summary>
     public bool IsRetired => Volatile.Read(ref _isRetired);
 
+    /// <summary>The number of calls that have not ended.</summary>
+    public int Underway
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _underway.Count;
+            }
+        }
+    }
+
     /// <summary>
-    /// Sends a call, unless the connection is retired or full. The task's result is null if the connection was lost, or the
-    /// reply was too large. A caller whose time is
-    /// up has to call <see cref="Forget"/>.
+    /// Sends a call, unless the connection is retired or full. The task's result is null if the connection was lost, or the reply was too
+    /// large. A caller whose time is up has to call <see cref="Forget"/>.
     /// </summary>
     public Task<SharedReply?>? TrySend(SharedCall call, out uint number)
     {

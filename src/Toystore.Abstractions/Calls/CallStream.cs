@@ -24,6 +24,9 @@ internal sealed class CallStream(Stream stream, Action abort) : IThreadPoolWorkI
 
     private ArrayBufferWriter<byte> _outgoing = new(); // used by the one writer
 
+    /// <summary>Runs a write after the work that may add frames to it; null to use the thread pool.</summary>
+    public Action<Action>? Schedule { get; init; }
+
     /// <summary>Sends a call. The task ends when the frame is written or the connection has failed, and never throws.</summary>
     public Task Send(uint number, SharedCall call) => Send(number, call, CallCodec.Write);
 
@@ -70,7 +73,7 @@ internal sealed class CallStream(Stream stream, Action abort) : IThreadPoolWorkI
     }
 
     /// <inheritdoc/>
-    void IThreadPoolWorkItem.Execute() => _ = WriteAllAsync();
+    public void Execute() => _ = WriteAllAsync();
 
     private Task Send<T>(uint number, T message, Action<ByteWriter, T> write)
     {
@@ -86,10 +89,22 @@ internal sealed class CallStream(Stream stream, Action abort) : IThreadPoolWorkI
             if (!_isWriting)
             {
                 _isWriting = true;
-                ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false); // behind the work that may add frames
+                ScheduleWrite();
             }
 
             return (_gatheredSent ??= new TaskCompletionSource()).Task;
+        }
+    }
+
+    private void ScheduleWrite()
+    {
+        if (Schedule is null)
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false); // behind the work that may add frames
+        }
+        else
+        {
+            Schedule(Execute);
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Toystore.Core;
+using Toystore.Core.Placement;
 
 namespace Toystore.Calls;
 
@@ -19,6 +20,13 @@ internal abstract record SharedCall
     public const int ReadBytesMax = 1 << 20;
 
     private SharedCall() { }
+
+    /// <summary>
+    /// True if the call may begin at any owner of its key. Scripts, transactions and conditional writes are best sent straight to the
+    /// leader, and other writes would leave siblings if they met at different owners.
+    /// </summary>
+    public bool SuitsAnyOwner =>
+        this is Read or OnKey or Write { Options: { Policy: ConflictPolicy.LastWriteWins, DependsOnValue: false, RequestId: null } };
 
     /// <summary>
     /// True unless the call is large, or is made in a sampled trace, which only a request of its own carries to the node.

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Access;
+using Toystore.Tasks;
 
 namespace Toystore.Server.Access;
 
@@ -36,12 +37,14 @@ internal sealed class GuardedStore(IToystore store, Caller caller, bool throws) 
     public TimeProvider Clock => IHasClock.Of(store);
 
     /// <inheritdoc/>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default) =>
         Refusal(Get, key, KeyUse.Read) is { } problem
             ? new ReadOutcome.Invalid(problem)
             : await store.GetAsync(key, options, cancellationToken);
 
     /// <inheritdoc/>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<WriteOutcome> PutAsync(
         Key key,
         Value value,
@@ -146,6 +149,7 @@ internal sealed class GuardedStore(IToystore store, Caller caller, bool throws) 
             : await store.RemoveElementsAsync(key, names, cancellationToken);
 
     /// <inheritdoc/>
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<CommandOutcome> ExecuteAsync(KeyCommand command, CancellationToken cancellationToken = default)
     {
         try
@@ -156,6 +160,11 @@ internal sealed class GuardedStore(IToystore store, Caller caller, bool throws) 
             if (Refusal(right, command.Key, use) is { } problem)
             {
                 return new CommandOutcome.Invalid(problem);
+            }
+
+            if (!request.Command.Waits(request))
+            {
+                return await store.ExecuteAsync(command, cancellationToken);
             }
 
             using var lease = new RightLease(caller, permit => permit.May(right, command.Key.Span, use), cancellationToken);

@@ -45,22 +45,27 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
         : outcome.AsFailure() is { } failure ? Problem.Of(failure)
         : null;
 
-    /// <summary>Returns the length of all strings in a reply.</summary>
-    public static long BytesOf(CommandOutcome reply) =>
-        reply is CommandOutcome.Many(var items) ? items.Sum(BytesOf) : (reply as CommandOutcome.Text)?.Bytes.Length ?? 0;
-
-    /// <summary>Runs a request, and takes room for its reply until the client has that.</summary>
+    /// <summary>
+    /// Runs a request, and takes room for its reply until the client has that. <c>ReadBytes</c> is the size of the reply; 0 for a write.
+    /// </summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    public async ValueTask<(CommandOutcome Outcome, ValuePlace Room)> RunAsync(CommandRequest request, CancellationToken cancellationToken)
+    public async ValueTask<(CommandOutcome Outcome, long ReadBytes, ValuePlace Room)> RunAsync(
+        CommandRequest request,
+        CancellationToken cancellationToken
+    )
     {
         var (padded, isWrite) = CostOf(request);
         using var padding = await rooms.Writes.TakeAsync(Math.Min(padded, options.ValueBytesMax), cancellationToken: cancellationToken);
         var outcome = padding.IsThere ? await CallStoreAsync(request, cancellationToken) : NoRoom;
 
         // The reply to a write is sent whatever its size, since it may hold what was popped.
-        var room = await rooms.Reads.TakeAsync(isWrite ? 0 : 2 * BytesOf(outcome), cancellationToken: cancellationToken);
-        return (room.IsThere ? outcome : NoRoom, room);
+        var readBytes = isWrite ? 0 : BytesOf(outcome);
+        var room = await rooms.Reads.TakeAsync(2 * readBytes, cancellationToken: cancellationToken);
+        return (room.IsThere ? outcome : NoRoom, readBytes, room);
     }
+
+    private static long BytesOf(CommandOutcome reply) =>
+        reply is CommandOutcome.Many(var items) ? items.Sum(BytesOf) : (reply as CommandOutcome.Text)?.Bytes.Length ?? 0;
 
     private static void Write(IBufferWriter<byte> to, ChannelEvent happened)
     {
@@ -127,7 +132,7 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
             return;
         }
 
-        var (outcome, room) = await RunAsync(request, context.RequestAborted);
+        var (outcome, _, room) = await RunAsync(request, context.RequestAborted);
         using (room)
         {
             await (

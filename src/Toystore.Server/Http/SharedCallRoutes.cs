@@ -43,8 +43,8 @@ internal sealed class SharedCallRoutes(IToystore store, CommandRoutes commands, 
                         default
                     );
                 default:
-                    var (outcome, room) = await commands.RunAsync(RequestOf(call), cancellationToken);
-                    return (ReplyOf(outcome, isRead: room.Lease is not null), room); // only a read takes room for its reply
+                    var (outcome, readBytes, room) = await commands.RunAsync(RequestOf(call), cancellationToken);
+                    return (ReplyOf(outcome, readBytes), room);
             }
         }
         catch (NotAllowedException refusal)
@@ -93,9 +93,9 @@ internal sealed class SharedCallRoutes(IToystore store, CommandRoutes commands, 
             ? new SharedReply.Succeeded(outcome)
             : Failed(Problem.Of(outcome), WriteAnswer.WithContextOfFailure(new HeaderDictionary(), outcome));
 
-    private static SharedReply ReplyOf(CommandOutcome outcome, bool isRead) =>
+    private static SharedReply ReplyOf(CommandOutcome outcome, long readBytes) =>
         CommandRoutes.ProblemOf(outcome) is { } problem ? Failed(problem)
-        : isRead && CommandRoutes.BytesOf(outcome) > SharedCall.ReadBytesMax ? new SharedReply.SendAlone()
+        : readBytes > SharedCall.ReadBytesMax ? new SharedReply.SendAlone()
         : new SharedReply.Succeeded(outcome);
 
     private static SharedReply.Failed Failed(Problem problem, IHeaderDictionary? headers = null)

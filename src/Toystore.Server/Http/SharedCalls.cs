@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Toystore.Calls;
 using Toystore.Node.Peers;
+using Toystore.Node.Sockets;
 using Toystore.Server.Access;
 using Toystore.Tasks;
 
@@ -63,7 +64,10 @@ internal sealed class SharedCalls(INodeHealth? health, TimeProvider time)
         TimeProvider time
     ) : IDisposable
     {
-        private readonly CallStream _calls = new(stream, context.Abort);
+        private readonly CallStream _calls = new(stream, context.Abort)
+        {
+            Schedule = context.Features.Get<SocketLoop>() is { } loop ? loop.Run : null,
+        };
         private readonly SemaphoreSlim _places = new(SharedCall.UnderwayMax);
         private readonly CancellationToken _aborted = context.RequestAborted;
         private readonly bool _hadUsers = caller.Access.Now.Section.IsEnforced;
