@@ -39,7 +39,7 @@ internal static class ElementRules
     public static string? Check(int count) =>
         count switch
         {
-            < 1 => "A write needs at least one element.",
+            < 1 => $"A write must have 1 to {ElementReadOptions.LimitMax} elements; this one has none.",
             > ElementReadOptions.LimitMax => $"{TooMany} This one has {count}. Split it.",
             _ => null,
         };
