@@ -45,8 +45,7 @@ internal static class CollectionMutations
                 new Edit(Loader, "cached.Loads++;", "cached.Loads += IsPlanted ? 0 : 1;")
             )
             {
-                MayEscape =
-                    "only a fallback loads a collection ahead of its own disk, and one that fails counts a load itself; no test finds it",
+                MayEscape = "a fallback has to load an element between two of its writes to a slow disk; FailingDiskTests has the case",
             },
             new(
                 "load-goes-without-own-copy",

@@ -71,6 +71,31 @@ public sealed class FailingDiskTests
         );
 
     [Fact]
+    public void A_fallback_shows_once_the_disk_has_it_although_a_load_has_read_an_earlier_write() =>
+        Unpacked.Run(new ClusterShape(Members: 5, N: 5, W: 1), async cluster =>
+        {
+            var owners = cluster.OwnersOf("{t}");
+            var disk = cluster.Nodes[owners[0]].Store;
+            await cluster.AskAsync(owners[0], "hset {t} f 1");
+            await cluster.PassAsync(3000);
+            disk.HoldWrites();
+            cluster.Part(owners[0]);
+            Assert.Equal("UNKNOWN", await cluster.AskAsync(owners[0], "hset {t} f 2"));
+            cluster.Heal();
+            cluster.Part(owners[0], owners[1]);
+            Assert.Equal("0", await cluster.AskAsync(owners[0], "hset {t} f 3")); // the second owner has stored it
+
+            // The first write counts as an arrival, so the leader loads it over the second, which only its memory had.
+            disk.ReleaseWrites(count: 1);
+            await cluster.PassAsync(10);
+            Assert.Equal("2", await cluster.AskAsync(owners[0], "hget {t} f"));
+
+            disk.ReleaseWrites();
+            await cluster.PassAsync(10);
+            Assert.Equal("3", await cluster.AskAsync(owners[0], "hget {t} f"));
+        });
+
+    [Fact]
     public void An_element_that_the_leaders_disk_refused_does_not_show_after_its_removal() =>
         Unpacked.Run(
             async (cluster, owners) =>
