@@ -95,7 +95,7 @@ internal sealed partial class NodeSender
         for (var index = 0; index < owners.Count; index++)
         {
             var sharing = SharingOf(owners[index]);
-            if (sharing.Rank > highest && sharing.Connection is not { Underway: >= BatchCalls } && !_turns.IsAvoided(owners[index]))
+            if (sharing.Rank > highest && HasRoom(sharing) && !_turns.IsAvoided(owners[index]))
             {
                 preferred = owners[index];
                 highest = sharing.Rank;
@@ -104,6 +104,11 @@ internal sealed partial class NodeSender
 
         return preferred;
     }
+
+    private bool HasRoom(Sharing sharing) =>
+        sharing.Connection is { IsRetired: false } connection ? connection.Underway < BatchCalls : MayOpen(sharing);
+
+    private bool MayOpen(Sharing sharing) => _options.TimeProvider.GetTimestamp() >= Volatile.Read(ref sharing.RetryAt);
 
     private Sharing SharingOf(Uri node) => _sharing.GetOrAdd(node, static _ => new Sharing());
 
@@ -126,6 +131,11 @@ internal sealed partial class NodeSender
         switch (reply)
         {
             case SharedReply.Succeeded(var outcome):
+                if (outcome is ReadOutcome { MayBeStale: true })
+                {
+                    _turns.Avoid(node); // another owner may have a majority
+                }
+
                 return new Sent.Succeeded(outcome);
             case SharedReply.Failed failed:
                 var answer = Answer.Of(failed, node);
@@ -145,8 +155,7 @@ internal sealed partial class NodeSender
 
     private void OpenIfDue(Uri node, Sharing sharing)
     {
-        var isDue =
-            sharing.Connection is not { IsRetired: false } && _options.TimeProvider.GetTimestamp() >= Volatile.Read(ref sharing.RetryAt);
+        var isDue = sharing.Connection is not { IsRetired: false } && MayOpen(sharing);
         if (isDue && !Interlocked.Exchange(ref sharing.IsOpening, true))
         {
             // The connection serves all callers, so it must not inherit the context of this one.

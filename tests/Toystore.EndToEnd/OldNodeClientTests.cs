@@ -18,7 +18,9 @@ public sealed class OldNodeClientTests : RealProcessTests
         var orders = Enumerable.Range(1, Orders).ToList();
 
         await Task.WhenAll(
-            orders.Select(order => store.CreateTransaction().Set($"order:{order}", (order, "tea")).Enqueue(queue, order).CommitAsync(Cancel).AsTask())
+            orders.Select(order =>
+                store.CreateTransaction().Set($"order:{order}", (order, "tea")).Enqueue(queue, order).CommitAsync(Cancel).AsTask()
+            )
         );
         var shipped = await Task.WhenAll(orders.Select(_ => ShipAsync()));
 

@@ -23,7 +23,7 @@ internal abstract record SharedCall
 
     /// <summary>
     /// True if the call may begin at any owner of its key. Scripts, transactions and conditional writes are best sent straight to the
-    /// leader, and other writes would leave siblings if they met at different owners.
+    /// leader. Other writes go there too, because their readers would see siblings if they met at different owners.
     /// </summary>
     public bool SuitsAnyOwner =>
         this is Read or OnKey or Write { Options: { Policy: ConflictPolicy.LastWriteWins, DependsOnValue: false, RequestId: null } };

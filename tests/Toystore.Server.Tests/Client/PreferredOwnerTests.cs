@@ -1,20 +1,25 @@
+using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Toystore.Calls;
 using Toystore.Client;
+using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Client;
 
-/// <summary>A client with shared connections to three owners, which record its calls and never answer them.</summary>
+/// <summary>A client with shared connections to three owners, which record its calls and leave them unanswered.</summary>
 public sealed class PreferredOwnerTests : IAsyncLifetime
 {
+    private static readonly Key Opening = "opening";
     private static readonly SharedCall Read = new SharedCall.Read("k", new());
 
     private readonly Channel<Uri> _called = Channel.CreateUnbounded<Uri>();
     private readonly List<ScriptedNode> _nodes = [];
+    private readonly ConcurrentDictionary<Uri, CallStream> _connections = new();
+    private uint _lastNumber;
     private Uri[] _owners = [];
     private NodeSender _sender = null!;
 
@@ -29,7 +34,14 @@ public sealed class PreferredOwnerTests : IAsyncLifetime
         }
 
         _owners = [.. _nodes.Select(static node => node.Address)];
-        _sender = new NodeSender(new() { Nodes = _owners, TimeProvider = new FakeTimeProvider() });
+        _sender = new NodeSender(
+            new()
+            {
+                Nodes = _owners,
+                TimeProvider = new FakeTimeProvider(),
+                ConnectTimeout = TimeSpan.FromMinutes(1),
+            }
+        );
         for (var index = 0; index < _owners.Length; index++)
         {
             var (owner, connections) = (_owners[index], index + 1);
@@ -38,7 +50,7 @@ public sealed class PreferredOwnerTests : IAsyncLifetime
                 // A request of its own gets an answer, but a call on the new connection does not.
                 for (var call = 0; call < 4; call++)
                 {
-                    _ = SendAsync(new SharedCall.Read("opens", new()), [owner]);
+                    _ = SendAsync(new SharedCall.Read(Opening, new()), [owner]);
                 }
 
                 return Task.FromResult(_sender.SharedConnections == connections);
@@ -90,11 +102,31 @@ public sealed class PreferredOwnerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_owner_that_is_avoided_is_not_preferred()
+    public async Task An_owner_that_answers_a_stale_read_is_passed_over()
     {
-        var preferred = await ReceiverOfAsync(Read, _owners);
-        _sender.Avoid(preferred);
+        var read = SendAsync(Read, _owners);
+        var preferred = await _called.Reader.ReadAsync(Cancel);
+        await _connections[preferred].Send(_lastNumber, new SharedReply.Succeeded(new ReadOutcome.NotFound(null) { MayBeStale = true }));
+        await read;
         Assert.NotEqual(preferred, await ReceiverOfAsync(Read, _owners));
+    }
+
+    [Fact]
+    public async Task An_owner_that_refuses_the_upgrade_is_passed_over()
+    {
+        // The order is random, so several owners refuse. At least one of them comes first in all but one of ten runs.
+        for (var number = 0; number < 9; number++)
+        {
+            _nodes.Add(await ScriptedNode.StartAsync(404));
+        }
+
+        Uri[] owners = [.. _nodes.Skip(2).Select(static node => node.Address)];
+        await RedisServer.UntilAsync("a call is shared", async () =>
+        {
+            var calls = Enumerable.Range(0, 4).Select(_ => SendAsync(Read, owners)).ToList();
+            await Task.WhenAny(Task.WhenAll(calls), _called.Reader.WaitToReadAsync(Cancel).AsTask());
+            return _called.Reader.TryRead(out _);
+        });
     }
 
     private Task<Sent> SendAsync(SharedCall call, Uri[] owners) =>
@@ -115,10 +147,18 @@ public sealed class PreferredOwnerTests : IAsyncLifetime
         }
 
         var calls = new CallStream(await context.Features.GetRequiredFeature<IHttpUpgradeFeature>().UpgradeAsync(), context.Abort);
-        await Task.WhenAny(
-            calls.ReceiveAsync(SharedCall.BytesMax, (_, frame) =>
-                CallCodec.Read(frame) is SharedCall.Read { Key.Length: > 1 } ? default : _called.Writer.WriteAsync(self, Cancel)
-            )
-        );
+        _connections[self] = calls;
+        await Task.WhenAny(calls.ReceiveAsync(SharedCall.BytesMax, ReceiveAsync));
+
+        ValueTask ReceiveAsync(uint number, byte[] frame)
+        {
+            if (CallCodec.Read(frame) is SharedCall.Read read && read.Key == Opening)
+            {
+                return default;
+            }
+
+            _lastNumber = number;
+            return _called.Writer.WriteAsync(self, Cancel);
+        }
     }
 }
