@@ -10,22 +10,7 @@ internal static class StatusTables
     /// <summary>Returns the whole picture.</summary>
     public static IRenderable Of(ClusterStatus status)
     {
-        var parts = new List<IRenderable> { new Text(status.Summary, new Style(status.Healthy ? Color.Green : Color.Yellow)) };
-        parts.AddRange(
-            status.Members.SelectMany(Remarks).Concat(status.Warnings ?? []).Select(remark => new Text(remark, new Style(Color.Yellow)))
-        );
-        foreach (var problem in status.Problems ?? [])
-        {
-            parts.Add(new Text(problem.Summary, new Style(Color.Yellow)));
-            parts.Add(new Text($"  Remedy: {problem.Remedy}"));
-        }
-
-        // A node of an earlier release does not list the upgrade as a problem.
-        if (status is { Problems: null, Upgrade: { } upgrade })
-        {
-            parts.Add(new Text(upgrade.Summary));
-        }
-
+        var parts = Verdict(status);
         parts.AddRange([
             .. status.Layout is { } layout ? (Table[])[Of(layout)] : [],
             Members(status),
@@ -63,6 +48,42 @@ internal static class StatusTables
             ("votes in slots", region => new Text(Sizes.Count(region.VotingSlots))),
             ("lag", region => new Text(region.LagSeconds is { } seconds ? Sizes.Time(seconds) : "-"))
         );
+
+    // Returns the lines above the tables: the state in a sentence, and then everything that needs attention.
+    private static List<IRenderable> Verdict(ClusterStatus status)
+    {
+        var problems = status.Problems ?? [];
+        var upgrade = problems.FirstOrDefault(static problem => problem.Kind == ClusterProblem.UnfinishedUpgrade);
+        List<IRenderable> lines = [.. status.Members.SelectMany(Remarks).Concat(status.Warnings ?? []).Select(Doubtful)];
+        lines.AddRange(problems.Where(problem => problem != upgrade).SelectMany(LinesOf));
+
+        // The summary of a cluster that awaits its upgrade would repeat that problem and its remedy.
+        var isWell = status.Healthy && lines.Count == 0;
+        lines.InsertRange(0, upgrade is null ? [isWell ? Good(status.Summary) : Doubtful(status.Summary)] : LinesOf(upgrade));
+
+        // A node of an earlier release does not list the upgrade as a problem.
+        if (status is { Problems: null, Upgrade: { } pending })
+        {
+            lines.Add(new Text(pending.Summary));
+        }
+
+        if (HasNoBackupSchedule(status))
+        {
+            lines.Add(Doubtful("No backups are scheduled."));
+            lines.Add(new Text("  Remedy: Start all nodes with --backup-to PLACE, or run `toystore backup PLACE` regularly yourself."));
+        }
+
+        return lines;
+
+        static Text[] LinesOf(ClusterProblem problem) => [Doubtful(problem.Summary), new Text($"  Remedy: {problem.Remedy}")];
+    }
+
+    // The nodes do not know of backups that a client makes, so this is a remark, and no problem that scripts would act on.
+    private static bool HasNoBackupSchedule(ClusterStatus status)
+    {
+        var reported = status.Members.Select(static member => member.Node?.Vitals).OfType<NodeVitals>().ToList();
+        return reported.Count > 0 && reported.TrueForAll(static vitals => vitals.Backup is null);
+    }
 
     // Returns the table with the essentials: whether each member is up, and where.
     private static Table Members(ClusterStatus status) =>

@@ -1,9 +1,62 @@
+using System.Text.Json;
+using Toystore.Cli;
 using Toystore.Cli.Status;
+using Toystore.Tests.Client;
+using Toystore.Tests.Server.Access;
 
 namespace Toystore.Tests.Cli.Status;
 
 public sealed class StatusTablesTests
 {
+    private const string NoBackups = "No backups are scheduled.";
+
+    private static readonly ClusterStatus Well = JsonSerializer.Deserialize<ClusterStatus>(Samples.StatusJson, JsonSerializerOptions.Web)!;
+
+    [Fact]
+    public void The_status_begins_with_its_sentence_and_its_problems()
+    {
+        var status = Well with
+        {
+            Warnings = ["Settings differ."],
+            Problems = [new(ClusterProblem.BusyHub, [], "n1 is busy.", "Add tags.")],
+        };
+
+        Assert.Equal(["All is well.", "Settings differ.", "n1 is busy.", "  Remedy: Add tags."], LinesAboveTheTables(status));
+    }
+
+    [Fact]
+    public void A_cluster_that_awaits_its_upgrade_says_so_first_and_once()
+    {
+        var status = Well with
+        {
+            Summary = "The level is old. Start n3.",
+            Warnings = ["Settings differ."],
+            Problems = [new(ClusterProblem.UnfinishedUpgrade, ["n3"], "The level is old.", "Start n3.")],
+        };
+
+        Assert.Equal(["The level is old.", "  Remedy: Start n3.", "Settings differ."], LinesAboveTheTables(status));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_cluster_without_a_backup_schedule_is_told_so_and_stays_healthy(bool hasSchedule)
+    {
+        await using var server = await GuardedServer.StartAsync(node =>
+            node.Backup.To = hasSchedule ? Path.Combine(node.DataDirectory!, "backups") : null
+        );
+        using var terminal = new TestTerminal { Environment = { ["TOYSTORE_TOKEN"] = GuardedServer.Token } };
+
+        Assert.Equal(ExitCode.Done, await terminal.RunAsync("status", "--node", server.Address.Authority));
+
+        Assert.StartsWith("The only node is up.", terminal.Output, StringComparison.Ordinal);
+        Assert.Equal(!hasSchedule, terminal.Output.Split('╭')[0].Contains(NoBackups, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Nodes_that_do_not_report_their_schedule_are_not_said_to_have_none() =>
+        Assert.Equal(["All is well."], LinesAboveTheTables(Well));
+
     [Fact]
     public void The_upgrade_of_a_release_that_reports_no_problems_is_shown()
     {
@@ -17,5 +70,12 @@ public sealed class StatusTablesTests
         terminal.Open().Tables.Write(StatusTables.Of(status));
 
         Assert.Contains(Summary, terminal.Output, StringComparison.Ordinal);
+    }
+
+    private static string[] LinesAboveTheTables(ClusterStatus status)
+    {
+        using var terminal = new TestTerminal();
+        terminal.Open().Tables.Write(StatusTables.Of(status));
+        return [.. terminal.Output.Split('╭')[0].TrimEnd().Split('\n').Select(static line => line.TrimEnd())];
     }
 }
