@@ -86,7 +86,12 @@ internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
     private Command Add()
     {
         var (name, roles) = (Name(), Repeated("--role", "ROLE", "reader, writer, operator, admin, or one of your own."));
-        var keys = Repeated("--keys", "PATTERN", "Keys that it may use, like 'shop:*'; operator and admin have all.");
+        var keys = Repeated(
+            "--keys",
+            "PATTERN",
+            "Keys that it may use, like 'shop:*'; operator and admin have all. The .NET packages use 'queue:*', 'cache:*', 'lock:*', "
+                + "'ratelimit:*' and data-protection-keys."
+        );
         var channels = Repeated("--channels", "PATTERN", "Channels that it may use.");
         var rules = Repeated("--rules", "RULES", "More rules, as for ACL SETUSER: '%R~prices:* -del'.");
         var isCertified = new Option<bool>("--no-secret")
