@@ -18,7 +18,6 @@ public sealed class ContainerTests(ContainerTests.Built built) : RealProcessTest
         var (common, services) = (compose["x-node"], (YamlMappingNode)compose["services"]);
         Assert.Equal(("true", "/tmp", "toystore.env"), (Text(common["read_only"]), Text(common["tmpfs"][0]), Text(common["env_file"][0])));
         var names = services.Children.Keys.Select(Text).ToList();
-        Assert.True(File.Exists(Path.Combine(image.Root, "app/toystore")), "docs/operations.md runs /app/toystore in a container");
         var host = KeepLongest(await ContainerHost.CreateAsync(image, names, Cancel));
         await RunAsync(host, names, async name =>
         {
@@ -74,6 +73,9 @@ public sealed class ContainerTests(ContainerTests.Built built) : RealProcessTest
                 Cancel
             );
             Assert.True(more.IsRunning);
+
+            var hook = Texts(container["lifecycle"]["preStop"]["exec"]["command"]);
+            (await Keep(host.Start(names[0], [], [.. Secrets()], ["status"], entryPoint: [hook[0]])).EndAsync(Cancel)).Expect(0);
             return more;
         });
 
@@ -95,6 +97,20 @@ public sealed class ContainerTests(ContainerTests.Built built) : RealProcessTest
         }
     }
 
+    [Fact]
+    public async Task The_image_of_the_SDK_has_the_same_settings_and_runs()
+    {
+        var expected = built.Require();
+        var image = await ContainerImage.PublishAsync(Root, Cancel);
+        Assert.Equal(expected.Summary, image.Summary);
+        Assert.True(File.Exists(Path.Combine(image.Root, "app/toystore")));
+        (await ToystoreAsync("init", Root, "--for", "compose")).Expect(0); // for a token
+        var volume = Path.Combine(Root, "volume");
+        await MakeVolumeAsync(volume);
+        var host = KeepLongest(await ContainerHost.CreateAsync(image, ["n1"], Cancel));
+        await RunAsync(host, ["n1"], name => Task.FromResult(host.Start(name, [(volume, "/home/app")], [.. Secrets()], [])));
+    }
+
     private async Task RunAsync(
         ContainerHost host,
         List<string> names,
@@ -114,7 +130,8 @@ public sealed class ContainerTests(ContainerTests.Built built) : RealProcessTest
             Cancel
         );
         (await AskAsync(host, 0, "put", "greeting", "hello")).Expect(0);
-        Assert.Equal("hello", (await AskAsync(host, 2, "get", "greeting")).Expect(0).Output.TrimEnd());
+        Assert.Equal("hello", (await AskAsync(host, names.Count - 1, "get", "greeting")).Expect(0).Output.TrimEnd());
+        (await AskAsync(host, 0, "backup", Path.Combine(Root, "backups"))).Expect(0); // the nodes' own addresses are out of its reach
         if (more is not null)
         {
             containers.Add(await more());
@@ -168,7 +185,10 @@ public sealed class ContainerTests(ContainerTests.Built built) : RealProcessTest
         public async ValueTask InitializeAsync()
         {
             _problem = await ContainerHost.ProblemAsync(TestContext.Current.CancellationToken);
-            _image = _problem is null ? await ContainerImage.BuildAsync(_directory, TestContext.Current.CancellationToken) : null;
+            _problem ??= Machine.Find("buildah") is null ? "This test needs buildah. `tests/install-tools full` installs it." : null;
+            _image = _problem is null
+                ? await ContainerImage.BuildAsInitSaysAsync(Dotnet.ToystoreDll, _directory, TestContext.Current.CancellationToken)
+                : null;
         }
 
         /// <inheritdoc/>

@@ -20,9 +20,14 @@ public sealed class PackTests : RealProcessTests
         )
         {
             Assert.DoesNotContain(tool.Entries, static file => file.Name is "rocksdb.dll" or "librocksdb.dylib");
+            Assert.Contains(tool.Entries, static file => file.FullName == $"tools/net10.0/{RuntimeInformation.RuntimeIdentifier}/toystore"); // as init says
         }
 
         await RunAsync(Dotnet.Host, "tool", "install", "Toystore.Cli", "--add-source", feed, "--tool-path", Path.Combine(Root, "tool"));
+        string[] init = ["init", Path.Combine(Root, "cluster"), "--for", "compose"];
+        var steps = (await Keep(RunningProcess.Start(Path.Combine(Root, "tool", "toystore"), init)).EndAsync(Cancel)).Expect(0).Output;
+        Assert.Contains($"toystore.Dockerfile {Path.Combine(Root, "tool", ".store")}", steps, StringComparison.Ordinal);
+
         await File.WriteAllTextAsync(
             Path.Combine(Root, "nuget.config"),
             $"""<configuration><packageSources><add key="ours" value="{feed}" /></packageSources></configuration>""",

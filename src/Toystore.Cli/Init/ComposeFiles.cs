@@ -8,10 +8,10 @@ internal static class ComposeFiles
 {
     public static InitRun Of(InitPlan plan, string directory) =>
         new(
-            [new InitFile("compose.yaml", "a container for each node", Compose(plan))],
+            [new InitFile("compose.yaml", "a container for each node", Compose(plan)), NodeProgram.Dockerfile],
             $"""
             Next:
-              1. Build the image, in a checkout of Toystore: dotnet publish src/Toystore.Cli --configuration Release --os linux -t:PublishContainer
+              1. {plan.Program.BuildStep(directory)}
               2. docker compose --file {InitFiles.ShellWord(Path.Combine(directory, "compose.yaml"))} up --detach
             {Audience(plan)}
             """

@@ -11,7 +11,7 @@ internal static class FirstUser
 
     private const int NodesListed = 3;
 
-    public static InitRun Of(InitPlan plan, string directory)
+    public static InitRun Of(InitPlan plan)
     {
         var secret = new GeneratedSecret();
         return new InitRun(
@@ -23,17 +23,14 @@ internal static class FirstUser
                 ),
                 new InitFile("app.secret", "its secret, readable only by you", secret.Text) { IsSecret = true },
             ],
-            Steps(plan, directory)
+            Steps(plan)
         );
     }
 
-    private static string Steps(InitPlan plan, string directory)
+    private static string Steps(InitPlan plan)
     {
         var members = plan.Members.Where(member => member.Region == plan.Members[0].Region).Take(NodesListed).ToList();
-        var (http, redis) = plan.Entry;
-        var forward = plan is { Kind: InitKind.Kubernetes, PublicHost: null }
-            ? $"\n    kubectl port-forward --namespace {plan.Namespace} toystore-0 8101 7101 >/dev/null &"
-            : "";
+        var redis = plan.Entry.Redis;
         var afterRenewal = plan.Kind switch
         {
             InitKind.Systemd => "copy each .pem file to its machine",
@@ -42,10 +39,7 @@ internal static class FirstUser
             _ => throw new InvalidOperationException($"nothing runs a cluster for {plan.Kind}"),
         };
         return $"""
-            Then, here, with toystore and redis-cli on the PATH, add the user and connect:
-                cd {InitFiles.ShellWord(directory)}{forward}
-                set -a; . ./toystore.env; TOYSTORE_NODES=https://{http}; TOYSTORE_CA=$PWD/certs/ca.pem; set +a
-                for attempt in $(seq 30); do toystore status && break; sleep 2; done
+            Add the user app, and connect with redis-cli:
                 toystore user import users.acl
                 REDISCLI_AUTH=$(cat app.secret) redis-cli --tls --cacert certs/ca.pem -h {redis.Host} -p {redis.Port} --user app set greeting hello
             Give applications a copy of certs/ca.pem. This prints the .NET connection string for AddToystoreClient:

@@ -28,16 +28,16 @@ internal sealed class InitFiles(string directory)
             InitKind.Compose => ComposeFiles.Of(plan, directory),
             _ => throw new InvalidOperationException($"nothing runs a cluster for {plan.Kind}"),
         };
-        var client = plan.UsesTls ? FirstUser.Of(plan, directory) : new InitRun([], StatusStep(plan));
+        var client = plan.UsesTls ? FirstUser.Of(plan) : null;
         List<InitFile> files =
         [
             new("cluster.json", "the members and settings, the same for all nodes", Cluster(plan)),
             new("toystore.env", "the token and the gossip key: secret, readable only by you", Secrets()) { IsSecret = true },
             .. run.Files,
-            .. client.Files,
+            .. client?.Files ?? [],
         ];
         var listed = files.ConvertAll(file => (file.Name, file.Purpose));
-        var ignored = files.Where(file => file.IsSecret).Select(file => $"/{file.Name}").ToList();
+        var ignored = files.Where(file => file.IsSecret).Select(file => $"/{file.Name}").Append($"/{LastSteps.Backups}").ToList();
         if (plan.UsesTls)
         {
             InitCertificates.Check(plan);
@@ -55,14 +55,15 @@ internal sealed class InitFiles(string directory)
 
         Directory.CreateDirectory(directory);
         await IgnoreAsync(ignored, cancellationToken);
-        listed.Add((GitIgnore, "keeps the secrets out of git"));
+        listed.Add((GitIgnore, "keeps the secrets and backups out of git"));
         if (plan.UsesTls)
         {
             await WriteCertificatesAsync(plan, terminal);
         }
 
         await WriteAndListAsync(files, listed, terminal, cancellationToken);
-        await terminal.Output.WriteLineAsync($"\n{run.Next}\n\n{client.Next}".TrimEnd());
+        string?[] steps = [plan.Program.Preface + run.Next, LastSteps.Connect(plan, directory), client?.Next, LastSteps.Finish(plan)];
+        await terminal.Output.WriteLineAsync($"\n{string.Join("\n\n", steps.OfType<string>())}");
         await WarnAsync(plan, terminal);
     }
 
@@ -100,12 +101,6 @@ internal sealed class InitFiles(string directory)
             await terminal.Output.WriteLineAsync($"  {name.PadRight(width)}  {purpose}");
         }
     }
-
-    // In Kubernetes, `kubectl wait` does this job.
-    private string StatusStep(InitPlan plan) =>
-        plan.Kind == InitKind.Kubernetes
-            ? ""
-            : $"Then, here:\n    set -a; . {ShellWord(Path.Combine(directory, "toystore.env"))}; toystore status --node {plan.Entry.Http}";
 
     private static async Task WarnAsync(InitPlan plan, Terminal terminal)
     {

@@ -36,6 +36,9 @@ internal sealed record InitPlan(InitKind Kind, IReadOnlyList<string> Hosts)
     /// <summary>True if clients and peers must connect with TLS.</summary>
     public bool UsesTls { get; init; }
 
+    /// <summary>The program that the nodes run.</summary>
+    public NodeProgram Program { get; init; } = NodeProgram.Running;
+
     /// <summary>The regions, the ones that vote, and the local prefixes.</summary>
     public RegionLayout Layout { get; init; } = RegionLayout.None;
 

@@ -140,10 +140,11 @@ internal static class KubernetesFiles
                     Restart.Replace("NAMESPACE", plan.Namespace, StringComparison.Ordinal)
                 ),
                 new InitFile("scale.sh", "adds or retires members: sh scale.sh 5", ScaleScript(plan)),
+                NodeProgram.Dockerfile,
             ],
             $$"""
             Next:
-              1. Build the image, in a checkout of Toystore: dotnet publish src/Toystore.Cli --configuration Release --os linux -t:PublishContainer
+              1. {{plan.Program.BuildStep(directory)}}
                  Push it to a registry that the cluster can read, and name it there in toystore.yaml (image).
               2. {{CreateNamespace(plan)}}kubectl apply --kustomize {{InitFiles.ShellWord(directory)}}
               3. kubectl wait --namespace {{plan.Namespace}} statefulset/toystore --for 'jsonpath={.status.readyReplicas}={{plan.Hosts.Count}}' --timeout 10m

@@ -55,7 +55,7 @@ internal static class SystemdFiles
                 .. plan.Members.Select(member => SettingsOf(member, addresses)),
             ],
             $"""
-            First, add the region: toystore region add {region.Name}{(region.IsWitness ? " --witness" : "")}
+            {plan.Program.Preface}First, add the region: toystore region add {region.Name}{(region.IsWitness ? " --witness" : "")}
             {Steps(plan, "the node's .env file and the cluster's toystore.env")}
             Then wait with `toystore cluster moves --watch`, and choose the regions that vote with `toystore region voters`.
             """
@@ -87,7 +87,8 @@ internal static class SystemdFiles
     private static string Steps(InitPlan plan, string settings) =>
         $"""
             Next, on each machine, as root:
-              1. Install the runtime of ASP.NET Core 10, and copy {Program()} to /opt/toystore.
+              1. Install the runtime of ASP.NET Core 10, and copy the folder {plan.Program.ShellWord} to /opt/toystore.
+                 chmod -R 755 /opt/toystore
                  Copy {settings} into /etc/toystore, and toystore@.service into /etc/systemd/system.
               2. useradd --system --home-dir /var/lib/toystore --shell /usr/sbin/nologin toystore{(plan.UsesTls ? CopyCertificates : "")}
               3. systemctl daemon-reload, and start the node:
@@ -99,10 +100,4 @@ internal static class SystemdFiles
         plan.UsesTls
             ? " " + string.Join(' ', InitCertificates.Flags("/etc/toystore/%i.pem", "/etc/toystore/%i.key", "/etc/toystore/ca.pem"))
             : "";
-
-    // The folder of a .NET tool has no executable of its own.
-    private static string Program() =>
-        File.Exists(Path.Combine(AppContext.BaseDirectory, "toystore"))
-            ? $"this program's folder, {AppContext.BaseDirectory.TrimEnd('/')},"
-            : "the folder that `dotnet publish src/Toystore.Cli --configuration Release --output out` creates in a checkout of Toystore";
 }

@@ -114,11 +114,13 @@ internal sealed class ContainerHost : IAsyncDisposable
     /// <param name="mounts">Files and directories of this machine, and where they are in the container.</param>
     /// <param name="variables">Beside those of the image, as NAME=VALUE.</param>
     /// <param name="words">In the place of the image's own; empty for those.</param>
+    /// <param name="entryPoint">In the place of the image's own, as for a hook; null for that.</param>
     public RunningProcess Start(
         string name,
         IReadOnlyList<(string From, string To)> mounts,
         IReadOnlyList<string> variables,
-        IReadOnlyList<string> words
+        IReadOnlyList<string> words,
+        IReadOnlyList<string>? entryPoint = null
     )
     {
         foreach (var (_, to) in mounts.Where(mount => !Path.Exists(_image.Root + mount.To)))
@@ -152,7 +154,7 @@ internal sealed class ContainerHost : IAsyncDisposable
                 $"--userspec={_image.User}:{_image.User}",
                 "--groups=",
                 _image.Root,
-                .. _image.EntryPoint,
+                .. entryPoint ?? _image.EntryPoint,
                 .. words.Count > 0 ? words : _image.Words,
             ]
         );

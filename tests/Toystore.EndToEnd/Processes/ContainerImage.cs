@@ -13,9 +13,9 @@ using Microsoft.Extensions.Logging;
 namespace Toystore.EndToEnd.Processes;
 
 /// <summary>
-/// The container image, built by <c>dotnet publish -t:PublishContainer</c> and unpacked. Its base image comes from a registry that a test
-/// cannot count on. So the test serves a base image of its own on loopback, with the settings of .NET's and no files; what .NET's has of
-/// those - .NET, and the few libraries that it needs - is taken from this machine, and nothing else is there.
+/// The container image, built and unpacked. Its base image comes from a registry that a test cannot count on. So the test serves a base
+/// image of its own on loopback, with the settings of .NET's and no files; what .NET's has of those - .NET, and the few libraries that it
+/// needs - is taken from this machine, and nothing else is there.
 /// </summary>
 internal sealed class ContainerImage(string root, JsonElement settings)
 {
@@ -82,19 +82,51 @@ internal sealed class ContainerImage(string root, JsonElement settings)
     /// <summary>Those last words, unless a user says others.</summary>
     public IEnumerable<string> Words => Texts("Cmd");
 
-    /// <summary>Builds it from the program that was built with this test.</summary>
-    public static async Task<ContainerImage> BuildAsync(string directory, CancellationToken cancellationToken)
+    /// <summary>Its settings as lines, without the base image's port 8080, which only the SDK exposes and where nothing listens.</summary>
+    public IEnumerable<string> Summary =>
+        [
+            User,
+            settings.GetProperty("WorkingDir").GetString()!.TrimEnd('/'),
+            string.Join(' ', EntryPoint),
+            string.Join(' ', Words),
+            .. Environment.Order(StringComparer.Ordinal),
+            .. settings
+                .GetProperty("ExposedPorts")
+                .EnumerateObject()
+                .Select(port => port.Name)
+                .Except(["8080/tcp"])
+                .Order(StringComparer.Ordinal),
+        ];
+
+    /// <summary>Builds it as the first step of a <c>toystore init</c> says, with Buildah in the place of Docker.</summary>
+    /// <param name="program">The toystore.dll that runs <c>init</c>.</param>
+    /// <param name="directory">The directory for all files.</param>
+    /// <param name="cancellationToken">Ends the build.</param>
+    public static async Task<ContainerImage> BuildAsInitSaysAsync(string program, string directory, CancellationToken cancellationToken)
     {
-        var (archive, unpacked, root) = (
-            Path.Combine(directory, "image.tar.gz"),
-            Path.Combine(directory, "image"),
-            Path.Combine(directory, "root")
-        );
-        await using (var registry = await ServeBaseAsync(cancellationToken))
+        await using var init = RunningProcess.Start(Dotnet.Host, [program, "init", Path.Combine(directory, "init"), "--for", "compose"]);
+        var step = (await init.EndAsync(cancellationToken)).Expect(0).Output.Split("docker build ")[1].Split('\n')[0];
+        var buildah = $"'{Machine.RequireProgram("buildah")}' --storage-driver vfs --root storage --runroot running";
+        return await BuildAsync(directory, BuildahAsync, cancellationToken);
+
+        async Task BuildahAsync(string registry, string archive)
         {
-            var address = new Uri(
-                registry.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.Single()
-            ).Authority;
+            var script = $"""
+                {buildah} build --format docker --isolation chroot --tls-verify=false --from {registry}/{Base}:latest {step}
+                {buildah} push toystore 'docker-archive:{archive}'
+                """;
+            await using var build = RunningProcess.Start("sh", ["-ec", script], directory: directory);
+            (await build.EndAsync(cancellationToken)).Expect(0);
+        }
+    }
+
+    /// <summary>Builds it with <c>dotnet publish -t:PublishContainer</c>, from the program that was built with this test.</summary>
+    public static Task<ContainerImage> PublishAsync(string directory, CancellationToken cancellationToken)
+    {
+        return BuildAsync(directory, SdkAsync, cancellationToken);
+
+        async Task SdkAsync(string registry, string archive)
+        {
             var configuration = new DirectoryInfo(Path.GetDirectoryName(Dotnet.ToystoreDll)!).Parent!.Name;
             await using var publish = RunningProcess.Start(
                 Dotnet.Host,
@@ -105,13 +137,32 @@ internal sealed class ContainerImage(string root, JsonElement settings)
                     "--configuration",
                     configuration,
                     "-t:PublishContainer",
-                    $"-p:ContainerBaseImage={address}/{Base}:latest",
+                    $"-p:ContainerBaseImage={registry}/{Base}:latest",
                     "-p:ContainerArchiveOutputPath=" + archive,
                     $"-p:PublishDir={directory}/publish/",
                 ],
-                environment: new KeyValuePair<string, string>("DOTNET_CONTAINER_INSECURE_REGISTRIES", address)
+                environment: new KeyValuePair<string, string>("DOTNET_CONTAINER_INSECURE_REGISTRIES", registry)
             );
             (await publish.EndAsync(cancellationToken)).Expect(0);
+        }
+    }
+
+    // The function gets the address of the registry with the base image, and the path of the archive that it is to write.
+    private static async Task<ContainerImage> BuildAsync(
+        string directory,
+        Func<string, string, Task> build,
+        CancellationToken cancellationToken
+    )
+    {
+        var (archive, unpacked, root) = (
+            Path.Combine(directory, "image.tar"),
+            Path.Combine(directory, "image"),
+            Path.Combine(directory, "root")
+        );
+        await using (var registry = await ServeBaseAsync(cancellationToken))
+        {
+            var address = registry.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.Single();
+            await build(new Uri(address).Authority, archive);
         }
 
         await UnpackAsync(archive, unpacked, cancellationToken);
@@ -138,6 +189,7 @@ internal sealed class ContainerImage(string root, JsonElement settings)
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         var registry = builder.Build();
+        registry.MapGet("/v2/", () => "{}");
         registry.MapGet($"/v2/{Base}/manifests/latest", (HttpContext context) =>
         {
             context.Response.Headers["Docker-Content-Digest"] = Digest(Manifest);

@@ -35,7 +35,7 @@ public sealed class PowerCutTests : IDisposable
         var directory = _disk["new/cluster"];
         await InitAsync(directory);
         var written = Read();
-        Assert.Equal(4, written.Count);
+        Assert.Equal(5, written.Count);
         _disk.CutPower();
         Assert.Equal(written, Read());
 

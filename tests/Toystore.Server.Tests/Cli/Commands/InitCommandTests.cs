@@ -1,5 +1,7 @@
 using System.Runtime.Versioning;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.RegularExpressions;
+using Toystore.Cli.Init;
 using Toystore.Cli.Serve;
 using Toystore.Core.Placement;
 using Toystore.Tests.Cli.Serve;
@@ -166,6 +168,36 @@ public sealed class InitCommandTests : IDisposable
         Assert.Contains("ProtectSystem=full", File.ReadLines(In("toystore@.service")));
     }
 
+    [Theory]
+    [InlineData("systemd", "/the tool", "copy the folder '/the tool' to /opt/toystore")]
+    [InlineData("compose", "/the tool", "toystore.Dockerfile* '/the tool'")]
+    [InlineData("kubernetes", "/the tool", "toystore.Dockerfile* '/the tool'")]
+    [InlineData("systemd", null, "Unzip the package Toystore.Cli.linux-x64*copy the folder PROGRAM to /opt/toystore")]
+    [InlineData("compose", null, "Unzip the package Toystore.Cli.linux-x64*toystore.Dockerfile* PROGRAM")]
+    public async Task The_steps_begin_with_the_installed_program_and_end_with_an_admin_the_console_and_a_backup(
+        string target,
+        string? folder,
+        string first
+    )
+    {
+        var kind = InitPlan.KindOf(target);
+        var plan = kind == InitKind.Systemd ? InitPlan.OnMachines("127.0.0.1") : InitPlan.InContainers(kind, "3");
+        using var terminal = NewTerminal();
+        await new InitFiles(_directory).WriteAsync(
+            plan with
+            {
+                Program = new NodeProgram(folder),
+            },
+            replaces: false,
+            terminal.Open(),
+            TestContext.Current.CancellationToken
+        );
+        var steps = $"{first}*toystore user add admin --role admin*http://127.0.0.1:8101/console/*toystore backup ./backups";
+        Assert.Matches($"(?s){string.Join(".*", steps.Split('*').Select(Regex.Escape))}", terminal.Output);
+        Assert.DoesNotMatch("checkout|dotnet publish", terminal.Output);
+        Assert.Equal(kind != InitKind.Systemd, File.Exists(In("toystore.Dockerfile")));
+    }
+
     [Fact]
     public async Task Existing_files_are_overwritten_only_on_request()
     {
@@ -259,7 +291,7 @@ public sealed class InitCommandTests : IDisposable
         File.WriteAllText(In(".gitignore"), "mine");
         await InitAsync(0, "--for", "compose", "--tls");
         await InitAsync(0, "--for", "compose", "--tls", "--force");
-        Assert.Equal(["mine", "/toystore.env", "/app.secret", "/certs", "/certs-was-*"], File.ReadAllLines(In(".gitignore")));
+        Assert.Equal(["mine", "/toystore.env", "/app.secret", "/backups", "/certs", "/certs-was-*"], File.ReadAllLines(In(".gitignore")));
     }
 
     [Fact]
