@@ -15,7 +15,7 @@ internal static class FoundLate
         ["answered-when-chosen"] = 25_000_002,
         ["arrivals-ignored"] = 34_500_002,
         ["backup-reads-no-hints"] = 19_000_037,
-        ["ballots-not-compared"] = 23_025_001_448,
+        ["ballots-not-compared"] = 49_025_001_448,
         ["batch-asks-for-no-last"] = 58_011_000_404,
         ["batch-counts-refusals"] = 11_000_268,
         ["batch-counts-the-dead"] = 11_000_268,
