@@ -6,7 +6,7 @@ namespace Toystore.Simulation.Mutations;
 internal static class MoveMutations
 {
     private const int From = 1_000_000;
-    private const string Escaped = "160 seeds from 1,000,000 on and some dozens from 3,000,000 on did not find it, and each takes seconds";
+    private const string Escaped = "160 seeds that move slots do not find it, and each takes seconds";
     private const string Known = "src/Toystore.Node/Copies/KnownSlots.cs";
     private const string Refilling = "src/Toystore.Core/Healing/Refilling.cs";
     private const string Rounds = "src/Toystore.Node/Healing/RoundsService.cs";
@@ -81,7 +81,7 @@ internal static class MoveMutations
                 )
             )
             {
-                MayEscape = Escaped,
+                MayEscape = $"{Escaped}; MovingSlotTests has the case",
                 Rarity = 4,
             },
             new(
@@ -94,7 +94,7 @@ internal static class MoveMutations
                 )
             )
             {
-                MayEscape = Escaped,
+                MayEscape = $"{Escaped}; KnownSlotsMovesTests has the case",
                 Rarity = 4,
             },
             new(
@@ -107,7 +107,7 @@ internal static class MoveMutations
                 )
             )
             {
-                MayEscape = Escaped,
+                MayEscape = $"{Escaped}; MovingSlotTests has the case",
                 Rarity = 4,
             },
             new(
@@ -152,7 +152,7 @@ internal static class MoveMutations
                 )
             )
             {
-                MayEscape = Escaped,
+                MayEscape = $"{Escaped}; KeyTurnsTests has the case",
                 Rarity = 4,
             },
         }.Select(mutation => mutation with { From = From }),

@@ -35,7 +35,7 @@ internal static class ReadMutations
             new Edit(Gathering, "case PeerReply when _decided:", "case PeerReply when _decided && !IsPlanted:")
         )
         {
-            MayEscape = "the answer has to come between two statements, and a world has one thread",
+            MayEscape = "the answer has to come between two statements, and a world has one thread; ReadTests has the case",
         },
         new(
             "unknowing-counts",

@@ -63,7 +63,8 @@ internal static class ReplicationMutations
             new Edit(Reading, "if (held.Trouble == RecordTrouble.Garbled)", "if (held.Trouble == RecordTrouble.Garbled && !IsPlanted)")
         )
         {
-            MayEscape = "whoever finds the record damaged for the first time, or again, gives up the actor as well",
+            MayEscape =
+                "whoever finds the record damaged for the first time, or again, gives up the actor as well; ReplicaTests has the case",
         },
         new(
             "failed-write-keeps-actor",

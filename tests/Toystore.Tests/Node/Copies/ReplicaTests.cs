@@ -577,9 +577,11 @@ public sealed class ReplicaTests
             async (replica, store, mint) =>
             {
                 await replica.ApplyWriteAsync(K, Put("a"), Durability.Fsync, new WritePermit());
+                var first = mint.Actor;
                 await store.CorruptAsync(K);
                 await replica.ApplyWriteAsync(K, Put("b"), Durability.Fsync, new WritePermit());
                 var actor = mint.Actor;
+                Assert.NotEqual(first, actor);
                 await replica.ApplyWriteAsync(K, Put("c"), Durability.Fsync, new WritePermit());
                 Assert.Equal(actor, mint.Actor);
             }

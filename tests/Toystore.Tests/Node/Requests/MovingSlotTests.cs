@@ -82,6 +82,25 @@ public sealed class MovingSlotTests
         );
 
     [Fact]
+    public void A_former_owner_keeps_a_slot_until_the_new_owners_have_confirmed_it() =>
+        Run(
+            async (cluster, key, _) =>
+            {
+                await cluster.PutAsync(3, key, "v");
+                await cluster.PassAsync(1000);
+                cluster.Part(3);
+                var settled = Next(Next(Begun(cluster)));
+                cluster.Nodes.ForEach(node => node.Engine.Follow(settled));
+                await cluster.PassAsync(10_000);
+                Assert.True(await HoldsAsync(cluster, 3, key));
+
+                cluster.Heal();
+                await cluster.PassAsync(10_000);
+                Assert.False(await HoldsAsync(cluster, 3, key));
+            }
+        );
+
+    [Fact]
     public void A_write_through_a_former_owner_reaches_the_current_owners() =>
         Run(
             async (cluster, key, stays) =>

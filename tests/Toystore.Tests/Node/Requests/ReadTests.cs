@@ -1,5 +1,8 @@
+using Toystore.Core.Quorum;
+using Toystore.Node;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
 
@@ -32,6 +35,25 @@ public sealed class ReadTests
             await Pump.SettleAsync();
             cluster.Nodes[0].Store.ReleaseReads();
             Assert.Equal("of b", await next);
+        });
+
+    // On another thread, the answer may come between the decision and the look at its result.
+    [Fact]
+    public void An_answer_after_the_decision_does_not_change_the_result() =>
+        TestCluster.Run(async cluster =>
+        {
+            await WriteAtOneAsync(cluster, 1, "a");
+            cluster.Link(0, 2).Believed = PeerState.Suspect;
+            cluster.Link(0, 1).Hold();
+            var (parts, soon) = (cluster.Nodes[0].Engine.Coordination, Deadline.After(TimeSpan.FromSeconds(1), cluster.Time));
+            var read = new ReadGathering(parts, home: null);
+            read.Begin(parts.Cluster.Now, "k", needed: 2, sloppy: false, soon, containersOnly: true, own: null, CancellationToken.None);
+            Assert.Equal(ReadState.Agreed, await read.DecideAsync());
+            Assert.Equal(3, read.Asked.Count);
+
+            cluster.Link(0, 1).Release();
+            await Pump.SettleAsync();
+            Assert.True(read.Reading() is { Answers: 2, Container.IsEmpty: true });
         });
 
     [Fact]
