@@ -177,7 +177,7 @@ internal static class FoundLate
         ["stale-read-is-not-marked"] = 23_001_447,
         ["ticket-over-hints"] = 1_000_000_221,
         ["timer-not-armed-again"] = 2,
-        ["told-at-first-notice"] = 30_027_000_587,
+        ["told-at-first-notice"] = 42_027_000_587,
         ["tombstone-hashes-as-absent"] = 85,
         ["tombstone-not-kept"] = 2,
         ["unknowing-answers"] = 1_009_000_030,
