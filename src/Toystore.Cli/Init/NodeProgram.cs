@@ -1,3 +1,5 @@
+using System.Reflection;
+
 namespace Toystore.Cli.Init;
 
 /// <summary>
@@ -6,20 +8,6 @@ namespace Toystore.Cli.Init;
 /// <param name="Folder">The folder with the executable for Linux; null if this program has none.</param>
 internal sealed record NodeProgram(string? Folder)
 {
-    // The csproj has the same settings for `dotnet publish -t:PublishContainer`, and a test compares the two images.
-    private const string Image = """
-        # The image of a Toystore node. Its build context is the folder of the program for Linux, which `toystore init` prints.
-        FROM mcr.microsoft.com/dotnet/aspnet:10.0-noble-chiseled
-        # The files of an installed tool may be readable or executable only by their owner.
-        COPY --chmod=755 . /app/
-        WORKDIR /app
-        ENV TOYSTORE_DATA=/home/app/toystore TOYSTORE_HTTP=[::]:8101 TOYSTORE_PEER=[::]:9101
-        EXPOSE 8101/tcp 9101/tcp 9101/udp
-        USER 1654
-        ENTRYPOINT ["dotnet", "/app/toystore.dll"]
-        CMD ["serve"]
-        """;
-
     /// <summary>The program that is running.</summary>
     public static NodeProgram Running =>
         new(
@@ -44,6 +32,24 @@ internal sealed record NodeProgram(string? Folder)
 
 
                 """;
+
+    private static string? BaseImage =>
+        typeof(NodeProgram).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(static each => each.Key == "BaseImage").Value;
+
+    // The csproj has the same settings for `dotnet publish -t:PublishContainer`, and a test compares the two images.
+    private static string Image =>
+        $"""
+            # The image of a Toystore node. Its build context is the folder of the program for Linux, which `toystore init` prints.
+            FROM {BaseImage}
+            # The files of an installed tool may be readable or executable only by their owner.
+            COPY --chmod=755 . /app/
+            WORKDIR /app
+            ENV TOYSTORE_DATA=/home/app/toystore TOYSTORE_HTTP=[::]:8101 TOYSTORE_PEER=[::]:9101
+            EXPOSE 8101/tcp 9101/tcp 9101/udp
+            USER 1654
+            ENTRYPOINT ["dotnet", "/app/toystore.dll"]
+            CMD ["serve"]
+            """;
 
     /// <summary>Returns the step that builds the image from the Dockerfile in a directory.</summary>
     public string BuildStep(string directory) =>

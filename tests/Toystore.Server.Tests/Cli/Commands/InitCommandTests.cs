@@ -199,6 +199,13 @@ public sealed class InitCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task The_Dockerfile_begins_with_the_chiseled_image_of_ASP_NET()
+    {
+        await InitAsync(0, "--for", "compose");
+        Assert.Matches(@"\nFROM \S+/dotnet/aspnet:10\.0-noble-chiseled\r?\n", File.ReadAllText(In("toystore.Dockerfile")));
+    }
+
+    [Fact]
     public async Task Existing_files_are_overwritten_only_on_request()
     {
         File.WriteAllText(In("compose.yaml"), "mine");
