@@ -83,6 +83,7 @@ public sealed class ReleasedDataTests : RealProcessTests
     [InlineData("056d2e3", 5, "5d723c7d48a7043cbfee55f1e914905fbccceec782406ec4062c34b8a66d728c")]
     [InlineData("f0b1760", 6, "36ba69a2252d7a869d4b038dbd22d139c3e503089e1fee2bfacecba677091b26")]
     [InlineData("cecd115", 7, "f24035c76d697bdb23191e84aeade920918078f0751e1dc0ce7a8eecdb990896")]
+    [InlineData("0.8.0", 7, "f24035c76d697bdb23191e84aeade920918078f0751e1dc0ce7a8eecdb990896")]
     public async Task Data_of_a_release_opens_whole_and_its_backup_restores(string release, int level, string bigSha256)
     {
         await ExtractAsync(release, "data.tgz");

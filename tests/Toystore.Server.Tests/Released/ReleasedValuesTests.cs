@@ -19,6 +19,7 @@ public sealed class ReleasedValuesTests
     [InlineData("056d2e3", true)]
     [InlineData("f0b1760", false)]
     [InlineData("cecd115", false)]
+    [InlineData("0.8.0", false)]
     public async Task Values_are_stored_as_a_release_stores_them_and_both_read_them(string release, bool stringsAsJson)
     {
         var old = new ReleasedLibraries(release);
@@ -52,6 +53,7 @@ public sealed class ReleasedValuesTests
     [InlineData("056d2e3")]
     [InlineData("f0b1760")]
     [InlineData("cecd115")]
+    [InlineData("0.8.0")]
     public async Task Strings_with_a_converter_are_read_in_both_directions(string release)
     {
         var old = new ReleasedLibraries(release);
@@ -81,6 +83,7 @@ public sealed class ReleasedValuesTests
     [InlineData("056d2e3")]
     [InlineData("f0b1760")]
     [InlineData("cecd115")]
+    [InlineData("0.8.0")]
     public void Cache_entries_are_read_in_both_directions(string release)
     {
         var old = new ReleasedLibraries(release);
