@@ -72,7 +72,7 @@ public sealed class SeedTests
         AssertPasses(27_900_314, reaches: ["expired {b}hash"]);
 
     [Fact]
-    public void A_watcher_goes_to_another_node_if_the_first_is_stopping() => AssertPasses(27_500_010, reaches: []);
+    public void A_watcher_goes_to_another_node_if_the_first_is_stopping() => AssertPasses(27_500_010, reaches: ["Stop n5", "has stopped"]);
 
     [Fact]
     public void The_bank_survives_flipped_bits() => AssertPasses(26_500_002, reaches: [RecordIsDamaged, "everything is mended"]);
