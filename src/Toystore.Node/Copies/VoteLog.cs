@@ -45,6 +45,13 @@ internal sealed partial class VoteLog(
     /// <summary>The highest number of a ballot that this node has heard of.</summary>
     public ulong Highest => Volatile.Read(ref _highest);
 
+    /// <summary>True if the disk has refused the latest promise. A full one does so only when its reserve is used up.</summary>
+    public bool HasRefusedPromise
+    {
+        get => Volatile.Read(ref field);
+        private set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>Notes the number of a ballot.</summary>
     public void Observe(ulong number)
     {
@@ -188,7 +195,14 @@ internal sealed partial class VoteLog(
             writing = Write(batch, Durability.Fsync); // under the lock, so that the promises of a slot reach the disk in their order
         }
 
-        if (VerdictOf(await OutcomeOfAsync(writing)) is not VoteVerdict.Yes and var verdict)
+        if (promised.Count == 0)
+        {
+            return;
+        }
+
+        var verdict = VerdictOf(await OutcomeOfAsync(writing));
+        HasRefusedPromise = verdict != VoteVerdict.Yes;
+        if (verdict != VoteVerdict.Yes)
         {
             promised.ForEach(index => answers[index] = SlotAnswer.Of(verdict));
             return;

@@ -46,7 +46,7 @@ internal sealed class RequestParts
             IsInDoubt = isInDoubt,
             Check = copies.Check,
         };
-        Detours = new DetourSurvey(Coordination, seams.Log);
+        Detours = new DetourSurvey(Coordination, copies.Known, copies.Votes, seams.Log);
         Coordinator = new Coordinator(Coordination);
         Scanner = new KeyScanner(basis.Cluster, seams.Store, copies.Replica, seams.Time);
         Counter = new KeyCounter(Coordination, copies.Known);

@@ -3,8 +3,10 @@ using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
+using Toystore.Storage;
 
 namespace Toystore.Node.Voting;
 
@@ -13,14 +15,23 @@ namespace Toystore.Node.Voting;
 /// once a second. If enough of them answer, another node can lead in its place, and it publishes <see cref="Detours"/>. If they are dead or
 /// behind a partition, nobody on this side could do better, and nothing changes. A node that has all its quorums sends nothing.
 /// </summary>
-internal sealed class DetourSurvey(CoordinationParts parts, ILogger logger) : BackgroundLoop
+internal sealed class DetourSurvey(CoordinationParts parts, KnownSlots known, VoteLog log, ILogger logger) : BackgroundLoop
 {
     private const int RelaysAskedMax = 4;
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    private (ClusterSnapshot? Cluster, List<NodeId> Missing, Slot[] Slots) _withoutQuorum = (null, [], []); // the last result
+    private (ClusterSnapshot? Cluster, List<NodeId> Missing, OwnDisk? Disk, Slot[] Slots) _lastResult = (null, [], null, []);
 
     private LeaderCalls Leaders => parts.Leaders;
+
+    // A full disk takes promises, and votes for removals, from its reserve.
+    private bool StoresPromises =>
+        parts.Store.Writable switch
+        {
+            StoreWrite.Done => true,
+            StoreWrite.Full => !log.HasRefusedPromise,
+            _ => false,
+        };
 
     /// <inheritdoc/>
     protected override async Task WorkAsync()
@@ -52,7 +63,8 @@ internal sealed class DetourSurvey(CoordinationParts parts, ILogger logger) : Ba
     {
         var others = Leaders.Others();
         var missing = others.FindAll(node => !Leaders.CanReach(node));
-        if (missing.Count == 0 || SlotsWithoutQuorum(cluster, missing) is not { Length: > 0 } slots)
+        var disk = new OwnDisk(StoresPromises, known.Missing);
+        if (missing.Count == 0 || SlotsWithoutQuorum(cluster, missing, disk) is not { Length: > 0 } slots)
         {
             return null;
         }
@@ -77,18 +89,29 @@ internal sealed class DetourSurvey(CoordinationParts parts, ILogger logger) : Ba
         // Requests avoid these links from now on, so nothing else may find that they work again.
         missing.ForEach(Leaders.Ping);
         var stillMissing = missing.FindAll(node => !relays.ContainsKey(node));
-        var cutOff = new SlotSet(slots.Where(slot => Reach.CanVoteWithout(cluster, slot, stillMissing)));
+        var cutOff = new SlotSet(slots.Where(slot => HasQuorum(cluster, slot, stillMissing, disk)));
         return cutOff.Count > 0 ? new Detours(relays, cutOff) : null;
     }
 
-    private Slot[] SlotsWithoutQuorum(ClusterSnapshot cluster, List<NodeId> missing)
+    private Slot[] SlotsWithoutQuorum(ClusterSnapshot cluster, List<NodeId> missing, OwnDisk disk)
     {
-        if (!ReferenceEquals(cluster, _withoutQuorum.Cluster) || !missing.SequenceEqual(_withoutQuorum.Missing))
+        if (!ReferenceEquals(cluster, _lastResult.Cluster) || !missing.SequenceEqual(_lastResult.Missing) || disk != _lastResult.Disk)
         {
-            var slots = Array.FindAll(SlotSet.All().ToArray(), slot => !Reach.CanVoteWithout(cluster, slot, missing));
-            _withoutQuorum = (cluster, missing, slots);
+            var slots = Array.FindAll(SlotSet.All().ToArray(), slot => !HasQuorum(cluster, slot, missing, disk));
+            _lastResult = (cluster, missing, disk, slots);
         }
 
-        return _withoutQuorum.Slots;
+        return _lastResult.Slots;
+    }
+
+    // A node that does not count itself needs both other owners of three, so a single cut link costs it the quorum.
+    private static bool HasQuorum(ClusterSnapshot cluster, Slot slot, List<NodeId> missing, OwnDisk disk) =>
+        Reach.CanVoteWithout(cluster, slot, disk.Counts(cluster, slot) ? missing : [.. missing, cluster.Self]);
+
+    private sealed record OwnDisk(bool StoresPromises, MissingVotes Votes)
+    {
+        // A future owner only has to vote, which it does before it has copied the earlier votes (docs/protocols/atomic.md, rule 10).
+        public bool Counts(ClusterSnapshot cluster, Slot slot) =>
+            StoresPromises && !(cluster.Ring.Owners(slot).Contains(cluster.Self) ? Votes.All : Votes.Lost).Contains(slot);
     }
 }

@@ -9,8 +9,8 @@ namespace Toystore.Simulation.Workloads;
 
 /// <summary>
 /// One node of a healthy cluster cannot do its work: the hub, or the leader of the bank's first account. Its disk fills, then turns
-/// read-only, and then it loses its links to two owners of that account. Every atomic operation has to succeed at every node, both during
-/// each trouble and after it.
+/// read-only, and then it loses its links to two owners of that account. Finally it has both a read-only disk and one cut link. Every
+/// atomic operation has to succeed at every node, both during each trouble and after it.
 /// </summary>
 internal sealed class TroubledLeader(World world, BankPlan plan)
 {
@@ -38,10 +38,17 @@ internal sealed class TroubledLeader(World world, BankPlan plan)
         node.Conditions.IsReadOnly = false;
         await RecoverAsync(node);
 
+        var others = Array.FindAll(owners, owner => owner != node.Id);
         if (world.Nodes.Count > owners.Length)
         {
-            await CutOffAsync(node, [.. owners.Where(owner => owner != node.Id).Take(2)]);
+            await CutOffAsync(node, others[..2]);
+            await RecoverAsync(node);
         }
+
+        node.Conditions.IsReadOnly = true;
+        await CutOffAsync(node, others[..1]);
+        node.Conditions.IsReadOnly = false;
+        await RecoverAsync(node);
     }
 
     private async Task CutOffAsync(SimulatedNode node, NodeId[] owners)
@@ -53,10 +60,10 @@ internal sealed class TroubledLeader(World world, BankPlan plan)
         // A node finds a broken link when its requests time out.
         var until = world.Loop.Now + UntilNoticed.Ticks;
         await Task.WhenAll(world.Nodes.Select(each => KeepAskingAsync(each.Index, until)));
-        await RequireServiceAsync($"{node.Id} is cut off from {string.Join(" and ", owners)}");
+        var disk = node.Conditions.IsReadOnly ? ", and its disk is read-only" : "";
+        await RequireServiceAsync($"{node.Id} is cut off from {string.Join(" and ", owners)}{disk}");
         wires.ForEach(static wire => wire.IsCut = false);
         world.EndTrouble();
-        await RecoverAsync(node);
     }
 
     private async Task KeepAskingAsync(int node, long until)

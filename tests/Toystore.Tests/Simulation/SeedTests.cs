@@ -118,6 +118,11 @@ public sealed class SeedTests
     public void The_pause_of_a_node_does_not_count_against_a_request_when_the_node_is_killed_in_it() =>
         AssertPasses(38_700_216, reaches: ["Stall n2", "is told nothing: the connection broke"], faults: [1, 2, 3]);
 
+    // The disk of n1 has failed in the middle of a sync. Otherwise it would keep that slot, since it still reaches n5.
+    [Fact]
+    public void A_script_across_slots_runs_while_its_lender_has_a_failed_disk_and_a_cut_link() =>
+        AssertPasses(21_930_665, reaches: ["n1>n3  cut", "n5 takes over slot 8040", "Warning 2110:"]);
+
     // A campaign proves little unless every kind of outcome occurs.
     [Fact]
     [FullCheck]

@@ -37,18 +37,83 @@ public sealed class GivingUpTests
     public void Every_node_serves_everything_while_the_leader_reaches_most_members_but_no_other_owner(Passage passage) =>
         Run(5, async (cluster, work) =>
         {
-            var state = passage == Passage.Refuse ? PeerState.Refusing : PeerState.Suspect;
-            foreach (var owner in (int[])[1, 2])
-            {
-                cluster.Cut(0, owner, passage);
-                cluster.Link(0, owner).Believed = cluster.Link(owner, 0).Believed = state;
-            }
-
+            CutOff(cluster, passage, 1, 2);
             await cluster.PassAsync(UntilSurveyed);
             await work.RunAsync();
             await work.RunWithSameLeadersAsync();
             cluster.Heal();
             await work.RunUntilRolesAreBackAsync();
+        });
+
+    // Node 0 reaches node 1. But it needs node 2 too, since it cannot store its own promise.
+    [Theory]
+    [InlineData(5, StoreWrite.Full, Passage.Refuse)]
+    [InlineData(5, StoreWrite.ReadOnly, Passage.LoseRequest)]
+    [InlineData(5, StoreWrite.Failed, Passage.Refuse)]
+    [InlineData(3, StoreWrite.Failed, Passage.LoseRequest)]
+    public void The_next_owner_lends_a_slot_if_the_first_has_a_bad_disk_and_one_cut_link(int members, StoreWrite disk, Passage passage) =>
+        TestCluster.Run(VotingWorld.Five with { Members = members }, async cluster =>
+        {
+            var (a, b) = (cluster.KeyOf(0, 1, 2), cluster.KeyOf(1, 0, 2));
+            cluster.Nodes[0].Store.Writable = disk;
+            cluster.Nodes[0].Store.Rule = _ => disk; // even the reserve is used up
+            CutOff(cluster, passage, 2);
+            Assert.Equal("1", await cluster.AskAsync(1, $"incr {b}"));
+            await cluster.PassAsync(UntilSurveyed);
+            Assert.Equal("[1 2]", await cluster.ExecAsync(1, $"incr {a}", $"incr {b}"));
+        });
+
+    // Node 0's promises do not count until both other owners have answered its refill.
+    [Theory]
+    [InlineData(3, Passage.Refuse)]
+    [InlineData(5, Passage.Refuse)]
+    [InlineData(5, Passage.LoseRequest)]
+    public void Every_node_serves_everything_while_the_leader_has_a_new_disk_and_one_cut_link(int members, Passage passage) =>
+        Run(members, async (cluster, work) =>
+        {
+            await cluster.StopAsync(0);
+            cluster.Cut(0, 2);
+            await cluster.StartWithAsync(0, disk: null);
+            CutOff(cluster, passage, 2);
+            await cluster.PassAsync(UntilSound);
+            await work.RunAsync();
+            await work.RunWithSameLeadersAsync();
+            cluster.Heal();
+            await cluster.PassAsync(UntilSound);
+            await work.RunUntilRolesAreBackAsync();
+        });
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void Removals_run_when_no_disk_has_room_and_one_link_is_cut(int members) => Run(members, async (cluster, work) =>
+        {
+            var (a, b) = (cluster.KeyOf(1, 0, 2), $"{work.B}full");
+            await cluster.ExecAsync(0, $"rpush {a} x x x x x x x x x x", $"rpush {b} y y y y y");
+            await cluster.PassAsync(10);
+            SetDisk(cluster, StoreWrite.Full, Enumerable.Range(0, members));
+            CutOff(cluster, Passage.Refuse, 2);
+            await cluster.PassAsync(UntilSurveyed);
+            for (var node = 0; node < members; node++)
+            {
+                Assert.Equal("[x y]", await cluster.ExecAsync(node, $"lpop {a}", $"lpop {b}"));
+                cluster.Fabric.Sent.Clear();
+                Assert.Equal("x", await cluster.AskAsync(node, $"lpop {a}"));
+                AssertNoRoleHasMoved(cluster);
+            }
+        });
+
+    [Fact]
+    public void Two_full_owners_run_removals_while_the_third_is_cut_off_from_both() => Run(5, async (cluster, _) =>
+        {
+            var (a, b) = (cluster.KeyOf(0, 1, 2), cluster.KeyOf(1, 0, 2));
+            await cluster.AskAsync(0, $"rpush {a} x");
+            await cluster.AskAsync(1, $"rpush {b} y");
+            await cluster.PassAsync(10);
+            SetDisk(cluster, StoreWrite.Full, 1, 2);
+            CutOff(cluster, Passage.Refuse, 1, 2);
+            await cluster.PassAsync(UntilSurveyed);
+            Assert.Equal("[x y]", await cluster.ExecAsync(3, $"lpop {a}", $"lpop {b}"));
         });
 
     [Theory]
@@ -133,6 +198,16 @@ public sealed class GivingUpTests
             SetDisk(cluster, StoreWrite.Done, Enumerable.Range(1, members - 1));
             await work.RunAsync();
         });
+
+    private static void CutOff(TestCluster cluster, Passage passage, params int[] owners)
+    {
+        var state = passage == Passage.Refuse ? PeerState.Refusing : PeerState.Suspect;
+        foreach (var owner in owners)
+        {
+            cluster.Cut(0, owner, passage);
+            cluster.Link(0, owner).Believed = cluster.Link(owner, 0).Believed = state;
+        }
+    }
 
     private static void SetDisk(TestCluster cluster, StoreWrite state, params IEnumerable<int> nodes)
     {
