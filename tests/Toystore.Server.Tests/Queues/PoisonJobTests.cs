@@ -105,6 +105,9 @@ public sealed class PoisonJobTests
             });
             Assert.True(_time.GetUtcNow() - began >= new WorkQueueOptions().Lease);
         });
+
+        // If the host renewed its leases just before it died, the jobs' retry delay has only just begun.
+        _time.Advance(new WorkQueueOptions().MaxRetryDelay);
         Assert.Equal(["long", "other"], (await _queue.DrainAsync()).Select(static job => job.Value).Order());
     }
 
