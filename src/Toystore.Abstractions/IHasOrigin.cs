@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Toystore;
@@ -41,6 +42,9 @@ internal sealed class StoreOrigin(Func<CancellationToken, ValueTask<string?>> as
 
     /// <summary>The application's logger; null unless the store was registered with its services.</summary>
     public ILogger? Logger { get; set; }
+
+    /// <summary>Takes the logger of an application, unless there is one already.</summary>
+    public void LogTo(IServiceProvider? services) => Logger ??= services?.GetService<ILoggerFactory>()?.CreateLogger(nameof(Toystore));
 
     /// <summary>True if another origin is known to belong to another cluster. Asks each of them once, unless they differ.</summary>
     /// <exception cref="ToystoreException">One of them cannot reach its cluster.</exception>

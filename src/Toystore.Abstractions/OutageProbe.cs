@@ -40,6 +40,8 @@ internal sealed class OutageProbe(TimeProvider time)
             return;
         }
 
+        Untraced.Begin();
+        FailFast.Begin();
         var began = time.GetTimestamp();
         var probing = outage.Probe();
         await Task.WhenAny(probing);

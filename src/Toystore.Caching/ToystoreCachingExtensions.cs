@@ -72,9 +72,12 @@ public static class ToystoreCachingExtensions
         services.AddSingleton(provider =>
         {
             var (options, time) = (provider.GetRequiredService<IOptions<ToystoreCacheOptions>>().Value, ClockOf(provider));
-            var inner = (HybridCache)(
-                plain.ImplementationFactory?.Invoke(provider) ?? ActivatorUtilities.CreateInstance(provider, plain.ImplementationType!)
-            );
+
+            // The cache begins to read as it is created, which is no part of the request that first needs it.
+            var inner = (HybridCache)
+                Untraced.Run(() =>
+                    plain.ImplementationFactory?.Invoke(provider) ?? ActivatorUtilities.CreateInstance(provider, plain.ImplementationType!)
+                );
             var logger = provider.GetService<ILoggerFactory>()?.CreateLogger<ToystoreDistributedCache>()
                 ?? NullLogger<ToystoreDistributedCache>.Instance;
             return new ToystoreHybridCache(

@@ -112,7 +112,7 @@ internal sealed class SharedOptions
     /// <summary>Returns the options of a client for the nodes, with the timeout of the command line.</summary>
     public ToystoreHttpOptions ClientOptions(ParseResult parsed)
     {
-        var options = ClientOptions(parsed, [.. Nodes(parsed).Select(node => node.ToUri())]) with { RingInterval = null }; // a named node answers itself
+        var options = ClientOptions(parsed, [.. Nodes(parsed).Select(node => node.ToUri())]);
         return parsed.GetValue(Timeout) is { } timeout
             ? options with
             {
@@ -124,7 +124,7 @@ internal sealed class SharedOptions
 
     /// <summary>Returns the options of a client for these nodes, without the timeout of the command line.</summary>
     public ToystoreHttpOptions ClientOptions(ParseResult parsed, IReadOnlyList<Uri> nodes) =>
-        _access.Over(new ToystoreHttpOptions { Nodes = nodes }, parsed);
+        _access.Over(ToystoreHttpOptions.ForCommandLine(nodes), parsed);
 
     private static Option<Duration?> RecursiveTimeout()
     {

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Toystore.Client;
 
@@ -10,7 +11,7 @@ internal sealed class BackupClient(ToystoreHttpOptions options) : IClusterBackup
     // A node may pause for a large value, so that its clients do not wait.
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(45);
 
-    private readonly NodeSender _sender = new(options with { AnswerBytesMax = 1 << 30 });
+    private readonly NodeSender _sender = new(options with { AnswerBytesMax = 1 << 30, RingInterval = null }, NullLogger.Instance);
 
     /// <inheritdoc/>
     public Task<BackupState> BackupStateAsync(CancellationToken cancellationToken) =>
@@ -64,7 +65,7 @@ internal sealed class BackupClient(ToystoreHttpOptions options) : IClusterBackup
 
     private async Task<T> AskAsync<T>(string path, ReadOnlyMemory<byte>? body, Func<byte[], T> read, CancellationToken cancellationToken)
     {
-        var sent = await _sender.SendAsync(RequestTo, repeatable: true, Limit, cancellationToken);
+        var sent = await _sender.SendAsync(CallKind.Order, RequestTo, Limit, cancellationToken);
         try
         {
             return sent switch

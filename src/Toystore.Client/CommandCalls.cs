@@ -34,13 +34,13 @@ internal static class CommandCalls
     /// <summary>True if a command may wait for an element.</summary>
     public static bool MayBlock(string command) => Blocking.Contains(command);
 
-    /// <summary>Guesses the first key of a request, to send it to an owner. A wrong guess only costs a hop.</summary>
-    public static bool TryGuessKey(CommandRequest request, out Key key)
+    /// <summary>Guesses the first key of a request, to send it to an owner; empty for none. A wrong guess only costs a hop.</summary>
+    public static Key GuessKey(CommandRequest request)
     {
         var argument = request.Commands is [var first, ..]
             ? first.Arguments.ElementAtOrDefault(first.Name.StartsWith("EVAL", StringComparison.OrdinalIgnoreCase) ? 2 : 0)
             : default;
-        return Key.TryCreate(argument, out key);
+        return Key.TryCreate(argument, out var key) ? key : default;
     }
 
     /// <summary>Creates the HTTP request for commands, with a body of <see cref="CommandJson"/>.</summary>

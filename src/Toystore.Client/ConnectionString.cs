@@ -22,19 +22,26 @@ internal static partial class ConnectionString
             var isBareWord = part.Name is null && !part.Value.AsSpan().ContainsAny(':', '.');
             if ((isBareWord && (!hasOneAddress || given.Nodes.Count > 0)) || !IsValid(part))
             {
-                throw new SettingsException(
-                    typeof(ToystoreHttpOptions),
-                    [
-                        $"{origin}: part {index + 1} is neither host:port nor a valid option. It is not shown, because it may belong to the password. Put a password that has a comma in double quotes.",
-                    ]
+                throw Wrong(
+                    $"{origin}: part {index + 1} is neither host:port nor a valid option. It is not shown, because it may belong to the password. Put a password that has a comma in double quotes."
                 );
             }
         }
 
-        return Bind(given, parts, origin);
+        // Whatever precedes an address with a login may be the beginning of its password.
+        var lastLogin = parts.FindLastIndex(static part => part.Name is null && part.Value.Contains('@', StringComparison.Ordinal));
+        var invalid = parts.FindIndex(0, Math.Max(0, lastLogin), static part => !IsValid(part));
+        return invalid < 0
+            ? Bind(given, parts, origin)
+            : throw Wrong(
+                $"{origin}: part {invalid + 1} is neither host:port nor a valid option. It is not shown, because it may belong to the password. In an address, write a comma as %2C."
+            );
     }
 
-    [GeneratedRegex("""(?<name>[^,=]*)=\s*"(?<quoted>(?:[^"]|"")*)"\s*(?=,|$)|(?:(?<name>[^,=]*)=)?(?<plain>[^,]*)""")]
+    // An address with a login or a query comes first, since it may have an equals sign.
+    [GeneratedRegex(
+        """(?<plain>(?!\s*(?i:Nodes):\d)[^,=]*:(?:[^,=]*\?|[^,]*@)[^,]*)|(?<name>[^,=]*)=\s*"(?<quoted>(?:[^"]|"")*)"\s*(?=,|$)|(?:(?<name>[^,=]*)=)?(?<plain>[^,]*)"""
+    )]
     private static partial Regex PartPattern();
 
     private static Part PartOf(Match match)
@@ -68,16 +75,63 @@ internal static partial class ConnectionString
                 password;
         }
 
-        var scheme = given.Ca is not null || settings.ContainsKey(nameof(given.Ca)) ? "https://" : "";
+        var usesTls = TakeTls(given, settings, origin);
+        var scheme = usesTls || given.Ca is not null || settings.ContainsKey(nameof(given.Ca)) ? "https" : "http";
         foreach (var (index, address) in parts.Where(static part => part.Name is null).Select(static part => part.Value).Index())
         {
-            settings[$"{nameof(given.Nodes)}:{index}"] = address.Contains("://", StringComparison.Ordinal) ? address : scheme + address;
+            settings[$"{nameof(given.Nodes)}:{index}"] = UrlOf(address, scheme, origin);
         }
 
         var options = given with { Nodes = [] };
         ConfiguredOptions.Bind(options, settings, origin);
-        return options.Nodes.Count > 0 ? options : options with { Nodes = given.Nodes };
+        var nodes = options.Nodes.Count > 0 ? options.Nodes : given.Nodes;
+        return options with { Nodes = usesTls ? [.. nodes.Select(WithTls)] : nodes };
     }
+
+    // The option has the name and the meaning that it has in StackExchange.Redis.
+    private static bool TakeTls(ToystoreHttpOptions given, Dictionary<string, string?> settings, string origin)
+    {
+        if (!settings.Remove("ssl", out var text))
+        {
+            return false;
+        }
+
+        if (!bool.TryParse(text, out var usesTls))
+        {
+            throw Wrong($"{origin}: ssl must be true or false; it is \"{text}\".");
+        }
+
+        return !usesTls && (given.Ca is not null || settings.ContainsKey(nameof(given.Ca)))
+            ? throw Wrong($"{origin}: ssl=false contradicts ca, which turns TLS on. Remove one of them.")
+            : usesTls;
+    }
+
+    private static Uri WithTls(Uri node) =>
+        node.Scheme == Uri.UriSchemeHttp
+            ? new UriBuilder(node) { Scheme = Uri.UriSchemeHttps, Port = node.IsDefaultPort ? -1 : node.Port }.Uri
+            : node;
+
+    // A password may have characters that end the login of a URL, and must not appear in an error.
+    private static string UrlOf(string address, string defaultScheme, string origin)
+    {
+        var parts = AddressPattern().Match(address).Groups;
+        var scheme = parts["scheme"].Success ? parts["scheme"].Value : defaultScheme;
+        var bare = $"{scheme}://{parts["rest"].Value}";
+        if (!parts["login"].Success)
+        {
+            return scheme == "http" ? address : bare;
+        }
+
+        var login = parts["login"].Value.Split(':', 2).Select(static part => Uri.EscapeDataString(Uri.UnescapeDataString(part)));
+        return Uri.TryCreate(bare, UriKind.Absolute, out _)
+            ? $"{scheme}://{string.Join(':', login)}@{parts["rest"].Value}"
+            : throw Wrong($"{origin}: an address with a login must be like user:password@10.0.0.1:8101.");
+    }
+
+    [GeneratedRegex("^(?:(?<scheme>[a-zA-Z]+)://)?(?:(?<login>.*)@)?(?<rest>.*)$", RegexOptions.Singleline)]
+    private static partial Regex AddressPattern();
+
+    private static SettingsException Wrong(string problem) => new(typeof(ToystoreHttpOptions), [problem]);
 
     // An option, or an address if it has no name.
     private sealed record Part(string? Name, string Value, bool IsQuoted)

@@ -8,7 +8,8 @@ internal static class ElementCalls
     /// <summary>The name of the problem of a key that holds something else than a request is for.</summary>
     public const string WrongType = "wrong-type";
 
-    private const string Root = "/v1/collections/";
+    /// <summary>The path below which collections are.</summary>
+    public const string Root = "/v1/collections/";
 
     /// <summary>Creates a read of a page, or of one element.</summary>
     public static HttpRequestMessage Get(Uri node, Key key, ElementReadOptions options)

@@ -8,7 +8,7 @@ namespace Toystore.Client;
 internal sealed class MeasuredStore(IToystore inner, ToystoreClientSettings settings) : DelegatingToystore(inner)
 {
     private static readonly ActivitySource Source = new(ToystoreClientSettings.TelemetryName);
-    private static readonly Histogram<double> Duration = new Meter(ToystoreClientSettings.TelemetryName).CreateHistogram(
+    private static readonly Histogram<double> Duration = ClientMetrics.Meter.CreateHistogram(
         "db.client.operation.duration",
         "s",
         "The duration of calls to Toystore.",
@@ -106,7 +106,7 @@ internal sealed class MeasuredStore(IToystore inner, ToystoreClientSettings sett
         var began = time.GetTimestamp();
         var tags = new TagList { { "db.system.name", "toystore" }, { "db.operation.name", operation } };
         using var span =
-            settings.DisableTracing || !Source.HasListeners()
+            settings.DisableTracing || !Source.HasListeners() || Untraced.IsActive
                 ? null
                 : Source.StartActivity(operation, ActivityKind.Client, default(ActivityContext), tags);
         try

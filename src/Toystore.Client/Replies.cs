@@ -39,6 +39,10 @@ internal static class Replies
             _ => throw new ArgumentOutOfRangeException(nameof(sent)),
         };
 
+    /// <summary>True if a write with this result may or may not have been done.</summary>
+    public static bool IsUnknown(Sent sent) =>
+        sent is Sent.Lost or Sent.Answered({ Status: >= HttpStatusCode.InternalServerError } and not { IsRefusal: true, IsOurs: true });
+
     /// <summary>True if the answer to a read says that it may be stale.</summary>
     public static bool IsStale(Answer answer) => answer.Header("Toystore-Stale") == "true";
 
@@ -191,6 +195,6 @@ internal static class Replies
 
     private static string NotOurs(Answer answer) =>
         answer.Status == HttpStatusCode.NotFound || (int)answer.Status < 400
-            ? $"The server at {answer.Node} answered with status {(int)answer.Status}, and does not speak Toystore's HTTP API: check the address."
+            ? $"The server at {answer.Node} answered with status {(int)answer.Status}, and does not speak Toystore's HTTP API: check the address.{ConnectionFailures.PortHint(answer.Node)}"
             : answer.Detail;
 }

@@ -9,7 +9,9 @@ namespace Toystore.Client;
 /// <summary>Creates the HTTP requests for all calls, byte for byte as the server documents them.</summary>
 internal static class Requests
 {
-    private const string KeyRoot = "/v1/keys/";
+    /// <summary>The path below which keys are.</summary>
+    public const string KeyRoot = "/v1/keys/";
+
     private const int ContentTypeBytesMax = 255;
 
     /// <summary>Returns a path with a query of the parameters that have a value.</summary>
@@ -30,14 +32,14 @@ internal static class Requests
     public static string HistoryTarget(TimeSpan last) =>
         FormattableString.Invariant($"/v1/cluster/history?last={Math.Clamp(Math.Ceiling(last.TotalSeconds), 0, 3600):0}");
 
-    /// <summary>Creates a request whose target is sent exactly as given: no dot segment is removed, no escape is decoded.</summary>
-    public static HttpRequestMessage To(Uri node, HttpMethod method, string target) =>
+    /// <summary>Creates a request whose target is sent exactly as given.</summary>
+    public static HttpRequestMessage To(Uri node, HttpMethod method, string target) => new(method, UrlOf(node, target));
+
+    /// <summary>Returns the URL of a target at a node. No dot segment is removed, and no escape is decoded.</summary>
+    public static Uri UrlOf(Uri node, string target) =>
         new(
-            method,
-            new Uri(
-                node.GetLeftPart(UriPartial.Authority) + target,
-                new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true }
-            )
+            node.GetLeftPart(UriPartial.Authority) + target,
+            new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true }
         );
 
     /// <summary>Creates a request for a stream of events.</summary>
@@ -52,7 +54,7 @@ internal static class Requests
     public static HttpRequestMessage WithBody(this HttpRequestMessage write, ReadOnlyMemory<byte> body, string type, int announcedBytesMin)
     {
         write.Content = new ReadOnlyMemoryContent(body) { Headers = { ContentType = new MediaTypeHeaderValue(type) } };
-        write.Headers.ExpectContinue = body.Length >= announcedBytesMin ? true : null;
+        write.Headers.ExpectContinue = IsAnnounced(body, announcedBytesMin) ? true : null;
         return write;
     }
 
@@ -96,7 +98,7 @@ internal static class Requests
         request.Content = new ReadOnlyMemoryContent(value?.Bytes ?? default);
         if (value is { } written)
         {
-            request.Headers.ExpectContinue = written.Bytes.Length >= announcedBytesMin ? true : null;
+            request.Headers.ExpectContinue = IsAnnounced(written.Bytes, announcedBytesMin) ? true : null;
             if (written.ContentType is { } contentType)
             {
                 request.Content.Headers.TryAddWithoutValidation("Content-Type", contentType);
@@ -174,6 +176,9 @@ internal static class Requests
             ? null
             : "The context did not come from a Toystore answer: copy the whole token of Toystore-Context.";
     }
+
+    // The headers of an empty body are the whole request, and must not leave before GatedContent allows it.
+    private static bool IsAnnounced(ReadOnlyMemory<byte> body, int announcedBytesMin) => !body.IsEmpty && body.Length >= announcedBytesMin;
 
     private static bool IsToken(ContextToken? token) =>
         token is not { } given || (given.Text is { Length: > 0 } text && IsHeaderText(text) && !text.AsSpan().ContainsAny('"', ' '));

@@ -3,102 +3,204 @@ using Toystore.Calls;
 namespace Toystore.Client;
 
 /// <summary>
-/// An open connection to one node, on which many calls are under way at once. Once it is retired it takes no new calls, and closes when the
-/// last one has ended. Safe to call from any thread.
+/// A connection to one node, on which many calls are under way at once. Calls wait in it while it is being opened, and while all its places
+/// are taken. Once it is retired it returns those, and closes when the others have ended. Safe to use from any thread.
 /// </summary>
-internal sealed class SharedConnection : IDisposable
+internal sealed class SharedConnection : IAttemptCarrier, IDisposable
 {
     private const int FrameBytesMax = 1 << 30;
+    private const int LargeReplyBytes = 64 << 10;
+    private const int Places = SharedCall.UnderwayMax - 1; // the node keeps reading, so it answers a probe
+    private const uint ProbeNumber = 0;
 
-    private readonly int _answerBytesMax;
-    private readonly Stream _stream;
-    private readonly CallStream _calls;
-    private readonly Action _whenClosing;
-    private readonly ITimer _idleCheck;
+    private static readonly TimeSpan OpeningWaitMax = TimeSpan.FromSeconds(1);
 
-    private readonly Lock _lock = new(); // guards all fields below
-    private readonly Dictionary<uint, TaskCompletionSource<SharedReply?>> _underway = [];
+    private readonly NodeLink _link;
+    private readonly ClientContext _context;
+    private readonly ITimer _timer; // ends the wait for the opening, and then checks whether the connection is idle
+    private readonly CancellationTokenRegistration _whenDisposed;
+
+    private readonly Lock _lock = new(); // guards all fields below; the volatile ones may be read without it
+    private readonly Dictionary<uint, Attempt?> _underway = []; // null for an abandoned attempt, which keeps its place until its reply
+    private readonly Queue<Attempt> _waiting = [];
+    private volatile Wires? _wires; // null until the connection is open
+    private volatile bool _isRetired;
+    private volatile bool _isReceivingLarge;
+    private volatile int _calls;
+    private bool _isOpeningSlowly;
     private uint _lastNumber;
     private uint _numberAtCheck;
-    private bool _isRetired;
 
-    /// <summary>
-    /// Begins to use an upgraded connection. <paramref name="whenClosing"/> is called if the node asks its clients to leave.
-    /// </summary>
-    public SharedConnection(Stream stream, ToystoreHttpOptions options, Action whenClosing)
+    /// <summary>Creates a connection that is about to be opened.</summary>
+    public SharedConnection(NodeLink link, ClientContext context)
     {
-        _stream = stream;
-        _calls = new CallStream(stream, Dispose);
-        _whenClosing = whenClosing;
-        var period = TimeSpan.FromTicks(Math.Max(options.IdleTimeout.Ticks / 2, TimeSpan.TicksPerSecond));
-        _idleCheck = options.TimeProvider.CreateTimer(_ => RetireIfIdle(), null, period, period);
-        _answerBytesMax = options.AnswerBytesMax;
-        _ = ReceiveAsync();
+        _link = link;
+        _context = context;
+        Watch = new SilenceWatch(context, () => _wires?.Calls.SendProbe(ProbeNumber), FallSilent);
+        _timer = context.CreateTimer(Check);
+        _timer.Arm(OpeningWaitMax);
+        _whenDisposed = context.Disposed.UnsafeRegister(static connection => ((SharedConnection)connection!).Dispose(), this);
     }
+
+    /// <summary>The watch over this connection.</summary>
+    public SilenceWatch Watch { get; }
+
+    /// <summary>True once the node has upgraded the connection.</summary>
+    public bool IsOpen => _wires is not null;
 
     /// <summary>True if the connection takes no new calls.</summary>
-    public bool IsRetired => Volatile.Read(ref _isRetired);
+    public bool IsRetired => _isRetired;
 
-    /// <summary>The number of calls that have not ended.</summary>
-    public int Underway
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _underway.Count;
-            }
-        }
-    }
+    /// <summary>The number of calls that are under way or waiting.</summary>
+    public int Calls => _calls;
 
-    /// <summary>
-    /// Sends a call, unless the connection is retired or full. The task's result is null if the connection was lost, or the reply was too
-    /// large. A caller whose time is up has to call <see cref="Forget"/>.
-    /// </summary>
-    public Task<SharedReply?>? TrySend(SharedCall call, out uint number)
+    private TimeSpan IdleCheckInterval => TimeSpan.FromTicks(Math.Max(_context.Options.IdleTimeout.Ticks / 2, TimeSpan.TicksPerSecond));
+
+    /// <summary>Begins to use an upgraded connection, whose node may or may not take trace contexts.</summary>
+    public void Open(Stream stream, bool takesTraces)
     {
-        var reply = new TaskCompletionSource<SharedReply?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var calls = new CallStream(stream, Dispose) { Schedule = _context.Seams.Schedule, OnReceiving = NoteReceiving };
         lock (_lock)
         {
-            number = ++_lastNumber;
-            if (_isRetired || _underway.Count >= SharedCall.UnderwayMax || !_underway.TryAdd(number, reply))
+            if (_isRetired)
             {
-                return null;
+                stream.Dispose();
+                return;
+            }
+
+            _wires = new Wires(stream, calls, takesTraces);
+            _timer.Arm(IdleCheckInterval);
+            SendWaiting();
+        }
+
+        _ = ReceiveAsync(calls);
+    }
+
+    /// <summary>Sends an attempt, or has it wait. Returns false if it would wait for too long: behind large replies, or the opening.</summary>
+    public bool TrySend(Attempt attempt)
+    {
+        lock (_lock)
+        {
+            if (_isRetired || (IsOpen ? _isReceivingLarge && _underway.Count > 0 : _isOpeningSlowly))
+            {
+                return false;
+            }
+
+            attempt.Carrier = this;
+            _waiting.Enqueue(attempt);
+            SendWaiting();
+            return true;
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Abandon(Attempt attempt)
+    {
+        lock (_lock)
+        {
+            if (_underway.GetValueOrDefault(attempt.Number) == attempt)
+            {
+                _underway[attempt.Number] = null;
             }
         }
 
-        _ = _calls.Send(number, call);
-        return reply.Task;
+        CloseIfDone();
     }
 
-    /// <summary>Gives up a call that has timed out. The connection may be dead, so it is retired.</summary>
-    public void Forget(uint number)
+    /// <summary>Tells the attempts under way that their node is silent.</summary>
+    public void Stall()
     {
-        Retire();
-        End(number, reply: null);
+        lock (_lock)
+        {
+            foreach (var attempt in _underway.Values)
+            {
+                attempt?.Stall();
+            }
+        }
+    }
+
+    /// <summary>Takes no new calls, and closes the connection once those under way have ended.</summary>
+    public void Retire()
+    {
+        lock (_lock)
+        {
+            _isRetired = true;
+            ReturnWaiting();
+        }
+
+        CloseIfDone();
     }
 
     /// <summary>Closes the connection. The calls under way are lost.</summary>
     public void Dispose()
     {
-        List<TaskCompletionSource<SharedReply?>> lost;
         lock (_lock)
         {
             _isRetired = true;
-            lost = [.. _underway.Values];
+            ReturnWaiting();
+            foreach (var attempt in _underway.Values)
+            {
+                attempt?.Complete(new Sent.Lost($"The connection to {_link.Address} broke before the answer was complete."));
+            }
+
             _underway.Clear();
+            _timer.Dispose();
         }
 
-        _idleCheck.Dispose();
-        _stream.Dispose();
-        lost.ForEach(static call => call.SetResult(null));
+        _whenDisposed.Unregister();
+        Watch.Dispose();
+        _wires?.Stream.Dispose();
     }
 
-    private async Task ReceiveAsync()
+    // Requires the lock.
+    private void SendWaiting()
+    {
+        while (_wires is { } wires && _underway.Count < Places && _waiting.TryDequeue(out var attempt))
+        {
+            // Only a request carries a sampled trace to a node of an earlier release.
+            if (!wires.TakesTraces && attempt.Span is { Recorded: true })
+            {
+                attempt.Complete(new Sent.SendAlone());
+            }
+            else if (attempt.TryMarkSent(_context.Now))
+            {
+                attempt.Number = NextNumber();
+                _underway[attempt.Number] = attempt;
+                Watch.Begin();
+                _ = wires.Calls.Send(attempt.Number, attempt.Call.Shared!, wires.TakesTraces ? attempt.Span : null);
+            }
+        }
+
+        _calls = _underway.Count + _waiting.Count;
+    }
+
+    // Requires the lock.
+    private uint NextNumber()
+    {
+        do
+        {
+            _lastNumber++;
+        } while (_lastNumber == ProbeNumber || _underway.ContainsKey(_lastNumber));
+
+        return _lastNumber;
+    }
+
+    // Requires the lock.
+    private void ReturnWaiting()
+    {
+        while (_waiting.TryDequeue(out var attempt))
+        {
+            attempt.Complete(new Sent.Returned());
+        }
+
+        _calls = _underway.Count;
+    }
+
+    private async Task ReceiveAsync(CallStream calls)
     {
         try
         {
-            await _calls.ReceiveAsync(FrameBytesMax, Receive);
+            await calls.ReceiveAsync(FrameBytesMax, Receive);
         }
         catch (Exception)
         {
@@ -108,61 +210,87 @@ internal sealed class SharedConnection : IDisposable
         Dispose();
     }
 
+    private void NoteReceiving(int frameBytes)
+    {
+        _isReceivingLarge = frameBytes > LargeReplyBytes;
+        Watch.Hear();
+    }
+
     private ValueTask Receive(uint number, byte[] frame)
     {
         var reply = ReplyCodec.Read(frame) ?? throw new IOException("a reply is malformed");
         if (reply is SharedReply.Closing)
         {
-            _whenClosing();
+            _link.Monitor.Doubt();
             Retire();
-        }
-        else
-        {
-            End(number, frame.Length <= _answerBytesMax ? reply : null);
+            return default;
         }
 
+        Attempt? attempt;
+        lock (_lock)
+        {
+            if (_underway.Remove(number, out attempt))
+            {
+                Watch.End();
+                SendWaiting();
+            }
+        }
+
+        attempt?.Complete(ResultOf(reply, frame.Length));
+        CloseIfDone();
         return default;
     }
 
-    private void End(uint number, SharedReply? reply)
-    {
-        TaskCompletionSource<SharedReply?>? call;
-        lock (_lock)
+    private Sent ResultOf(SharedReply reply, int frameBytes) =>
+        reply switch
         {
-            _underway.Remove(number, out call);
-        }
+            _ when frameBytes > _context.Options.AnswerBytesMax => Answer.TooLarge(_link.Address, _context.Options.AnswerBytesMax),
+            SharedReply.Succeeded(var outcome) => new Sent.Succeeded(outcome),
+            SharedReply.Failed failed => new Sent.Answered(Answer.Of(failed, _link.Address)),
+            _ => new Sent.SendAlone(),
+        };
 
-        call?.SetResult(reply);
-        CloseIfDone();
+    private void FallSilent()
+    {
+        _link.NoteSilence(this);
+        Retire();
+        Stall();
     }
 
-    private void RetireIfIdle()
+    private void Check()
     {
+        bool isIdle;
         lock (_lock)
         {
-            _isRetired |= _lastNumber == _numberAtCheck;
+            if (!IsOpen)
+            {
+                _isOpeningSlowly = true;
+                ReturnWaiting();
+                return;
+            }
+
+            isIdle = _lastNumber == _numberAtCheck;
             _numberAtCheck = _lastNumber;
+            _timer.Arm(IdleCheckInterval);
         }
 
-        CloseIfDone();
-    }
-
-    private void Retire()
-    {
-        lock (_lock)
+        if (isIdle)
         {
-            _isRetired = true;
+            Retire();
         }
-
-        CloseIfDone();
     }
 
     private void CloseIfDone()
     {
+        if (!_isRetired)
+        {
+            return;
+        }
+
         bool isDone;
         lock (_lock)
         {
-            isDone = _isRetired && _underway.Count == 0;
+            isDone = _underway.Values.All(static attempt => attempt is null);
         }
 
         if (isDone)
@@ -170,4 +298,6 @@ internal sealed class SharedConnection : IDisposable
             Dispose();
         }
     }
+
+    private sealed record Wires(Stream Stream, CallStream Calls, bool TakesTraces);
 }

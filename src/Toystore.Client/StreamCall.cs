@@ -9,12 +9,10 @@ namespace Toystore.Client;
 /// none answers. Only a refusal ends it, or a cluster that cannot be reached at the start.
 /// </summary>
 /// <param name="sender">The way to the nodes.</param>
-/// <param name="time">The clock.</param>
 /// <param name="request">Creates the request for a node, given the last cursor if there is one.</param>
 /// <param name="read">Reads the data of an event; null for one to pass over.</param>
 internal sealed class StreamCall<T>(
     NodeSender sender,
-    TimeProvider time,
     Func<Uri, WatchCursor?, HttpRequestMessage> request,
     Func<ReadOnlySpan<byte>, T?> read
 )
@@ -31,28 +29,32 @@ internal sealed class StreamCall<T>(
 
     /// <summary>Returns the events.</summary>
     /// <exception cref="ToystoreException">The request was refused, or no node could be reached at the start.</exception>
+    /// <exception cref="ObjectDisposedException">The client was disposed of.</exception>
     public async IAsyncEnumerable<T> RunAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var (cursor, hasBegun) = (default(WatchCursor?), false);
-        for (; ; await Task.Delay(RetryPause, time, cancellationToken))
+        WatchCursor? cursor = null;
+        var hasBegun = false;
+        while (true)
         {
-            var asked = default(Uri);
-            var sent = await sender.SendAsync(node => request(asked = node, cursor), repeatable: true, SilenceMax, cancellationToken);
-            if (sent is Sent.Streaming(var response, _))
+            var sent = await sender.SendAsync(CallKind.Read, node => request(node, cursor), SilenceMax, cancellationToken);
+            if (sent is Sent.Streaming(var response) { Link: { } link })
             {
                 hasBegun = true;
-                await foreach (var change in ReadAsync(response, cancellationToken))
+                await foreach (var change in ReadAsync(response, link, cancellationToken))
                 {
                     cursor = (change is WatchEvent watched ? WatchJson.CursorOf(watched) : null) ?? cursor;
                     yield return change;
                 }
+
+                link.Monitor.Doubt();
             }
-            else if (ProblemOf(sent, hasBegun && WaitsForCluster) is { } problem)
+            else if (!sender.Context.IsDisposed && ProblemOf(sent, hasBegun && WaitsForCluster) is { } problem)
             {
                 throw problem;
             }
 
-            sender.Avoid(asked!);
+            using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, sender.Context.Disposed);
+            await Task.WhenAny(Task.Delay(RetryPause, sender.Context.Time, ending.Token));
         }
     }
 
@@ -75,16 +77,22 @@ internal sealed class StreamCall<T>(
             _ => null,
         };
 
-    // Ends when the connection does.
-    private async IAsyncEnumerable<T> ReadAsync(HttpResponseMessage response, [EnumeratorCancellation] CancellationToken cancellationToken)
+    // Ends when the connection does, or its node is silent.
+    private async IAsyncEnumerable<T> ReadAsync(
+        HttpResponseMessage response,
+        NodeLink link,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         using var owned = response;
-        using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        await using var timer = time.CreateTimer(_ => silence.Cancel(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        using var whenDisposed = sender.Context.Disposed.Register(response.Dispose); // also while the watcher takes its time
+        using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, link.NextSilence, sender.Context.Disposed);
+        await using var timer = sender.Context.CreateTimer(silence.Cancel);
         var parser = SseParser.Create(await response.Content.ReadAsStreamAsync(cancellationToken), (_, bytes) => read(bytes));
         await using var items = parser.EnumerateAsync(silence.Token).GetAsyncEnumerator(silence.Token);
         while (await MovesAsync())
         {
+            sender.NoteUse();
             if (items.Current.Data is { } change)
             {
                 yield return change;
@@ -98,7 +106,7 @@ internal sealed class StreamCall<T>(
                 timer.Change(SilenceMax, Timeout.InfiniteTimeSpan);
                 return await items.MoveNextAsync();
             }
-            catch (Exception end) when (end is IOException or HttpRequestException or OperationCanceledException)
+            catch (Exception end) when (end is IOException or HttpRequestException or OperationCanceledException or ObjectDisposedException)
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 return false;

@@ -66,7 +66,8 @@ public static class ToystoreClientBuilderExtensions
         services.AddConfiguredOptions();
         services.AddKeyedSingleton(key, (provider, _) =>
             new ToystoreHttpClient(
-                new ConfiguredClient(provider.GetRequiredService<ConfiguredOptions>(), connection, configureOptions).Create(key ?? "")
+                new ConfiguredClient(provider.GetRequiredService<ConfiguredOptions>(), connection, configureOptions).Create(key ?? ""),
+                provider
             )
         );
         services.TryAddKeyedSingleton<IClusterView>(key, (provider, _) => ClientOf(provider));

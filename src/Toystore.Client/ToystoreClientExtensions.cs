@@ -15,7 +15,7 @@ public static class ToystoreClientExtensions
     /// </example>
     public static IServiceCollection AddToystoreClient(this IServiceCollection services, ToystoreHttpOptions options)
     {
-        services.TryAddSingleton(_ => new ToystoreHttpClient(options)); // made by the container, so that it is disposed with it
+        services.TryAddSingleton(provider => new ToystoreHttpClient(options, provider)); // made by the container, so that it is disposed with it
         return services.AddClient();
     }
 

@@ -36,7 +36,8 @@ public static class ToystoreClientHosting
             configure
         ));
         services.TryAddSingleton(static provider => new ToystoreHttpClient(
-            provider.GetRequiredService<IOptions<ToystoreHttpOptions>>().Value
+            provider.GetRequiredService<IOptions<ToystoreHttpOptions>>().Value,
+            provider
         ));
         return services.AddClient();
     }

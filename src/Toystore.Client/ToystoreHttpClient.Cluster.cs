@@ -116,8 +116,8 @@ public sealed partial class ToystoreHttpClient
         // Sent once: a second node would find the user there, and its caller would never be shown the secret that it has.
         var body = JsonSerializer.SerializeToUtf8Bytes(order, Wire.Default.UserOrder);
         var sent = await _sender.SendAsync(
+            CallKind.Write,
             node => RequestOf(node, "/v1/access/users", body, null),
-            repeatable: false,
             _options.ListTimeout,
             cancellationToken
         );
@@ -158,40 +158,39 @@ public sealed partial class ToystoreHttpClient
     /// <remarks>Applies to the node that answers: use a client that lists only one node.</remarks>
     /// <exception cref="ClusterUnreachableException">The node did not answer.</exception>
     public ValueTask<DrainReport> DrainReportAsync(CancellationToken cancellationToken = default) =>
-        AskAsync("/v1/node/drain", Wire.Default.DrainReport, cancellationToken);
+        AskNodeAsync(HttpMethod.Get, cancellationToken);
 
     /// <inheritdoc/>
     /// <remarks>Applies to the node that answers: use a client that lists only one node.</remarks>
     /// <exception cref="ClusterUnreachableException">The node did not answer.</exception>
     public ValueTask<DrainReport> DrainAsync(CancellationToken cancellationToken = default) =>
-        AskAsync("/v1/node/drain", Wire.Default.DrainReport, cancellationToken, body: []);
+        AskNodeAsync(HttpMethod.Post, cancellationToken);
 
     /// <inheritdoc/>
     /// <remarks>Applies to the node that answers: use a client that lists only one node.</remarks>
     /// <exception cref="ClusterUnreachableException">The node did not answer.</exception>
     public ValueTask<DrainReport> ResumeAsync(CancellationToken cancellationToken = default) =>
-        AskAsync("/v1/node/drain", Wire.Default.DrainReport, cancellationToken, body: [], HttpMethod.Delete);
+        AskNodeAsync(HttpMethod.Delete, cancellationToken);
 
-    private async ValueTask<T> AskAsync<T>(
-        string target,
-        JsonTypeInfo<T> type,
-        CancellationToken cancellationToken,
-        byte[]? body = null,
-        HttpMethod? method = null
-    ) =>
-        Read(
-            await _sender.SendAsync(
-                node => RequestOf(node, target, body, method),
-                repeatable: true,
-                body is null ? _options.Timeout : _options.ListTimeout,
-                cancellationToken
-            ),
-            type
-        );
+    private async ValueTask<T> AskAsync<T>(string target, JsonTypeInfo<T> type, CancellationToken cancellationToken, byte[]? body = null) =>
+        Read(await _sender.SendAsync(CallOf(target, body, method: null), cancellationToken), type);
+
+    // Another member must never be drained in place of the listed one.
+    private async ValueTask<DrainReport> AskNodeAsync(HttpMethod method, CancellationToken cancellationToken)
+    {
+        var call = CallOf("/v1/node/drain", method == HttpMethod.Get ? null : [], method) with { IsForListedNode = true };
+        return Read(await _sender.SendAsync(call, cancellationToken), Wire.Default.DrainReport);
+    }
 
     // Some reports take as long as a listing.
-    private Task<Sent> GetReportAsync(string target, CancellationToken cancellationToken) =>
-        _sender.SendAsync(node => Requests.To(node, HttpMethod.Get, target), repeatable: true, _options.ListTimeout, cancellationToken);
+    private ValueTask<Sent> GetReportAsync(string target, CancellationToken cancellationToken) =>
+        _sender.SendAsync(CallOf(target, body: null, method: null) with { Limit = _options.ListTimeout }, cancellationToken);
+
+    private Call CallOf(string target, byte[]? body, HttpMethod? method) =>
+        new(body is null ? CallKind.Read : CallKind.Order, body is null ? _options.Timeout : _options.ListTimeout)
+        {
+            Request = node => RequestOf(node, target, body, method),
+        };
 
     private static T Read<T>(Sent sent, JsonTypeInfo<T> type)
     {

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text;
 
 namespace Toystore.Client;
 
@@ -12,7 +11,7 @@ public sealed partial class ToystoreHttpClient
         // A node that hangs must not delay the answer of one that is ready.
         using var leaving = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var problems = new List<string>();
-        await foreach (var check in Task.WhenEach(_options.Nodes.Select(node => ProblemAtAsync(node, leaving.Token))))
+        await foreach (var check in Task.WhenEach(_sender.Nodes.All.Select(node => ProblemAtAsync(node, leaving.Token))))
         {
             if (await check is not { } problem)
             {
@@ -31,13 +30,13 @@ public sealed partial class ToystoreHttpClient
         {
             Sent.Answered({ Status: HttpStatusCode.OK }) => null,
             Sent.Answered({ ContentHeaders.ContentType.MediaType: "text/plain" } answer) =>
-                $"{answer.Node} is not ready: {Encoding.UTF8.GetString(answer.Body).Trim()}",
+                $"{answer.Node} is not ready: {answer.HealthText}",
             Sent.Answered(var answer) => answer.Detail,
             Sent.Unanswered(var detail) => detail,
             _ => throw new ArgumentOutOfRangeException(nameof(sent)),
         };
 
-    private async Task<string?> ProblemAtAsync(Uri node, CancellationToken cancellationToken)
+    private async Task<string?> ProblemAtAsync(NodeLink node, CancellationToken cancellationToken)
     {
         if (ProblemOf(await ProbeAsync("/health/ready")) is { } problem)
         {
@@ -48,7 +47,15 @@ public sealed partial class ToystoreHttpClient
         var login = await ProbeAsync("/v1/access/me");
         return login is Sent.Answered({ Status: HttpStatusCode.NotFound }) ? null : ProblemOf(login);
 
-        Task<Sent> ProbeAsync(string path) =>
-            _sender.SendAsync(at => Requests.To(at, HttpMethod.Get, path), repeatable: false, _options.Timeout, cancellationToken, [node]);
+        ValueTask<Sent> ProbeAsync(string path)
+        {
+            var call = new Call(CallKind.Read, _options.Timeout)
+            {
+                Request = address => Requests.To(address, HttpMethod.Get, path),
+                OnlyAt = node,
+                FailsFast = true,
+            };
+            return _sender.SendAsync(call, cancellationToken);
+        }
     }
 }

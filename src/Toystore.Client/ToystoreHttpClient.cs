@@ -4,22 +4,25 @@ using Toystore.Core;
 namespace Toystore.Client;
 
 /// <summary>
-/// A client of a cluster over HTTP. Calls begin at an owner of their key, once the cluster has reported the owners, and continue at another
-/// node if one accepts no connection. Small calls that overlap share a connection to each node.
-/// A write that may have reached a node is never sent twice: its outcome is
-/// <see cref="WriteOutcome.Unknown"/>, and the caller may retry it with the same <see cref="WriteOptions.RequestId"/>. Safe to call from
-/// any thread; keep one client for the life of the application.
+/// A client of a cluster over HTTP. It finds the members, begins each call at an owner of its key, and moves to another node if that one is
+/// down, silent or not ready. While no node accepts calls, they wait up to their timeout. Small calls that overlap share a connection to
+/// each node. A write that may have reached a node is never sent twice: its outcome is <see cref="WriteOutcome.Unknown"/>, and the caller
+/// may retry it with the same <see cref="WriteOptions.RequestId"/>. Safe to call from any thread; keep one client for the life of the
+/// application.
 /// </summary>
 public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposable
 {
     private readonly ToystoreHttpOptions _options;
     private readonly NodeSender _sender;
-    private readonly OwnerMap _map;
     private readonly StoreOrigin _origin;
 
     /// <summary>Creates a client of the cluster at these nodes. Connects with the first call.</summary>
     /// <exception cref="ArgumentException">No node is named, an address is not an http or https URL, or a time is negative.</exception>
     public ToystoreHttpClient(ToystoreHttpOptions options)
+        : this(options, services: null) { }
+
+    /// <summary>Creates a client that writes to the log of an application, or without its services to standard error.</summary>
+    internal ToystoreHttpClient(ToystoreHttpOptions options, IServiceProvider? services)
     {
         ArgumentNullException.ThrowIfNull(options);
         if (
@@ -30,10 +33,10 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
             throw new ArgumentException("Give at least one node, each as http://host:port or https://host:port.", nameof(options));
         }
 
-        _options = options.WithFiniteTimes();
-        _sender = new NodeSender(_options);
-        _map = new OwnerMap(_options.RingInterval, options.Nodes[0].Scheme, () => RingAsync().AsTask(), WhoIsAsync, options.TimeProvider);
         _origin = new StoreOrigin(AskForClusterAsync);
+        _origin.LogTo(services);
+        _sender = new NodeSender(options, IHasOrigin.LoggerOf(this));
+        _options = _sender.Context.Options;
     }
 
     /// <inheritdoc/>
@@ -51,15 +54,8 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
             return new ReadOutcome.Invalid(problem);
         }
 
-        return Replies.Read(
-            await _sender.SendAsync(
-                new SharedCall.Read(key, options),
-                repeatable: true,
-                Limit(options.Timeout),
-                _map.OwnersOf(key),
-                cancellationToken
-            )
-        );
+        var call = new Call(CallKind.Read, Limit(options.Timeout)) { Shared = new SharedCall.Read(key, options), Key = key };
+        return Replies.Read(await _sender.SendAsync(call, cancellationToken));
     }
 
     /// <inheritdoc/>
@@ -97,7 +93,7 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
         }
 
         var limit = options.Timeout is { } given ? given + _options.Grace : _options.ListTimeout;
-        return Replies.List(await _sender.SendAsync(node => Requests.List(node, options), repeatable: true, limit, cancellationToken));
+        return Replies.List(await _sender.SendAsync(CallKind.Read, node => Requests.List(node, options), limit, cancellationToken));
     }
 
     /// <inheritdoc/>
@@ -108,7 +104,6 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
     ) =>
         new StreamCall<WatchEvent>(
             _sender,
-            _options.TimeProvider,
             (node, cursor) => Requests.Watch(node, prefix, (options ?? new()) with { Cursor = cursor ?? options?.Cursor }),
             WatchJson.Read
         ).RunAsync(cancellationToken);
@@ -118,15 +113,8 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
     {
         ArgumentNullException.ThrowIfNull(command);
         var onlyReads = CommandCalls.OnlyReads(command.Name);
-        var owners = command.Key.Length > 0 ? _map.OwnersOf(command.Key) : null;
-        var sending = SendCommandsAsync(
-            new SharedCall.OnKey(command),
-            onlyReads,
-            CommandCalls.MayBlock(command.Name),
-            owners,
-            cancellationToken
-        );
-        return CommandCalls.OutcomeOf(await sending, onlyReads);
+        var call = CallOf(new SharedCall.OnKey(command), command.Key, onlyReads, CommandCalls.MayBlock(command.Name));
+        return CommandCalls.OutcomeOf(await _sender.SendAsync(call, cancellationToken), onlyReads);
     }
 
     /// <inheritdoc/>
@@ -139,15 +127,8 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
         }
 
         var onlyReads = CommandCalls.OnlyReads(request);
-        var owners = CommandCalls.TryGuessKey(request, out var key) ? _map.OwnersOf(key) : null;
-        var sending = SendCommandsAsync(
-            new SharedCall.Commands(request),
-            onlyReads,
-            CommandCalls.MayBlock(request),
-            owners,
-            cancellationToken
-        );
-        return CommandCalls.OutcomeOf(await sending, onlyReads);
+        var call = CallOf(new SharedCall.Commands(request), CommandCalls.GuessKey(request), onlyReads, CommandCalls.MayBlock(request));
+        return CommandCalls.OutcomeOf(await _sender.SendAsync(call, cancellationToken), onlyReads);
     }
 
     /// <inheritdoc/>
@@ -156,8 +137,8 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
         var name = ChannelInbox.NameOf(channel);
         return CommandCalls.ReceiversOf(
             await _sender.SendAsync(
+                CallKind.Write,
                 node => CommandCalls.Publish(node, name, message, _options.AnnouncedBytesMin),
-                repeatable: false,
                 _options.Timeout,
                 cancellationToken
             )
@@ -169,12 +150,9 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
     public IAsyncEnumerable<ChannelEvent> ListenAsync(string channel, CancellationToken cancellationToken = default)
     {
         var name = ChannelInbox.NameOf(channel);
-        return new StreamCall<ChannelEvent>(
-            _sender,
-            _options.TimeProvider,
-            (node, _) => CommandCalls.Listen(node, name),
-            CommandJson.ReadEvent
-        ).RunAsync(cancellationToken);
+        return new StreamCall<ChannelEvent>(_sender, (node, _) => CommandCalls.Listen(node, name), CommandJson.ReadEvent).RunAsync(
+            cancellationToken
+        );
     }
 
     /// <inheritdoc/>
@@ -185,18 +163,17 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
         Key key,
         ElementReadOptions? options = null,
         CancellationToken cancellationToken = default
-    ) =>
-        ElementRules.Check(options ??= new ElementReadOptions()) is { } problem
-            ? new ElementReadOutcome.Invalid(problem)
-            : ElementCalls.OfRead(
-                await _sender.SendAsync(
-                    node => ElementCalls.Get(node, key, options),
-                    repeatable: true,
-                    _options.ListTimeout,
-                    cancellationToken,
-                    _map.OwnersOf(key)
-                )
-            );
+    )
+    {
+        options ??= new ElementReadOptions();
+        if (ElementRules.Check(options) is { } problem)
+        {
+            return new ElementReadOutcome.Invalid(problem);
+        }
+
+        var call = new Call(CallKind.Read, _options.ListTimeout) { Request = node => ElementCalls.Get(node, key, options), Key = key };
+        return ElementCalls.OfRead(await _sender.SendAsync(call, cancellationToken));
+    }
 
     /// <inheritdoc/>
     public ValueTask<ElementWriteOutcome> AddElementsAsync(
@@ -231,24 +208,20 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
             ? new(ElementRules.RefusalOf(problem))
             : WriteAsync(HttpMethod.Delete, key, ElementJson.OfNames(names), cancellationToken);
 
-    /// <summary>Closes the connections. Calls in progress end as if their connections had broken.</summary>
+    /// <summary>
+    /// Closes the connections, and stops all background work. Calls in progress end as if their connections had broken. Watches,
+    /// subscriptions and later calls throw <see cref="ObjectDisposedException"/>.
+    /// </summary>
     public void Dispose() => _sender.Dispose();
 
-    // A command that blocks gets a request of its own, so that the node notices when its caller has left.
-    private ValueTask<Sent> SendCommandsAsync(
-        SharedCall call,
-        bool onlyReads,
-        bool mayBlock,
-        IReadOnlyList<Uri>? owners,
-        CancellationToken cancellationToken
-    )
-    {
-        cancellationToken.ThrowIfCancellationRequested();
-        var stop = onlyReads ? cancellationToken : CancellationToken.None;
-        return mayBlock
-            ? new(_sender.SendAloneAsync(call, repeatable: onlyReads, _options.Timeout + KeyCommand.WaitMax, owners, stop))
-            : _sender.SendAsync(call, repeatable: onlyReads, _options.Timeout, owners, stop);
-    }
+    private Call CallOf(SharedCall commands, Key key, bool onlyReads, bool mayBlock) =>
+        new(onlyReads ? CallKind.Read : CallKind.Write, mayBlock ? _options.Timeout + KeyCommand.WaitMax : _options.Timeout)
+        {
+            Shared = commands,
+            Key = key,
+            MayBlock = mayBlock,
+            MustBeAwaited = !onlyReads,
+        };
 
     private async ValueTask<string?> AskForClusterAsync(CancellationToken cancellationToken)
     {
@@ -264,24 +237,6 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
         }
     }
 
-    private async Task<ClusterStatus?> WhoIsAsync(Uri? door)
-    {
-        if (door is null)
-        {
-            return await StatusAsync();
-        }
-
-        using var client = new ToystoreHttpClient(_options with { Nodes = [door], RingInterval = null });
-        try
-        {
-            return await client.StatusAsync();
-        }
-        catch (ClusterUnreachableException)
-        {
-            return null;
-        }
-    }
-
     private async ValueTask<WriteOutcome> WriteAsync(Key key, Value? value, WriteOptions options, CancellationToken cancellationToken)
     {
         if ((Requests.Check(value, options) ?? RequestRules.Check(key, value, options)) is { } problem)
@@ -289,15 +244,8 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
             return new WriteOutcome.Invalid(problem);
         }
 
-        return Replies.Write(
-            await _sender.SendAsync(
-                new SharedCall.Write(key, value, options),
-                repeatable: false,
-                Limit(options.Timeout),
-                _map.OwnersOf(key),
-                cancellationToken
-            )
-        );
+        var call = new Call(CallKind.Write, Limit(options.Timeout)) { Shared = new SharedCall.Write(key, value, options), Key = key };
+        return Replies.Write(await _sender.SendAsync(call, cancellationToken));
     }
 
     private async ValueTask<ElementWriteOutcome> WriteAsync(
@@ -305,16 +253,15 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
         Key key,
         ReadOnlyMemory<byte> body,
         CancellationToken cancellationToken
-    ) =>
-        ElementCalls.OfWrite(
-            await _sender.SendAsync(
-                node => ElementCalls.Write(node, method, key, body, _options.AnnouncedBytesMin),
-                repeatable: false,
-                _options.ListTimeout,
-                cancellationToken,
-                _map.OwnersOf(key)
-            )
-        );
+    )
+    {
+        var call = new Call(CallKind.Write, _options.ListTimeout)
+        {
+            Request = node => ElementCalls.Write(node, method, key, body, _options.AnnouncedBytesMin),
+            Key = key,
+        };
+        return ElementCalls.OfWrite(await _sender.SendAsync(call, cancellationToken));
+    }
 
     private TimeSpan Limit(TimeSpan? given) => given is { } named ? named + _options.Grace : _options.Timeout;
 }

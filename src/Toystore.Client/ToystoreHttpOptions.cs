@@ -7,21 +7,20 @@ namespace Toystore.Client;
 public sealed record ToystoreHttpOptions
 {
     /// <summary>
-    /// The addresses of the nodes to ask, at least one: <c>http://host:port</c> or <c>https://host:port</c>. Any node serves any key, so a
-    /// few of them are enough.
+    /// The addresses of the nodes to begin with, at least one: <c>http://host:port</c> or <c>https://host:port</c>. The client finds the
+    /// other members, and goes on with those when these are gone. An address with <c>user:password@</c> logs in at all nodes.
     /// </summary>
     public required IReadOnlyList<Uri> Nodes { get; init; }
 
     /// <summary>
-    /// The interval at which the client asks the cluster for the owners of all slots, while there are calls. Calls then begin at an owner
-    /// of their key, which saves a hop, even at members that are not among <see cref="Nodes"/>. 15 s by default; null to use only
-    /// <see cref="Nodes"/>.
+    /// The interval at which the client asks the cluster for its members and the owners of all slots, while there are calls. Calls then
+    /// begin at an owner of their key, which saves a hop, and may go to any member. 15 s by default; null to use only <see cref="Nodes"/>.
     /// </summary>
     public TimeSpan? RingInterval { get; init; } = TimeSpan.FromSeconds(15);
 
     /// <summary>
-    /// The time limit of a read or write whose own options name none, including all nodes tried. 5 s by default; longer than the cluster's
-    /// own limit (2 s), so that the cluster can report what happened.
+    /// The time limit of a read or write whose own options name none, including all nodes tried. A write that has waited for a node has that
+    /// long again for its answer. 5 s by default; longer than the cluster's own limit (2 s), so that the cluster can report what happened.
     /// </summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(5);
 
@@ -39,7 +38,7 @@ public sealed record ToystoreHttpOptions
     /// </summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>The time for which calls do not begin at a node that accepted no connection, broke one, or hung. 2 s by default.</summary>
+    /// <summary>The least time for which calls prefer other nodes to one that was down, silent or not ready. 2 s by default.</summary>
     public TimeSpan AvoidFor { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
@@ -48,7 +47,7 @@ public sealed record ToystoreHttpOptions
     /// </summary>
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>The largest number of connections to one node; further calls wait for one. 256 by default.</summary>
+    /// <summary>The largest number of requests at one node, beside probes; further calls wait for a connection. 256 by default.</summary>
     public int ConnectionsPerNodeMax { get; init; } = 256;
 
     /// <summary>The largest answer accepted, in bytes: all values of a key together. 256 MiB by default.</summary>
@@ -95,6 +94,12 @@ public sealed record ToystoreHttpOptions
     /// <summary>The name of the program, which the audit log uses to recognize exports; null for none.</summary>
     internal string? Agent { get; init; }
 
+    /// <summary>True for the command line: calls fail as soon as all nodes have refused them, and nothing is logged.</summary>
+    internal bool IsInteractive { get; init; }
+
+    /// <summary>The ways to the outside world, which only tests replace.</summary>
+    internal ClientSeams Seams { get; init; } = ClientSeams.Real;
+
     /// <summary>
     /// The TLS options for <c>https</c> nodes: the certificates to trust, and the client certificate to present. Null for the system's
     /// defaults.
@@ -112,8 +117,9 @@ public sealed record ToystoreHttpOptions
 
     /// <summary>
     /// Reads a connection string: addresses and options by name, such as <c>10.0.0.1:8101,10.0.0.2:8101,user=shop,password=...</c>. The
-    /// password is the user's secret, or a token if there is no user. With <c>ca=FILE</c>, addresses without a scheme use TLS. Put a
-    /// value that has a comma in double quotes, and write any quote inside it twice: <c>password="a,b"</c>.
+    /// password is the user's secret, or a token if there is no user. With <c>ssl=true</c> or <c>ca=FILE</c>, addresses without a scheme
+    /// use TLS. Times are written like <c>5s</c>. Put a value that has a comma in double quotes, and write any quote inside it twice:
+    /// <c>password="a,b"</c>.
     /// </summary>
     /// <exception cref="Microsoft.Extensions.Options.OptionsValidationException">An option is unknown, or its value is invalid.</exception>
     public static ToystoreHttpOptions Parse(string connectionString)
@@ -122,8 +128,17 @@ public sealed record ToystoreHttpOptions
         return ConnectionString.Over(new ToystoreHttpOptions { Nodes = [] }, connectionString, "Connection string");
     }
 
-    /// <summary>Returns the addresses of the nodes.</summary>
-    public override string ToString() => string.Join(", ", Nodes);
+    /// <summary>Returns the addresses of the nodes, without any login.</summary>
+    public override string ToString() => string.Join(", ", Nodes.Select(NodeAddresses.Bare));
+
+    /// <summary>Returns the options for a command that asks only the nodes that it names, and reports their failures at once.</summary>
+    internal static ToystoreHttpOptions ForCommandLine(IReadOnlyList<Uri> nodes) =>
+        new()
+        {
+            Nodes = nodes,
+            RingInterval = null,
+            IsInteractive = true,
+        };
 
     /// <summary>Returns these options with times that can be added up and given to timers.</summary>
     /// <exception cref="ArgumentException">A time is negative.</exception>

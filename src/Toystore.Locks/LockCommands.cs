@@ -55,6 +55,7 @@ internal sealed record LockCommands(IToystore Store, Key Key, Key Counter, TimeS
     /// </summary>
     public async Task ReleaseAsync(string id)
     {
+        FailFast.Begin();
         var began = Time.GetTimestamp();
         for (var tries = 1; !await TryReleaseAsync(id); tries++)
         {
@@ -70,6 +71,7 @@ internal sealed record LockCommands(IToystore Store, Key Key, Key Counter, TimeS
 
     private async Task KeepReleasingAsync(string id, long began)
     {
+        Untraced.Begin();
         try
         {
             do

@@ -67,6 +67,7 @@ internal sealed class LockLease : IAsyncDisposable
 
     private async Task RenewAsync()
     {
+        Untraced.Begin();
         if (!_handle.IsAlive)
         {
             Lose();

@@ -20,6 +20,9 @@ public sealed partial class ToystoreNode
         : IsWitness ? WitnessRefusal
         : _quorum?.Problem;
 
+    /// <summary>True while this node takes no writes for a moment: it is starting, or its process has just stood still.</summary>
+    internal bool RefusesWrites => IsStarting || _standstill?.IsJustOver(_time.GetTimestamp()) == true;
+
     /// <summary>The number of members that this node reaches, including itself.</summary>
     internal int ReachableMembers => _quorum?.Reachable ?? 1;
 

@@ -124,6 +124,11 @@ public sealed class ToystoreRateLimiter : RateLimiter
             return LeaseWithoutCount(new ToystoreException("The cluster does not answer.") { Reason = ToystoreError.Unavailable });
         }
 
+        if (_limit.AllowWithoutMajority)
+        {
+            FailFast.Begin();
+        }
+
         var began = _time.GetTimestamp();
         try
         {

@@ -13,7 +13,7 @@ public sealed class InstallToolsTests : RealProcessTests
 
     public InstallToolsTests()
     {
-        Array.ForEach("git curl ip iptables faketime mkfs.ext4 redis-benchmark node npm chromium systemd-analyze".Split(' '), name =>
+        Array.ForEach("git curl ip iptables faketime mkfs.ext4 redis-benchmark node npm chromium nginx systemd-analyze".Split(' '), name =>
             Fake(name, "")
         );
         Fake("apt-cache", """[ "$2" = kubectl ] || echo '  Candidate: 1.0'""");

@@ -14,7 +14,7 @@ public sealed class MixedLeaderTests : RealProcessTests
     [Fact]
     public async Task Transfers_stay_atomic_while_hubs_of_both_releases_take_turns()
     {
-        var cluster = await StartEarlierAsync(EarlierBuild.LastRelease, new ClusterShape(3));
+        var cluster = await StartEarlierAsync(EarlierBuild.OldestPeer, new ClusterShape(3));
         using var bank = new BankLoad(token: null, Cancel);
         foreach (var node in cluster.Nodes)
         {

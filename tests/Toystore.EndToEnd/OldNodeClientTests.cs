@@ -3,16 +3,37 @@ using Toystore.Queues;
 
 namespace Toystore.EndToEnd;
 
-/// <summary>Today's packages at a cluster of the last release, which shares no connections.</summary>
+/// <summary>Today's packages at a cluster of an earlier release. Those take no write as POST, and 0.7.0 shares no connections.</summary>
 [Collection(nameof(EarlierBuild))]
 public sealed class OldNodeClientTests : RealProcessTests
 {
     private const int Orders = 32;
 
-    [Fact]
-    public async Task Overlapping_calls_store_orders_with_their_jobs_and_receive_them()
+    [Theory]
+    [InlineData(EarlierBuild.OldestPeer)]
+    [InlineData(EarlierBuild.LastRelease)]
+    public async Task Writes_of_keys_and_collections_fall_back_on_their_usual_methods(string release)
     {
-        var cluster = await StartEarlierAsync(EarlierBuild.LastRelease, new ClusterShape(1) { N = 1 });
+        var cluster = await StartEarlierAsync(release, new ClusterShape(1) { N = 1 });
+        using var writing = cluster[1].Connect();
+        using var replacing = cluster[1].Connect();
+        using var removing = cluster[1].Connect();
+        Assert.True(await writing.TryAddAsync("key", "value", cancellationToken: Cancel));
+        Assert.Equal("value", await writing.GetStringAsync("key", Cancel));
+
+        await writing.CallAsync("SADD", ["set", "old"], Cancel);
+        CollectionElement[] elements = [new("a"u8.ToArray()), new("b"u8.ToArray())];
+        await replacing.AddElementsAsync("set", CollectionType.Set, elements, new() { Replaces = true }, Cancel);
+        await removing.RemoveElementsAsync("set", ["a"u8.ToArray()], Cancel);
+        Assert.Equal("b", $"{Assert.Single(((CommandOutcome.Many)await writing.CallAsync("SMEMBERS", ["set"], Cancel)).Items)}");
+    }
+
+    [Theory]
+    [InlineData(EarlierBuild.OldestPeer)]
+    [InlineData(EarlierBuild.LastRelease)]
+    public async Task Overlapping_calls_store_orders_with_their_jobs_and_receive_them(string release)
+    {
+        var cluster = await StartEarlierAsync(release, new ClusterShape(1) { N = 1 });
         using var store = cluster[1].Connect();
         var queue = store.GetWorkQueue<int>("shipping");
         var orders = Enumerable.Range(1, Orders).ToList();

@@ -98,7 +98,7 @@ public abstract class RealProcessTests : IAsyncDisposable
     internal static async Task RestartWithLastReleaseAsync(RealCluster cluster)
     {
         await Task.WhenAll(cluster.Nodes.Select(static node => node.StopAsync(Cancel)));
-        await StartAsync(cluster, EarlierBuild.LastRelease);
+        await StartAsync(cluster, EarlierBuild.OldestPeer);
     }
 
     /// <summary>An empty cluster that outlives the test. The class must be in the collection <see cref="SharedClusters"/>.</summary>

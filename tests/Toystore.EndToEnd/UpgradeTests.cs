@@ -25,7 +25,7 @@ public sealed class UpgradeTests : RealProcessTests
 
     // The last release runs a cluster that it has founded, or one of an older level. Four nodes have stand-ins.
     [Theory]
-    [InlineData(EarlierBuild.LastRelease, 7, 4)]
+    [InlineData(EarlierBuild.OldestPeer, 7, 4)]
     [InlineData("f0b1760", 6, 3)]
     public async Task A_cluster_is_upgraded_and_rolled_back_under_load_and_nothing_is_lost(string founder, int level, int nodes)
     {
@@ -37,7 +37,7 @@ public sealed class UpgradeTests : RealProcessTests
             await WriteAsync(client, _history, "siblings", new Value(Encoding.UTF8.GetBytes(node.Id)));
         }
 
-        if (founder != EarlierBuild.LastRelease)
+        if (founder != EarlierBuild.OldestPeer)
         {
             await RestartWithLastReleaseAsync(cluster);
         }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Toystore.Core.Bytes;
 
@@ -23,15 +24,28 @@ internal sealed class CallStream(Stream stream, Action abort) : IThreadPoolWorkI
     private bool _isWriting;
 
     private ArrayBufferWriter<byte> _outgoing = new(); // used by the one writer
+    private long _unwrittenBytes;
 
     /// <summary>Runs a write after the work that may add frames to it; null to use the thread pool.</summary>
     public Action<Action>? Schedule { get; init; }
 
-    /// <summary>Sends a call. The task ends when the frame is written or the connection has failed, and never throws.</summary>
-    public Task Send(uint number, SharedCall call) => Send(number, call, CallCodec.Write);
+    /// <summary>Called whenever bytes arrive, with the length of the frame that they belong to.</summary>
+    public Action<int>? OnReceiving { get; init; }
 
-    /// <inheritdoc cref="Send(uint, SharedCall)"/>
-    public Task Send(uint number, SharedReply reply) => Send(number, reply, ReplyCodec.Write);
+    /// <summary>The number of bytes that have been sent, and that the connection has not taken yet.</summary>
+    public long UnwrittenBytes => Volatile.Read(ref _unwrittenBytes);
+
+    /// <summary>
+    /// Sends a call, with the context of <paramref name="span"/> if that is given. The task ends when the frame is written or the
+    /// connection has failed, and never throws.
+    /// </summary>
+    public Task Send(uint number, SharedCall call, Activity? span = null) => Send(number, span, call, CallCodec.Write);
+
+    /// <summary>Sends a reply. The task ends when the frame is written or the connection has failed, and never throws.</summary>
+    public Task Send(uint number, SharedReply reply) => Send(number, span: null, reply, ReplyCodec.Write);
+
+    /// <summary>Sends an empty frame, which a node answers at once.</summary>
+    public void SendProbe(uint number) => Send(number, span: null, message: 0, static (_, _) => { });
 
     /// <summary>
     /// Hands each frame to <paramref name="receive"/>, with the number of its call, until the other end closes the connection.
@@ -63,9 +77,11 @@ internal sealed class CallStream(Stream stream, Action abort) : IThreadPoolWorkI
             var buffered = Math.Min(body.Length, end - start - HeaderBytes);
             buffer.AsSpan(start + HeaderBytes, buffered).CopyTo(body);
             start += HeaderBytes + buffered;
-            if (buffered < body.Length)
+            OnReceiving?.Invoke(body.Length);
+            while (buffered < body.Length)
             {
-                await stream.ReadExactlyAsync(body.AsMemory(buffered));
+                buffered += await stream.ReadAtLeastAsync(body.AsMemory(buffered), minimumBytes: 1);
+                OnReceiving?.Invoke(body.Length);
             }
 
             await receive(number, body);
@@ -75,7 +91,7 @@ internal sealed class CallStream(Stream stream, Action abort) : IThreadPoolWorkI
     /// <inheritdoc/>
     public void Execute() => _ = WriteAllAsync();
 
-    private Task Send<T>(uint number, T message, Action<ByteWriter, T> write)
+    private Task Send<T>(uint number, Activity? span, T message, Action<ByteWriter, T> write)
     {
         lock (_lock)
         {
@@ -83,9 +99,15 @@ internal sealed class CallStream(Stream stream, Action abort) : IThreadPoolWorkI
             var to = new ByteWriter(_gathered);
             to.U32(0);
             to.U32(number);
+            if (span is not null)
+            {
+                TraceField.Write(to, span);
+            }
+
             write(to, message);
             var frame = MemoryMarshal.AsMemory(_gathered.WrittenMemory).Span[start..];
             BinaryPrimitives.WriteInt32LittleEndian(frame, frame.Length - HeaderBytes);
+            Interlocked.Add(ref _unwrittenBytes, frame.Length);
             if (!_isWriting)
             {
                 _isWriting = true;
@@ -122,7 +144,12 @@ internal sealed class CallStream(Stream stream, Action abort) : IThreadPoolWorkI
                 abort();
             }
 
-            _outgoing = _outgoing.Capacity > KeptBytesMax ? new() : _outgoing;
+            Interlocked.Add(ref _unwrittenBytes, -_outgoing.WrittenCount);
+            if (_outgoing.Capacity > KeptBytesMax)
+            {
+                _outgoing = new();
+            }
+
             _outgoing.ResetWrittenCount();
             sent.SetResult();
         }

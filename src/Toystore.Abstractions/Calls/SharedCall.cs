@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Toystore.Core;
 using Toystore.Core.Placement;
 
@@ -16,7 +15,10 @@ internal abstract record SharedCall
     /// <summary>The size of a call, in bytes, above which it gets a request of its own.</summary>
     public const int BytesMax = 16 << 10;
 
-    /// <summary>The size of the reply to a read, in bytes, above which the read is repeated as a request of its own.</summary>
+    /// <summary>
+    /// The number of unwritten bytes up to which a node adds large replies to a connection. Beyond it, a read whose reply is over
+    /// <see cref="BytesMax"/> is repeated as a request of its own.
+    /// </summary>
     public const int ReadBytesMax = 1 << 20;
 
     private SharedCall() { }
@@ -28,10 +30,8 @@ internal abstract record SharedCall
     public bool SuitsAnyOwner =>
         this is Read or OnKey or Write { Options: { Policy: ConflictPolicy.LastWriteWins, DependsOnValue: false, RequestId: null } };
 
-    /// <summary>
-    /// True unless the call is large, or is made in a sampled trace, which only a request of its own carries to the node.
-    /// </summary>
-    public bool MayShare() => Activity.Current is not { Recorded: true } && CallCodec.BytesOf(this) <= BytesMax;
+    /// <summary>True if the call fits into a frame.</summary>
+    public bool IsSmall => CallCodec.BytesOf(this) <= BytesMax;
 
     /// <summary>A read of a key.</summary>
     public sealed record Read(Key Key, ReadOptions Options) : SharedCall;

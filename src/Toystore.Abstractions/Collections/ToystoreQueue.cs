@@ -93,7 +93,7 @@ public sealed class ToystoreQueue<T> : TypedCollection<T>
     {
         cancellationToken.ThrowIfCancellationRequested();
         var seconds = Math.Clamp(left.TotalSeconds, WaitMin.TotalSeconds, Slice.TotalSeconds);
-        var waited = await TryRunAsync("BLMOVE", [Databases.NameOf(Key), "LEFT", "LEFT", seconds], cancellationToken);
+        var waited = await WaitForItemAsync(seconds, cancellationToken);
         switch (waited)
         {
             case CommandOutcome.Text:
@@ -107,6 +107,12 @@ public sealed class ToystoreQueue<T> : TypedCollection<T>
                 var popped = await TryRunAsync("BLPOP", [seconds], cancellationToken);
                 return popped is CommandOutcome.Many([_, var item]) ? item : popped;
         }
+    }
+
+    private async ValueTask<CommandOutcome> WaitForItemAsync(double seconds, CancellationToken cancellationToken)
+    {
+        Untraced.Begin();
+        return await TryRunAsync("BLMOVE", [Databases.NameOf(Key), "LEFT", "LEFT", seconds], cancellationToken);
     }
 
     private async ValueTask<CommandOutcome> PopAsync(CancellationToken cancellationToken)

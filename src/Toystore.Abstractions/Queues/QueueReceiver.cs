@@ -111,6 +111,7 @@ internal sealed class QueueReceiver(QueueCommands commands)
 
     private async Task RunAsync()
     {
+        Untraced.Begin();
         while (TakeBatchOrSleep() is { } batch)
         {
             try

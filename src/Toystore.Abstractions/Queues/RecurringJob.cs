@@ -63,7 +63,7 @@ internal sealed class RecurringJob<T>(
     private async Task<TimeSpan> EnqueueIfDueAsync(CancellationToken cancellationToken)
     {
         var store = queue.Commands.Store;
-        var reply = await store.EvaluateAsync(Read, [_keys.Recurring], [name], cancellationToken);
+        var reply = await PollAsync(cancellationToken);
         if (reply is not CommandOutcome.Many([CommandOutcome.Number(var doneMs), CommandOutcome.Number(var nowMs)]))
         {
             throw new ToystoreException($"The store answered the script of a recurring job with {reply}.");
@@ -83,6 +83,12 @@ internal sealed class RecurringJob<T>(
             .Enqueue(queue, create(due), new() { Id = id })
             .CommitAsync(cancellationToken);
         return TimeSpan.Zero;
+    }
+
+    private async Task<CommandOutcome> PollAsync(CancellationToken cancellationToken)
+    {
+        Untraced.Begin();
+        return await queue.Commands.Store.EvaluateAsync(Read, [_keys.Recurring], [name], cancellationToken);
     }
 }
 

@@ -138,6 +138,13 @@ internal sealed class SettingReader(Func<string, string> nameOf, IReadOnlyList<s
     private static string Spell(Type type, string text, out string? wanted)
     {
         wanted = null;
+
+        // A bare number may be meant as seconds or as milliseconds.
+        if (type == typeof(TimeSpan) && text is [.., >= 'a' and <= 'z'] && DurationText.TryParse(text, out var duration))
+        {
+            return duration.ToString("c", CultureInfo.InvariantCulture);
+        }
+
         if (
             type == typeof(TimeSpan)
             && (
@@ -147,7 +154,7 @@ internal sealed class SettingReader(Func<string, string> nameOf, IReadOnlyList<s
             )
         )
         {
-            wanted = "a duration like 00:00:05 for five seconds, or 1.00:00:00 for a day";
+            wanted = "a duration like 5s or 00:00:05 for five seconds, or 1d for a day";
         }
         else if (type.IsEnum && !Enum.GetNames(type).Contains(text, StringComparer.OrdinalIgnoreCase))
         {

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace Toystore;
@@ -20,7 +19,7 @@ public sealed class ToystoreJsonOptions
     /// <summary>Returns a store with the application's options, if it has any, and gives it the application's logger.</summary>
     internal static IToystore ApplyTo(IToystore store, IServiceProvider services)
     {
-        IHasOrigin.Of(store)?.Logger ??= services.GetService<ILoggerFactory>()?.CreateLogger(nameof(Toystore));
+        IHasOrigin.Of(store)?.LogTo(services);
         var options = services.GetService<IOptions<ToystoreJsonOptions>>()?.Value;
         store = options?.SerializerOptions is { } serializer ? store.WithJsonOptions(serializer) : store;
         return options is { StringsAsJson: true } ? store.WithStringsAsJson() : store;

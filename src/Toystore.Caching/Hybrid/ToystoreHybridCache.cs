@@ -94,6 +94,7 @@ internal sealed class ToystoreHybridCache : HybridCache, IDisposable, IAsyncDisp
 
     private async Task ListenAsync()
     {
+        Untraced.Begin();
         await Task.Yield();
         var heard = _time.GetTimestamp(); // the last time at which no change was missed
         IReadOnlyList<Invalidation> before = [];

@@ -88,7 +88,11 @@ internal sealed class ToystoreOutputCacheStore(IToystore store, ToystoreCacheOpt
     private Key KeyOf(string key) => $"{options.Prefix}output:{IdOf(key):N}";
 
     // The middleware renders the response if a call throws. Evictions are always tried, since nothing makes up for them.
-    private long BeginCall() => _outage.IsHung() ? throw new ToystoreCacheException("The cluster does not answer.") : _time.GetTimestamp();
+    private long BeginCall()
+    {
+        FailFast.Begin();
+        return _outage.IsHung() ? throw new ToystoreCacheException("The cluster does not answer.") : _time.GetTimestamp();
+    }
 
     private async Task<OutputEntry?> ReadAsync(string key, CancellationToken cancellationToken) =>
         await store.GetAsync(KeyOf(key), _read, cancellationToken) switch

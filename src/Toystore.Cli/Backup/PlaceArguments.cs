@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Toystore.Node.Backup;
+using Toystore.Settings;
 
 namespace Toystore.Cli.Backup;
 
@@ -112,7 +113,7 @@ internal sealed class PlaceArguments(Terminal terminal)
             : default;
 
     private static DateTimeOffset TimeOf(string text) =>
-        text is [.., >= 'a' and <= 'z'] && Durations.TryParse(text, out var age) ? TimeProvider.System.GetUtcNow() - age
+        text is [.., >= 'a' and <= 'z'] && DurationText.TryParse(text, out var age) ? TimeProvider.System.GetUtcNow() - age
         : text is [_, _, _, _, '-', ..]
         && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
             ? time

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Toystore.Cli.Dev;
 using Toystore.Cli.Serve;
 using Toystore.Node;
+using Toystore.Settings;
 using Toystore.Storage;
 
 namespace Toystore.Cli.Commands;
@@ -38,7 +39,7 @@ internal static class DevCommand
         var witness = new Option<bool>("--witness") { Description = "Add a witness to two regions, so that they fail over by themselves." };
         var delay = Durations.Option(
             "--delay",
-            $"The round trip between regions, or else between zones, or else between nodes, like 80ms. At most {Durations.Write(DevNetwork.RoundTripMax)}."
+            $"The round trip between regions, or else between zones, or else between nodes, like 80ms. At most {DurationText.Write(DevNetwork.RoundTripMax)}."
         );
         var n = RequestChoices.Positive("--n", $"Copies of each key. [default: {CopiesDefault}]");
         var r = RequestChoices.Positive("--r", "Owners that must answer a read. [default: the majority of N]");
@@ -116,7 +117,7 @@ internal static class DevCommand
             if (roundTrip > DevNetwork.RoundTripMax)
             {
                 throw new UsageException(
-                    $"--delay can be at most {Durations.Write(DevNetwork.RoundTripMax)}: write it like 80ms. For more, use dev slow."
+                    $"--delay can be at most {DurationText.Write(DevNetwork.RoundTripMax)}: write it like 80ms. For more, use dev slow."
                 );
             }
 

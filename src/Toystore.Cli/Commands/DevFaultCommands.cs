@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Toystore.Cli.Dev;
+using Toystore.Settings;
 
 namespace Toystore.Cli.Commands;
 
@@ -58,20 +59,20 @@ internal static class DevFaultCommands
         var id = Node();
         var delay = new Argument<string>("DURATION")
         {
-            Description = $"The delay of everything that the node sends, like 200ms. At most {Durations.Write(LocalCluster.DelayMax)}.",
+            Description = $"The delay of everything that the node sends, like 200ms. At most {DurationText.Write(LocalCluster.DelayMax)}.",
         };
         var command = new Command("slow", "Slow down the network of a node of a local cluster until dev heal.") { id, delay };
         command.Does(terminal, async (parsed, _) =>
         {
             var (cluster, text) = (Open(parsed, data), parsed.GetRequiredValue(delay));
-            if (!Durations.TryParse(text, out var late))
+            if (!DurationText.TryParse(text, out var late))
             {
                 throw new UsageException($"'{text}' is not a duration: write it like 250ms or 2s.");
             }
 
             cluster.Slow(parsed.GetRequiredValue(id), late);
             await terminal.Output.WriteLineAsync(
-                $"Traffic from {parsed.GetRequiredValue(id)} to other nodes is delayed by {Durations.Write(late)}. {Undo(cluster, terminal)}"
+                $"Traffic from {parsed.GetRequiredValue(id)} to other nodes is delayed by {DurationText.Write(late)}. {Undo(cluster, terminal)}"
             );
             return ExitCode.Done;
         });

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Toystore.Cli.Backup;
 using Toystore.Client;
 using Toystore.Node.Backup;
+using Toystore.Settings;
 
 namespace Toystore.Cli.Commands;
 
@@ -186,7 +187,7 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
         var ordered =
             $"--at {order.Backup} {_modes[order.Mode].Name} --prefix '{order.Prefix}'"
             + (order.To is null ? "" : $" --to '{order.To}'")
-            + (order.ExpiredLive is { } live ? $" --expired {Durations.Write(live)}" : "");
+            + (order.ExpiredLive is { } live ? $" --expired {DurationText.Write(live)}" : "");
         if (!parsed.GetValue(_resume) || said != order)
         {
             throw new UsageException(

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Toystore.Settings;
 using Toystore.Storage;
 
 namespace Toystore.Cli.Dev;
@@ -30,7 +31,7 @@ internal sealed class DevLayout(string directory)
 
     /// <summary>Returns the <c>--delay</c> with which the cluster was last started; zero if it had none.</summary>
     public TimeSpan ReadDelay() =>
-        File.Exists(DelayFile) && Durations.TryParse(File.ReadAllText(DelayFile), out var delay) ? delay : TimeSpan.Zero;
+        File.Exists(DelayFile) && DurationText.TryParse(File.ReadAllText(DelayFile), out var delay) ? delay : TimeSpan.Zero;
 
     /// <summary>Sets the <c>--delay</c> for the nodes that start from now on.</summary>
     public void WriteDelay(TimeSpan? roundTrip)

@@ -1,3 +1,5 @@
+using Toystore.Settings;
+
 namespace Toystore.Cli.Dev;
 
 /// <summary>The local cluster of a folder, with the actions that people can take while it runs.</summary>
@@ -100,7 +102,7 @@ internal sealed class LocalCluster
         var member = Find(id);
         if (delay > DelayMax)
         {
-            throw new UsageException($"The delay can be at most {Durations.Write(DelayMax)}. For more, cut the node off.");
+            throw new UsageException($"The delay can be at most {DurationText.Write(DelayMax)}. For more, cut the node off.");
         }
 
         RequireRunning();

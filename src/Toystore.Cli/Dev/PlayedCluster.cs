@@ -52,11 +52,10 @@ internal sealed class PlayedCluster(DevLayout layout, string self, IReadOnlyList
     /// <inheritdoc/>
     public Task WipeAsync(string node, CancellationToken cancellationToken) => Cluster.WipeAsync(node, cancellationToken);
 
-    private ToystoreHttpClient Client(string node) => _clients.GetOrAdd(node, id => new ToystoreHttpClient(
-            new ToystoreHttpOptions
+    private ToystoreHttpClient Client(string node) =>
+        _clients.GetOrAdd(node, id => new ToystoreHttpClient(
+            ToystoreHttpOptions.ForCommandLine([new Uri($"http://{Cluster.Find(id).Http}")]) with
             {
-                Nodes = [new Uri($"http://{Cluster.Find(id).Http}")],
-                RingInterval = null, // always ask this node, never an owner instead
                 Token = tokens.Count > 0 ? tokens[0] : null,
             }
         ));

@@ -62,9 +62,7 @@ internal sealed class StoredCluster(DevLayout layout, DevCluster cluster, TimePr
                 }
             }
 
-            using var client = new ToystoreHttpClient(
-                new ToystoreHttpOptions { Nodes = [new Uri($"http://{cluster.Members[0].Http}")], RingInterval = null }
-            );
+            using var client = new ToystoreHttpClient(ToystoreHttpOptions.ForCommandLine([new Uri($"http://{cluster.Members[0].Http}")]));
             await ConfigureAsync(client, cancellationToken);
             await WriteAsync(client, cancellationToken);
             await AskAsync(StoredCollections.Writes, cancellationToken);

@@ -36,9 +36,8 @@ internal static class JoinTls
     private static async Task<bool> ServesPlainHttpAsync(Uri[] nodes, ToystoreHttpOptions client, CancellationToken cancellationToken)
     {
         using var anonymous = new ToystoreHttpClient(
-            new ToystoreHttpOptions
+            ToystoreHttpOptions.ForCommandLine(nodes) with
             {
-                Nodes = nodes,
                 Timeout = client.Timeout,
                 TimeProvider = client.TimeProvider,
             }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Toystore.Node;
+using Toystore.Settings;
 
 namespace Toystore.Cli.Serve;
 
@@ -120,7 +121,7 @@ internal sealed record MembershipSetting(
 
     private static MembershipSetting Length(string name, string option, string description, Action<MembershipOptions, TimeSpan> set) =>
         Of<TimeSpan>(name, option, Time, description, set, static text =>
-            Durations.TryParse(text, out var time) || text is "0" or "0s" or "0ms" ? time : null
+            DurationText.TryParse(text, out var time) || text is "0" or "0s" or "0ms" ? time : null
         );
 
     private static MembershipSetting Count(string name, string option, string description, Action<MembershipOptions, int> set) =>

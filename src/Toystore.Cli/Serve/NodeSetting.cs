@@ -5,6 +5,7 @@ using Toystore.Node;
 using Toystore.Node.Access;
 using Toystore.Node.Backup;
 using Toystore.Node.Cluster;
+using Toystore.Settings;
 
 namespace Toystore.Cli.Serve;
 
@@ -29,7 +30,7 @@ internal sealed record NodeSetting(string Name, string Form, string Description,
         ": it must be a duration from 1ms to 60s, like 500ms or 5s.",
         (options, text) =>
         {
-            var isValid = Durations.TryParse(text, out var timeout) && timeout.TotalMilliseconds is >= 1 and <= 60_000;
+            var isValid = DurationText.TryParse(text, out var timeout) && timeout.TotalMilliseconds is >= 1 and <= 60_000;
             if (isValid)
             {
                 options.Timeout = timeout;
@@ -291,7 +292,7 @@ internal sealed record NodeSetting(string Name, string Form, string Description,
                 var length = TimeSpan.Zero;
                 var isLength =
                     isNever
-                    || (Durations.TryParse(text, out length) && length >= TimeSpan.FromMinutes(1) && length <= TimeSpan.FromDays(30));
+                    || (DurationText.TryParse(text, out length) && length >= TimeSpan.FromMinutes(1) && length <= TimeSpan.FromDays(30));
                 if (isLength)
                 {
                     set(options, isNever ? null : length);

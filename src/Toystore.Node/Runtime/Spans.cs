@@ -32,7 +32,7 @@ internal static class Spans
 
     /// <summary>Asks the sampler, and returns a span that is not started yet; null if nobody wants it.</summary>
     public static Activity? Create(string name, ActivityKind kind) =>
-        Source.CreateActivity(name, kind) is { IsAllDataRequested: true } span ? span : null;
+        !Untraced.IsActive && Source.CreateActivity(name, kind) is { IsAllDataRequested: true } span ? span : null;
 
     /// <summary>Starts the span of a client's request. Dispose of the span when the request has ended, here and below.</summary>
     /// <param name="span">A span from <see cref="Create"/>, with the name of the operation.</param>

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Toystore.Server.Http;
 
@@ -14,9 +15,14 @@ internal static class Answer
 
     public static ValueTask Problem(HttpContext context, Problem problem)
     {
-        if (problem.Status == StatusCodes.Status503ServiceUnavailable && EventStreams.IsFromEventSource(context))
+        if (problem.Status == StatusCodes.Status503ServiceUnavailable)
         {
-            return EventStreams.AskToRetry(context, problem.Detail);
+            if (EventStreams.IsFromEventSource(context))
+            {
+                return EventStreams.AskToRetry(context, problem.Detail);
+            }
+
+            problem = problem.At(context.RequestServices?.GetService<INodeHealth>());
         }
 
         var response = context.Response;

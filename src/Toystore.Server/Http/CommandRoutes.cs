@@ -56,7 +56,15 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
     {
         var (padded, isWrite) = CostOf(request);
         using var padding = await rooms.Writes.TakeAsync(Math.Min(padded, options.ValueBytesMax), cancellationToken: cancellationToken);
-        var outcome = padding.IsThere ? await CallStoreAsync(request, cancellationToken) : NoRoom;
+        CommandOutcome outcome;
+        try
+        {
+            outcome = padding.IsThere ? await CallStoreAsync(request, cancellationToken) : NoRoom;
+        }
+        catch (OperationCanceledException) when (isWrite && !cancellationToken.IsCancellationRequested)
+        {
+            outcome = new CommandOutcome.Unknown(WriteAnswer.GivenUp.Detail); // a client would repeat it after a refusal
+        }
 
         // The reply to a write is sent whatever its size, since it may hold what was popped.
         var readBytes = isWrite ? 0 : BytesOf(outcome);
@@ -153,6 +161,10 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
         catch (ToystoreException failure)
         {
             await Answer.Problem(context, Problem.Of(failure));
+        }
+        catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
+        {
+            await Answer.Problem(context, WriteAnswer.GivenUp);
         }
     }
 }

@@ -18,27 +18,9 @@ internal static class DatabaseParameter
     {
         database = 0;
         string? text = request.Headers[Header];
-        if (target.Query.Contains(Name, StringComparison.Ordinal))
+        if (!Target.TryTake(ref target, Name, ref text))
         {
-            var others = new List<string>();
-            var reader = new QueryReader(target.Query);
-            while (reader.Next(out var name, out var value))
-            {
-                if (name is not Name)
-                {
-                    others.Add($"{name}={value}");
-                }
-                else if (text is null)
-                {
-                    text = value.ToString();
-                }
-                else
-                {
-                    return false;
-                }
-            }
-
-            target = Target.Parse($"{target.Path}?{string.Join('&', others)}");
+            return false;
         }
 
         return text is null

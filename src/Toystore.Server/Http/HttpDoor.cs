@@ -118,6 +118,11 @@ internal sealed class HttpDoor(
             return Answer.Problem(context, DatabaseParameter.Invalid);
         }
 
+        if (!MethodParameter.TryApply(context.Request, ref target, path))
+        {
+            return Answer.Problem(context, MethodParameter.Invalid);
+        }
+
         if (path.StartsWith("keys/", StringComparison.Ordinal))
         {
             var its = StoreOf(caller, context).InDatabase(database);
@@ -144,7 +149,7 @@ internal sealed class HttpDoor(
             var routes = new CommandRoutes(checking, options, rooms, _streams);
             if (path is "commands" && SharedCalls.IsAskedFor(context))
             {
-                return _shared.ServeAsync(context, caller, new SharedCallRoutes(checking, routes, options, rooms, logger));
+                return _shared.ServeAsync(context, caller, new SharedCallRoutes(checking, routes, options, rooms, health, logger));
             }
 
             return path is "commands" or "transactions"

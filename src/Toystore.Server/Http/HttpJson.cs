@@ -9,7 +9,8 @@ internal sealed record ProblemDocument(
     int Status,
     string Detail,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] int? Needed,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] int? Got
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] int? Got,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool NodeTrouble
 );
 
 /// <summary>Serializers for all JSON that the HTTP API reads and writes, generated at compile time.</summary>

@@ -9,7 +9,7 @@ namespace Toystore.Server.Http;
 /// <summary>The route <c>/v1/keys/{key}</c>, which reads, writes and deletes one key.</summary>
 internal sealed class KeyRoutes(IToystore store, HttpDoorOptions options, ValueRooms rooms, TimeProvider time)
 {
-    private const string Allow = "GET, HEAD, PUT, DELETE";
+    private const string Allow = "GET, HEAD, PUT, POST, DELETE";
 
     private readonly TaggedWrites _tagged = new(store, time, options.Timeout);
 

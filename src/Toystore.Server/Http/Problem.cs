@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using Toystore.Node;
 using Toystore.Server.Access;
 
 namespace Toystore.Server.Http;
@@ -45,7 +46,7 @@ internal sealed class Problem(string name, int status, string title, string deta
         $"The commands of a request have at most {ElementJson.WriteTokensMax} JSON tokens, which is about one for each argument. Split it."
     );
 
-    public static readonly Problem Stopping = Unavailable("The node is stopping. Ask another one.");
+    public static readonly Problem Stopping = Unavailable("The node is stopping. Ask another one.").AsNodeTrouble();
 
     public static readonly Problem Internal = new(
         "internal",
@@ -122,6 +123,13 @@ internal sealed class Problem(string name, int status, string title, string deta
 
     /// <summary>True if the connection must be closed, because the client goes on sending a body that is not read.</summary>
     public bool ClosesConnection { get; private init; }
+
+    /// <summary>True if the cause is the state of this node, so that other nodes may serve all calls meanwhile.</summary>
+    public bool IsNodeTrouble { get; private init; }
+
+    /// <summary>Returns the problem as a node reports it: one that cannot serve takes the blame for being unavailable.</summary>
+    public Problem At(INodeHealth? node) =>
+        Name == "unavailable" && node is { WriteProblem: not null } or ToystoreNode { RefusesWrites: true } ? AsNodeTrouble() : this;
 
     public static Problem Invalid(string detail) => new("invalid", 400, "The request is invalid", detail);
 
@@ -261,7 +269,7 @@ internal sealed class Problem(string name, int status, string title, string deta
     {
         if (_json is null)
         {
-            var document = new ProblemDocument(TypePrefix + Name, Title, Status, Detail, Needed, Got);
+            var document = new ProblemDocument(TypePrefix + Name, Title, Status, Detail, Needed, Got, IsNodeTrouble);
             _json = JsonSerializer.SerializeToUtf8Bytes(document, Json.ProblemDocument);
         }
 
@@ -291,6 +299,15 @@ internal sealed class Problem(string name, int status, string title, string deta
     /// <summary>The problem of a request for whose large body there is no memory, because others are being received.</summary>
     public static Problem NoRoomForBody =>
         Overloaded(TimeSpan.FromSeconds(1), "Too many large values are being received. Retry after the time in Retry-After.");
+
+    private Problem AsNodeTrouble() =>
+        new(Name, Status, Title, Detail)
+        {
+            Needed = Needed,
+            Got = Got,
+            RetryAfter = RetryAfter,
+            IsNodeTrouble = true,
+        };
 
     private static Problem NotFromHere(string detail) => new("not-from-here", 403, "Local requests only", detail);
 

@@ -8,17 +8,35 @@ using Toystore.Tasks;
 
 namespace Toystore.Server.Http;
 
+/// <summary>The result of a call on a shared connection.</summary>
+/// <param name="Reply">The reply.</param>
+/// <param name="ReadBytes">The size of what the call has read; 0 for a write, whose reply cannot be fetched again.</param>
+/// <param name="Room">The memory that the reply holds until it is written.</param>
+internal readonly record struct CallResult(SharedReply Reply, long ReadBytes = 0, ValuePlace Room = default)
+{
+    /// <summary>The result of a call that has changed nothing, and needs a request of its own.</summary>
+    public static CallResult SendAlone { get; } = new(new SharedReply.SendAlone());
+}
+
 /// <summary>Runs the calls of a shared connection as <see cref="KeyRoutes"/> and <see cref="CommandRoutes"/> run requests.</summary>
 /// <param name="store">The store, which checks the caller's rights.</param>
 /// <param name="commands">The routes of commands, on the same store.</param>
 /// <param name="options">The options of the HTTP endpoint.</param>
 /// <param name="rooms">The memory for large values.</param>
+/// <param name="health">The node's health; null if the store is not a node.</param>
 /// <param name="logger">The logger.</param>
-internal sealed class SharedCallRoutes(IToystore store, CommandRoutes commands, HttpDoorOptions options, ValueRooms rooms, ILogger logger)
+internal sealed class SharedCallRoutes(
+    IToystore store,
+    CommandRoutes commands,
+    HttpDoorOptions options,
+    ValueRooms rooms,
+    INodeHealth? health,
+    ILogger logger
+)
 {
-    /// <summary>Returns the reply to a call, and the memory that it holds until it is written. Never throws.</summary>
+    /// <summary>Runs a call. Never throws.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    public async ValueTask<(SharedReply Reply, ValuePlace Room)> RunAsync(SharedCall call, CancellationToken cancellationToken)
+    public async ValueTask<CallResult> RunAsync(SharedCall call, CancellationToken cancellationToken)
     {
         try
         {
@@ -26,41 +44,45 @@ internal sealed class SharedCallRoutes(IToystore store, CommandRoutes commands, 
             {
                 case SharedCall.Read(var key, var read):
                     var (found, place) = await rooms.Reads.ReadAsync(store, key, read, cancellationToken);
-                    return (ReplyOf(found), place);
+                    return new(ReplyOf(found), BytesOf(found), place);
                 case SharedCall.Write(var key, null, var write):
-                    return (ReplyOf(await store.DeleteAsync(key, write, CancellationToken.None)), default);
+                    return new(ReplyOf(await store.DeleteAsync(key, write, CancellationToken.None)));
                 case SharedCall.Write(var key, { } value, var write):
                     if (
                         value.Bytes.Length > options.ValueBytesMax
                         || !ContentTypes.TryTakeEncoding(value.ContentEncoding, out var encoding, out _)
                     )
                     {
-                        return (new SharedReply.SendAlone(), default);
+                        return CallResult.SendAlone;
                     }
 
-                    return (
-                        ReplyOf(await store.PutAsync(key, value with { ContentEncoding = encoding }, write, CancellationToken.None)),
-                        default
+                    return new(
+                        ReplyOf(await store.PutAsync(key, value with { ContentEncoding = encoding }, write, CancellationToken.None))
                     );
                 default:
                     var (outcome, readBytes, room) = await commands.RunAsync(RequestOf(call), cancellationToken);
-                    return (ReplyOf(outcome, readBytes), room);
+                    return CommandRoutes.ProblemOf(outcome) is { } failure
+                        ? new(Failed(failure), Room: room)
+                        : new(new SharedReply.Succeeded(outcome), readBytes, room);
             }
         }
         catch (NotAllowedException refusal)
         {
-            return (Failed(Problem.Of(refusal)), default);
+            return new(Failed(Problem.Of(refusal)));
         }
         catch (OperationCanceledException)
         {
-            return (Failed(call is SharedCall.Write ? WriteAnswer.GivenUp : Problem.Stopping), default);
+            return new(Failed(call is SharedCall.Write ? WriteAnswer.GivenUp : Problem.Stopping));
         }
         catch (Exception problem)
         {
             Log.RequestFailed(logger, problem, call.GetType().Name);
-            return (Failed(Problem.Internal), default);
+            return new(Failed(Problem.Internal));
         }
     }
+
+    private static long BytesOf(ReadOutcome outcome) =>
+        outcome is ReadOutcome.Found found ? found.Values.Sum(static value => (long)value.Bytes.Length) : 0;
 
     private static CommandRequest RequestOf(SharedCall call) =>
         call switch
@@ -70,11 +92,9 @@ internal sealed class SharedCallRoutes(IToystore store, CommandRoutes commands, 
             _ => throw new UnreachableException(),
         };
 
-    private static SharedReply ReplyOf(ReadOutcome outcome) =>
+    private SharedReply ReplyOf(ReadOutcome outcome) =>
         outcome switch
         {
-            ReadOutcome.Found found when found.Values.Sum(static value => (long)value.Bytes.Length) > SharedCall.ReadBytesMax =>
-                new SharedReply.SendAlone(),
             ReadOutcome.Found found => new SharedReply.Succeeded(
                 found with
                 {
@@ -88,24 +108,19 @@ internal sealed class SharedCallRoutes(IToystore store, CommandRoutes commands, 
             _ => Failed(Problem.Of(outcome), ReadAnswer.WithMarks(new HeaderDictionary(), outcome)),
         };
 
-    private static SharedReply ReplyOf(WriteOutcome outcome) =>
+    private SharedReply ReplyOf(WriteOutcome outcome) =>
         outcome is WriteOutcome.Done
             ? new SharedReply.Succeeded(outcome)
             : Failed(Problem.Of(outcome), WriteAnswer.WithContextOfFailure(new HeaderDictionary(), outcome));
 
-    private static SharedReply ReplyOf(CommandOutcome outcome, long readBytes) =>
-        CommandRoutes.ProblemOf(outcome) is { } problem ? Failed(problem)
-        : readBytes > SharedCall.ReadBytesMax ? new SharedReply.SendAlone()
-        : new SharedReply.Succeeded(outcome);
-
-    private static SharedReply.Failed Failed(Problem problem, IHeaderDictionary? headers = null)
+    private SharedReply.Failed Failed(Problem problem, IHeaderDictionary? headers = null)
     {
         headers ??= new HeaderDictionary();
         headers.RetryAfter = problem.RetryAfter;
         return new SharedReply.Failed(
             problem.Status,
             [.. headers.Select(static header => (header.Key, header.Value.ToString()))],
-            problem.ToJson()
+            problem.At(health).ToJson()
         );
     }
 }

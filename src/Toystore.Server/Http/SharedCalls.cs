@@ -42,6 +42,11 @@ internal sealed class SharedCalls(INodeHealth? health, TimeProvider time)
             }
 
             context.Response.Headers.Upgrade = SharedCall.Protocol;
+            if (context.Request.Headers[TraceField.Header] == TraceField.Version)
+            {
+                context.Response.Headers[TraceField.Header] = TraceField.Version;
+            }
+
             var stream = await context.Features.GetRequiredFeature<IHttpUpgradeFeature>().UpgradeAsync();
             Activity.Current = null; // the calls are not part of this request
             using var stay = caller.Access.TokenNotes.Follow(caller);
@@ -86,7 +91,7 @@ internal sealed class SharedCalls(INodeHealth? health, TimeProvider time)
             {
                 try
                 {
-                    await _calls.ReceiveAsync(SharedCall.BytesMax, BeginAsync);
+                    await _calls.ReceiveAsync(SharedCall.BytesMax + TraceField.BytesMax, BeginAsync);
                 }
                 catch (Exception problem) when (problem is IOException or OperationCanceledException)
                 {
@@ -122,17 +127,25 @@ internal sealed class SharedCalls(INodeHealth? health, TimeProvider time)
                 AskToClose();
             }
 
-            _ = AnswerAsync(number, isIn && !IsOverdue ? CallCodec.Read(frame) : null);
+            _ = AnswerAsync(number, isIn && !IsOverdue ? frame : default);
         }
 
-        private async Unawaited AnswerAsync(uint number, SharedCall? call)
+        private async Unawaited AnswerAsync(uint number, ReadOnlyMemory<byte> frame)
         {
             try
             {
-                var (reply, room) = call is null ? (new SharedReply.SendAlone(), default) : await routes.RunAsync(call, _aborted);
-                using (room)
+                var trace = TraceField.Take(ref frame);
+                var result = CallResult.SendAlone;
+                if (CallCodec.Read(frame) is { } call)
                 {
-                    await _calls.Send(number, reply);
+                    using var span = HttpSpans.Begin(call, trace);
+                    result = await routes.RunAsync(call, _aborted);
+                    HttpSpans.End(span, result.Reply);
+                }
+
+                using (result.Room)
+                {
+                    await _calls.Send(number, WouldHoldUpOthers(result.ReadBytes) ? new SharedReply.SendAlone() : result.Reply);
                 }
 
                 Volatile.Write(ref _lastWrittenAt, time.GetTimestamp());
@@ -142,6 +155,9 @@ internal sealed class SharedCalls(INodeHealth? health, TimeProvider time)
                 _places.Release();
             }
         }
+
+        private bool WouldHoldUpOthers(long readBytes) =>
+            readBytes > SharedCall.BytesMax && _calls.UnwrittenBytes + readBytes > SharedCall.ReadBytesMax;
 
         private void Check()
         {

@@ -35,6 +35,39 @@ internal readonly struct Target
     public static Target Of(HttpContext context) => Parse(context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget);
 
     public static Target Parse(string rawTarget) => new(rawTarget);
+
+    /// <summary>
+    /// Removes a parameter from a target, and puts it into <paramref name="value"/>. Returns false if that already has one, or if the
+    /// parameter is given twice.
+    /// </summary>
+    public static bool TryTake(ref Target target, string parameter, ref string? value)
+    {
+        if (!target.Query.Contains(parameter, StringComparison.Ordinal))
+        {
+            return true;
+        }
+
+        var others = new List<string>();
+        var reader = new QueryReader(target.Query);
+        while (reader.Next(out var name, out var text))
+        {
+            if (!name.SequenceEqual(parameter))
+            {
+                others.Add($"{name}={text}");
+            }
+            else if (value is null)
+            {
+                value = text.ToString();
+            }
+            else
+            {
+                return false;
+            }
+        }
+
+        target = Parse($"{target.Path}?{string.Join('&', others)}");
+        return true;
+    }
 }
 
 /// <summary>A reader of the parameters in a query, which it leaves percent-encoded.</summary>

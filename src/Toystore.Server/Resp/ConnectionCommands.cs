@@ -200,7 +200,11 @@ internal sealed class ConnectionCommands(Connections connections, DoorAccess acc
     private static Reply Leave(RespSession session, RespRequest request)
     {
         session.IsEnding = true;
-        return Reply.Silence.Instance;
+
+        // Without an answer, a client of the HTTP API that has the wrong port could not know that its write was not done.
+        return request.Count > 1 && request.Word(1).StartsWith("/v1/"u8)
+            ? new Reply.Error("ERR This port speaks the Redis protocol. Use the node's HTTP port.")
+            : Reply.Silence.Instance;
     }
 
     private Reply Reset(RespSession session, RespRequest request)

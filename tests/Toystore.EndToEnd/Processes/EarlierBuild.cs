@@ -9,8 +9,11 @@ namespace Toystore.EndToEnd.Processes;
 /// </summary>
 internal static class EarlierBuild
 {
-    /// <summary>The commit of the last release, the only one that runs in a cluster with this build.</summary>
-    public const string LastRelease = "cecd115";
+    /// <summary>The commit of 0.7.0, the oldest release that runs in a cluster with this build.</summary>
+    public const string OldestPeer = "cecd115";
+
+    /// <summary>The commit of the last release, 0.8.0.</summary>
+    public const string LastRelease = "30dc537";
 
     // Two cores build for other tests at the same time.
     private static readonly TimeSpan BuildPatience = TimeSpan.FromMinutes(10);
@@ -25,7 +28,7 @@ internal static class EarlierBuild
             { "5999143", 1 },
             { "056d2e3", 5 },
             { "f0b1760", 6 },
-            { LastRelease, 7 },
+            { OldestPeer, 7 },
         };
 
     /// <summary>The path of its toystore.dll.</summary>

@@ -1,4 +1,5 @@
 using Toystore.Cli;
+using Toystore.Settings;
 
 namespace Toystore.Tests.Cli;
 
@@ -13,7 +14,7 @@ public sealed class ParsingTests
     [InlineData("3", 3000)]
     public void A_duration_has_a_unit_or_is_in_seconds(string text, double milliseconds)
     {
-        Assert.True(Durations.TryParse(text, out var duration));
+        Assert.True(DurationText.TryParse(text, out var duration));
         Assert.Equal(milliseconds, duration.TotalMilliseconds);
     }
 
@@ -25,7 +26,7 @@ public sealed class ParsingTests
     [InlineData("7d")]
     public void A_duration_is_shown_as_it_is_written(string text)
     {
-        Assert.True(Durations.TryParse(text, out var duration));
+        Assert.True(DurationText.TryParse(text, out var duration));
         Assert.Equal(text, new Duration(duration).ToString());
     }
 
@@ -39,7 +40,7 @@ public sealed class ParsingTests
     [InlineData("1y")]
     [InlineData("99999999999d")]
     [InlineData("NaN")]
-    public void An_invalid_duration_is_refused(string? text) => Assert.False(Durations.TryParse(text, out _));
+    public void An_invalid_duration_is_refused(string? text) => Assert.False(DurationText.TryParse(text, out _));
 
     [Theory]
     [InlineData("127.0.0.1:8101", "127.0.0.1", 8101, "http://127.0.0.1:8101/")]

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Microsoft.Extensions.Logging.Abstractions;
 using Toystore.Client;
 using Toystore.Tests.Abstractions.Sockets;
 
@@ -20,11 +21,13 @@ public sealed class NodeSenderTests
         {
             Nodes = [new UriBuilder(node.Address) { Host = "two-addresses" }.Uri],
             ConnectTimeout = Patience,
+            RingInterval = null,
+            Seams = new ClientSeams { LookUp = (_, _) => Task.FromResult(both) },
         };
-        using var sender = new NodeSender(options, (_, _) => Task.FromResult(both));
+        using var sender = new NodeSender(options, NullLogger.Instance);
         var sent = await sender.SendAsync(
+            CallKind.Read,
             uri => new HttpRequestMessage(HttpMethod.Get, uri),
-            repeatable: true,
             Patience,
             TestContext.Current.CancellationToken
         );
@@ -56,10 +59,11 @@ public sealed class NodeSenderTests
 
     private static async Task<Sent> SendAsync(Uri node)
     {
-        using var sender = new NodeSender(new ToystoreHttpOptions { Nodes = [node], ConnectTimeout = TimeSpan.FromSeconds(0.5) });
+        var options = ToystoreHttpOptions.ForCommandLine([node]) with { ConnectTimeout = TimeSpan.FromSeconds(0.5) };
+        using var sender = new NodeSender(options, NullLogger.Instance);
         return await sender.SendAsync(
+            CallKind.Read,
             uri => new HttpRequestMessage(HttpMethod.Get, uri),
-            repeatable: true,
             Patience,
             TestContext.Current.CancellationToken
         );

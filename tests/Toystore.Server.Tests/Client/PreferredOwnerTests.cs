@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Logging.Abstractions;
 using Toystore.Calls;
 using Toystore.Client;
 using Toystore.Core;
@@ -38,9 +39,11 @@ public sealed class PreferredOwnerTests : IAsyncLifetime
             new()
             {
                 Nodes = _owners,
+                RingInterval = null,
                 TimeProvider = new FakeTimeProvider(),
                 ConnectTimeout = TimeSpan.FromMinutes(1),
-            }
+            },
+            NullLogger.Instance
         );
         for (var index = 0; index < _owners.Length; index++)
         {
@@ -129,8 +132,21 @@ public sealed class PreferredOwnerTests : IAsyncLifetime
         });
     }
 
-    private Task<Sent> SendAsync(SharedCall call, Uri[] owners) =>
-        _sender.SendAsync(call, repeatable: call is SharedCall.Read, TimeSpan.FromMinutes(1), owners, Cancel).AsTask();
+    private Task<Sent> SendAsync(SharedCall shared, Uri[] owners)
+    {
+        var ids = owners.ToDictionary(static owner => owner.Authority);
+        var ring = new RingStatus("1", Slot.Count, [new SlotRange(0, Slot.Count - 1, [.. ids.Keys])])
+        {
+            Members = [.. ids.Keys.Select(static id => new RingMember(id, id, null, Up: true))],
+        };
+        _sender.Nodes.Use(ring, ids);
+        var call = new Call(shared is SharedCall.Read ? CallKind.Read : CallKind.Write, TimeSpan.FromMinutes(1))
+        {
+            Shared = shared,
+            Key = "k",
+        };
+        return _sender.SendAsync(call, Cancel).AsTask();
+    }
 
     private Task<Uri> ReceiverOfAsync(SharedCall call, Uri[] owners)
     {

@@ -191,13 +191,16 @@ public sealed class ReadTests
             Assert.IsType<ReadOutcome.Found>(await client.GetAsync("k", cancellationToken: Token));
         }
 
-        Assert.Equal(isDrained ? (1, 5) : (3, 3), (leaving.Asked.Count, staying.Asked.Count));
+        Assert.Equal(
+            isDrained ? (1, 5) : (3, 3),
+            (leaving.Asked.Count(static request => request.Target == "/v1/keys/k"), staying.Asked.Count)
+        );
     }
 
     [Fact]
     public async Task A_read_is_unavailable_if_no_node_is_reachable()
     {
-        using var client = Client(BrokenNode.Nobody());
+        using var client = new ToystoreHttpClient(new() { Nodes = [BrokenNode.Nobody()], Timeout = TimeSpan.FromSeconds(0.3) });
         Assert.IsType<ReadOutcome.Unavailable>(await client.GetAsync("k", cancellationToken: Token));
     }
 

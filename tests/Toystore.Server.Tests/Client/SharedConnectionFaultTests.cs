@@ -19,6 +19,7 @@ public sealed class SharedConnectionFaultTests : IAsyncLifetime
     private Action _break = null!;
     private int _upgrades;
     private bool _refuses;
+    private bool _ignoresProbes;
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -103,8 +104,28 @@ public sealed class SharedConnectionFaultTests : IAsyncLifetime
         var read = _client.GetAsync("k", cancellationToken: stop.Token).AsTask();
         stop.Cancel();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => read);
-        _time.Advance(TimeSpan.FromSeconds(5));
+        _ignoresProbes = true;
+        for (var step = 0; step < 50; step++)
+        {
+            _time.Advance(TimeSpan.FromSeconds(0.1));
+        }
+
         await _closed.Task.WaitAsync(TimeSpan.FromMinutes(1), Cancel);
+    }
+
+    [Fact]
+    public async Task A_call_does_not_queue_behind_a_large_reply()
+    {
+        await SharedConnectionTests.ShareAsync(_client);
+        var first = await IncrementAsync();
+        var second = await IncrementAsync();
+        await _calls.Send(first.Number, new SharedReply.Succeeded(new CommandOutcome.Text(new byte[100_000])));
+        await first.Outcome;
+        Assert.Equal(new ReadOutcome.NotFound(new ContextToken("alone")), await _client.GetAsync("k", cancellationToken: Cancel));
+
+        await ReplyAsync(second.Number, 2);
+        await second.Outcome;
+        await ReplyAsync((await IncrementAsync()).Number, 3);
     }
 
     [Fact]
@@ -151,9 +172,14 @@ public sealed class SharedConnectionFaultTests : IAsyncLifetime
 
     private async ValueTask ReceiveAsync(uint number, byte[] frame)
     {
-        var call = CallCodec.Read(frame)!;
+        var call = CallCodec.Read(frame);
+        if (call is null && _ignoresProbes)
+        {
+            return;
+        }
+
         await (
-            call is SharedCall.Read(var key, _) && key == "a:none"
+            call is null || (call is SharedCall.Read(var key, _) && key == "a:none")
                 ? _calls.Send(number, new SharedReply.SendAlone())
                 : _received.Writer.WriteAsync((number, call)).AsTask()
         );

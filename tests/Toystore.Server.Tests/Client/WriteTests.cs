@@ -39,7 +39,7 @@ public sealed class WriteTests
             await client.PutAsync("a/b", Hello, options, Token)
         );
         var request = Assert.Single(node.Asked);
-        Assert.Equal(("PUT", "/v1/keys/a%2Fb"), (request.Method, request.Target));
+        Assert.Equal(("POST", "/v1/keys/a%2Fb"), (request.Method, request.Target));
         Assert.Equal("hello"u8, request.Body);
         Assert.Equal(
             [
@@ -82,7 +82,7 @@ public sealed class WriteTests
         await client.PutAsync("k", Hello, new WriteOptions { Precondition = new Precondition.Absent() }, Token);
         await client.DeleteAsync("k", new WriteOptions { Precondition = new Precondition.Present() }, Token);
         Assert.Equal("*", node.Asked[0].Headers["If-None-Match"]);
-        Assert.Equal(("DELETE", "*"), (node.Asked[1].Method, node.Asked[1].Headers["If-Match"]));
+        Assert.Equal(("/v1/keys/k?method=delete", "*"), (node.Asked[1].Target, node.Asked[1].Headers["If-Match"]));
     }
 
     [Theory]
@@ -197,7 +197,7 @@ public sealed class WriteTests
         var deletes = 0;
         await using var node = await ScriptedNode.StartAsync(async context =>
         {
-            if (context.Request.Method == "DELETE")
+            if (context.Request.Method != "GET")
             {
                 deletes++;
                 context.Abort();
@@ -223,7 +223,9 @@ public sealed class WriteTests
     [Fact]
     public async Task A_write_is_not_done_if_no_node_is_reachable()
     {
-        using var client = Client(BrokenNode.Nobody(), BrokenNode.Nobody());
+        using var client = new ToystoreHttpClient(
+            new() { Nodes = [BrokenNode.Nobody(), BrokenNode.Nobody()], Timeout = TimeSpan.FromSeconds(0.3) }
+        );
         Assert.Equal(
             NotDoneReason.Unavailable,
             Assert.IsType<WriteOutcome.NotDone>(await client.PutAsync("k", Hello, cancellationToken: Token)).Reason
@@ -292,6 +294,26 @@ public sealed class WriteTests
     {
         using var client = Client(BrokenNode.Nobody());
         Assert.IsType<WriteOutcome.Invalid>(await client.PutAsync("k", new Value(default, contentType), cancellationToken: Token));
+    }
+
+    [Theory]
+    [InlineData(405, "method-not-allowed", "This path takes GET, HEAD, PUT, DELETE.")]
+    [InlineData(400, "invalid", "The query parameter 'method' is unknown; this request takes key.")]
+    public async Task A_node_that_takes_no_write_as_POST_gets_the_usual_methods(int status, string name, string detail)
+    {
+        var problem = $$"""{"type":"urn:toystore:problem:{{name}}","detail":"{{detail}}"}""";
+        await using var node = await ScriptedNode.StartAsync(context =>
+            context.Request.Method == "POST"
+                ? ScriptedNode.WriteAsync(context, status, problem, ("Content-Type", "application/problem+json"))
+                : ScriptedNode.WriteAsync(context, 204, "", ("Toystore-Context", "c"))
+        );
+        using var client = Client(node.Address);
+        Assert.IsType<WriteOutcome.Done>(await client.DeleteAsync("k", cancellationToken: Token));
+        Assert.IsType<WriteOutcome.Done>(await client.PutAsync("k", Hello, cancellationToken: Token));
+        Assert.Equal(
+            ["POST /v1/keys/k?method=delete", "DELETE /v1/keys/k", "PUT /v1/keys/k"],
+            node.Asked.Where(static request => request.Method != "GET").Select(static request => $"{request.Method} {request.Target}")
+        );
     }
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -80,11 +80,11 @@ public sealed class ConfiguredNodeTests
     )]
     [InlineData(
         """{ "RemoveAfter": "24:00:00" }""",
-        "Toystore:RemoveAfter must be a duration like 00:00:05 for five seconds, or 1.00:00:00 for a day; it is \"24:00:00\"."
+        "Toystore:RemoveAfter must be a duration like 5s or 00:00:05 for five seconds, or 1d for a day; it is \"24:00:00\"."
     )]
     [InlineData(
         """{ "Timeout": "5" }""",
-        "Toystore:Timeout must be a duration like 00:00:05 for five seconds, or 1.00:00:00 for a day; it is \"5\"."
+        "Toystore:Timeout must be a duration like 5s or 00:00:05 for five seconds, or 1d for a day; it is \"5\"."
     )]
     [InlineData("""{ "N": "three" }""", "Toystore:N must be a whole number, or a size like 16 MiB; it is \"three\".")]
     [InlineData("""{ "N": "4 GiB" }""", "Toystore:N must be ")]

@@ -275,7 +275,7 @@ public sealed class DirectoryTests : IDisposable
             }
 
             Assert.True(KeyPath.TryDecode(target["/v1/keys/".Length..], out var key));
-            if (context.Request.Method == "PUT")
+            if (context.Request.Method == "POST")
             {
                 _values[key.ToString()] = Bodies(context);
                 await ScriptedNode.WriteAsync(context, 204, "", ("Toystore-Context", "c"));

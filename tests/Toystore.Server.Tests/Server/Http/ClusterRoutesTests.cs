@@ -130,8 +130,8 @@ public sealed class ClusterRoutesTests
     }
 
     [Theory]
-    [InlineData("POST", "/v1/keys/k", "GET, HEAD, PUT, DELETE")]
-    [InlineData("OPTIONS", "/v1/keys/k", "GET, HEAD, PUT, DELETE")]
+    [InlineData("PATCH", "/v1/keys/k", "GET, HEAD, PUT, POST, DELETE")]
+    [InlineData("OPTIONS", "/v1/keys/k", "GET, HEAD, PUT, POST, DELETE")]
     [InlineData("PUT", "/v1/keys", "GET, HEAD")]
     [InlineData("POST", "/v1/cluster/status", "GET, HEAD")]
     [InlineData("POST", "/v1/cluster/history", "GET, HEAD")]

@@ -243,6 +243,7 @@ public sealed class OpenApiTests
             .. Several("GET"),
             .. Several("HEAD"),
             .. Writes("PUT", "/v1/keys/{key}", 204, "/v1/keys/k?w=0", () => new ByteArrayContent([1])),
+            .. Writes("POST", "/v1/keys/{key}", 204, "/v1/keys/k?method=get", () => new ByteArrayContent([1])),
             .. Writes("DELETE", "/v1/keys/{key}", 204, "/v1/keys/k?w=0", () => null),
             .. Writes("POST", "/", 200, "/", () => AForm()),
             .. ElementReads("/v1/collections/{key}"),
@@ -363,6 +364,7 @@ public sealed class OpenApiTests
     private static IEnumerable<Scene> TooLarge() =>
         [
             new("PUT", "/v1/keys/{key}", 413, null, null, new ByteArrayContent(new byte[11])),
+            new("POST", "/v1/keys/{key}", 413, null, null, new ByteArrayContent(new byte[11])),
             new("POST", "/v1/channels/{name}", 413, null, "/v1/channels/c", new ByteArrayContent(new byte[11])),
             new("POST", "/", 413, null, null, AForm(new string('v', 11))),
         ];
@@ -371,14 +373,14 @@ public sealed class OpenApiTests
         [
             new("POST", "/", 403, null, null, AForm(), ("Origin", "http://elsewhere")),
             new("POST", "/", 415, null, null, new StringContent("x")),
-            new(
-                "PUT",
+            .. ((string[])["PUT", "POST"]).Select(static method => new Scene(
+                method,
                 "/v1/keys/{key}",
                 415,
                 door => door.Store.NextWrite = new WriteOutcome.Invalid("d") { NeedsUpgrade = true },
                 null,
                 new ByteArrayContent([1])
-            ),
+            )),
             new("GET", "/", 200),
             .. Drains(),
             new("GET", "/v1/keys", 200),

@@ -1,5 +1,10 @@
+using System.Net;
+using System.Text.Json;
 using System.Text.RegularExpressions;
+using Microsoft.Extensions.Logging.Abstractions;
 using Toystore.Client;
+using Toystore.Core;
+using Toystore.Core.Placement;
 using Toystore.Node;
 using Toystore.Storage;
 using Toystore.Tests.Storage.Redis;
@@ -125,14 +130,32 @@ public sealed partial class RegionClientTests : IAsyncLifetime
     // The client's map knows nothing of regions, so released clients choose the same.
     private async Task<IReadOnlyList<Uri>> OwnersForDotnetClientAsync()
     {
-        var map = new OwnerMap(
-            TimeSpan.FromHours(1),
-            "http",
-            () => _nodes[West].RingAsync(Cancel).AsTask(),
-            async address => await _nodes[address?.Port - 8101 ?? West].StatusAsync(Cancel),
-            TimeProvider.System
-        );
-        await RedisServer.UntilAsync("the client has its map", () => Task.FromResult(map.OwnersOf("k").Count > 0));
-        return map.OwnersOf("k");
+        var options = new ToystoreHttpOptions
+        {
+            Nodes = [new Uri($"http://127.0.0.1:{8101 + West}")],
+            Timeout = TimeSpan.FromMinutes(1),
+            Seams = new ClientSeams
+            {
+                CreateHandler = () => new NodesByPort(_nodes),
+                LookUp = static (_, _) => Task.FromResult<IPAddress[]>([]),
+            },
+        };
+        using var sender = new NodeSender(options, NullLogger.Instance);
+        sender.NoteUse();
+        await RedisServer.UntilAsync("the client has its map", () => Task.FromResult(sender.Nodes.Discovered.Length >= 3));
+        return [.. sender.Nodes.OwnersOf(Slot.Of((Key)"k")).Select(static node => node.Address)];
+    }
+
+    private sealed class NodesByPort(IReadOnlyList<ToystoreNode> nodes) : HttpMessageHandler
+    {
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            var node = nodes[request.RequestUri!.Port - 8101];
+            var body =
+                request.RequestUri.PathAndQuery == "/v1/cluster/ring"
+                    ? JsonSerializer.SerializeToUtf8Bytes(await node.RingAsync(cancellationToken), Wire.Default.RingStatus)
+                    : JsonSerializer.SerializeToUtf8Bytes(await node.StatusAsync(cancellationToken), Wire.Default.ClusterStatus);
+            return new HttpResponseMessage { Content = new ByteArrayContent(body) };
+        }
     }
 }

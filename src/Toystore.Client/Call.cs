@@ -1,0 +1,47 @@
+using Toystore.Calls;
+using Toystore.Core;
+
+namespace Toystore.Client;
+
+/// <summary>The kinds of call, by when they may be sent again after a node has received them.</summary>
+internal enum CallKind
+{
+    /// <summary>Changes nothing, so several nodes may run it at once.</summary>
+    Read,
+
+    /// <summary>An operator's order, which does no harm if it is repeated after its connection has broken.</summary>
+    Order,
+
+    /// <summary>Is sent again only if its node has said that it did nothing.</summary>
+    Write,
+}
+
+/// <summary>A call as its caller describes it. It has either a <see cref="Shared"/> form or a <see cref="Request"/>.</summary>
+/// <param name="Kind">The kind of the call.</param>
+/// <param name="Limit">The time limit. A write that is sent late has that long again for its answer.</param>
+internal readonly record struct Call(CallKind Kind, TimeSpan Limit)
+{
+    /// <summary>The call in the form that a shared connection carries.</summary>
+    public SharedCall? Shared { get; init; }
+
+    /// <summary>Creates the request for a node.</summary>
+    public Func<Uri, HttpRequestMessage>? Request { get; init; }
+
+    /// <summary>The key whose owners are tried first; empty if there is none.</summary>
+    public Key Key { get; init; }
+
+    /// <summary>The only node to ask; null to let <see cref="CallRouter"/> choose.</summary>
+    public NodeLink? OnlyAt { get; init; }
+
+    /// <summary>True if the call concerns the node that answers it, so that only the listed nodes may get it.</summary>
+    public bool IsForListedNode { get; init; }
+
+    /// <summary>True if the node may wait for an element. It gets a request of its own, so that it notices when the caller has left.</summary>
+    public bool MayBlock { get; init; }
+
+    /// <summary>True if cancelling ends the call only until it is sent, because its reply may hold what it has removed.</summary>
+    public bool MustBeAwaited { get; init; }
+
+    /// <summary>True if the call fails as soon as all nodes have refused it, and gets no second try for being slow.</summary>
+    public bool FailsFast { get; init; }
+}

@@ -1,0 +1,179 @@
+using System.Net;
+using System.Net.Http.Headers;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Text;
+using Microsoft.Extensions.Logging;
+using Toystore.Sockets;
+
+namespace Toystore.Client;
+
+/// <summary>The options, clock, credentials and lifetime that all parts of one client share. Safe to use from any thread.</summary>
+internal sealed class ClientContext : IDisposable
+{
+    /// <summary>The time for a TLS handshake. The first one of a process takes a busy machine more than a second.</summary>
+    public static readonly TimeSpan HandshakeMax = TimeSpan.FromSeconds(10);
+
+    private readonly ILogger _logger;
+    private readonly SslClientAuthenticationOptions _tls;
+    private readonly AuthenticationHeaderValue? _authorization;
+    private readonly CancellationTokenSource _disposed = new();
+    private readonly long _createdAt;
+    private int _calls;
+
+    /// <summary>Creates the context.</summary>
+    /// <exception cref="ArgumentException">The options for TLS are wrong.</exception>
+    public ClientContext(ToystoreHttpOptions options, ILogger logger)
+    {
+        Options = options;
+        _logger = logger;
+        _tls = ClientTls.Of(options);
+        _createdAt = Time.GetTimestamp();
+        _authorization = options switch
+        {
+            { User: not null } or { Secret: not null } => Basic(options.Secret),
+            { Token: { } token } => new AuthenticationHeaderValue("Bearer", token),
+            _ => null,
+        };
+    }
+
+    /// <summary>The options of the client.</summary>
+    public ToystoreHttpOptions Options { get; }
+
+    /// <summary>The ways to the outside world.</summary>
+    public ClientSeams Seams => Options.Seams;
+
+    /// <summary>The clock.</summary>
+    public TimeProvider Time => Options.TimeProvider;
+
+    /// <summary>The time since the client was created.</summary>
+    public TimeSpan Now => Time.GetElapsedTime(_createdAt);
+
+    /// <summary>A token that is cancelled when the client is disposed of.</summary>
+    public CancellationToken Disposed => _disposed.Token;
+
+    /// <summary>True if the client was disposed of.</summary>
+    public bool IsDisposed => _disposed.IsCancellationRequested;
+
+    /// <summary>True if several calls that could share a connection are under way.</summary>
+    public bool HasOverlappingCalls => Volatile.Read(ref _calls) > 1;
+
+    /// <summary>Counts a call that could share a connection as begun (1) or ended (-1).</summary>
+    public void CountCall(int change) => Interlocked.Add(ref _calls, change);
+
+    /// <summary>Returns a random number that is not negative.</summary>
+    public int DrawRank() => Seams.Random?.Next() ?? RandomNumberGenerator.GetInt32(int.MaxValue);
+
+    /// <summary>Starts work that serves all callers, so it gets neither the trace nor the synchronization context of this one.</summary>
+    public void RunInBackground(Func<Task> work)
+    {
+        if (Seams.Schedule is { } schedule)
+        {
+            schedule(() => _ = RunAsync(work));
+        }
+        else
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(state => _ = RunAsync(work), null);
+        }
+    }
+
+    /// <summary>Creates a timer that is not armed, and that does not keep the context of the caller.</summary>
+    public ITimer CreateTimer(Action tick)
+    {
+        using var suppressed = ExecutionContext.IsFlowSuppressed() ? default(AsyncFlowControl?) : ExecutionContext.SuppressFlow();
+        return Time.CreateTimer(static tick => ((Action)tick!)(), tick, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>Creates a pool of connections, which tries the address of a name with the index <paramref name="firstAddress"/> first.</summary>
+    public HttpMessageHandler CreateHandler(int firstAddress) =>
+        Seams.CreateHandler?.Invoke()
+        ?? new SocketsHttpHandler
+        {
+            SslOptions = _tls,
+            AllowAutoRedirect = false,
+            UseCookies = false,
+            UseProxy = false,
+            AutomaticDecompression = DecompressionMethods.None,
+            ConnectTimeout = Options.ConnectTimeout + HandshakeMax,
+            ConnectCallback = (context, cancellationToken) => ConnectAsync(context.DnsEndPoint, firstAddress, cancellationToken),
+            PooledConnectionIdleTimeout = Options.IdleTimeout,
+            MaxConnectionsPerServer = Options.ConnectionsPerNodeMax,
+        };
+
+    /// <summary>Writes to the log, unless the client was disposed of. Never throws, since timers call it.</summary>
+    public void Log(Action<ILogger> write)
+    {
+        try
+        {
+            if (!IsDisposed)
+            {
+                write(_logger);
+            }
+        }
+        catch (Exception)
+        {
+            // Some providers throw once their host has stopped.
+        }
+    }
+
+    /// <summary>Adds the credentials to a request.</summary>
+    public void Sign(HttpRequestMessage request)
+    {
+        request.Headers.Authorization = Options.CurrentSecret is { } secret ? Basic(secret()) : _authorization;
+        if (Options.Agent is { } agent)
+        {
+            request.Headers.UserAgent.ParseAdd(agent);
+        }
+    }
+
+    /// <summary>Ends the calls, streams and probes that are under way.</summary>
+    public void Dispose() => _disposed.CancelSafely();
+
+    private async Task RunAsync(Func<Task> work)
+    {
+        Untraced.Begin();
+        try
+        {
+            await (IsDisposed ? Task.CompletedTask : work());
+        }
+        catch (Exception problem)
+        {
+            Log(logger => logger.BackgroundWorkFailed(problem));
+        }
+    }
+
+    private AuthenticationHeaderValue Basic(string? secret) =>
+        new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{Options.User}:{secret}")));
+
+    private async ValueTask<Stream> ConnectAsync(DnsEndPoint node, int firstAddress, CancellationToken cancellationToken)
+    {
+        using var limit = new CancellationTokenSource(Options.ConnectTimeout, TimeProvider.System);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken, Disposed);
+        try
+        {
+            return new NetworkStream(await HappyEyeballs.ConnectAsync(node, LookUpAsync, Time, linked.Token), ownsSocket: true);
+        }
+        catch (OperationCanceledException) when (limit.IsCancellationRequested)
+        {
+            throw new TimeoutException(FormattableString.Invariant($"no connection within {Options.ConnectTimeout.TotalSeconds:0.###} s"));
+        }
+
+        async Task<IPAddress[]> LookUpAsync(string host, CancellationToken token)
+        {
+            var addresses = await Seams.LookUp(host, token);
+            var first = (int)((uint)firstAddress % Math.Max(1, addresses.Length));
+            return [.. addresses[first..], .. addresses[..first]];
+        }
+    }
+}
+
+/// <summary>Arms the one-shot timers of a client.</summary>
+internal static class TimerArming
+{
+    /// <summary>Makes a timer fire once, after a time that is rounded up to whole milliseconds, and to at least one.</summary>
+    public static void Arm(this ITimer timer, TimeSpan due) => timer.Change(RoundUp(due), Timeout.InfiniteTimeSpan);
+
+    /// <summary>Returns a time in whole milliseconds, at least one, so that a timer never fires before it.</summary>
+    public static TimeSpan RoundUp(TimeSpan due) => TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(due.TotalMilliseconds)));
+}

@@ -1,0 +1,61 @@
+namespace Toystore.Client;
+
+/// <summary>A part of a node's address that has no effect, and a sentence that says what to do.</summary>
+internal sealed record IgnoredPart(Uri Node, string Part, string Advice);
+
+/// <summary>Deals with the parts of a node's address beyond its scheme, host and port.</summary>
+internal static class NodeAddresses
+{
+    /// <summary>Returns an address with only its scheme, host and port, which is safe to show.</summary>
+    public static Uri Bare(Uri node) =>
+        node.IsAbsoluteUri ? new Uri(node.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped)) : node;
+
+    /// <summary>Returns options whose addresses are bare, and that log in as the first address with a login says.</summary>
+    public static (ToystoreHttpOptions Options, IReadOnlyList<IgnoredPart> Ignored) Normalize(ToystoreHttpOptions given)
+    {
+        var options = given with { Nodes = [.. given.Nodes.Select(Bare)] };
+        var ignored = new List<IgnoredPart>();
+        string? usedLogin = null;
+        foreach (var node in given.Nodes)
+        {
+            if (node.PathAndQuery != "/" || node.Fragment.Length > 0)
+            {
+                const string Advice = "A node serves at the root, so remove it. To use a database, call InDatabase.";
+                ignored.Add(new(Bare(node), "a path or a query", Advice));
+            }
+
+            if (node.UserInfo.Length == 0 || node.UserInfo == usedLogin)
+            {
+                continue;
+            }
+
+            if (usedLogin is null && WithLogin(options, node.UserInfo) is { } loggedIn)
+            {
+                options = loggedIn;
+                usedLogin = node.UserInfo;
+            }
+            else
+            {
+                ignored.Add(new(Bare(node), "a login", "Another one is given too, and is used for all nodes. Remove one of them."));
+            }
+        }
+
+        return (options, ignored);
+    }
+
+    // Returns null if the options contradict the login. As in Redis' URLs, a password without a user is a token.
+    private static ToystoreHttpOptions? WithLogin(ToystoreHttpOptions options, string login)
+    {
+        var parts = login.Split(':', 2);
+        var user = Uri.UnescapeDataString(parts[0]);
+        var password = parts.Length > 1 ? Uri.UnescapeDataString(parts[1]) : null;
+        return options switch
+        {
+            { User: not null } => null,
+            _ when password is null => options with { User = user, Secret = options.Secret ?? options.Token, Token = null },
+            { Secret: not null } or { Token: not null } or { CurrentSecret: not null } => null,
+            _ when user.Length == 0 => options with { Token = password },
+            _ => options with { User = user, Secret = password },
+        };
+    }
+}

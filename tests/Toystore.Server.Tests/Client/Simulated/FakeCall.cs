@@ -1,0 +1,49 @@
+namespace Toystore.Tests.Client.Simulated;
+
+internal enum FakeCallKind
+{
+    Read,
+    Write,
+    LargeWrite,
+    Increment,
+
+    /// <summary>A write without a key, and so without owners.</summary>
+    Publish,
+
+    /// <summary>A write that every node refuses, like one with W = 3 while an owner is down.</summary>
+    Impossible,
+}
+
+internal enum FakeOutcome
+{
+    Done,
+    NotDone,
+    Unknown,
+}
+
+/// <summary>A call with a name of its own, and all that has happened to it.</summary>
+internal sealed record FakeCall(string Name, FakeCallKind Kind, TimeSpan Began, TimeSpan UsualTime)
+{
+    public TimeSpan Ended { get; set; }
+
+    public FakeOutcome Outcome { get; set; }
+
+    public string? Detail { get; set; }
+
+    /// <summary>The number of times that a node has run the call.</summary>
+    public int Runs { get; set; }
+
+    /// <summary>The longest time that a node took for it.</summary>
+    public TimeSpan ClusterTime { get; set; }
+
+    /// <summary>The number of times that an old node has refused it for its own trouble, without saying so.</summary>
+    public int UnmarkedRefusals { get; set; }
+
+    public bool WasRefusedByCluster { get; set; }
+
+    /// <summary>The connection on which it was last sent.</summary>
+    public FakeConnection? Connection { get; set; }
+
+    /// <summary>True if it was last sent to an address that the client should have found silent by then.</summary>
+    public bool WasSentIntoSilence { get; set; }
+}

@@ -1,0 +1,152 @@
+using System.Net;
+using System.Text;
+using System.Text.Json;
+using Toystore.Calls;
+using Toystore.Client;
+
+namespace Toystore.Tests.Client.Simulated;
+
+public enum NodePhase
+{
+    Up,
+    Starting,
+    Draining,
+
+    /// <summary>Has left the cluster, and still runs.</summary>
+    Retired,
+
+    /// <summary>Accepts connections, and answers nothing until it goes on.</summary>
+    Hung,
+
+    /// <summary>Refuses connections.</summary>
+    Down,
+
+    /// <summary>Its machine is gone, so connections get no answer.</summary>
+    Vanished,
+}
+
+/// <summary>A node as clients see it: its routes, and its answers in each phase of its life.</summary>
+internal sealed class FakeNode(FakeCluster cluster, string id, string host)
+{
+    public string Id => id;
+
+    public string Host { get; set; } = host;
+
+    public NodePhase Phase { get; set; }
+
+    /// <summary>True for a node of 0.8.0, which marks no trouble as its own, and takes no write as POST.</summary>
+    public bool IsOld { get; init; }
+
+    public bool Serves => Phase is NodePhase.Up or NodePhase.Draining;
+
+    /// <summary>The ring that a node was left with when it retired.</summary>
+    public RingStatus? LastRing { get; set; }
+
+    public async Task<HttpResponseMessage> AnswerAsync(HttpMethod method, string target, byte[] body)
+    {
+        var response = await RouteAsync(method, target.Split('?')[0], body);
+        response.Headers.ConnectionClose = Phase == NodePhase.Draining ? true : null;
+        return response;
+    }
+
+    public async Task<SharedReply> AnswerAsync(SharedCall call) =>
+        call is SharedCall.Read && cluster.SendsReadsAlone ? new SharedReply.SendAlone()
+        : await RunAsync(KeyOf(call)) is { } refusal ? new SharedReply.Failed(refusal.Status, [], refusal.Body)
+        : new SharedReply.Succeeded(
+            call switch
+            {
+                SharedCall.Read => new ReadOutcome.NotFound(new ContextToken("c")),
+                SharedCall.Write => new WriteOutcome.Done(new ContextToken("c"), 2, WriteDurability.Fsync),
+                _ => new CommandOutcome.Number(1),
+            }
+        );
+
+    public static string KeyOf(SharedCall call) =>
+        call switch
+        {
+            SharedCall.Read read => $"{read.Key}",
+            SharedCall.Write write => $"{write.Key}",
+            _ => $"{((SharedCall.OnKey)call).Command.Key}",
+        };
+
+    /// <summary>Returns the name of the call that a request is for; null for a probe, or a question about the cluster.</summary>
+    public static string? KeyOf(string target, byte[] body) =>
+        target.Split('?')[0].Split('/') switch
+        {
+            [_, "v1", "keys" or "channels", var name] => name,
+            [_, "v1", "commands"] when body.Length > 0 => JsonDocument.Parse(body).RootElement.GetProperty("key").GetString(),
+            _ => null,
+        };
+
+    public static HttpResponseMessage Respond(int status, string type, byte[] body) =>
+        new((HttpStatusCode)status) { Content = new ByteArrayContent(body) { Headers = { ContentType = new(type) } } };
+
+    private async Task<HttpResponseMessage> RouteAsync(HttpMethod method, string target, byte[] body)
+    {
+        switch (target)
+        {
+            case "/health/live":
+                return Respond(200, "text/plain", "live"u8.ToArray());
+            case "/health/writable":
+                return Respond(Serves ? 200 : 503, "text/plain", Encoding.UTF8.GetBytes($"{Phase}"));
+            case "/v1/cluster/ring":
+                var ring = Phase == NodePhase.Starting ? new RingStatus("1", 16384, []) : LastRing ?? cluster.Ring();
+                return Respond(200, "application/json", JsonSerializer.SerializeToUtf8Bytes(ring, Wire.Default.RingStatus));
+            case "/v1/cluster/status":
+                var status = new ClusterStatus("cluster", "1", Id, true, "", 3, 3, 2, 2, []);
+                return Respond(200, "application/json", JsonSerializer.SerializeToUtf8Bytes(status, Wire.Default.ClusterStatus));
+        }
+
+        var isOnKey = target.StartsWith("/v1/keys/", StringComparison.Ordinal);
+        if (IsOld && isOnKey && method == HttpMethod.Post)
+        {
+            return Respond(405, "application/problem+json", Refusal(405, "method-not-allowed").Body);
+        }
+
+        if (await RunAsync(KeyOf(target, body)!) is { } refusal)
+        {
+            return Respond(refusal.Status, "application/problem+json", refusal.Body);
+        }
+
+        var response = isOnKey
+            ? Respond(method == HttpMethod.Get ? 404 : 204, "text/plain", [])
+            : Respond(200, "application/json", CommandJson.Of(new CommandOutcome.Number(1)).ToArray());
+        response.Headers.Add("Toystore-Context", "c");
+        return response;
+    }
+
+    // Returns the refusal; null if the call was done.
+    private async Task<(int Status, byte[] Body)?> RunAsync(string name)
+    {
+        var call = cluster.Calls[name];
+        cluster.NoteArrival();
+        if (!Serves)
+        {
+            call.UnmarkedRefusals += IsOld ? 1 : 0;
+            return Refusal(503, "unavailable", isOwnTrouble: !IsOld);
+        }
+
+        if (cluster.Load == Load.Refusing)
+        {
+            call.WasRefusedByCluster = true;
+            return Refusal(429, "overloaded");
+        }
+
+        if (call.Kind == FakeCallKind.Impossible)
+        {
+            return Refusal(503, "unavailable");
+        }
+
+        call.Runs++;
+        var time = cluster.Load == Load.Slow ? TimeSpan.FromSeconds(1.7) : call.UsualTime;
+        call.ClusterTime = time > call.ClusterTime ? time : call.ClusterTime;
+        await cluster.Loop.PassAsync(time);
+        return null;
+    }
+
+    private (int Status, byte[] Body) Refusal(int status, string name, bool isOwnTrouble = false)
+    {
+        var mark = isOwnTrouble ? ""","nodeTrouble":true""" : "";
+        return (status, Encoding.UTF8.GetBytes($$"""{"type":"urn:toystore:problem:{{name}}","detail":"{{Id}} is {{Phase}}."{{mark}}}"""));
+    }
+}
