@@ -36,7 +36,9 @@ internal readonly record struct Call(CallKind Kind, TimeSpan Limit)
     /// <summary>True if the call concerns the node that answers it, so that only the listed nodes may get it.</summary>
     public bool IsForListedNode { get; init; }
 
-    /// <summary>True if the node may wait for an element. It gets a request of its own, so that it notices when the caller has left.</summary>
+    /// <summary>
+    /// True if the node may wait for an element. It gets a request of its own, so that it notices when the caller has left.
+    /// </summary>
     public bool MayBlock { get; init; }
 
     /// <summary>True if cancelling ends the call only until it is sent, because its reply may hold what it has removed.</summary>

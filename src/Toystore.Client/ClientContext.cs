@@ -85,7 +85,9 @@ internal sealed class ClientContext : IDisposable
         return Time.CreateTimer(static tick => ((Action)tick!)(), tick, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>Creates a pool of connections, which tries the address of a name with the index <paramref name="firstAddress"/> first.</summary>
+    /// <summary>
+    /// Creates a pool of connections, which tries the address of a name with the index <paramref name="firstAddress"/> first.
+    /// </summary>
     public HttpMessageHandler CreateHandler(int firstAddress) =>
         Seams.CreateHandler?.Invoke()
         ?? new SocketsHttpHandler

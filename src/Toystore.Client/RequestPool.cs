@@ -65,7 +65,9 @@ internal sealed class RequestPool : IAttemptCarrier
         _ = SendLargeReadsAsync();
     }
 
-    /// <summary>Sends a request that has no body and is no call. A node that does not answer within five seconds counts as silent.</summary>
+    /// <summary>
+    /// Sends a request that has no body and is no call. A node that does not answer within five seconds counts as silent.
+    /// </summary>
     public async Task<Sent> AskAsync(HttpRequestMessage request)
     {
         using var owned = request;

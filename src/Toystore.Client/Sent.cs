@@ -55,7 +55,9 @@ internal abstract record Sent
         public bool IsPermanent { get; init; }
     }
 
-    /// <summary>An attempt has changed nothing, and its node needs the call in another form: as a request, or with another method.</summary>
+    /// <summary>
+    /// An attempt has changed nothing, and its node needs the call in another form: as a request, or with another method.
+    /// </summary>
     public sealed record SendAlone : Sent;
 
     /// <summary>An attempt was waiting for a shared connection, which takes no more calls.</summary>

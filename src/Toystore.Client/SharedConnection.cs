@@ -76,7 +76,9 @@ internal sealed class SharedConnection : IAttemptCarrier, IDisposable
         _ = ReceiveAsync(calls);
     }
 
-    /// <summary>Sends an attempt, or has it wait. Returns false if it would wait for too long: behind large replies, or the opening.</summary>
+    /// <summary>
+    /// Sends an attempt, or has it wait. Returns false if it would wait for too long: behind large replies, or the opening.
+    /// </summary>
     public bool TrySend(Attempt attempt)
     {
         lock (_lock)

@@ -19,8 +19,9 @@ public sealed record ToystoreHttpOptions
     public TimeSpan? RingInterval { get; init; } = TimeSpan.FromSeconds(15);
 
     /// <summary>
-    /// The time limit of a read or write whose own options name none, including all nodes tried. A write that has waited for a node has that
-    /// long again for its answer. 5 s by default; longer than the cluster's own limit (2 s), so that the cluster can report what happened.
+    /// The time limit of a read or write whose own options name none, including all nodes tried. A write that has waited for a node has
+    /// that long again for its answer. 5 s by default; longer than the cluster's own limit (2 s), so that the cluster can report what
+    /// happened.
     /// </summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(5);
 

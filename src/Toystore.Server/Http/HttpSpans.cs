@@ -6,8 +6,8 @@ using Toystore.Node;
 namespace Toystore.Server.Http;
 
 /// <summary>
-/// Tracing spans for requests about keys and for shared calls, below the span that the client names in <c>traceparent</c>. If the application makes spans of its
-/// own for its requests, none are added.
+/// Tracing spans for requests about keys and for shared calls, below the span that the client names in <c>traceparent</c>. If the
+/// application makes spans of its own for its requests, none are added.
 /// </summary>
 /// <remarks>
 /// ASP.NET's own spans would contain the path, and so the key, which may be a secret. Each request would also cost more as soon as such
