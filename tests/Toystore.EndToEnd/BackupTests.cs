@@ -15,6 +15,27 @@ public sealed class BackupTests : RealProcessTests
     private string Place => Path.Combine(Root, "backups");
 
     [Fact]
+    public async Task A_restore_warns_only_if_it_has_work_queues_and_waits_for_no_input()
+    {
+        var cluster = await StartClusterAsync(new ClusterShape(1) { N = 1 });
+        using var client = cluster[1].Connect();
+        var queue = client.GetWorkQueue<string>("mail");
+        await client.SetAsync("order", "tea", cancellationToken: Cancel);
+        var id = await queue.EnqueueAsync("ann", cancellationToken: Cancel);
+        (await ToystoreAsync("backup", Place, "--node", cluster[1].HttpAddress)).Expect(0);
+        await queue.CancelAsync(id, Cancel);
+
+        string[] restore = ["restore", Place, "--replace", "--node", cluster[1].HttpAddress];
+        Assert.DoesNotContain(
+            "Warning",
+            (await ToystoreAsync([.. restore, "--prefix", "order"])).Expect(0).Error,
+            StringComparison.Ordinal
+        );
+        Assert.Contains("revives cancelled ones", (await ToystoreAsync(restore)).Expect(0).Error, StringComparison.Ordinal);
+        Assert.Equal(1, (await queue.GetCountsAsync(Cancel)).Ready);
+    }
+
+    [Fact]
     public async Task Writes_before_a_backup_are_restored_elsewhere_whatever_is_killed_or_joins_meanwhile()
     {
         var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os" });

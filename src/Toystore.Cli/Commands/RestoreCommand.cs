@@ -112,6 +112,7 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
         {
             IsDryRun = isDryRun,
             SkipsDamage = parsed.GetValue(_skipDamaged),
+            BeforeFirstQueue = state.Order.To is null ? WarnOfQueues : null,
         };
         await run.PrepareAsync(cancellationToken);
         if (run.StateProblem is { } stateless)
@@ -137,6 +138,12 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
 
         return await ReportAsync(state, backup, isDryRun, parsed.GetValue(shared.Json));
     }
+
+    private void WarnOfQueues() =>
+        terminal.Error.WriteLine(
+            "Warning: the backup has work queues. Restoring them repeats the jobs that have finished since, and revives cancelled ones. "
+                + "Keep their workers stopped until you have checked them, or restore other keys alone with --prefix."
+        );
 
     private RestoreMode? ModeOf(ParseResult parsed) =>
         _modes.Where(mode => parsed.GetValue(mode.Value)).ToList() switch

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
 using Toystore.Core;
+using Toystore.Queues;
 
 namespace Toystore.Node.Backup;
 
@@ -21,10 +22,12 @@ internal sealed class RestoreRun(PatientCluster cluster, Archive archive, Backup
     private readonly Archive _archive = archive.For(backup);
     private readonly byte[] _prefix = Encoding.UTF8.GetBytes(state.Order.Prefix);
     private readonly byte[]? _to = state.Order.To is { } to ? Encoding.UTF8.GetBytes(to) : null;
+    private readonly byte[] _queuePrefix = Encoding.UTF8.GetBytes(QueueKeys.Prefix);
     private readonly List<BackupEntry> _waiting = [];
     private long _waitingBytes;
     private long _noted;
     private bool _isPrepared;
+    private bool _hasMetQueue;
     private bool _mayRead = true; // false for a user who may restore but not back up
 
     /// <summary>True to write nothing, and only count.</summary>
@@ -32,6 +35,9 @@ internal sealed class RestoreRun(PatientCluster cluster, Archive archive, Backup
 
     /// <summary>True to go on without the slots whose files are damaged.</summary>
     public bool SkipsDamage { get; init; }
+
+    /// <summary>Called once, before the first key of a work queue is restored.</summary>
+    public Action? BeforeFirstQueue { get; init; }
 
     /// <summary>False to store no state, so that the restore cannot be resumed.</summary>
     public bool KeepsState { get; set; } = true;
@@ -155,6 +161,12 @@ internal sealed class RestoreRun(PatientCluster cluster, Archive archive, Backup
         CancellationToken cancellationToken
     )
     {
+        if (!_hasMetQueue && Databases.NameOf(stored.Key.Span).StartsWith(_queuePrefix))
+        {
+            _hasMetQueue = true;
+            BeforeFirstQueue?.Invoke();
+        }
+
         if (Adapted(stored) is not { } entry)
         {
             if (stored.BeginsKey)
