@@ -19,6 +19,11 @@ internal sealed record MemberLoss(Type Type, string Members, string Remedy)
     /// <summary>Returns what an object loses under a contract, which may be that of a base type; null if it loses nothing public.</summary>
     public static MemberLoss? Of(JsonTypeInfo contract, Type actual)
     {
+        if (ObjectFormat.IsTask(actual))
+        {
+            return new MemberLoss(contract.Type, "Result", "A task is stored inside another value, so await it first");
+        }
+
         var withSetters = contract
             .Properties.Select(static each => each.AttributeProvider)
             .OfType<PropertyInfo>()

@@ -34,7 +34,7 @@ internal sealed class ObjectFormat<T>(IToystore store, JsonTypeInfo<T> given, bo
     private bool WritesRaw => RawType is not null && !HasCustomConverter;
 
     /// <summary>Returns the value that holds an object.</summary>
-    /// <exception cref="ArgumentException">None of the object's data would be stored.</exception>
+    /// <exception cref="ArgumentException">None of the object's data would be stored, or it is a task.</exception>
     public Value ToValue(T value) => WritesRaw && value is not null ? new(ToBytes(value), RawType) : new(ToJson(value), Json);
 
     /// <summary>Returns the bytes of an object, for an element or a message, which have no content type.</summary>
@@ -68,7 +68,7 @@ internal sealed class ObjectFormat<T>(IToystore store, JsonTypeInfo<T> given, bo
         var contentType = value.ContentType ?? Binary;
         try
         {
-            return contentType == RawType ? Raw(value.Bytes) : JsonSerializer.Deserialize(value.Bytes.Span, Contract);
+            return contentType == RawType ? Raw(value.Bytes) : FromJson(value.Bytes.Span);
         }
         catch (JsonException) when (WritesRaw || (contentType != Json && MayBeRaw(value.Bytes)))
         {
@@ -98,7 +98,7 @@ internal sealed class ObjectFormat<T>(IToystore store, JsonTypeInfo<T> given, bo
     {
         try
         {
-            return WritesRaw ? Raw(bytes) : JsonSerializer.Deserialize(bytes.Span, Contract)!;
+            return WritesRaw ? Raw(bytes) : FromJson(bytes.Span)!;
         }
         catch (JsonException) when (MayBeRaw(bytes))
         {
@@ -132,8 +132,24 @@ internal sealed class ObjectFormat<T>(IToystore store, JsonTypeInfo<T> given, bo
         return reader.TokenType == JsonTokenType.String && reader.ValueTextEquals(text) ? Encoding.UTF8.GetBytes(text) : json;
     }
 
+    private T? FromJson(ReadOnlySpan<byte> json)
+    {
+        var value = JsonSerializer.Deserialize(json, Contract);
+        if (Contracts?.Mismatches.Find(json, Contract) is { } mismatch)
+        {
+            IHasOrigin.LoggerOf(store).MemberWasRenamed(mismatch.Type, mismatch.Stored, mismatch.Parameter);
+        }
+
+        return value;
+    }
+
     private byte[] ToJson(T value)
     {
+        if (ObjectFormat.IsTask(typeof(T).IsValueType ? typeof(T) : value?.GetType()))
+        {
+            throw new ArgumentException("A task would be stored instead of its result. Await it first.", nameof(value));
+        }
+
         var json = JsonSerializer.SerializeToUtf8Bytes(value, Contract);
         if (json is [(byte)'{', (byte)'}'] && value?.GetType() is { } actual && MemberLoss.OfAll(ContractFor(actual), actual) is { } loss)
         {
@@ -192,6 +208,15 @@ internal static class ObjectFormat
 
     /// <summary>The warning for trimmed applications.</summary>
     public const string NeedsReflection = "Objects are serialized by reflection. In a trimmed application, pass their JsonTypeInfo.";
+
+    /// <summary>True for the types that a forgotten <c>await</c> leaves.</summary>
+    public static bool IsTask(Type? type) =>
+        type is not null
+        && (
+            type.IsAssignableTo(typeof(Task))
+            || type == typeof(ValueTask)
+            || (type.IsValueType && type.IsGenericType && type.GetGenericTypeDefinition() == typeof(ValueTask<>))
+        );
 
     /// <summary>Returns the contract of a type under the options of a store.</summary>
     [RequiresUnreferencedCode(NeedsReflection)]

@@ -19,8 +19,12 @@ public sealed class ToystoreTransaction
     private readonly List<ToystoreCommand> _conditions = [];
     private readonly List<ToystoreCommand> _commands = [];
     private ImmutableHashSet<StoreOrigin> _otherOrigins = []; // of the collections and queues that another client has created
+    private Task<TransactionResult>? _commit; // the last one
+    private int _committedSteps;
 
     internal ToystoreTransaction(IToystore store) => _store = store;
+
+    private int Steps => _conditions.Count + _commands.Count;
 
     /// <summary>
     /// Reads an object now, and requires that it is unchanged at the commit. Returns <c>default</c> if the key has no value. The read does
@@ -155,18 +159,28 @@ public sealed class ToystoreTransaction
     /// <exception cref="ToystoreException">Nothing was written because a command failed or the cluster is unavailable, or the outcome is
     /// unknown (<see cref="ToystoreException.MayBeDone"/>): then either everything is written or nothing.</exception>
     /// <exception cref="ArgumentException">A collection or a queue belongs to another cluster. Nothing was written.</exception>
-    public async ValueTask<TransactionResult> CommitAsync(CancellationToken cancellationToken = default)
+    public ValueTask<TransactionResult> CommitAsync(CancellationToken cancellationToken = default)
     {
-        await RequireOneClusterAsync(cancellationToken);
-        var (reads, checks) = (_reads.Count, _reads.Count + _conditions.Count);
-        var request = new CommandRequest([.. _reads, .. _conditions, .. _commands]) { IsTransaction = true };
-        return await _store.RequireReplyAsync("The transaction", request, cancellationToken) switch
+        _committedSteps = Steps;
+        _commit = SendAsync(cancellationToken);
+        return new(_commit);
+    }
+
+    /// <summary>Commits the transaction, or returns the result of the commit that the application has made itself.</summary>
+    /// <exception cref="InvalidOperationException">The application has added to the transaction after its commit.</exception>
+    internal async ValueTask<TransactionResult> CommitOnceAsync(CancellationToken cancellationToken)
+    {
+        if (_commit is null)
         {
-            CommandOutcome.Many(var replies) => new TransactionResult { Replies = [.. replies.Skip(checks)] },
-            CommandOutcome.ConditionFailed(var index) when index < reads => new TransactionResult { IsConflict = true },
-            CommandOutcome.ConditionFailed(var index) => new TransactionResult { FailedCondition = index - reads },
-            var other => throw new ToystoreException($"The store answered a transaction with {other}.", mayBeDone: true),
-        };
+            return await CommitAsync(cancellationToken);
+        }
+
+        var result = await _commit;
+        return _committedSteps == Steps || result.IsConflict
+            ? result
+            : throw new InvalidOperationException(
+                "The function of TransactAsync has called CommitAsync, and then added to the transaction. What it added was not done. Remove that call: TransactAsync commits."
+            );
     }
 
     /// <summary>Throws unless a collection's store uses the same database as this transaction. Its cluster is checked later.</summary>
@@ -184,6 +198,21 @@ public sealed class ToystoreTransaction
         {
             ImmutableInterlocked.Update(ref _otherOrigins, origins => origins.Add(origin));
         }
+    }
+
+    private async Task<TransactionResult> SendAsync(CancellationToken cancellationToken)
+    {
+        await RequireOneClusterAsync(cancellationToken);
+        var reads = _reads.Count;
+        var checks = reads + _conditions.Count;
+        var request = new CommandRequest([.. _reads, .. _conditions, .. _commands]) { IsTransaction = true };
+        return await _store.RequireReplyAsync("The transaction", request, cancellationToken) switch
+        {
+            CommandOutcome.Many(var replies) => new TransactionResult { Replies = [.. replies.Skip(checks)] },
+            CommandOutcome.ConditionFailed(var index) when index < reads => new TransactionResult { IsConflict = true },
+            CommandOutcome.ConditionFailed(var index) => new TransactionResult { FailedCondition = index - reads },
+            var other => throw new ToystoreException($"The store answered a transaction with {other}.", mayBeDone: true),
+        };
     }
 
     private async ValueTask RequireOneClusterAsync(CancellationToken cancellationToken)

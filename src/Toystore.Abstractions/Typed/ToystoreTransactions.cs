@@ -16,7 +16,8 @@ public static class ToystoreTransactions
 
     /// <summary>
     /// Lets <paramref name="build"/> fill a transaction, and commits it. If a value that it read through the transaction has changed
-    /// meanwhile, it is called again with a new transaction, for up to 5 seconds. Other failed conditions are returned, not retried.
+    /// meanwhile, it is called again with a new transaction, for up to 5 seconds. Other failed conditions are returned, not retried. If
+    /// the function commits the transaction itself, it is not committed again.
     /// </summary>
     /// <exception cref="ToystoreException">The commit failed, or conflicts went on (<see cref="ToystoreError.Conflict"/>).</exception>
     public static async ValueTask<TransactionResult> TransactAsync(
@@ -31,7 +32,7 @@ public static class ToystoreTransactions
         {
             var transaction = store.CreateTransaction();
             await build(transaction);
-            var result = await transaction.CommitAsync(cancellationToken);
+            var result = await transaction.CommitOnceAsync(cancellationToken);
             if (!result.IsConflict)
             {
                 return result;
