@@ -61,7 +61,7 @@ public static class ToystoreWorkerHosting
 
     /// <summary>
     /// Enqueues a job at each occurrence of a cron expression: once, however many instances of the application run. If occurrences were
-    /// missed, only the latest is made up for.
+    /// missed, only the latest is made up for. A new or changed schedule begins with its next occurrence.
     /// </summary>
     /// <param name="services">The services.</param>
     /// <param name="queue">The name of a queue that <c>AddToystoreWorker</c> or <c>AddToystoreQueue</c> registers for this type.</param>
@@ -85,21 +85,23 @@ public static class ToystoreWorkerHosting
         ArgumentNullException.ThrowIfNull(cron);
         ArgumentNullException.ThrowIfNull(job);
         WorkQueueOptions.RequireRange(name.Length, 1, 200);
-        var (schedule, key) = (CronSchedule.Parse(cron, timeZone ?? TimeZoneInfo.Utc), (queue, name));
+        var schedule = CronSchedule.Parse(cron, timeZone ?? TimeZoneInfo.Utc);
+        var key = (queue, name);
         if (services.Any(service => service.ServiceType == typeof(CronSchedule) && key.Equals(service.ServiceKey)))
         {
             throw new ArgumentException($"The queue {queue} already has a recurring job named {name}. Use another name.", nameof(name));
         }
 
         return services
+            .AddHostedService<Scheduler>()
             .AddKeyedSingleton(key, schedule)
-            .AddSingleton<IHostedService>(provider =>
+            .AddSingleton(provider =>
             {
                 var target = provider.GetKeyedService<WorkQueue<T>>(queue)
                     ?? throw new InvalidOperationException(
                         $"The recurring job {name} has no queue. Call AddToystoreWorker or AddToystoreQueue for {queue} and {typeof(T).Name}."
                     );
-                return new RecurringJob<T>(target, name, schedule, job, QueueTraces.LoggerOf(provider));
+                return new Schedule(target.Commands, name, schedule, (due, id) => target.Prepare(job(due), new() { Id = id }));
             });
     }
 
@@ -113,12 +115,20 @@ public static class ToystoreWorkerHosting
     {
         var registration = new Registration<T>(queue, typeOf, configure);
         Register(services, registration).TryAddScoped<THandler>();
-        services.TryAddSingleton<JobHandlers>();
+        services.AddHostedService<WorkerChecks>().TryAddSingleton<JobHandlers>();
         return services.AddSingleton<IHostedService>(provider =>
         {
-            var (options, logger) = (registration.OptionsIn(provider), QueueTraces.LoggerOf(provider));
+            var options = registration.OptionsIn(provider);
+            var logger = QueueTraces.LoggerOf(provider);
             var typed = registration.QueueIn(provider, options);
-            var handler = new JobHandler(typed.Commands, typeof(T).ToString(), new SemaphoreSlim(options.Concurrency), RunAsync);
+            var handler = new JobHandler(
+                typed.Commands,
+                typeof(T).ToString(),
+                typeof(THandler).Name,
+                options,
+                new SemaphoreSlim(options.Concurrency),
+                RunAsync
+            );
             var handlers = provider.GetRequiredService<JobHandlers>();
             handlers.Add(handler);
             return new QueueWorker(handler, handlers, options, provider);

@@ -32,4 +32,39 @@ internal static partial class Log
 
     [LoggerMessage(2507, LogLevel.Warning, "Cannot enqueue the recurring job {Name} in the queue {Queue}. This instance keeps trying")]
     public static partial void CannotRecur(this ILogger logger, string name, string queue, Exception problem);
+
+    [LoggerMessage(2508, LogLevel.Warning, "The recurring job {Name} in the queue {Queue} may not run when it is meant to. {Reason}")]
+    public static partial void OtherDialect(this ILogger logger, string name, string queue, string reason);
+
+    [LoggerMessage(
+        2509,
+        LogLevel.Warning,
+        "The jobs of the queue {Queue} wait for the application to start. If it waits for one of them, set WorkerOptions.StartsEarly"
+    )]
+    public static partial void WaitsForStart(this ILogger logger, string queue);
+
+    [LoggerMessage(2510, LogLevel.Warning, "An option of the worker for the queue {Queue} may not do what is meant. {Reason}")]
+    public static partial void DoubtfulOption(this ILogger logger, string queue, string reason);
+
+    [LoggerMessage(
+        2511,
+        LogLevel.Error,
+        "The handler of job {JobId} in the queue {Queue} has returned, but cleaning up after it failed. The job is completed"
+    )]
+    public static partial void FailedAfterHandler(this ILogger logger, string jobId, string queue, Exception problem);
+
+    [LoggerMessage(
+        2512,
+        LogLevel.Warning,
+        "Jobs of {Type} in the queue {Queue} have several handlers ({Handlers}), and each job goes to only one of them. Use a queue for each"
+    )]
+    public static partial void SeveralHandlers(this ILogger logger, string type, string queue, string handlers);
+
+    [LoggerMessage(
+        2513,
+        LogLevel.Warning,
+        "The list {Queue} has {Items} items, which the worker for the queue of that name does not get. Enqueue jobs through "
+            + "GetWorkQueue, not GetQueue"
+    )]
+    public static partial void ListHasItems(this ILogger logger, string queue, long items);
 }

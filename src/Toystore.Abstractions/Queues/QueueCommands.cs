@@ -29,6 +29,15 @@ internal sealed class QueueCommands(IToystore store, QueueKeys keys, WorkQueueOp
     /// <summary>The length of a lease.</summary>
     public TimeSpan Lease => options.Lease;
 
+    /// <summary>The number of jobs at which enqueueing is refused.</summary>
+    public int Capacity => options.Capacity;
+
+    /// <inheritdoc cref="WorkerOptions.StartsEarly"/>
+    public bool StartsEarly => options is WorkerOptions { StartsEarly: true };
+
+    /// <summary>A value that is equal for all uses of this queue through one client or node.</summary>
+    public (object Origin, int Database, string Name) Identity => (IHasOrigin.Of(store) ?? (object)store, IHasDatabase.Of(store), Name);
+
     /// <summary>The local clock, which only measures intervals.</summary>
     public TimeProvider Time { get; } = IHasClock.Of(store);
 
@@ -101,6 +110,34 @@ internal sealed class QueueCommands(IToystore store, QueueKeys keys, WorkQueueOp
             KeyCommand.Of("BLMOVE", keys.Signal, keys.Signal.Memory, "LEFT", "LEFT", KeyCommand.WaitMax.TotalSeconds),
             CancellationToken.None
         );
+
+    /// <summary>
+    /// Notes that this host has some schedules. Returns the cluster's time, and the time after which each has occurrences.
+    /// </summary>
+    public async Task<(DateTimeOffset Now, List<DateTimeOffset> Starts)> ReadSchedulesAsync(
+        IEnumerable<Schedule> schedules,
+        CancellationToken cancellationToken
+    )
+    {
+        object[] arguments = [.. schedules.SelectMany(static schedule => (string[])[schedule.Name, schedule.Cron.Version])];
+        var command = ToystoreTransactions.EvalOf(QueueScripts.ReadSchedules, [keys.Recurring, keys.Schedules], arguments);
+        var reply = Items(await RunAsync("Reading schedules", command, cancellationToken));
+        var starts = Items(reply[1]).Select(static times => DateTimeOffset.FromUnixTimeMilliseconds(Items(times).Max(Number)));
+        return (DateTimeOffset.FromUnixTimeMilliseconds(Number(reply[0])), [.. starts]);
+    }
+
+    /// <summary>Enqueues the occurrences that no other host has. Returns how many it has dealt with before the queue was full.</summary>
+    public async Task<int> EnqueueOccurrencesAsync(IEnumerable<Occurrence> occurrences, CancellationToken cancellationToken)
+    {
+        List<object> arguments = [];
+        foreach (var (schedule, due, job) in occurrences)
+        {
+            arguments.AddRange(schedule.Name, due.ToUnixTimeMilliseconds(), job.Id, job.Payload, job.Type, schedule.Queue.Capacity);
+        }
+
+        var command = ToystoreTransactions.EvalOf(QueueScripts.EnqueueOccurrences, [.. _keys, keys.Recurring], arguments);
+        return (int)Number(await RunAsync("Enqueueing recurring jobs", command, cancellationToken));
+    }
 
     /// <summary>Counts the jobs.</summary>
     public async ValueTask<WorkQueueCounts> CountAsync(CancellationToken cancellationToken) =>

@@ -63,6 +63,9 @@ internal sealed class QueueKeys
     /// <summary>A hash from the name of a recurring job to the time up to which its occurrences were enqueued.</summary>
     public Key Recurring => KeyOf(":recurring");
 
+    /// <summary>A hash from the name of a recurring job to JSON: its expressions and zones, and since when each applies.</summary>
+    public Key Schedules => KeyOf(":schedules");
+
     /// <summary>Returns the key of an expiring string that records what a caller's last script did.</summary>
     public Key ReceiptOf(string caller) => KeyOf(ReceiptPart + caller);
 

@@ -22,7 +22,7 @@ internal static partial class QueueScripts
         {{Scheduling}}
         local id = ARGV[1]
         if receipt and call('EXISTS', receipt) == 1 then return 1 end
-        if call('HEXISTS', jobs, id) == 1 or tonumber(call('ZSCORE', completed, id) or 0) > now then return 0 end
+        if isKnown(id) then return 0 end
         if call('HLEN', jobs) >= tonumber(ARGV[6]) then
           return redis.error_reply('ERR {{IsFull}} (' .. ARGV[6] .. ' jobs). Add workers, delete dead letters, or raise Capacity.')
         end
@@ -126,6 +126,9 @@ internal static partial class QueueScripts
           local limit = due + 1 - step
           local before = call('ZREVRANGEBYSCORE', waiting, limit, due, 'WITHSCORES', 'LIMIT', 0, 1)[2]
           call('ZADD', waiting, before and math.min(before + step, limit) or due, id)
+        end
+        local function isKnown(id)
+          return call('HEXISTS', jobs, id) == 1 or tonumber(call('ZSCORE', completed, id) or 0) > now
         end
         local function wake()
           if call('EXISTS', signal) == 0 then call('RPUSH', signal, 1) end

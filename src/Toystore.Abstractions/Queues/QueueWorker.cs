@@ -20,6 +20,7 @@ internal sealed class QueueWorker(JobHandler own, JobHandlers handlers, WorkerOp
     private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ILogger _logger = QueueTraces.LoggerOf(services);
+    private readonly HostStart _start = new(services);
     private readonly QueueReceiver _receiver = new(own.Queue) { Isolates = true };
     private readonly WorkerMetrics? _metrics = services.GetService<IMeterFactory>() is { } meters
         ? new(meters.Create(QueueTraces.Name), own.Queue.Name)
@@ -36,14 +37,18 @@ internal sealed class QueueWorker(JobHandler own, JobHandlers handlers, WorkerOp
     private TimeProvider Time => own.Queue.Time;
 
     /// <inheritdoc/>
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StartingAsync(CancellationToken cancellationToken)
+    {
+        _start.NoteStarting();
+        return Task.CompletedTask;
+    }
 
     /// <inheritdoc/>
     public Task StartAsync(CancellationToken cancellationToken)
     {
         _receiver.Synced += OnSynced;
 #pragma warning disable RS0030 // handlers must not run on the synchronization context that starts the host
-        _loops = Task.WhenAll(Enumerable.Range(0, options.Concurrency).Select(_ => Task.Run(LoopAsync)));
+        _loops = Task.Run(RunLoopsAsync);
 #pragma warning restore RS0030
         return Task.CompletedTask;
     }
@@ -87,9 +92,16 @@ internal sealed class QueueWorker(JobHandler own, JobHandlers handlers, WorkerOp
         }
     }
 
+    private async Task RunLoopsAsync()
+    {
+        await Task.WhenAny(_start.WaitAsync(own.Queue, _stopping.Token));
+        await Task.WhenAll(Enumerable.Range(0, options.Concurrency).Select(_ => LoopAsync()));
+    }
+
     private async Task LoopAsync()
     {
         Activity.Current = null;
+        await Task.Yield(); // so that a handler that blocks does not keep the other loops from starting
 
         // A settlement is awaited after the next receive, so that the two share a request.
         var settlement = Settlement.None;
@@ -236,14 +248,21 @@ internal sealed class QueueWorker(JobHandler own, JobHandlers handlers, WorkerOp
 
         using var span = QueueTraces.StartProcess(Name, job);
         var began = Time.GetTimestamp();
+        var hasReturned = false;
         try
         {
             await using (var scope = services.CreateAsyncScope())
             {
                 await handler.RunAsync(job, scope.ServiceProvider, cancellation.Token);
+                hasReturned = true;
+                _metrics?.Handled(Time.GetElapsedTime(began), problem: null);
             }
 
-            _metrics?.Handled(Time.GetElapsedTime(began), problem: null);
+            return (SettleAction.Complete, "");
+        }
+        catch (Exception problem) when (hasReturned)
+        {
+            _logger.FailedAfterHandler(job.Id, Name, problem);
             return (SettleAction.Complete, "");
         }
         catch (Exception problem)

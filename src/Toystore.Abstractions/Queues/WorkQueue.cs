@@ -101,6 +101,15 @@ public sealed class WorkQueue<T>
     internal ToystoreTransaction EnqueueIn(ToystoreTransaction transaction, T job, EnqueueOptions? options) =>
         _commands.EnqueueIn(transaction, Prepare(job, options));
 
+    /// <summary>Serializes a job.</summary>
+    internal NewJob Prepare(T job, EnqueueOptions? options)
+    {
+        ArgumentNullException.ThrowIfNull(job);
+        options?.Validate();
+        var type = typeof(T) == typeof(object) ? job.GetType().ToString() : TypeName;
+        return new NewJob(options?.Id ?? QueueCommands.NewId(), _format.ToBytes(job), type, options?.Delay ?? TimeSpan.Zero);
+    }
+
     /// <summary>Logs the first job that was enqueued as another type, unless this queue reads payloads of any type.</summary>
     internal void WarnOfOtherType(Delivery job, ILogger logger)
     {
@@ -132,14 +141,6 @@ public sealed class WorkQueue<T>
         || typeof(T) == typeof(byte[])
         || typeof(T) == typeof(ReadOnlyMemory<byte>)
         || typeof(T).Assembly == typeof(JsonElement).Assembly;
-
-    private NewJob Prepare(T job, EnqueueOptions? options)
-    {
-        ArgumentNullException.ThrowIfNull(job);
-        options?.Validate();
-        var type = typeof(T) == typeof(object) ? job.GetType().ToString() : TypeName;
-        return new NewJob(options?.Id ?? QueueCommands.NewId(), _format.ToBytes(job), type, options?.Delay ?? TimeSpan.Zero);
-    }
 
     private async Task<bool> SendAsync(NewJob job, bool keepsReceipt, CancellationToken cancellationToken)
     {

@@ -5,6 +5,9 @@ namespace Toystore.Queues;
 /// <summary>The rules of a queue, which are not stored. Producers apply <see cref="Capacity"/>, and receivers apply the rest.</summary>
 public class WorkQueueOptions
 {
+    /// <summary>The advice for a time of whole days, without its full stop.</summary>
+    internal const string BareNumbers = "In configuration a bare number means days, so write five seconds as \"00:00:05\"";
+
     private static readonly TimeSpan Year = TimeSpan.FromDays(365);
 
     /// <summary>
@@ -52,7 +55,8 @@ public class WorkQueueOptions
     {
         if (value.CompareTo(min) < 0 || value.CompareTo(max) > 0)
         {
-            throw new ArgumentOutOfRangeException(name, value, $"{name} must be between {min} and {max}.");
+            var advice = value is TimeSpan { Days: > 0 } time && time.Ticks % TimeSpan.TicksPerDay == 0 ? $" {BareNumbers}." : "";
+            throw new ArgumentOutOfRangeException(name, value, $"{name} must be between {min} and {max}.{advice}");
         }
     }
 }

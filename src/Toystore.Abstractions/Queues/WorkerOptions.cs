@@ -11,6 +11,12 @@ public sealed class WorkerOptions : WorkQueueOptions
     /// </summary>
     public TimeSpan ShutdownTimeout { get; set; } = TimeSpan.FromSeconds(20);
 
+    /// <summary>
+    /// True to run the jobs and schedules of the queue while the application is still starting, for one that waits for a job then. By
+    /// default they begin once it has started.
+    /// </summary>
+    public bool StartsEarly { get; set; }
+
     /// <summary>Selects a keyed store or another database; null for the application's <see cref="IToystore"/>.</summary>
     public Func<IServiceProvider, IToystore>? Store { get; set; }
 

@@ -1,0 +1,132 @@
+using Microsoft.Extensions.Logging;
+
+namespace Toystore.Queues;
+
+/// <summary>
+/// The schedules that a host has in one queue. One call reads all that are due, and another enqueues their jobs. Of several occurrences
+/// that are due, only the latest is enqueued. Used by one loop.
+/// </summary>
+internal sealed class QueueSchedules(List<Schedule> schedules, ILogger logger)
+{
+    private const int EnqueuedAtOnce = 1000;
+    private const int BytesAtOnce = 1 << 20;
+
+    private static readonly TimeSpan ErrorPause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan PauseMax = TimeSpan.FromMinutes(1); // the clock may be corrected meanwhile
+
+    private readonly QueueCommands _queue = schedules[0].Queue;
+    private readonly long _createdAt = schedules[0].Queue.Time.GetTimestamp();
+    private readonly List<Entry> _entries = schedules.ConvertAll(static schedule => new Entry(schedule));
+    private TimeSpan _checkAllAt;
+
+    /// <summary>The time until a schedule has to be checked.</summary>
+    public TimeSpan Pause => _entries.Select(static entry => entry.CheckAt).Append(_checkAllAt).Min() - Now;
+
+    private TimeSpan Now => _queue.Time.GetElapsedTime(_createdAt);
+
+    /// <summary>Enqueues the jobs that are due. Problems are logged, and tried again later.</summary>
+    public async Task CheckAsync(CancellationToken cancellationToken)
+    {
+        var now = Now;
+        var checksAll = now >= _checkAllAt;
+        var entries = _entries.FindAll(entry => checksAll || now >= entry.CheckAt);
+        if (checksAll)
+        {
+            _checkAllAt = now + PauseMax;
+        }
+
+        try
+        {
+            if (entries.Count > 0)
+            {
+                await EnqueueAsync(await FindDueAsync(entries, cancellationToken), cancellationToken);
+            }
+        }
+        catch (Exception problem) when (!cancellationToken.IsCancellationRequested)
+        {
+            entries.FindAll(entry => entry.CheckAt <= Now).ForEach(entry => Fail(entry, problem));
+        }
+    }
+
+    private static int CountFitting(List<(Entry Entry, Occurrence Occurrence)> due)
+    {
+        var count = 0;
+        for (var bytes = 0L; count < Math.Min(due.Count, EnqueuedAtOnce) && bytes < BytesAtOnce; count++)
+        {
+            bytes += due[count].Occurrence.Job.Payload.Length;
+        }
+
+        return count;
+    }
+
+    private async Task<List<(Entry Entry, Occurrence Occurrence)>> FindDueAsync(List<Entry> entries, CancellationToken cancellationToken)
+    {
+        Untraced.Begin();
+        var (clusterTime, starts) = await _queue.ReadSchedulesAsync(entries.Select(static entry => entry.Schedule), cancellationToken);
+        var now = Now;
+        var due = new List<(Entry, Occurrence)>();
+        foreach (var (entry, start) in entries.Zip(starts))
+        {
+            try
+            {
+                var cron = entry.Schedule.Cron;
+                if (cron.Latest(start, clusterTime) is { } time)
+                {
+                    due.Add((entry, entry.Schedule.At(time)));
+                    entry.CheckAt = now;
+                }
+                else
+                {
+                    entry.CheckAt = now + (cron.Next(clusterTime > start ? clusterTime : start) - clusterTime ?? PauseMax);
+                    entry.IsFailing = false;
+                }
+            }
+            catch (Exception problem) // the application's function may throw anything, and must not hold up other schedules
+            {
+                Fail(entry, problem);
+            }
+        }
+
+        return due;
+    }
+
+    private async Task EnqueueAsync(List<(Entry Entry, Occurrence Occurrence)> due, CancellationToken cancellationToken)
+    {
+        while (due.Count > 0)
+        {
+            var batch = due[..CountFitting(due)];
+            var enqueued = await _queue.EnqueueOccurrencesAsync(batch.Select(static each => each.Occurrence), cancellationToken);
+            if (enqueued < batch.Count)
+            {
+                var full = new ToystoreException($"{QueueScripts.IsFull}. Add workers, delete dead letters, or raise Capacity.")
+                {
+                    Reason = ToystoreError.QueueFull,
+                };
+                due[enqueued..].ForEach(each => Fail(each.Entry, full));
+                return;
+            }
+
+            due.RemoveRange(0, enqueued);
+        }
+    }
+
+    private void Fail(Entry entry, Exception problem)
+    {
+        if (!entry.IsFailing)
+        {
+            logger.CannotRecur(entry.Schedule.Name, _queue.Name, problem);
+        }
+
+        entry.IsFailing = true;
+        entry.CheckAt = Now + ErrorPause;
+    }
+
+    private sealed class Entry(Schedule schedule)
+    {
+        public Schedule Schedule => schedule;
+
+        public TimeSpan CheckAt { get; set; }
+
+        public bool IsFailing { get; set; }
+    }
+}
