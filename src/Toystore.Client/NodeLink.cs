@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+
 namespace Toystore.Client;
 
 /// <summary>The ways in which an attempt can travel to its node.</summary>
@@ -24,6 +26,7 @@ internal sealed class NodeLink : IDisposable
 {
     private readonly ClientContext _context;
     private readonly NameWatch? _name;
+    private readonly ConcurrentDictionary<RequestPool, bool> _open = []; // also the retired pools that still have requests
 
     private readonly Lock _lock = new(); // guards all fields below; _pool may be read without it
     private volatile RequestPool? _pool; // null until a request needs one
@@ -141,7 +144,7 @@ internal sealed class NodeLink : IDisposable
         Monitor.NoteSilence(); // first, since dropping the connections makes their waiting calls choose again
         Drop(pool);
         Drop(shared);
-        pool?.Stall();
+        StallRequests();
         shared?.Stall();
         MoveStreams();
     }
@@ -163,7 +166,7 @@ internal sealed class NodeLink : IDisposable
         if (!isHeard)
         {
             Monitor.Verify();
-            pool?.Stall();
+            StallRequests();
             shared?.Stall();
         }
 
@@ -184,6 +187,9 @@ internal sealed class NodeLink : IDisposable
             pool.Retire();
         }
     }
+
+    /// <summary>Notes that a pool has closed its connections.</summary>
+    public void NoteClosed(RequestPool pool) => _open.TryRemove(pool, out _);
 
     /// <summary>Stops the probes, and closes the connections once their calls have ended.</summary>
     public void Dispose()
@@ -206,7 +212,20 @@ internal sealed class NodeLink : IDisposable
         Drop(Sharing.Connection);
     }
 
-    private RequestPool CreatePool() => new(this, _context, firstAddress: Interlocked.Increment(ref _pools) - 1);
+    private RequestPool CreatePool()
+    {
+        var pool = new RequestPool(this, _context, firstAddress: Interlocked.Increment(ref _pools) - 1);
+        _open[pool] = true;
+        return pool;
+    }
+
+    private void StallRequests()
+    {
+        foreach (var pool in _open.Keys)
+        {
+            pool.Stall();
+        }
+    }
 
     private void MoveStreams()
     {

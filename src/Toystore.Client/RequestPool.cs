@@ -292,6 +292,7 @@ internal sealed class RequestPool : IAttemptCarrier
             _http?.Dispose();
             _http = null;
             Watch.Dispose();
+            _link.NoteClosed(this);
         }
     }
 }

@@ -36,6 +36,9 @@ public sealed class ClientPromiseTests
     }
 
     [Fact]
+    public void A_second_try_that_has_gone_to_another_hung_node_moves_with_the_first() => AssertNone(PlayDay(1000));
+
+    [Fact]
     public void A_seed_always_runs_the_same_way()
     {
         Assert.Equal(HashOfRun(), HashOfRun());
