@@ -147,6 +147,7 @@ public static class ToystoreWorkerHosting
     private static IServiceCollection Register<T>(IServiceCollection services, Registration<T> registration)
     {
         services.AddOptions().AddSingleton(registration);
+        services.AddSingleton(provider => new RegisteredQueue(provider.GetRequiredKeyedService<WorkQueue<T>>(registration.Queue).Commands));
         services.TryAddKeyedSingleton(registration.Queue, (provider, _) =>
         {
             var all = provider.GetServices<Registration<T>>().Where(each => each.Queue == registration.Queue).ToList();

@@ -13,8 +13,9 @@ public sealed class InstallToolsTests : RealProcessTests
 
     public InstallToolsTests()
     {
-        Array.ForEach("git curl ip iptables faketime mkfs.ext4 redis-benchmark node npm chromium nginx systemd-analyze".Split(' '), name =>
-            Fake(name, "")
+        Array.ForEach(
+            "git curl ip iptables faketime mkfs.ext4 redis-benchmark node npm chromium nginx pg_ctlcluster systemd-analyze".Split(' '),
+            name => Fake(name, "")
         );
         Fake("apt-cache", """[ "$2" = kubectl ] || echo '  Candidate: 1.0'""");
         Fake(

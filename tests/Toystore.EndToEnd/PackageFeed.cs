@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
+using System.Xml.Linq;
 using Toystore.EndToEnd.Processes;
 
 namespace Toystore.EndToEnd;
@@ -155,6 +156,16 @@ public sealed partial class PackageFeed : IAsyncLifetime
         return Path.Combine(_root, "Trimmed", "out", "Try.Trimmed");
     }
 
+    private static string VersionOf(string package) =>
+        package.StartsWith("Toystore", StringComparison.Ordinal)
+            ? Version
+            : XDocument
+                .Load(Path.Combine(Dotnet.Repository, "Directory.Packages.props"))
+                .Descendants("PackageVersion")
+                .Single(each => each.Attribute("Include")!.Value == package)
+                .Attribute("Version")!
+                .Value;
+
     private static string ReadmeOfGame() =>
         "dotnet new web\ndotnet add package Toystore.Client\ndotnet add package Toystore.Locks\n"
         + $"```csharp\n{File.ReadAllText(Path.Combine(Dotnet.Repository, "samples", Game, "Program.cs"))}```";
@@ -165,7 +176,7 @@ public sealed partial class PackageFeed : IAsyncLifetime
         var template = Template().Match(readme).Groups[1].Value;
         var references = Reference()
             .Matches(readme)
-            .Select(match => $"""<PackageReference Include="{match.Groups[1].Value}" Version="{Version}" />""");
+            .Select(match => $"""<PackageReference Include="{match.Groups[1].Value}" Version="{VersionOf(match.Groups[1].Value)}" />""");
         var folder = Directory.CreateDirectory(Path.Combine(_root, name)).FullName;
         await File.WriteAllTextAsync(
             Path.Combine(folder, $"Try.{name}.csproj"),

@@ -123,6 +123,16 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
         (await shop.PutAsync("/prices/tea/3", null, Cancel)).EnsureSuccessStatusCode();
         Assert.Equal("3", await shop.GetStringAsync("/prices/tea", Cancel));
 
+        using var orders = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{FreePorts.Take(1)[0]}") };
+        var outbox = Keep(feed.Start("Toystore.EntityFrameworkCore", "--urls", $"{orders.BaseAddress}"));
+        await Patience.UntilAsync(
+            "the shop has started",
+            () => outbox.Text.Contains("Application started", StringComparison.Ordinal),
+            Cancel
+        );
+        (await orders.PostAsync("/orders/1", null, Cancel)).EnsureSuccessStatusCode();
+        await Patience.UntilAsync("the order is shipped", () => outbox.Text.Contains("Shipped order 1", StringComparison.Ordinal), Cancel);
+
         using var reports = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{FreePorts.Take(1)[0]}") };
         Keep(feed.Start("Toystore.RateLimiting", "--urls", $"{reports.BaseAddress}"));
         await AnswersAsync(reports, "/");

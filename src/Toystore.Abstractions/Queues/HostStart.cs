@@ -1,5 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace Toystore.Queues;
 
@@ -18,9 +19,14 @@ internal sealed class HostStart(IServiceProvider services)
 
     /// <summary>Waits until the jobs of a queue may begin.</summary>
     /// <exception cref="OperationCanceledException">The host has stopped first.</exception>
-    public async Task WaitAsync(QueueCommands queue, CancellationToken stopping)
+    public Task WaitAsync(QueueCommands queue, CancellationToken stopping) =>
+        queue.StartsEarly ? Task.CompletedTask : WaitAsync(logger => logger.WaitsForStart(queue.Name), queue.Time, stopping);
+
+    /// <summary>Waits until the application has started, and calls <paramref name="report"/> if that takes long.</summary>
+    /// <exception cref="OperationCanceledException">The host has stopped first.</exception>
+    public async Task WaitAsync(Action<ILogger> report, TimeProvider time, CancellationToken stopping)
     {
-        if (_lifetime is null || queue.StartsEarly)
+        if (_lifetime is null)
         {
             return;
         }
@@ -29,13 +35,13 @@ internal sealed class HostStart(IServiceProvider services)
         using var registration = _lifetime.ApplicationStarted.Register(started.SetResult);
         try
         {
-            await started.Task.WaitAsync(ReportedAfter, queue.Time, stopping);
+            await started.Task.WaitAsync(ReportedAfter, time, stopping);
         }
         catch (TimeoutException)
         {
             if (!started.Task.IsCompleted)
             {
-                QueueTraces.LoggerOf(services).WaitsForStart(queue.Name);
+                report(QueueTraces.LoggerOf(services));
             }
 
             await started.Task.WaitAsync(stopping);

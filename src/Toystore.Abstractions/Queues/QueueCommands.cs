@@ -7,7 +7,7 @@ using Toystore.Core;
 namespace Toystore.Queues;
 
 /// <summary>Calls the <see cref="QueueScripts"/> of one queue, and reads their replies.</summary>
-internal sealed class QueueCommands(IToystore store, QueueKeys keys, WorkQueueOptions options)
+internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, WorkQueueOptions options)
 {
     /// <summary>The time after which a call stops retrying.</summary>
     public static readonly TimeSpan RetryTime = TimeSpan.FromSeconds(30);
@@ -43,6 +43,10 @@ internal sealed class QueueCommands(IToystore store, QueueKeys keys, WorkQueueOp
 
     /// <summary>Returns a random id for a job or a caller.</summary>
     public static string NewId() => RandomNumberGenerator.GetHexString(24, lowercase: true);
+
+    /// <summary>Returns the error for a batch of jobs of which the queue has taken only some.</summary>
+    public static ToystoreException Full() =>
+        new($"{QueueScripts.IsFull}. Add workers, delete dead letters, or raise Capacity.") { Reason = ToystoreError.QueueFull };
 
     /// <summary>True if a retry may succeed.</summary>
     public static bool IsTransient(ToystoreException failure) =>

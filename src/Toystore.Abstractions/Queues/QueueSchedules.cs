@@ -98,11 +98,7 @@ internal sealed class QueueSchedules(List<Schedule> schedules, ILogger logger)
             var enqueued = await _queue.EnqueueOccurrencesAsync(batch.Select(static each => each.Occurrence), cancellationToken);
             if (enqueued < batch.Count)
             {
-                var full = new ToystoreException($"{QueueScripts.IsFull}. Add workers, delete dead letters, or raise Capacity.")
-                {
-                    Reason = ToystoreError.QueueFull,
-                };
-                due[enqueued..].ForEach(each => Fail(each.Entry, full));
+                due[enqueued..].ForEach(each => Fail(each.Entry, QueueCommands.Full()));
                 return;
             }
 

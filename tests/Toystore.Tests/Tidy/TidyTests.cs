@@ -26,6 +26,7 @@ public sealed partial class TidyTests
     [InlineData("Toystore.Client", "Toystore.Abstractions", "Toystore.Commands")]
     [InlineData("Toystore.Locks", "Toystore.Abstractions")]
     [InlineData("Toystore.RateLimiting", "Toystore.Abstractions")]
+    [InlineData("Toystore.EntityFrameworkCore", "Toystore.Abstractions")]
     [InlineData("Toystore.Aspire.Hosting")]
     [InlineData("Toystore.Caching", "Toystore.Abstractions")]
     [InlineData("Toystore.Cli", "Toystore.Server", "Toystore.Client")]

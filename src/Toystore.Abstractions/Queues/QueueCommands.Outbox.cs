@@ -1,0 +1,52 @@
+using Toystore.Core;
+
+namespace Toystore.Queues;
+
+/// <summary>The job in a row of an outbox. <c>DueMilliseconds</c> is a Unix time, or 0 for now.</summary>
+internal sealed record OutboxJob(
+    string RowId,
+    string Id,
+    ReadOnlyMemory<byte> Payload,
+    string Type,
+    long DueMilliseconds,
+    string TraceParent,
+    string TraceState
+);
+
+/// <summary>A queue that an application has registered, whatever the type of its jobs.</summary>
+internal sealed record RegisteredQueue(QueueCommands Commands);
+
+/// <content>The calls of a relay, which moves the rows of an outbox into the queue. None of them is retried.</content>
+internal sealed partial class QueueCommands
+{
+    /// <summary>Returns the time by which the queue judges deadlines.</summary>
+    public async Task<DateTimeOffset> ReadTimeAsync(CancellationToken cancellationToken)
+    {
+        // A read could be answered by another node, or from a minority.
+        var command = ToystoreTransactions.EvalOf(QueueScripts.ReadTime, [keys.Jobs], []);
+        return DateTimeOffset.FromUnixTimeMilliseconds(Number(await RunAsync("Reading the time", command, cancellationToken)));
+    }
+
+    /// <summary>
+    /// Enqueues the rows that no relay has. Returns how many it has dealt with before the queue was full; null if the deadline has passed.
+    /// </summary>
+    public async Task<int?> EnqueueFromOutboxAsync(List<OutboxJob> jobs, DateTimeOffset deadline, CancellationToken cancellationToken)
+    {
+        List<object> arguments = [deadline.ToUnixTimeMilliseconds(), options.Capacity];
+        jobs.ForEach(job => arguments.AddRange(job.Id, job.Payload, job.Type, job.DueMilliseconds, job.TraceParent, job.TraceState));
+        Key[] scriptKeys = [.. _keys, .. jobs.Select(job => OutboxReceiptOf(job.RowId))];
+        var command = ToystoreTransactions.EvalOf(QueueScripts.EnqueueFromOutbox, scriptKeys, arguments);
+        return await RunAsync("Enqueueing jobs of an outbox", command, cancellationToken) is CommandOutcome.Number(var count)
+            ? (int)count
+            : null;
+    }
+
+    /// <summary>Lets the receipts of rows expire soon, once those are deleted.</summary>
+    public async Task ShortenOutboxReceiptsAsync(List<string> rowIds, CancellationToken cancellationToken)
+    {
+        var command = ToystoreTransactions.EvalOf(QueueScripts.ShortenOutboxReceipts, rowIds.ConvertAll(OutboxReceiptOf), []);
+        await RunAsync("Shortening receipts", command, cancellationToken);
+    }
+
+    private Key OutboxReceiptOf(string rowId) => keys.ReceiptOf($"outbox:{rowId}");
+}

@@ -1,0 +1,50 @@
+namespace Toystore.Queues;
+
+/// <content>
+/// The scripts of outboxes. A job's id would not keep a row from being enqueued twice: ids are forgotten soon, and cancelling frees them.
+/// So each row has a receipt.
+/// </content>
+internal static partial class QueueScripts
+{
+    /// <summary>Returns the time of the queue's leader, in Unix milliseconds.</summary>
+    public const string ReadTime = $$"""
+        {{Header}}
+        return now
+        """;
+
+    /// <summary>
+    /// Enqueues the rows that have no receipt, whose keys follow those of the queue. Arguments: a deadline and the capacity, and for each
+    /// row its job's id, payload, type, due time, and trace parent and state. Returns how many rows it has dealt with, which is fewer than
+    /// all if the queue is full; false after the deadline.
+    /// </summary>
+    public const string EnqueueFromOutbox = $$"""
+        {{Header}}
+        {{States}}
+        {{Scheduling}}
+        if now > tonumber(ARGV[1]) then return false end
+        local rows = (#ARGV - 2) / 6
+        for row = 1, rows do
+          local id, payload, jobType, due, parent, trace = unpack(ARGV, 6 * row - 3, 6 * row + 2)
+          local rowReceipt = KEYS[#KEYS - rows + row]
+          if call('EXISTS', rowReceipt) == 0 then
+            if not isKnown(id) then
+              if call('HLEN', jobs) >= tonumber(ARGV[2]) then return row - 1 end
+              local state = {attempts = 0, type = jobType}
+              if parent ~= '' then state.traceparent, state.tracestate = parent, trace end
+              call('HSET', jobs, id, payload)
+              schedule(id, state, math.max(now, tonumber(due)))
+              noteTime()
+              wake()
+            end
+            call('SET', rowReceipt, 1, 'EX', 30 * 86400)
+          end
+        end
+        return rows
+        """;
+
+    /// <summary>Lets the receipts of deleted rows expire in ten minutes. Keys: the receipts.</summary>
+    public const string ShortenOutboxReceipts = """
+        for _, receipt in ipairs(KEYS) do redis.call('EXPIRE', receipt, 600, 'LT') end
+        return 1
+        """;
+}
