@@ -41,7 +41,7 @@ internal static class ClientOracle
         var heldUntil = call.Kind == FakeCallKind.Read ? default : call.Connection!.FaultedAt.GetValueOrDefault();
         var isHeld = heldUntil >= call.Began && heldUntil <= call.Ended && !call.WasSentIntoSilence;
         var couldBegin = call.Began > outageEnd ? call.Began : outageEnd;
-        return !isHeld && call.Ended - couldBegin > call.ClusterTime + AddedMax;
+        return !isHeld && call.Ended - couldBegin > call.ClusterTime + call.LostTime + AddedMax;
     }
 
     private static string? ProblemInOutage(FakeCall call, TimeSpan from, TimeSpan until)

@@ -28,11 +28,21 @@ public enum NodePhase
 /// <summary>A node as clients see it: its routes, and its answers in each phase of its life.</summary>
 internal sealed class FakeNode(FakeCluster cluster, string id, string host)
 {
+    private TimeSpan _phaseBegan;
+
     public string Id => id;
 
     public string Host { get; set; } = host;
 
-    public NodePhase Phase { get; set; }
+    public NodePhase Phase
+    {
+        get;
+        set
+        {
+            field = value;
+            _phaseBegan = cluster.Now;
+        }
+    }
 
     /// <summary>True for a node of 0.8.0, which marks no trouble as its own, and takes no write as POST.</summary>
     public bool IsOld { get; init; }
@@ -140,7 +150,13 @@ internal sealed class FakeNode(FakeCluster cluster, string id, string host)
         call.Runs++;
         var time = cluster.Load == Load.Slow ? TimeSpan.FromSeconds(1.7) : call.UsualTime;
         call.ClusterTime = time > call.ClusterTime ? time : call.ClusterTime;
+        var began = cluster.Now;
         await cluster.Loop.PassAsync(time);
+        if (!Serves)
+        {
+            call.LostTime += _phaseBegan - began;
+        }
+
         return null;
     }
 
