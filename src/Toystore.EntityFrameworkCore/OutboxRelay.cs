@@ -75,6 +75,32 @@ internal sealed class OutboxRelay<TContext> : QueueService
     private static OutboxJob JobOf(OutboxRow row) =>
         new(row.Id, row.JobId, row.Payload, row.JobType, row.DueMilliseconds, row.TraceParent ?? "", row.TraceState ?? "");
 
+    // Returns true if the queue may have more rows.
+    private static async Task<bool> RelayQueueAsync(IQueryable<OutboxRow> rows, QueueCommands queue, CancellationToken stopping)
+    {
+        var name = queue.Name;
+        var database = queue.Identity.Database;
+        var deadline = await queue.ReadTimeAsync(stopping) + BatchLasts;
+        var found = await rows.Where(row => row.Queue == name && row.QueueDatabase == database)
+            .OrderBy(static row => row.AddedTicks)
+            .Take(BatchRows)
+            .ToListAsync(stopping);
+        List<Exception> refusals = [];
+        foreach (var batch in found.Count == 0 ? [] : BatchesOf(found))
+        {
+            try
+            {
+                await MoveAsync(rows, queue, batch, deadline, stopping);
+            }
+            catch (ToystoreException refusal) when (refusal.Reason == ToystoreError.TooLarge)
+            {
+                refusals.Add(refusal); // it must not hold up the rows behind it
+            }
+        }
+
+        return refusals is [var first, ..] ? throw first : found.Count == BatchRows;
+    }
+
     private static async Task MoveAsync(
         IQueryable<OutboxRow> rows,
         QueueCommands queue,
@@ -122,37 +148,12 @@ internal sealed class OutboxRelay<TContext> : QueueService
         {
             hasMore |= await TryAsync(
                 backlog.Queue,
-                () => RelayAsync(rows, QueueOf(backlog.Queue, backlog.QueueDatabase), stopping),
+                () => RelayQueueAsync(rows, QueueOf(backlog.Queue, backlog.QueueDatabase), stopping),
                 stopping
             );
         }
 
         return hasMore;
-    }
-
-    private async Task<bool> RelayAsync(IQueryable<OutboxRow> rows, QueueCommands queue, CancellationToken stopping)
-    {
-        var name = queue.Name;
-        var database = queue.Identity.Database;
-        var deadline = await queue.ReadTimeAsync(stopping) + BatchLasts;
-        var found = await rows.Where(row => row.Queue == name && row.QueueDatabase == database)
-            .OrderBy(static row => row.AddedTicks)
-            .Take(BatchRows)
-            .ToListAsync(stopping);
-        List<Exception> refusals = [];
-        foreach (var batch in found.Count == 0 ? [] : BatchesOf(found))
-        {
-            try
-            {
-                await MoveAsync(rows, queue, batch, deadline, stopping);
-            }
-            catch (ToystoreException refusal) when (refusal.Reason == ToystoreError.TooLarge)
-            {
-                refusals.Add(refusal); // it must not hold up the rows behind it
-            }
-        }
-
-        return refusals is [var first, ..] ? throw first : found.Count == BatchRows;
     }
 
     // A queue that this version of the application does not register has the default options.

@@ -27,7 +27,7 @@ internal abstract class QueueService(IServiceProvider services) : IHostedLifecyc
     {
         Inspect();
 #pragma warning disable RS0030 // the application's functions must not run on the synchronization context that starts the host
-        _running = Task.Run(() => RunAsync(_stopping.Token));
+        _running = Task.Run(() => RunAsync(_stopping.Token), CancellationToken.None);
 #pragma warning restore RS0030
         return Task.CompletedTask;
     }

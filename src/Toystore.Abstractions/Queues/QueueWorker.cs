@@ -48,7 +48,7 @@ internal sealed class QueueWorker(JobHandler own, JobHandlers handlers, WorkerOp
     {
         _receiver.Synced += OnSynced;
 #pragma warning disable RS0030 // handlers must not run on the synchronization context that starts the host
-        _loops = Task.Run(RunLoopsAsync);
+        _loops = Task.Run(RunLoopsAsync, CancellationToken.None);
 #pragma warning restore RS0030
         return Task.CompletedTask;
     }
