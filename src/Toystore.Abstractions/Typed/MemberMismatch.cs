@@ -38,8 +38,15 @@ internal sealed class MismatchFinder
             MaxDepth = contract.Options.MaxDepth,
         };
         var reader = new Utf8JsonReader(json, options);
-        reader.Read();
-        return Find(ref reader, contract);
+        try
+        {
+            reader.Read();
+            return Find(ref reader, contract);
+        }
+        catch (Exception problem) when (problem is InvalidOperationException or NotSupportedException or JsonException)
+        {
+            return null; // the serializer has skipped this part, such as a name that is not UTF-8, and a warning must not fail the read
+        }
     }
 
     private static JsonTypeInfo? ContractOf(JsonTypeInfo parent, Type? type) =>
@@ -120,11 +127,8 @@ internal sealed class MismatchFinder
                     && property.Get is not null;
                 var bit = isNeeded ? 1UL << parameter!.Position : 0;
                 Parameters |= bit;
-                members[property.Name] = new(
-                    parameter?.Name,
-                    bit,
-                    property.CustomConverter is null ? ContractOf(contract, property.PropertyType) : null
-                );
+                var hasContract = property is { CustomConverter: null } and not { Get: null, Set: null }; // an ignored type may have none
+                members[property.Name] = new(parameter?.Name, bit, hasContract ? ContractOf(contract, property.PropertyType) : null);
             }
 
             _type = contract.Type;

@@ -1,4 +1,6 @@
+using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Toystore.Tests.Client;
@@ -76,12 +78,28 @@ public abstract partial class TypedApiTests
         Assert.Equal(stored, warnings.SingleOrDefault()?.GetStructuredStateValue("Stored"));
     }
 
+    [Fact]
+    public async Task What_the_serializer_skips_does_not_fail_a_read()
+    {
+        var store = WithOwnWarnings(out _);
+        await store.SetAsync("ignored", new Mail("ann"), cancellationToken: Cancel);
+        await store.CallAsync("SET", ["latin", Encoding.Latin1.GetBytes("""{"to":"bob","größe":2}""")], Cancel);
+        Assert.Equal(new Mail("ann"), await store.GetAsync<Mail>("ignored", Cancel));
+        Assert.Equal(new Mail("bob"), await store.GetAsync<Mail>("latin", Cancel));
+    }
+
     // Equal options share their contracts, and so their warnings.
     private IToystore WithOwnWarnings(out FakeLogger logger)
     {
         logger = new FakeLogger();
         IHasOrigin.Of(Store)!.Logger = logger;
         return Store.WithJsonOptions(new(JsonSerializerDefaults.Web) { TypeInfoResolver = new DefaultJsonTypeInfoResolver() });
+    }
+
+    private sealed record Mail(string To)
+    {
+        [JsonIgnore]
+        public Encoding Encoding { get; } = Encoding.UTF8;
     }
 
     private sealed record Address(string City, int Floor);
