@@ -144,7 +144,7 @@ internal sealed class CallRouter : INodeEvents, IDisposable
         }
 
         return !failsFast
-            || candidates.TrueForAll(static node => node.Monitor.State == NodeState.Silent)
+            || (call.OnlyAt is null && candidates.TrueForAll(static node => node.Monitor.State == NodeState.Silent))
             || candidates.Exists(static node => node.Monitor.HasJustFallenSilent);
     }
 
