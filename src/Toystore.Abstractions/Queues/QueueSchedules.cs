@@ -19,13 +19,43 @@ internal sealed class QueueSchedules(List<Schedule> schedules, ILogger logger)
     private readonly List<Entry> _entries = schedules.ConvertAll(static schedule => new Entry(schedule));
     private TimeSpan _checkAllAt;
 
-    /// <summary>The time until a schedule has to be checked.</summary>
+    /// <summary>The latest check, which may still be running.</summary>
+    public Task Check { get; private set; } = Task.CompletedTask;
+
+    /// <summary>The time until a schedule has to be checked. Read it only while no check is running.</summary>
     public TimeSpan Pause => _entries.Select(static entry => entry.CheckAt).Append(_checkAllAt).Min() - Now;
 
     private TimeSpan Now => _queue.Time.GetElapsedTime(_createdAt);
 
-    /// <summary>Enqueues the jobs that are due. Problems are logged, and tried again later.</summary>
-    public async Task CheckAsync(CancellationToken cancellationToken)
+    /// <summary>Begins to enqueue the jobs that are due, unless a check is running. Problems are logged, and tried again later.</summary>
+    public void BeginCheck(CancellationToken cancellationToken)
+    {
+        if (Check.IsCompleted)
+        {
+            Check = CheckAsync(cancellationToken);
+        }
+    }
+
+    // A large job goes alone, so that one which is too large fails alone.
+    private static int CountFitting(List<(Entry Entry, Occurrence Occurrence)> due)
+    {
+        var count = 0;
+        var bytes = 0L;
+        foreach (var (_, occurrence) in due.Take(EnqueuedAtOnce))
+        {
+            bytes += occurrence.Job.Payload.Length;
+            if (count > 0 && bytes > BytesAtOnce)
+            {
+                break;
+            }
+
+            count++;
+        }
+
+        return count;
+    }
+
+    private async Task CheckAsync(CancellationToken cancellationToken)
     {
         var now = Now;
         var checksAll = now >= _checkAllAt;
@@ -46,17 +76,6 @@ internal sealed class QueueSchedules(List<Schedule> schedules, ILogger logger)
         {
             entries.FindAll(entry => entry.CheckAt <= Now).ForEach(entry => Fail(entry, problem));
         }
-    }
-
-    private static int CountFitting(List<(Entry Entry, Occurrence Occurrence)> due)
-    {
-        var count = 0;
-        for (var bytes = 0L; count < Math.Min(due.Count, EnqueuedAtOnce) && bytes < BytesAtOnce; count++)
-        {
-            bytes += due[count].Occurrence.Job.Payload.Length;
-        }
-
-        return count;
     }
 
     private async Task<List<(Entry Entry, Occurrence Occurrence)>> FindDueAsync(List<Entry> entries, CancellationToken cancellationToken)
@@ -95,14 +114,21 @@ internal sealed class QueueSchedules(List<Schedule> schedules, ILogger logger)
         while (due.Count > 0)
         {
             var batch = due[..CountFitting(due)];
-            var enqueued = await _queue.EnqueueOccurrencesAsync(batch.Select(static each => each.Occurrence), cancellationToken);
-            if (enqueued < batch.Count)
+            try
             {
-                due[enqueued..].ForEach(each => Fail(each.Entry, QueueCommands.Full()));
-                return;
+                var enqueued = await _queue.EnqueueOccurrencesAsync(batch.Select(static each => each.Occurrence), cancellationToken);
+                if (enqueued < batch.Count)
+                {
+                    due[enqueued..].ForEach(each => Fail(each.Entry, QueueCommands.Full()));
+                    return;
+                }
+            }
+            catch (ToystoreException refusal) when (refusal.Reason == ToystoreError.TooLarge)
+            {
+                batch.ForEach(each => Fail(each.Entry, refusal));
             }
 
-            due.RemoveRange(0, enqueued);
+            due.RemoveRange(0, batch.Count);
         }
     }
 

@@ -11,8 +11,8 @@ internal static partial class QueueScripts
     /// up to which it is enqueued and the time from which this version applies.
     /// </summary>
     /// <remarks>
-    /// A version that has not been seen for three minutes while another was is forgotten, so a rollback counts as a change too. Times in
-    /// the future come from a clock that has been corrected since.
+    /// A version that has not been seen for three minutes while another was is forgotten, so a rollback counts as a change too. An outage
+    /// or a step of the clock counts as one minute. Times in the future come from a clock that has been corrected since.
     /// </remarks>
     public const string ReadSchedules = $$"""
         local recurring, schedules = unpack(KEYS)
@@ -28,14 +28,19 @@ internal static partial class QueueScripts
             own, isChanged = {since = isStored and not stored and 0 or now, seen = now}, true
             schedule.versions[version] = own
           end
+          local gap = now - own.seen
+          local unwatched = math.abs(gap) > 60000 and gap - 60000 or 0
           for key, other in pairs(schedule.versions) do
-            if key ~= version and math.abs(now - other.seen) > 180000 then
-              schedule.versions[key], isChanged = nil, true
-            elseif key ~= version and math.abs(now - own.seen) > 30000 then
-              own.seen, isChanged = now, true
+            if key ~= version then
+              other.seen = math.min(now, other.seen + unwatched)
+              if now - other.seen > 180000 then schedule.versions[key] = nil end
+              isChanged = isChanged or math.abs(gap) > 30000 or not schedule.versions[key]
             end
           end
-          if isChanged then call('HSET', schedules, name, cjson.encode(schedule)) end
+          if isChanged then
+            own.seen = now
+            call('HSET', schedules, name, cjson.encode(schedule))
+          end
           return own.since
         end
         local found = {}

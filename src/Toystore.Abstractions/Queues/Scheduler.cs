@@ -26,6 +26,18 @@ internal sealed class Scheduler(IEnumerable<Schedule> schedules, IServiceProvide
         return Task.WhenAll(groups.Select(group => RunAsync([.. group], stopping)));
     }
 
+    // Ends when a check has ended or an idle queue is due, so a slow queue delays no other.
+    private static Task WaitForWorkAsync(List<QueueSchedules> queues, TimeProvider time, CancellationToken stopping)
+    {
+        var running = queues.FindAll(static queue => !queue.Check.IsCompleted);
+        var pause = queues.Except(running).Min(static queue => (TimeSpan?)queue.Pause) is { } shortest
+            ? TimeSpan.FromMilliseconds(Math.Max(0, Math.Ceiling(shortest.TotalMilliseconds)))
+            : Timeout.InfiniteTimeSpan;
+        return running.Count == 0
+            ? Task.Delay(pause, time, stopping)
+            : Task.WhenAny(running.Select(static queue => queue.Check)).WaitAsync(pause, time, stopping);
+    }
+
     private async Task RunAsync(List<Schedule> sameClock, CancellationToken stopping)
     {
         var first = sameClock[0].Queue;
@@ -35,11 +47,12 @@ internal sealed class Scheduler(IEnumerable<Schedule> schedules, IServiceProvide
             .GroupBy(static schedule => schedule.Queue.Identity)
             .Select(queue => new QueueSchedules([.. queue], Logger))
             .ToList();
-        while (true)
+        while (!stopping.IsCancellationRequested)
         {
-            await Task.WhenAll(queues.Select(queue => queue.CheckAsync(stopping)));
-            var pause = Math.Max(0, Math.Ceiling(queues.Min(static queue => queue.Pause).TotalMilliseconds));
-            await Task.Delay(TimeSpan.FromMilliseconds(pause), first.Time, stopping);
+            queues.ForEach(queue => queue.BeginCheck(stopping));
+            await WaitForWorkAsync(queues, first.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+
+        await Task.WhenAll(queues.Select(static queue => queue.Check));
     }
 }

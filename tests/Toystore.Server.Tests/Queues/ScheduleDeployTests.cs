@@ -46,6 +46,37 @@ public sealed class ScheduleDeployTests
     }
 
     [Fact]
+    public async Task Two_versions_that_both_miss_ten_minutes_forget_neither()
+    {
+        using var changed = await StartAsync("0 3 * * *");
+        using var old = await StartAsync("5 0 * * *");
+        await PassAsync(hours: 1 / 6.0, stepMinutes: 10);
+        Assert.Equal(["04T00"], await TimesAsync());
+    }
+
+    [Fact]
+    public async Task A_job_that_is_too_large_or_a_queue_that_hangs_holds_up_no_other_schedule()
+    {
+        using var host = await StartAsync(services =>
+            services
+                .AddToystoreQueue<string>("hanging")
+                .Configure<WorkerOptions>("hanging", options => options.Store = _ => new HangingStore(_store))
+                .AddToystoreRecurringJob("hanging", "never", "0 1 * * *", static _ => "never")
+                .AddToystoreRecurringJob("q", "before", "0 1 * * *", static _ => "small")
+                .AddToystoreRecurringJob("q", "large", "0 1 * * *", static _ => new string('x', 17 << 20))
+                .AddToystoreRecurringJob("q", "after", "0 1 * * *", static _ => "small")
+                .AddToystoreQueue<string>("q")
+        );
+        var queue = _store.GetWorkQueue<string>("q");
+        await PassAsync(hours: 1, stepMinutes: 60);
+        await RedisServer.UntilAsync("the small jobs are enqueued", async () =>
+        {
+            _time.Advance(TimeSpan.FromSeconds(1));
+            return (await queue.GetCountsAsync(Cancel)).Ready == 2;
+        });
+    }
+
+    [Fact]
     public async Task A_schedule_that_an_earlier_release_has_stored_counts_as_unchanged()
     {
         await _store.CallAsync("HSET", ["queue:{q}:recurring", "daily", _time.GetUtcNow().AddDays(-3).ToUnixTimeMilliseconds()], Cancel);
@@ -142,6 +173,12 @@ public sealed class ScheduleDeployTests
             Interlocked.Increment(ref _scripts);
             return base.RunAsync(request, cancellationToken);
         }
+    }
+
+    private sealed class HangingStore(IToystore inner) : DelegatingToystore(inner)
+    {
+        public override ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default) =>
+            new(new TaskCompletionSource<CommandOutcome>().Task.WaitAsync(cancellationToken));
     }
 
     /// <summary>A fake clock that counts the timers that are waiting, except those that report a slow start.</summary>
