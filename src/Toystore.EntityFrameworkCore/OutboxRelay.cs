@@ -16,6 +16,7 @@ internal sealed class OutboxRelay<TContext> : QueueService
 {
     private const int BatchRows = 100;
     private const int BatchBytes = 1 << 20;
+    private const int BatchesPerScan = 100; // finding the queues that have rows reads the whole table
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan BatchLasts = TimeSpan.FromMinutes(1);
@@ -78,13 +79,8 @@ internal sealed class OutboxRelay<TContext> : QueueService
     // Returns true if the queue may have more rows.
     private static async Task<bool> RelayQueueAsync(IQueryable<OutboxRow> rows, QueueCommands queue, CancellationToken stopping)
     {
-        var name = queue.Name;
-        var database = queue.Identity.Database;
         var deadline = await queue.ReadTimeAsync(stopping) + BatchLasts;
-        var found = await rows.Where(row => row.Queue == name && row.QueueDatabase == database)
-            .OrderBy(static row => row.AddedTicks)
-            .Take(BatchRows)
-            .ToListAsync(stopping);
+        var found = await rows.OrderBy(static row => row.AddedTicks).Take(BatchRows).ToListAsync(stopping);
         List<Exception> refusals = [];
         foreach (var batch in found.Count == 0 ? [] : BatchesOf(found))
         {
@@ -127,39 +123,55 @@ internal sealed class OutboxRelay<TContext> : QueueService
         }
     }
 
-    // Relays one batch of each queue. Returns true if one of them may have more rows.
+    // Relays batches of each queue in turn. Returns true if one of them may have more rows.
     private async Task<bool> RelayAsync(CancellationToken stopping)
     {
         await using var scope = _services.CreateAsyncScope();
         var rows = scope.ServiceProvider.GetRequiredService<TContext>().Set<OutboxRow>().AsNoTracking().IgnoreQueryFilters();
-        var backlogs = await rows.GroupBy(static row => new { row.Queue, row.QueueDatabase })
-            .Select(static group => new
+        var backlogs = await rows.GroupBy(static row => new
             {
+                row.Queue,
+                row.QueueDatabase,
+                row.IsInOtherStore,
+            })
+            .Select(static group => new Backlog(
                 group.Key.Queue,
                 group.Key.QueueDatabase,
-                Oldest = group.Min(row => row.AddedTicks),
-            })
+                group.Key.IsInOtherStore,
+                group.Min(row => row.AddedTicks)
+            ))
             .ToListAsync(stopping);
         var now = _time.GetUtcNow().UtcTicks;
         var age = TimeSpan.FromTicks(backlogs.Select(backlog => now - backlog.Oldest).Append(0).Max());
         _age?.Record(age.TotalSeconds, new KeyValuePair<string, object?>("context", typeof(TContext).Name));
-        var hasMore = false;
-        foreach (var backlog in backlogs)
+        _failing.RemoveWhere(queue => queue.Length > 0 && !backlogs.Exists(backlog => backlog.Queue == queue));
+        for (var round = 0; round < BatchesPerScan && backlogs.Count > 0; round++)
         {
-            hasMore |= await TryAsync(
-                backlog.Queue,
-                () => RelayQueueAsync(rows, QueueOf(backlog.Queue, backlog.QueueDatabase), stopping),
-                stopping
-            );
+            foreach (var backlog in backlogs.ToList())
+            {
+                if (!await TryAsync(backlog.Queue, () => RelayQueueAsync(backlog.RowsIn(rows), QueueOf(backlog), stopping), stopping))
+                {
+                    backlogs.Remove(backlog);
+                }
+            }
         }
 
-        return hasMore;
+        return backlogs.Count > 0;
     }
 
-    // A queue that this version of the application does not register has the default options.
-    private QueueCommands QueueOf(string name, int database) =>
-        _registered.Find(queue => queue.Name == name && queue.Identity.Database == database)
-        ?? new QueueCommands((_store ?? throw NoStore()).InDatabase(database), new QueueKeys(name), new WorkQueueOptions());
+    // A queue of the application's store that this version does not register has the default options.
+    private QueueCommands QueueOf(Backlog backlog)
+    {
+        var named = _registered.FindAll(queue => queue.Name == backlog.Queue && queue.Identity.Database == backlog.Database);
+        if ((named.Find(queue => queue.IsIn(_store) != backlog.IsInOtherStore) ?? named.FirstOrDefault()) is { } registered)
+        {
+            return registered;
+        }
+
+        return backlog.IsInOtherStore || _store is null
+            ? throw new InvalidOperationException($"The queue {backlog.Queue} is in another store. Register it, with WorkerOptions.Store.")
+            : new QueueCommands(_store.InDatabase(backlog.Database), new QueueKeys(backlog.Queue), new WorkQueueOptions());
+    }
 
     // Returns false after a problem, which is logged once until the work has succeeded again.
     private async Task<bool> TryAsync(string queue, Func<Task<bool>> work, CancellationToken stopping)
@@ -179,5 +191,11 @@ internal sealed class OutboxRelay<TContext> : QueueService
 
             return false;
         }
+    }
+
+    private sealed record Backlog(string Queue, int Database, bool IsInOtherStore, long Oldest)
+    {
+        public IQueryable<OutboxRow> RowsIn(IQueryable<OutboxRow> rows) =>
+            rows.Where(row => row.Queue == Queue && row.QueueDatabase == Database && row.IsInOtherStore == IsInOtherStore);
     }
 }

@@ -13,6 +13,9 @@ internal sealed class OutboxRow
     /// <summary>The cluster's database that has the queue.</summary>
     public required int QueueDatabase { get; init; }
 
+    /// <summary>True if the queue is not in the application's store, so that only a relay which has it registered can find it.</summary>
+    public required bool IsInOtherStore { get; init; }
+
     /// <summary>The id of the job.</summary>
     public required string JobId { get; init; }
 

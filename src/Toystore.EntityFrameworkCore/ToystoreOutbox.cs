@@ -1,4 +1,7 @@
 using System.Diagnostics;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.Extensions.DependencyInjection;
+using Toystore;
 using Toystore.EntityFrameworkCore;
 using Toystore.Queues;
 
@@ -53,6 +56,7 @@ public static class ToystoreOutbox
                 Id = QueueCommands.NewId(),
                 Queue = queue.Name,
                 QueueDatabase = queue.Commands.Identity.Database,
+                IsInOtherStore = ServicesOf(context)?.GetService<IToystore>() is { } store && !queue.Commands.IsIn(store),
                 JobId = prepared.Id,
                 JobType = prepared.Type,
                 Payload = prepared.Payload.ToArray(),
@@ -76,4 +80,8 @@ public static class ToystoreOutbox
             );
         }
     }
+
+    // A context that was created by hand has no services of the application.
+    private static IServiceProvider? ServicesOf(DbContext context) =>
+        context.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>()?.ApplicationServiceProvider;
 }

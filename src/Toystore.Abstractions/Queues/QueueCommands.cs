@@ -44,6 +44,9 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
     /// <summary>Returns a random id for a job or a caller.</summary>
     public static string NewId() => RandomNumberGenerator.GetHexString(24, lowercase: true);
 
+    /// <summary>Returns true if this queue uses the same client or node as a store, in any database.</summary>
+    public bool IsIn(IToystore? other) => other is not null && Identity.Origin == (IHasOrigin.Of(other) ?? (object)other);
+
     /// <summary>Returns the error for a batch of jobs of which the queue has taken only some.</summary>
     public static ToystoreException Full() =>
         new($"{QueueScripts.IsFull}. Add workers, delete dead letters, or raise Capacity.") { Reason = ToystoreError.QueueFull };

@@ -177,6 +177,29 @@ public abstract class OutboxTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_relay_that_does_not_know_a_queue_of_another_cluster_leaves_its_rows()
+    {
+        var other = new InMemoryToystore(_time);
+        other.IsAvailable = false;
+        var deployed = await StartAsync(register: services =>
+            services.AddToystoreQueue<string>("q").Configure<WorkerOptions>("q", options => options.Store = _ => other)
+        );
+        await using (var scope = deployed.Services.CreateAsyncScope())
+        {
+            var shop = scope.ServiceProvider.GetRequiredService<Shop>();
+            shop.Enqueue(scope.ServiceProvider.GetRequiredService<WorkQueue<string>>(), "refund");
+            await shop.SaveChangesAsync(Cancel);
+        }
+
+        var old = await StartAsync();
+        await UntilAsync(() => Task.FromResult(WarningsOf(old) == 1));
+        other.IsAvailable = true;
+        await UntilRowsAsync(0);
+        Assert.Empty(await JobsAsync());
+        Assert.Equal("refund", Assert.Single(await other.GetWorkQueue<string>("q").DrainAsync()).Value);
+    }
+
+    [Fact]
     public void A_context_without_the_outbox_in_its_model_says_what_to_add()
     {
         var options = new DbContextOptionsBuilder();
