@@ -142,8 +142,9 @@ public sealed partial class RegionClientTests : IAsyncLifetime
         };
         using var sender = new NodeSender(options, NullLogger.Instance);
         sender.NoteUse();
-        await RedisServer.UntilAsync("the client has its map", () => Task.FromResult(sender.Nodes.Discovered.Length >= 3));
-        return [.. sender.Nodes.OwnersOf(Slot.Of((Key)"k")).Select(static node => node.Address)];
+        var slot = Slot.Of((Key)"k");
+        await RedisServer.UntilAsync("the client has its map", () => Task.FromResult(sender.Nodes.OwnersOf(slot).Length >= 3));
+        return [.. sender.Nodes.OwnersOf(slot).Union(sender.Nodes.Discovered).Select(static node => node.Address)];
     }
 
     private sealed class NodesByPort(IReadOnlyList<ToystoreNode> nodes) : HttpMessageHandler
