@@ -1,8 +1,8 @@
 namespace Toystore.Queues;
 
 /// <content>
-/// The scripts of outboxes. A job's id would not keep a row from being enqueued twice: ids are forgotten soon, and cancelling frees them.
-/// So each row has a receipt.
+/// The scripts of outboxes, which keep a receipt for each row. A job's id would not keep a row from being enqueued twice, since ids are
+/// forgotten soon, and cancelling frees them.
 /// </content>
 internal static partial class QueueScripts
 {
