@@ -17,8 +17,9 @@ public static class ToystoreWorkerHosting
     private const DynamicallyAccessedMemberTypes Constructors = DynamicallyAccessedMemberTypes.PublicConstructors;
 
     /// <summary>
-    /// Registers a hosted worker that passes the jobs of a queue to <typeparamref name="THandler"/>, each in its own scope. The options
-    /// start as the <see cref="WorkerOptions"/> named after the queue, and are validated when the host starts. Also registers the
+    /// Registers <typeparamref name="THandler"/> for one type of job in a queue. The host has one worker for each queue, which runs each
+    /// job in its own scope. The options apply to this type. They start as the <see cref="WorkerOptions"/> named after the queue, and are
+    /// validated when the host starts. Also registers the
     /// queue, as <see cref="AddToystoreQueue{T}(IServiceCollection, string, Action{WorkQueueOptions}?)"/> does.
     /// </summary>
     [RequiresUnreferencedCode(ObjectFormat.NeedsReflection)]
@@ -115,32 +116,15 @@ public static class ToystoreWorkerHosting
     {
         var registration = new Registration<T>(queue, typeOf, configure);
         Register(services, registration).TryAddScoped<THandler>();
-        services.AddHostedService<WorkerChecks>().TryAddSingleton<JobHandlers>();
-        return services.AddSingleton<IHostedService>(provider =>
-        {
-            var options = registration.OptionsIn(provider);
-            var logger = QueueTraces.LoggerOf(provider);
-            var typed = registration.QueueIn(provider, options);
-            var handler = new JobHandler(
-                typed.Commands,
-                typeof(T).ToString(),
-                typeof(THandler).Name,
-                options,
-                new SemaphoreSlim(options.Concurrency),
-                RunAsync
-            );
-            var handlers = provider.GetRequiredService<JobHandlers>();
-            handlers.Add(handler);
-            return new QueueWorker(handler, handlers, options, provider);
-
-            Task RunAsync(Delivery job, IServiceProvider scope, CancellationToken cancellationToken)
+        return services
+            .AddHostedService<WorkerChecks>()
+            .AddHostedService<QueueWorkers>()
+            .AddSingleton<JobHandler>(provider =>
             {
-                typed.WarnOfOtherType(job, logger);
-                return typed.TryRead(job.Payload, out var value, out var error)
-                    ? scope.GetRequiredService<THandler>().HandleAsync(new Job<T>(job.Id, value, job.Attempt), cancellationToken)
-                    : throw new DeadLetterException(error);
-            }
-        });
+                var options = registration.OptionsIn(provider);
+                var typed = registration.QueueIn(provider, options);
+                return new JobHandler<T, THandler>(typed, typeOf(typed.Commands.Store), QueueTraces.LoggerOf(provider));
+            });
     }
 
     // A queue may be registered twice, as by a producer and by a worker. Both configure it, and the last one says how it is serialized.

@@ -3,6 +3,7 @@ using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using Toystore.Cli.Commands;
+using Toystore.Cli.Queues;
 using Toystore.Cli.Serve;
 using Toystore.Client;
 

@@ -74,7 +74,15 @@ internal sealed class OutboxRelay<TContext> : QueueService
         rows.Sum(static row => (long)row.Payload.Length) <= BatchBytes ? [rows] : rows.Select(static row => (List<OutboxRow>)[row]);
 
     private static OutboxJob JobOf(OutboxRow row) =>
-        new(row.Id, row.JobId, row.Payload, row.JobType, row.DueMilliseconds, row.TraceParent ?? "", row.TraceState ?? "");
+        new(
+            row.Id,
+            row.JobId,
+            row.Payload,
+            new(row.JobType, row.JobTypeName ?? ""),
+            row.DueMilliseconds,
+            row.TraceParent ?? "",
+            row.TraceState ?? ""
+        );
 
     // Returns true if the queue may have more rows.
     private static async Task<bool> RelayQueueAsync(IQueryable<OutboxRow> rows, QueueCommands queue, CancellationToken stopping)

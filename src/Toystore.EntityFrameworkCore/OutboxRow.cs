@@ -19,8 +19,11 @@ internal sealed class OutboxRow
     /// <summary>The id of the job.</summary>
     public required string JobId { get; init; }
 
-    /// <summary>The name of the job's type.</summary>
+    /// <summary>The full name of the job's class.</summary>
     public required string JobType { get; init; }
+
+    /// <summary>The stable name of the job's type; null if it has none.</summary>
+    public string? JobTypeName { get; init; }
 
     /// <summary>The serialized job.</summary>
     public required byte[] Payload { get; init; }

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Toystore.EndToEnd.Processes;
 using Toystore.Queues;
 
@@ -57,5 +59,58 @@ public sealed class OldNodeClientTests : RealProcessTests
             Assert.True(await job.CompleteAsync(Cancel));
             return job.Value;
         }
+    }
+
+    [Theory]
+    [InlineData(EarlierBuild.OldestPeer)]
+    [InlineData(EarlierBuild.LastRelease)]
+    public async Task A_host_gets_past_jobs_of_another_type_and_the_command_line_shows_and_controls_its_queue(string release)
+    {
+        var cluster = await StartEarlierAsync(release, new ClusterShape(1) { N = 1 });
+        using var store = cluster[1].Connect();
+        var refunds = store.GetWorkQueue<Refund>("shop");
+        await Task.WhenAll(Enumerable.Range(0, 700).Select(_ => refunds.EnqueueAsync(new Refund(5), cancellationToken: Cancel).AsTask()));
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder
+            .Services.AddSingleton<IToystore>(store)
+            .AddToystoreWorker<Mail, Failing>("shop", static options => options.MaxAttempts = 1)
+            .AddToystoreWorker<Uri, Failing>("shop")
+            .AddToystoreRecurringJob("shop", "often", "* * * * * *", static _ => new Mail("ann"));
+        using var host = builder.Build();
+        await host.StartAsync(Cancel);
+        while (await refunds.GetCountsAsync(Cancel) is { Dead: 0 })
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(100), Cancel);
+        }
+
+        await QueueAsync("pause", "shop");
+        await QueueAsync("trigger", "shop", "often");
+        Assert.Matches(@"(?s)paused.*can run 700 jobs of refund.*often", await QueueAsync("show", "shop"));
+        Assert.Contains("refund", await QueueAsync("jobs", "shop"), StringComparison.Ordinal);
+        Assert.Contains(Failing.Message, await QueueAsync("dead", "shop"), StringComparison.Ordinal);
+        await QueueAsync("resume", "shop");
+        await host.StopAsync(Cancel);
+
+        async Task<string> QueueAsync(params string[] words)
+        {
+            var command = Keep(
+                RunningProcess.Start(Dotnet.Host, [Dotnet.ToystoreDll, "queue", .. words, "--node", cluster[1].HttpAddress])
+            );
+            return (await command.EndAsync(Cancel)).Expect(0).Output;
+        }
+    }
+
+    private sealed record Mail(string To);
+
+    [JobType("refund")]
+    private sealed record Refund(int Cents);
+
+    private sealed class Failing : IJobHandler<Mail>, IJobHandler<Uri>
+    {
+        public static string Message { get; } = new('x', 1000);
+
+        public Task HandleAsync(Job<Mail> job, CancellationToken cancellationToken) => throw new IOException(Message);
+
+        public Task HandleAsync(Job<Uri> job, CancellationToken cancellationToken) => throw new IOException(Message);
     }
 }

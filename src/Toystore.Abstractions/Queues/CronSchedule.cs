@@ -32,8 +32,11 @@ internal sealed class CronSchedule
             : _fields.SkipLast(3).Any(static field => field.AsSpan().ContainsAny("*?-/"));
     }
 
-    /// <summary>The expression and the zone, as the text by which versions of a schedule are told apart.</summary>
-    public string Version => $"{string.Join(' ', _fields).ToUpperInvariant()} {_zone.Id}";
+    /// <summary>The expression, in one spelling. With the zone, it tells versions of a schedule apart.</summary>
+    public string Expression => string.Join(' ', _fields).ToUpperInvariant();
+
+    /// <summary>The id of the time zone.</summary>
+    public string Zone => _zone.Id;
 
     /// <summary>A sentence about how the expression is read, if it looks like one of another dialect; otherwise null.</summary>
     public string? DialectWarning =>
@@ -129,7 +132,7 @@ internal sealed class CronSchedule
     {
         var next = _expression.GetNextOccurrence(after);
         return next <= after
-            ? throw new InvalidOperationException($"The cron expression {Version} does not advance from {after:s}.")
+            ? throw new InvalidOperationException($"The cron expression {Expression} {Zone} does not advance from {after:s}.")
             : next;
     }
 

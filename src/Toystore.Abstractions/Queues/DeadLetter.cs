@@ -4,7 +4,7 @@ namespace Toystore.Queues;
 /// <param name="Id">The id of the job.</param>
 /// <param name="Payload">The stored bytes.</param>
 /// <param name="Attempts">The number of attempts that were made.</param>
-/// <param name="Error">The last error, cut to 400 bytes.</param>
+/// <param name="Error">The last error: up to 8 KB for a queue's newest 1,000 failures, and 400 bytes for older ones.</param>
 /// <param name="FailedAt">The time when the job was dead-lettered.</param>
 public sealed record DeadLetter<T>(string Id, ReadOnlyMemory<byte> Payload, int Attempts, string Error, DateTimeOffset FailedAt)
 {

@@ -31,7 +31,7 @@ internal sealed class HostStart(IServiceProvider services)
             return;
         }
 
-        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var started = new TaskCompletionSource();
         using var registration = _lifetime.ApplicationStarted.Register(started.SetResult);
         try
         {
@@ -46,5 +46,7 @@ internal sealed class HostStart(IServiceProvider services)
 
             await started.Task.WaitAsync(stopping);
         }
+
+        await Task.Yield(); // leaves the host's callback
     }
 }

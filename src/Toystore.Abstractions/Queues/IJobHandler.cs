@@ -5,7 +5,10 @@ public interface IJobHandler<T>
 {
     /// <summary>Handles a job. Returning completes it. An exception fails the attempt, and the job is retried or dead-lettered.</summary>
     /// <param name="job">The job.</param>
-    /// <param name="cancellationToken">Cancelled before the lease can end, and after <see cref="WorkerOptions.ShutdownTimeout"/>.</param>
+    /// <param name="cancellationToken">
+    /// Cancelled before the lease can end, after <see cref="WorkerOptions.Timeout"/> or <see cref="WorkerOptions.ShutdownTimeout"/>, and
+    /// when an operator has cancelled the job.
+    /// </param>
     Task HandleAsync(Job<T> job, CancellationToken cancellationToken);
 }
 

@@ -18,6 +18,7 @@ internal sealed class JobLease : IDisposable
     {
         Job = job;
         _time = time;
+        Length = length;
         _trusted = length * 0.8;
         _deadline = time.CreateTimer(_ => Cancel(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         Renewed(sentAt);
@@ -25,6 +26,9 @@ internal sealed class JobLease : IDisposable
 
     /// <summary>The job.</summary>
     public Delivery Job { get; }
+
+    /// <summary>The length of the lease.</summary>
+    public TimeSpan Length { get; }
 
     /// <summary>The object that can settle the job. Once it is garbage collected, the lease is left to expire.</summary>
     public WeakReference? Holder { get; set; }
@@ -57,7 +61,7 @@ internal sealed class JobLease : IDisposable
     }
 
     /// <summary>Cancels the token on another thread, so that the application's callbacks cannot block the receiver.</summary>
-    public void Lose() => ThreadPool.UnsafeQueueUserWorkItem(static lease => lease.Cancel(), this, preferLocal: false);
+    public void Lose() => IQueueSeams.Post(_time, Cancel);
 
     /// <summary>Stops the timer of a lease that is being settled.</summary>
     public void Dispose()

@@ -13,7 +13,7 @@ internal static partial class Log
     [LoggerMessage(2502, LogLevel.Warning, "Cannot receive jobs from the queue {Queue}. The worker keeps trying")]
     public static partial void CannotReceive(this ILogger logger, string queue, Exception problem);
 
-    [LoggerMessage(2503, LogLevel.Warning, "The lease on job {JobId} in the queue {Queue} expired, so the job may run again")]
+    [LoggerMessage(2503, LogLevel.Warning, "Job {JobId} in the queue {Queue} was cancelled, or its lease expired and it may run again")]
     public static partial void LeaseLost(this ILogger logger, string jobId, string queue);
 
     [LoggerMessage(2504, LogLevel.Warning, "Cannot store the result of job {JobId} in the queue {Queue}, so the job may run again")]
@@ -67,4 +67,26 @@ internal static partial class Log
             + "GetWorkQueue, not GetQueue"
     )]
     public static partial void ListHasItems(this ILogger logger, string queue, long items);
+
+    [LoggerMessage(
+        2514,
+        LogLevel.Warning,
+        "Jobs of {Type} wait in the queue {Queue} ({Jobs} now), and no running host has a handler for them. Start one that has. If the "
+            + "class was renamed, list the old name in the FormerNames of its [JobType]"
+    )]
+    public static partial void Stranded(this ILogger logger, string type, string queue, long jobs);
+
+    [LoggerMessage(
+        2515,
+        LogLevel.Warning,
+        "Cannot register this host's job types in the queue {Queue}, so a host with one handler may take them. This host keeps trying"
+    )]
+    public static partial void CannotAnnounce(this ILogger logger, string queue, Exception problem);
+
+    [LoggerMessage(
+        2516,
+        LogLevel.Error,
+        "The handler of job {JobId} in the queue {Queue} ignores its token after the Timeout. It is left running, beside the next attempt"
+    )]
+    public static partial void IgnoresTimeout(this ILogger logger, string jobId, string queue);
 }

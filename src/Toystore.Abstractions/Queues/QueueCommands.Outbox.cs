@@ -7,7 +7,7 @@ internal sealed record OutboxJob(
     string RowId,
     string Id,
     ReadOnlyMemory<byte> Payload,
-    string Type,
+    JobTypeName Type,
     long DueMilliseconds,
     string TraceParent,
     string TraceState
@@ -24,7 +24,7 @@ internal sealed partial class QueueCommands
     {
         // A read could be answered by another node, or from a minority.
         var command = ToystoreTransactions.EvalOf(QueueScripts.ReadTime, [keys.Jobs], []);
-        return DateTimeOffset.FromUnixTimeMilliseconds(Number(await RunAsync("Reading the time", command, cancellationToken)));
+        return TimeOf(await RunAsync("Reading the time", command, cancellationToken));
     }
 
     /// <summary>
@@ -33,7 +33,11 @@ internal sealed partial class QueueCommands
     public async Task<int?> EnqueueFromOutboxAsync(List<OutboxJob> jobs, DateTimeOffset deadline, CancellationToken cancellationToken)
     {
         List<object> arguments = [deadline.ToUnixTimeMilliseconds(), options.Capacity];
-        jobs.ForEach(job => arguments.AddRange(job.Id, job.Payload, job.Type, job.DueMilliseconds, job.TraceParent, job.TraceState));
+        foreach (var job in jobs)
+        {
+            arguments.AddRange(job.Id, job.Payload, job.Type.Class, job.Type.Stable, job.DueMilliseconds, job.TraceParent, job.TraceState);
+        }
+
         Key[] scriptKeys = [.. _keys, .. jobs.Select(job => OutboxReceiptOf(job.RowId))];
         var command = ToystoreTransactions.EvalOf(QueueScripts.EnqueueFromOutbox, scriptKeys, arguments);
         return await RunAsync("Enqueueing jobs of an outbox", command, cancellationToken) is CommandOutcome.Number(var count)

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
-using System.Text.Unicode;
 using Toystore.Core;
 
 namespace Toystore.Queues;
@@ -15,10 +14,10 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
     /// <summary>The pause before every retry but the first.</summary>
     public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(250);
 
-    private const int ErrorBytesMax = 400; // every job of a full queue may have an error
     private const int TakenAtOnce = 32;
 
     private readonly Key[] _keys = [keys.Jobs, keys.States, keys.Waiting, keys.Leased, keys.Dead, keys.Completed, keys.Signal, keys.Clock];
+    private readonly Key[] _moreKeys = [keys.Index, keys.Parkings, keys.Types, keys.Paused, keys.Errors, keys.Failures];
 
     /// <summary>The name of the queue.</summary>
     public string Name => keys.Name;
@@ -26,8 +25,8 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
     /// <summary>The store.</summary>
     public IToystore Store => store;
 
-    /// <summary>The length of a lease.</summary>
-    public TimeSpan Lease => options.Lease;
+    /// <summary>The options.</summary>
+    public WorkQueueOptions Options => options;
 
     /// <summary>The number of jobs at which enqueueing is refused.</summary>
     public int Capacity => options.Capacity;
@@ -43,6 +42,9 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
 
     /// <summary>Returns a random id for a job or a caller.</summary>
     public static string NewId() => RandomNumberGenerator.GetHexString(24, lowercase: true);
+
+    /// <summary>Returns a time as scripts count it.</summary>
+    public static long Milliseconds(TimeSpan time) => (long)Math.Ceiling(time.TotalMilliseconds);
 
     /// <summary>Returns true if this queue uses the same client or node as a store, in any database.</summary>
     public bool IsIn(IToystore? other) => other is not null && Identity.Origin == (IHasOrigin.Of(other) ?? (object)other);
@@ -61,7 +63,7 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
     /// </summary>
     public async Task<bool> EnqueueAsync(NewJob job, bool keepsReceipt, CancellationToken cancellationToken)
     {
-        var scriptKeys = keepsReceipt ? KeysWithNewReceipt() : _keys;
+        var scriptKeys = keepsReceipt ? [.. _keys, keys.ReceiptOf(NewId())] : _keys;
         return IsTrue(await WriteAsync($"Enqueueing job {job.Id}", QueueScripts.Enqueue, scriptKeys, ArgumentsOf(job), cancellationToken));
     }
 
@@ -75,17 +77,14 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
     /// <summary>Sends a receiver's request once. It cannot be cancelled, because the reply may hold jobs.</summary>
     public async Task<SyncReply> SyncAsync(SyncRequest request)
     {
-        List<object> arguments = [request.Token, request.Sequence, request.Answered, request.Wanted, request.Isolates ? 1 : 0];
-        arguments.AddRange(Milliseconds(options.Lease), options.MaxAttempts);
-        arguments.AddRange(
-            Milliseconds(options.RetryDelay),
-            Milliseconds(options.MaxRetryDelay),
-            Milliseconds(options.DeduplicationWindow)
-        );
+        List<object> arguments = [request.Token, request.Sequence, request.Answered, request.Isolates ? 1 : 0, request.Consumers];
+        arguments.AddRange(request.Wanted.Cast<object>());
         arguments.Add(request.Settlements.Count);
-        foreach (var (job, action, error) in request.Settlements)
+        foreach (var settlement in request.Settlements)
         {
-            arguments.AddRange(job.Id, job.Token, action.ToString(), Truncate(error));
+            var (job, action, error) = settlement;
+            var detail = settlement.KeepsDetail ? ErrorText.Cut(error, ErrorText.DetailBytesMax) : [];
+            arguments.AddRange(job.Id, job.Token, action.ToString(), ErrorText.Cut(error, ErrorText.BriefBytesMax), detail);
         }
 
         arguments.Add(request.Renewals.Count);
@@ -94,9 +93,11 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
             arguments.AddRange(job.Id, job.Token);
         }
 
-        var command = ToystoreTransactions.EvalOf(QueueScripts.Sync, [.. _keys, keys.ReceiptOf(request.Receiver)], arguments);
+        var command = ToystoreTransactions.EvalOf(QueueScripts.Sync, WideKeys(request.Receiver), arguments);
         var reply = await RunAsync("Receiving or settling jobs", command, CancellationToken.None);
-        if (reply is not CommandOutcome.Many([var settled, var renewed, var received, var deadLettered, var wait, var counts]))
+        if (
+            reply is not CommandOutcome.Many([var settled, var renewed, var received, var deadLettered, var wait, var counts, var parkings])
+        )
         {
             throw new ToystoreException($"A request to the queue {Name} arrived twice, and its first reply was lost.", mayBeDone: true);
         }
@@ -107,48 +108,20 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
             [.. Items(received).Select(job => DeliveryOf(Items(job), request.Token))],
             [.. Items(deadLettered).Select(Items).Select(static job => ($"{job[0]}", $"{job[1]}"))],
             TimeSpan.FromMilliseconds(Number(wait)),
-            CountsOf(counts)
+            CountsOf(counts),
+            Number(parkings)
         );
     }
 
-    /// <summary>Waits up to five seconds for the signal, and leaves it there for other receivers. Stores cannot cancel that.</summary>
-    public async Task WaitForSignalAsync() =>
-        await store.ReplyAsync(
-            KeyCommand.Of("BLMOVE", keys.Signal, keys.Signal.Memory, "LEFT", "LEFT", KeyCommand.WaitMax.TotalSeconds),
-            CancellationToken.None
-        );
+    /// <summary>Waits up to five seconds for the signal that jobs may be due. Returns true if it has come.</summary>
+    public Task<bool> WaitForSignalAsync() => WaitForItemAsync(keys.Signal);
 
-    /// <summary>
-    /// Notes that this host has some schedules. Returns the cluster's time, and the time after which each has occurrences.
-    /// </summary>
-    public async Task<(DateTimeOffset Now, List<DateTimeOffset> Starts)> ReadSchedulesAsync(
-        IEnumerable<Schedule> schedules,
-        CancellationToken cancellationToken
-    )
-    {
-        object[] arguments = [.. schedules.SelectMany(static schedule => (string[])[schedule.Name, schedule.Cron.Version])];
-        var command = ToystoreTransactions.EvalOf(QueueScripts.ReadSchedules, [keys.Recurring, keys.Schedules], arguments);
-        var reply = Items(await RunAsync("Reading schedules", command, cancellationToken));
-        var starts = Items(reply[1]).Select(static times => DateTimeOffset.FromUnixTimeMilliseconds(Items(times).Max(Number)));
-        return (DateTimeOffset.FromUnixTimeMilliseconds(Number(reply[0])), [.. starts]);
-    }
-
-    /// <summary>Enqueues the occurrences that no other host has. Returns how many it has dealt with before the queue was full.</summary>
-    public async Task<int> EnqueueOccurrencesAsync(IEnumerable<Occurrence> occurrences, CancellationToken cancellationToken)
-    {
-        List<object> arguments = [];
-        foreach (var (schedule, due, job) in occurrences)
-        {
-            arguments.AddRange(schedule.Name, due.ToUnixTimeMilliseconds(), job.Id, job.Payload, job.Type, schedule.Queue.Capacity);
-        }
-
-        var command = ToystoreTransactions.EvalOf(QueueScripts.EnqueueOccurrences, [.. _keys, keys.Recurring], arguments);
-        return (int)Number(await RunAsync("Enqueueing recurring jobs", command, cancellationToken));
-    }
+    /// <summary>Waits up to five seconds for <see cref="QueueKeys.Parkings"/> to go up from a number. Returns true if it has.</summary>
+    public Task<bool> WaitForParkingAsync(long parkings) => WaitForItemAsync(keys.SignalAfter(parkings));
 
     /// <summary>Counts the jobs.</summary>
     public async ValueTask<WorkQueueCounts> CountAsync(CancellationToken cancellationToken) =>
-        CountsOf(await ReadAsync("Counting jobs", QueueScripts.Count, [], cancellationToken));
+        CountsOf(await ReadAsync("Counting jobs", QueueScripts.Count, _keys, [], cancellationToken));
 
     /// <summary>Returns the present dead letters, without their values. A job that fails again meanwhile is not repeated.</summary>
     public async IAsyncEnumerable<DeadLetter<T>> DeadLettersAsync<T>([EnumeratorCancellation] CancellationToken cancellationToken)
@@ -158,7 +131,7 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
         while (true)
         {
             var reply = Items(
-                await ReadAsync("Reading dead letters", QueueScripts.ReadDeadLetters, [from, to ?? "+inf"], cancellationToken)
+                await ReadAsync("Reading dead letters", QueueScripts.ReadDeadLetters, WideKeys(), [from, to ?? "+inf"], cancellationToken)
             );
             to ??= $"{reply[0]}";
             var page = Items(reply[1]);
@@ -169,8 +142,7 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
 
             foreach (var letter in page.Select(Items))
             {
-                var failedAt = DateTimeOffset.FromUnixTimeMilliseconds(Number(letter[4]));
-                yield return new DeadLetter<T>($"{letter[0]}", Bytes(letter[1]), (int)Number(letter[2]), $"{letter[3]}", failedAt)
+                yield return new DeadLetter<T>($"{letter[0]}", Bytes(letter[1]), (int)Number(letter[2]), $"{letter[3]}", TimeOf(letter[4]))
                 {
                     Type = $"{letter[6]}",
                 };
@@ -179,11 +151,11 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
         }
     }
 
-    /// <summary>Runs the script that retries, deletes or cancels a job. Returns false if it finds none with this id.</summary>
+    /// <summary>Runs a script that retries, runs, deletes or cancels a job. Returns false if it finds none with this id.</summary>
     public async ValueTask<bool> TakeAsync(string script, string id, CancellationToken cancellationToken)
     {
         ArgumentException.ThrowIfNullOrEmpty(id);
-        return IsTrue(await WriteAsync($"Changing job {id}", script, KeysWithNewReceipt(), [id], cancellationToken));
+        return IsTrue(await WriteAsync($"Changing job {id}", script, WideKeys(NewId()), [id], cancellationToken));
     }
 
     /// <summary>Runs the script that retries or deletes a dead letter on all that are there now. Returns their number.</summary>
@@ -237,13 +209,27 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
         }
     }
 
-    private ValueTask<CommandOutcome> ReadAsync(string operation, string script, object[] arguments, CancellationToken cancellationToken) =>
-        RunAsync(operation, ToystoreTransactions.EvalOf(script, _keys, arguments) with { Name = "EVAL_RO" }, cancellationToken);
+    private ValueTask<CommandOutcome> ReadAsync(
+        string operation,
+        string script,
+        Key[] scriptKeys,
+        object[] arguments,
+        CancellationToken cancellationToken
+    ) => RunAsync(operation, ToystoreTransactions.EvalOf(script, scriptKeys, arguments) with { Name = "EVAL_RO" }, cancellationToken);
 
     private ValueTask<CommandOutcome> RunAsync(string operation, ToystoreCommand command, CancellationToken cancellationToken) =>
         store.RequireReplyAsync($"{operation} in the queue {Name}", new CommandRequest([command]), cancellationToken);
 
-    private Key[] KeysWithNewReceipt() => [.. _keys, keys.ReceiptOf(NewId())];
+    // The item stays there for other receivers. Stores cannot cancel the wait.
+    private async Task<bool> WaitForItemAsync(Key list)
+    {
+        var command = KeyCommand.Of("BLMOVE", list, list.Memory, "LEFT", "LEFT", KeyCommand.WaitMax.TotalSeconds);
+        return await store.ReplyAsync(command, CancellationToken.None) is CommandOutcome.Text;
+    }
+
+    private Key[] WideKeys() => [.. _keys, .. _moreKeys];
+
+    private Key[] WideKeys(string caller) => [.. _keys, .. _moreKeys, keys.ReceiptOf(caller)];
 
     private object[] ArgumentsOf(NewJob job) =>
         [
@@ -253,21 +239,17 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
             Activity.Current?.Id ?? "",
             Activity.Current?.TraceStateString ?? "",
             options.Capacity,
-            job.Type,
+            job.Type.Class,
+            job.Type.Stable,
         ];
-
-    private static byte[] Truncate(string error)
-    {
-        Span<byte> bytes = stackalloc byte[ErrorBytesMax];
-        Utf8.FromUtf16(error, bytes, out _, out var length);
-        return bytes[..length].ToArray();
-    }
 
     private static Delivery DeliveryOf(IReadOnlyList<CommandOutcome> job, string token) =>
         new($"{job[0]}", token, Bytes(job[1]), (int)Number(job[2]), TimeSpan.FromMilliseconds(Number(job[3])), $"{job[4]}", $"{job[5]}")
         {
             Type = $"{job[6]}",
             IsSuspect = IsTrue(job[7]),
+            Consumer = (int)Number(job[8]) - 1,
+            IsOfOtherType = IsTrue(job[9]),
         };
 
     private static WorkQueueCounts CountsOf(CommandOutcome reply)
@@ -276,7 +258,7 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
         return new(Number(counts[0]), Number(counts[1]), Number(counts[2]), Number(counts[3]));
     }
 
-    private static long Milliseconds(TimeSpan time) => (long)Math.Ceiling(time.TotalMilliseconds);
+    private static DateTimeOffset TimeOf(CommandOutcome reply) => DateTimeOffset.FromUnixTimeMilliseconds(Number(reply));
 
     private static IReadOnlyList<CommandOutcome> Items(CommandOutcome reply) => ((CommandOutcome.Many)reply).Items;
 
@@ -287,5 +269,5 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
     private static bool IsTrue(CommandOutcome reply) => Number(reply) == 1;
 }
 
-/// <summary>A job that is about to be enqueued. <c>Type</c> is the name of the type that its payload was made of.</summary>
-internal sealed record NewJob(string Id, ReadOnlyMemory<byte> Payload, string Type, TimeSpan Delay);
+/// <summary>A job that is about to be enqueued. <c>Type</c> is the type that its payload was made of.</summary>
+internal sealed record NewJob(string Id, ReadOnlyMemory<byte> Payload, JobTypeName Type, TimeSpan Delay);

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Toystore.Core;
 
@@ -10,7 +9,6 @@ internal sealed class QueueKeys
     /// <summary>The prefix of the keys of all queues.</summary>
     public const string Prefix = "queue:{";
 
-    private const string JobsSuffix = "}:jobs";
     private const string StatesPart = ":states";
     private const string WaitingPart = ":waiting";
     private const string LeasedPart = ":leased";
@@ -18,6 +16,7 @@ internal sealed class QueueKeys
     private const string CompletedPart = ":completed";
     private const string SignalPart = ":signal";
     private const string ClockPart = ":clock";
+    private const string PausedPart = ":paused";
     private const string ReceiptPart = ":receipt:";
     private const int NameLengthMax = 200;
 
@@ -35,7 +34,7 @@ internal sealed class QueueKeys
     public string Name { get; }
 
     /// <summary>A hash from id to payload, with every job that is waiting, leased or dead.</summary>
-    public Key Jobs => Prefix + Name + JobsSuffix;
+    public Key Jobs => KeyOf(":jobs");
 
     /// <summary>A hash from id to JSON: a job's type, attempts, lease token, last error and trace context.</summary>
     public Key States => KeyOf(StatesPart);
@@ -56,9 +55,34 @@ internal sealed class QueueKeys
     public Key Signal => KeyOf(SignalPart);
 
     /// <summary>
-    /// A hash with the latest time at which the queue was written, by which receivers notice that the clock stepped back.
+    /// A hash with the latest time at which the queue was written, by which receivers notice that the clock stepped back, and a
+    /// counter of completed jobs.
     /// </summary>
     public Key Clock => KeyOf(ClockPart);
+
+    /// <summary>
+    /// A sorted set of the waiting jobs that a host has passed over, by type. It is named like a receipt, because nodes of 0.8.0 let only
+    /// those and the keys above use the reserve of a full disk.
+    /// </summary>
+    public Key Index => ReceiptOf("index");
+
+    /// <summary>A counter that goes up when the index gets jobs of another type. It is named like <see cref="Index"/>.</summary>
+    public Key Parkings => ReceiptOf("parked");
+
+    /// <summary>A hash from each name of a registered type to the name by which it is shown.</summary>
+    public Key Types => KeyOf(":types");
+
+    /// <summary>A hash from the id of a host to JSON: its name, its types, and when it last announced itself.</summary>
+    public Key Hosts => KeyOf(":hosts");
+
+    /// <summary>A string that exists while the queue is paused.</summary>
+    public Key Paused => KeyOf(PausedPart);
+
+    /// <summary>A hash from id to a long error, for the jobs in <see cref="Failures"/>.</summary>
+    public Key Errors => KeyOf(":errors");
+
+    /// <summary>A sorted set of the ids of the newest failures that have long errors.</summary>
+    public Key Failures => KeyOf(":failures");
 
     /// <summary>A hash from the name of a recurring job to the time up to which its occurrences were enqueued.</summary>
     public Key Recurring => KeyOf(":recurring");
@@ -66,18 +90,14 @@ internal sealed class QueueKeys
     /// <summary>A hash from the name of a recurring job to JSON: its expressions and zones, and since when each applies.</summary>
     public Key Schedules => KeyOf(":schedules");
 
+    /// <summary>A hash from the name of a recurring job to the time at which an operator has triggered it.</summary>
+    public Key Triggers => KeyOf(":triggers");
+
+    /// <summary>Returns the key of a list that gets an item when <see cref="Parkings"/> goes up from a number.</summary>
+    public Key SignalAfter(long parkings) => ReceiptOf(FormattableString.Invariant($"parked:{parkings}"));
+
     /// <summary>Returns the key of an expiring string that records what a caller's last script did.</summary>
     public Key ReceiptOf(string caller) => KeyOf(ReceiptPart + caller);
-
-    /// <summary>Recognizes the key <see cref="Jobs"/>, so that a listing of <see cref="Prefix"/> finds each queue with jobs once.</summary>
-    public static bool TryParse(Key key, [NotNullWhen(true)] out QueueKeys? queue)
-    {
-        var text = key.ToString();
-        var matches = text.StartsWith(Prefix, StringComparison.Ordinal) && text.EndsWith(JobsSuffix, StringComparison.Ordinal);
-        var name = matches ? text[Prefix.Length..^JobsSuffix.Length] : "";
-        queue = IsValid(name) ? new QueueKeys(name) : null;
-        return queue is not null;
-    }
 
     /// <summary>
     /// True for the keys that workers write to drain a queue, and for their elements. These may use the reserve of a full disk: they hold
@@ -92,18 +112,23 @@ internal sealed class QueueKeys
         }
 
         var part = Encoding.Latin1.GetString(name[(name.IndexOf((byte)'}') + 1)..]);
-        return part is StatesPart or WaitingPart or LeasedPart or DeadPart or CompletedPart or SignalPart or ClockPart
+        return part is StatesPart or WaitingPart or LeasedPart or DeadPart or CompletedPart or SignalPart or ClockPart or PausedPart
             || part.StartsWith(ReceiptPart, StringComparison.Ordinal);
     }
 
-    /// <summary>Returns the queues of a database that have any key, at most <paramref name="limit"/>, by name.</summary>
+    /// <summary>Returns up to <paramref name="limit"/> queues of a database that have any key, by name, or those with a prefix.</summary>
     /// <exception cref="ToystoreException">The keys could not be listed.</exception>
-    public static async Task<List<QueueKeys>> FindAsync(Func<ListOptions, ValueTask<ListOutcome>> list, int database, int limit)
+    public static async Task<List<QueueKeys>> FindAsync(
+        Func<ListOptions, ValueTask<ListOutcome>> list,
+        int database,
+        int limit,
+        byte[]? prefix = null
+    )
     {
         var found = new List<QueueKeys>();
         var options = new ListOptions
         {
-            Prefix = Databases.Join(database, Encoding.UTF8.GetBytes(Prefix)),
+            Prefix = Databases.Join(database, (byte[])[.. Encoding.UTF8.GetBytes(Prefix), .. prefix ?? []]),
             Order = ListOrder.Name,
             Delimiter = "}:"u8.ToArray(),
         };
@@ -111,7 +136,7 @@ internal sealed class QueueKeys
         {
             var outcome = await list(options);
             var page = outcome as ListOutcome.Page ?? throw ToystoreException.Of(outcome);
-            var names = page.Prefixes.Select(static prefix => Encoding.UTF8.GetString(Databases.NameOf(prefix.Span))[Prefix.Length..^2]);
+            var names = page.Prefixes.Select(static each => Encoding.UTF8.GetString(Databases.NameOf(each.Span))[Prefix.Length..^2]);
             found.AddRange(names.Where(IsValid).Take(limit - found.Count).Select(static name => new QueueKeys(name)));
             options = options with { After = page.Next };
         } while (options.After is not null && found.Count < limit);

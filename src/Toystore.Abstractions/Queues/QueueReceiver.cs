@@ -1,19 +1,20 @@
 namespace Toystore.Queues;
 
 /// <summary>
-/// Receives, renews and settles jobs for all callers of one <see cref="WorkQueue{T}"/>. One request is in flight at a time, and carries
-/// whatever has accumulated, so batches grow with the load. Jobs are never prefetched. A failed request is not repeated: the next one is
-/// built from the current state, and <see cref="QueueScripts.Sync"/> makes up for a lost reply.
+/// Receives, renews and settles jobs for all callers of one <see cref="WorkQueue{T}"/>, or all handlers of one worker. One request is in
+/// flight at a time, and carries whatever has accumulated, so batches grow with the load. Jobs are never prefetched. A failed request is
+/// not repeated: the next one is built from the current state, and <see cref="QueueScripts.Sync"/> makes up for a lost reply.
 /// </summary>
 /// <remarks>Nothing runs while there are no callers and no leases, so a receiver does not have to be disposed.</remarks>
-internal sealed class QueueReceiver(QueueCommands commands)
+internal sealed class QueueReceiver(QueueCommands commands, IReadOnlyList<Consumer> consumers)
 {
     private const int BatchMax = 100;
 
     private static readonly TimeSpan Never = TimeSpan.MaxValue;
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
-    private readonly string _id = QueueCommands.NewId();
+    private readonly string _id = IQueueSeams.NewId(commands.Time);
+    private readonly ReadOnlyMemory<byte> _consumersJson = Consumer.ToJson(consumers);
     private readonly long _created = commands.Time.GetTimestamp();
 
     private readonly Lock _lock = new(); // guards all fields below
@@ -22,34 +23,40 @@ internal sealed class QueueReceiver(QueueCommands commands)
     private readonly HashSet<JobLease> _leases = [];
     private long _sequence;
     private long _answered;
+    private long _parkings; // as of the last reply
     private TimeSpan _checkAt = Never; // when to look for jobs, if anyone waits
     private TimeSpan _retryAt;
     private TimeSpan _recoverUntil; // a lost reply may have held jobs, which any further request puts back
     private TimeSpan? _failingSince;
     private bool _isRunning;
-    private bool _isWatching;
+    private bool _watchesSignal;
+    private bool _watchesParkings;
     private ITimer? _timer;
     private TaskCompletionSource? _idle;
 
     /// <summary>Raised for each reply, before the callers get their results.</summary>
     public event Action<SyncReply>? Synced;
 
-    /// <inheritdoc cref="SyncRequest.Isolates"/>
-    public bool Isolates { get; init; }
+    /// <summary>The gate that the jobs have to pass; null without a host. None are leased while it is closed.</summary>
+    public JobGate? Gate { get; init; }
+
+    private bool WantsJobs => _waiters.Count > 0 && Gate is not { IsClosed: true };
 
     private TimeSpan Now => commands.Time.GetElapsedTime(_created);
 
-    /// <summary>Leases a job. Returns null if none is due within <paramref name="wait"/>; the queue is checked at least once.</summary>
-    public async Task<JobLease?> ReceiveAsync(TimeSpan wait, CancellationToken cancellationToken)
+    /// <summary>
+    /// Leases a job for the consumer at a position. Returns null if none is due within <paramref name="wait"/>; the queue is checked at
+    /// least once.
+    /// </summary>
+    public async Task<JobLease?> ReceiveAsync(int consumer, TimeSpan wait, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         var now = Now;
-        var waiter = new Waiter(now, wait < Never - now ? now + wait : Never);
+        var waiter = new Waiter(consumer, now, wait < Never - now ? now + wait : Never);
         lock (_lock)
         {
             _waiters.Add(waiter);
-            _checkAt = now;
-            Wake();
+            CheckNow();
         }
 
         using var registration = cancellationToken.Register(() =>
@@ -85,6 +92,16 @@ internal sealed class QueueReceiver(QueueCommands commands)
         return pending.Task;
     }
 
+    /// <summary>Looks for jobs at once, if anyone waits.</summary>
+    public void CheckNow()
+    {
+        lock (_lock)
+        {
+            _checkAt = Now;
+            Wake();
+        }
+    }
+
     /// <summary>Returns a task that ends when there are no callers and no leases, and unwanted jobs have been put back.</summary>
     public Task WhenIdleAsync()
     {
@@ -104,7 +121,7 @@ internal sealed class QueueReceiver(QueueCommands commands)
             if (!_isRunning)
             {
                 _isRunning = true;
-                ThreadPool.UnsafeQueueUserWorkItem(static receiver => _ = receiver.RunAsync(), this, preferLocal: false);
+                IQueueSeams.Post(commands.Time, () => _ = RunAsync());
             }
         }
     }
@@ -119,9 +136,14 @@ internal sealed class QueueReceiver(QueueCommands commands)
                 var reply = await commands.SyncAsync(batch.Request);
                 Synced?.Invoke(reply);
                 Apply(batch, reply);
-                if (TryBeginWatch())
+                if (TryBeginWatch(ref _watchesSignal))
                 {
-                    _ = WatchAsync();
+                    _ = WatchSignalAsync();
+                }
+
+                if (TryBeginWatch(ref _watchesParkings))
+                {
+                    _ = WatchParkingsAsync(reply.Parkings);
                 }
             }
             catch (Exception problem) // a disposed client or a wrapper may throw anything, and callers must not hang
@@ -169,7 +191,7 @@ internal sealed class QueueReceiver(QueueCommands commands)
             yield return now;
         }
 
-        if (_waiters.Count > 0)
+        if (WantsJobs)
         {
             yield return _checkAt;
             yield return _waiters.Min(static waiter => waiter.Deadline);
@@ -177,7 +199,7 @@ internal sealed class QueueReceiver(QueueCommands commands)
 
         if (_leases.Count > 0)
         {
-            yield return now + (commands.Lease / 3) - _leases.Max(static lease => lease.Age);
+            yield return now + _leases.Min(static lease => (lease.Length / 3) - lease.Age);
         }
     }
 
@@ -185,8 +207,8 @@ internal sealed class QueueReceiver(QueueCommands commands)
     {
         // Leases that are halfway to their renewal come along, so that they share requests.
         var renewals = _leases
-            .Where(lease => lease.Age >= commands.Lease / 6)
-            .OrderByDescending(static lease => lease.Age)
+            .Where(static lease => lease.Age >= lease.Length / 6)
+            .OrderBy(static lease => (lease.Length / 3) - lease.Age)
             .Take(BatchMax)
             .ToList();
         var settlements = _settlements.Take(BatchMax).ToList();
@@ -196,14 +218,26 @@ internal sealed class QueueReceiver(QueueCommands commands)
             _id,
             _sequence,
             _answered,
-            Math.Min(_waiters.Count, BatchMax),
+            _consumersJson,
+            CountWanted(),
             settlements.ConvertAll(static pending => pending.Settlement),
             renewals.ConvertAll(static lease => lease.Job)
         )
         {
-            Isolates = Isolates,
+            Isolates = Gate is not null,
         };
         return new Batch(request, commands.Time.GetTimestamp(), settlements, renewals, _waiters.FindAll(waiter => waiter.Deadline <= now));
+    }
+
+    private int[] CountWanted()
+    {
+        var wanted = new int[consumers.Count];
+        foreach (var waiter in WantsJobs ? _waiters : [])
+        {
+            wanted[waiter.Consumer]++;
+        }
+
+        return wanted;
     }
 
     private void Apply(Batch batch, SyncReply reply)
@@ -211,6 +245,7 @@ internal sealed class QueueReceiver(QueueCommands commands)
         lock (_lock)
         {
             _answered = batch.Request.Sequence;
+            _parkings = reply.Parkings;
             _failingSince = null;
             _recoverUntil = TimeSpan.Zero;
             _checkAt = _checkAt == Never ? Now + reply.Wait : _checkAt;
@@ -235,7 +270,7 @@ internal sealed class QueueReceiver(QueueCommands commands)
 
             foreach (var job in reply.Received)
             {
-                Deliver(new JobLease(job, commands.Lease, batch.SentAt, commands.Time));
+                Deliver(new JobLease(job, consumers[job.Consumer].Lease, batch.SentAt, commands.Time));
             }
 
             foreach (var waiter in reply.Wait > TimeSpan.Zero ? batch.TimedOut : [])
@@ -248,9 +283,9 @@ internal sealed class QueueReceiver(QueueCommands commands)
 
     private void Deliver(JobLease lease)
     {
-        if (_waiters is [var waiter, ..] && !lease.IsOver)
+        if (_waiters.Find(each => each.Consumer == lease.Job.Consumer) is { } waiter && !lease.IsOver)
         {
-            _waiters.RemoveAt(0);
+            _waiters.Remove(waiter);
             _leases.Add(lease);
             waiter.SetResult(lease);
         }
@@ -270,10 +305,17 @@ internal sealed class QueueReceiver(QueueCommands commands)
             _failingSince ??= now;
             _retryAt = isFirst ? now : now + QueueCommands.RetryPause;
             _checkAt = now;
+            if (isFinal && batch.Settlements.Exists(static pending => pending.Settlement.KeepsDetail))
+            {
+                // The details of errors may be all that the store has no space for.
+                batch.Settlements.ForEach(static pending => pending.Settlement = pending.Settlement with { KeepsDetail = false });
+                isFinal = false;
+            }
+
             if (problem is ToystoreException { MayBeDone: true })
             {
                 problem = new ToystoreException($"The queue {commands.Name} did not answer. Repeat the call.", mayBeDone: true, problem);
-                _recoverUntil = batch.Request.Wanted > 0 ? now + QueueCommands.RetryTime : _recoverUntil;
+                _recoverUntil = batch.Request.Wanted.Sum() > 0 ? now + QueueCommands.RetryTime : _recoverUntil;
                 batch.Settlements.ForEach(pending => pending.Unconfirmed = problem);
             }
 
@@ -295,36 +337,61 @@ internal sealed class QueueReceiver(QueueCommands commands)
         }
     }
 
-    private bool TryBeginWatch()
+    private bool TryBeginWatch(ref bool isWatching)
     {
         lock (_lock)
         {
-            if (_isWatching || _waiters.Count == 0 || _checkAt <= Now)
+            if (isWatching || !WantsJobs || _checkAt <= Now)
             {
                 return false;
             }
 
-            _isWatching = true;
+            isWatching = true;
             return true;
         }
     }
 
-    private async Task WatchAsync()
+    // The queue is checked even if no signal has come, since workers of 0.8.0 may have cleared it.
+    private async Task WatchSignalAsync()
+    {
+        await WaitOrPauseAsync(commands.WaitForSignalAsync());
+        lock (_lock)
+        {
+            _watchesSignal = false;
+            CheckNow();
+        }
+    }
+
+    private async Task WatchParkingsAsync(long parkings)
+    {
+        while (true)
+        {
+            var hasEnded = await WaitOrPauseAsync(commands.WaitForParkingAsync(parkings));
+            lock (_lock)
+            {
+                if (!WantsJobs || (hasEnded && parkings == _parkings))
+                {
+                    _watchesParkings = false;
+                    CheckNow();
+                    return;
+                }
+
+                parkings = _parkings;
+            }
+        }
+    }
+
+    // Returns false if the wait has timed out.
+    private async Task<bool> WaitOrPauseAsync(Task<bool> wait)
     {
         try
         {
-            await commands.WaitForSignalAsync();
+            return await wait;
         }
         catch (Exception) // the next request reports the problem, if it affects more than the wait
         {
             await Task.Delay(PollInterval, commands.Time);
-        }
-
-        lock (_lock)
-        {
-            _isWatching = false;
-            _checkAt = Now;
-            Wake();
+            return true;
         }
     }
 
@@ -337,9 +404,11 @@ internal sealed class QueueReceiver(QueueCommands commands)
         List<Waiter> TimedOut
     );
 
-    private sealed class Waiter(TimeSpan began, TimeSpan deadline)
+    private sealed class Waiter(int consumer, TimeSpan began, TimeSpan deadline)
         : TaskCompletionSource<JobLease?>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
+        public int Consumer => consumer;
+
         public TimeSpan Began => began;
 
         public TimeSpan Deadline => deadline;
@@ -348,7 +417,7 @@ internal sealed class QueueReceiver(QueueCommands commands)
     private sealed class PendingSettlement(Settlement settlement, TimeSpan began)
         : TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
-        public Settlement Settlement => settlement;
+        public Settlement Settlement { get; set; } = settlement;
 
         public TimeSpan Began => began;
 

@@ -4,26 +4,30 @@ namespace Toystore.Queues;
 
 /// <summary>
 /// The schedules that a host has in one queue. One call reads all that are due, and another enqueues their jobs. Of several occurrences
-/// that are due, only the latest is enqueued. Used by one loop.
+/// that are due, only the latest is enqueued. The first call also finds triggers, so it is made at least every five seconds. Used by one
+/// loop.
 /// </summary>
 internal sealed class QueueSchedules(List<Schedule> schedules, ILogger logger)
 {
-    private const int EnqueuedAtOnce = 1000;
+    private const int EnqueuedAtOnce = 1000; // a script may make 5,000 changes: four for an occurrence, and five for a trigger
+    private const int TriggersAtOnce = 100;
     private const int BytesAtOnce = 1 << 20;
 
     private static readonly TimeSpan ErrorPause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan TriggerInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan PauseMax = TimeSpan.FromMinutes(1); // the clock may be corrected meanwhile
 
     private readonly QueueCommands _queue = schedules[0].Queue;
     private readonly long _createdAt = schedules[0].Queue.Time.GetTimestamp();
     private readonly List<Entry> _entries = schedules.ConvertAll(static schedule => new Entry(schedule));
     private TimeSpan _checkAllAt;
+    private TimeSpan _checkTriggersAt;
 
     /// <summary>The latest check, which may still be running.</summary>
     public Task Check { get; private set; } = Task.CompletedTask;
 
     /// <summary>The time until a schedule has to be checked. Read it only while no check is running.</summary>
-    public TimeSpan Pause => _entries.Select(static entry => entry.CheckAt).Append(_checkAllAt).Min() - Now;
+    public TimeSpan Pause => _entries.Select(static entry => entry.CheckAt).Append(_checkAllAt).Append(_checkTriggersAt).Min() - Now;
 
     private TimeSpan Now => _queue.Time.GetElapsedTime(_createdAt);
 
@@ -65,12 +69,15 @@ internal sealed class QueueSchedules(List<Schedule> schedules, ILogger logger)
             _checkAllAt = now + PauseMax;
         }
 
+        if (entries.Count == 0 && now < _checkTriggersAt)
+        {
+            return;
+        }
+
+        _checkTriggersAt = now + TriggerInterval;
         try
         {
-            if (entries.Count > 0)
-            {
-                await EnqueueAsync(await FindDueAsync(entries, cancellationToken), cancellationToken);
-            }
+            await EnqueueAsync(await FindDueAsync(entries, cancellationToken), cancellationToken);
         }
         catch (Exception problem) when (!cancellationToken.IsCancellationRequested)
         {
@@ -81,7 +88,8 @@ internal sealed class QueueSchedules(List<Schedule> schedules, ILogger logger)
     private async Task<List<(Entry Entry, Occurrence Occurrence)>> FindDueAsync(List<Entry> entries, CancellationToken cancellationToken)
     {
         Untraced.Begin();
-        var (clusterTime, starts) = await _queue.ReadSchedulesAsync(entries.Select(static entry => entry.Schedule), cancellationToken);
+        var checking = entries.Select(static entry => entry.Schedule);
+        var (clusterTime, starts, triggers) = await _queue.ReadSchedulesAsync(checking, cancellationToken);
         var now = Now;
         var due = new List<(Entry, Occurrence)>();
         foreach (var (entry, start) in entries.Zip(starts))
@@ -97,10 +105,22 @@ internal sealed class QueueSchedules(List<Schedule> schedules, ILogger logger)
                 else
                 {
                     entry.CheckAt = now + (cron.Next(clusterTime > start ? clusterTime : start) - clusterTime ?? PauseMax);
-                    entry.IsFailing = false;
+                    entry.IsFailing &= triggers.ContainsKey(entry.Schedule.Name);
                 }
             }
             catch (Exception problem) // the application's function may throw anything, and must not hold up other schedules
+            {
+                Fail(entry, problem);
+            }
+        }
+
+        foreach (var entry in _entries.Where(entry => triggers.ContainsKey(entry.Schedule.Name)).Take(TriggersAtOnce))
+        {
+            try
+            {
+                due.Add((entry, entry.Schedule.TriggeredAt(triggers[entry.Schedule.Name])));
+            }
+            catch (Exception problem) // as above
             {
                 Fail(entry, problem);
             }

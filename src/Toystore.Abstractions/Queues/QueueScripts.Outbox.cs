@@ -14,22 +14,22 @@ internal static partial class QueueScripts
 
     /// <summary>
     /// Enqueues the rows that have no receipt, whose keys follow those of the queue. Arguments: a deadline and the capacity, and for each
-    /// row its job's id, payload, type, due time, and trace parent and state. Returns how many rows it has dealt with, which is fewer than
-    /// all if the queue is full; false after the deadline.
+    /// row its job's id, payload, class, stable name, due time, and trace parent and state. Returns how many rows it has dealt with,
+    /// which is fewer than all if the queue is full; false after the deadline.
     /// </summary>
     public const string EnqueueFromOutbox = $$"""
         {{Header}}
         {{States}}
         {{Scheduling}}
         if now > tonumber(ARGV[1]) then return false end
-        local rows = (#ARGV - 2) / 6
+        local rows = (#ARGV - 2) / 7
         for row = 1, rows do
-          local id, payload, jobType, due, parent, trace = unpack(ARGV, 6 * row - 3, 6 * row + 2)
+          local id, payload, class, name, due, parent, trace = unpack(ARGV, 7 * row - 4, 7 * row + 2)
           local rowReceipt = KEYS[#KEYS - rows + row]
           if call('EXISTS', rowReceipt) == 0 then
             if not isKnown(id) then
               if call('HLEN', jobs) >= tonumber(ARGV[2]) then return row - 1 end
-              local state = {attempts = 0, type = jobType}
+              local state = newState(class, name)
               if parent ~= '' then state.traceparent, state.tracestate = parent, trace end
               call('HSET', jobs, id, payload)
               schedule(id, state, math.max(now, tonumber(due)))

@@ -12,20 +12,30 @@ internal static partial class QueueScripts
     /// settlements of 5 again. If 5 was only delayed, and arrives after 6, it does nothing.
     /// </remarks>
     public const string Sync = $$"""
-        {{Header}}
+        {{WideHeader}}
         {{States}}
         {{Scheduling}}
         {{Counting}}
+        {{Entries}}
+        {{Heads}}
+        {{Parking}}
+        {{Matching}}
+        {{Details}}
         local position = 0
         local function text() position = position + 1 return ARGV[position] end
         local function number() return tonumber(text()) end
-        local token, sequence, answered, wanted, isolates = text(), number(), number(), number(), number() == 1
-        local lease, maxAttempts, retryDelay, maxRetryDelay, window = number(), number(), number(), number(), number()
+        local token, sequence, answered, isolates = text(), number(), number(), number() == 1
+        local consumers, free = cjson.decode(text()), 0
+        for i, consumer in ipairs(consumers) do
+          consumer.number, consumer.free = i, number()
+          free = free + consumer.free
+        end
         local batchMax, bytesMax, completedMax, waitMax = 100, 1048576, 100000, 10000
         local settled, renewed, received, deadLettered = {}, {}, {}, {}
         local record = {sequence = sequence, token = token, received = {}, settled = {} }
-        local hasScheduled, hasCompleted = false, false
+        local hasScheduled, completions = false, 0
         {{Actions}}
+        {{Leasing}}
         {{Rewinding}}
 
         local last = cjson.decode(call('GET', receipt) or '{"sequence":0,"settled":{} }')
@@ -36,23 +46,117 @@ internal static partial class QueueScripts
         local isRewinding = rewind()
 
         for i = 1, number() do
-          local id, holder, action, problem = text(), text(), text(), text()
+          local id, holder, action, problem, detail = text(), text(), text(), text(), text()
           local name = holder .. ' ' .. action .. ' ' .. id
-          record.settled[name] = last.settled[name] or settle(id, holder, action, problem, now)
+          record.settled[name] = last.settled[name] or settle(id, holder, action, problem, now, detail)
           settled[i] = record.settled[name] and 1 or 0
         end
         for i = 1, number() do
           local id, holder = text(), text()
-          renewed[i] = stateOf(id).token == holder and 1 or 0
-          if renewed[i] == 1 then call('ZADD', leased, 'GT', now + lease, id) end
+          local state = stateOf(id)
+          renewed[i] = state.token == holder and 1 or 0
+          if renewed[i] == 1 then call('ZADD', leased, 'GT', now + state.lease, id) end
         end
-        if hasCompleted then
+        if completions > 0 then
           local stale = math.max(call('ZCOUNT', completed, '-inf', now), call('ZCARD', completed) - completedMax)
           if stale > 0 then call('ZREMRANGEBYRANK', completed, 0, math.min(stale, 2 * batchMax) - 1) end
           call('PEXPIREAT', completed, scoreAt(completed, -1))
+          call('HINCRBY', clock, 'done', completions)
         end
 
-        if wanted > 0 then
+        local isPaused = call('EXISTS', paused) == 1
+        if free > 0 then takeBackExpired() end
+        if free > 0 and not isPaused then
+          leaseParked()
+          leaseUnparked()
+        end
+
+        if #settled + #renewed + #received > 0 or hasScheduled then noteTime() end
+        local latest = (isRewinding or isFull()) and now or now + waitMax
+        local nextDue = not isPaused and scoreAt(waiting, call('ZCARD', index)) or latest
+        local wait = math.max(0, math.floor(math.min(nextDue, scoreAt(leased, 0) or latest, latest)) - now)
+        if wait > 0 and free > 0 then
+          if call('EXISTS', signal) == 1 then call('DEL', signal) end
+        elseif wait == 0 or hasScheduled then
+          wake()
+        end
+        if hasNewKind then signalParked() end
+        if #settled > 0 or #received > 0 or sequence > answered + 1 then
+          call('SET', receipt, cjson.encode(record), 'PX', {{ReceiptMilliseconds}})
+        end
+        return {settled, renewed, received, deadLettered, wait, counts(), tonumber(call('GET', parkings) or 0)}
+        """;
+
+    // A lease records the rules of its type, since any host may take it back: attempts, first and longest delay, and deduplication window.
+    // A job whose worker has died is not blamed if other jobs ran beside it. Its last attempts then run alone (JobGate), and those count.
+    private const string Actions = """
+        local actions = {}
+        local function takeRules(state)
+          local rules = state.rules
+          for _, consumer in ipairs(consumers) do
+            if not rules and isOwn(consumer, state) then rules = consumer.rules end
+          end
+          rules, state.rules = rules or consumers[1].rules, nil
+          return {attempts = rules[1], delay = rules[2], delayMax = rules[3], window = rules[4]}
+        end
+        local function retry(id, state, rules, failedAt)
+          local delay = math.min(rules.delay * 2 ^ math.min(state.attempts - 1, 40), math.max(rules.delay, rules.delayMax))
+          local jitter = tonumber(string.sub(redis.sha1hex(id .. token), 1, 4), 16) / 65536
+          schedule(id, state, failedAt + math.ceil(delay * (1 - jitter / 2)))
+          parkIfInFront(id, state)
+          hasScheduled = true
+        end
+        function actions.Complete(id, state, rules)
+          call('HDEL', jobs, id)
+          call('HDEL', states, id)
+          dropDetail(id, state)
+          call('ZADD', completed, now + rules.window, id)
+          completions = completions + 1
+        end
+        function actions.DeadLetter(id, state)
+          save(id, state)
+          local before = call('ZREVRANGEBYSCORE', dead, horizon, now, 'WITHSCORES', 'LIMIT', 0, 1)[2]
+          call('ZADD', dead, before and before + step or now, id)
+          table.insert(deadLettered, {id, state.error})
+        end
+        function actions.Abandon(id, state, rules, failedAt)
+          if state.attempts - (state.excused or 0) >= rules.attempts then return actions.DeadLetter(id, state) end
+          retry(id, state, rules, failedAt)
+        end
+        function actions.Expire(id, state, rules, failedAt)
+          if state.attempts >= rules.attempts then return actions.DeadLetter(id, state) end
+          retry(id, state, rules, failedAt)
+        end
+        function actions.Excuse(id, state, rules, failedAt)
+          state.excused = (state.excused or 0) + 1
+          retry(id, state, rules, failedAt)
+        end
+        function actions.Release(id, state)
+          state.attempts = state.attempts - 1
+          save(id, state)
+          call('ZADD', waiting, tonumber(state.due) > horizon and now or state.due, id)
+          parkIfInFront(id, state)
+          hasScheduled = true
+        end
+        function actions.Decline(id, state)
+          state.declined = string.sub(consumers[1].shape .. (state.declined or ''), 1, 64)
+          actions.Release(id, state)
+        end
+        local function settle(id, holder, action, problem, at, detail)
+          local state = stateOf(id)
+          if state.token ~= holder then return false end
+          state.shared = action == 'Share' and holder or nil
+          if action == 'Isolate' or action == 'Share' then
+            save(id, state)
+            return true
+          end
+          if action ~= 'Complete' and action ~= 'Release' and action ~= 'Decline' then noteError(id, state, problem, detail) end
+          state.token = nil
+          call('ZREM', leased, id)
+          actions[action](id, state, takeRules(state), at)
+          return true
+        end
+        local function takeBackExpired()
           local expired = call('ZRANGEBYSCORE', leased, '-inf', now, 'WITHSCORES', 'LIMIT', 0, batchMax)
           for i = 1, #expired, 2 do
             local problem = 'The lease expired: the worker died, hung or lost its connection.'
@@ -60,97 +164,71 @@ internal static partial class QueueScripts
             local action = state.shared and state.shared == state.token and 'Excuse' or 'Expire'
             settle(expired[i], state.token, action, problem, tonumber(expired[i + 1]))
           end
-          local due = call('ZRANGEBYSCORE', waiting, '-inf', now + 1 - step, 'WITHSCORES', 'LIMIT', 0, wanted)
-          local bytes = 0
-          for i = 1, #due, 2 do
-            local id = due[i]
-            local payload, state = call('HGET', jobs, id), stateOf(id)
-            call('ZREM', waiting, id)
-            if payload then
-              state.attempts, state.token, state.due = state.attempts + 1, token, due[i + 1]
-              state.lease, state.shared = lease, isolates and token or nil
-              save(id, state)
-              call('ZADD', leased, now + lease, id)
-              local waited = now - math.floor(tonumber(state.due))
-              table.insert(record.received, id)
-              local isSuspect = state.excused and state.attempts >= maxAttempts and 1 or 0
-              local parent, trace = state.traceparent or '', state.tracestate or ''
-              table.insert(received, {id, payload, state.attempts, waited, parent, trace, state.type or '', isSuspect})
-              bytes = bytes + #payload
-              if bytes >= bytesMax then break end
-            else
-              call('HDEL', states, id)
-            end
-          end
         end
-
-        if #settled + #renewed + #received > 0 or hasScheduled then noteTime() end
-        local latest = isRewinding and now or now + waitMax
-        local wait = math.max(0, math.floor(math.min(scoreAt(waiting, 0) or latest, scoreAt(leased, 0) or latest, latest)) - now)
-        if wait > 0 and #received < wanted then
-          if call('EXISTS', signal) == 1 then call('DEL', signal) end
-        elseif wait == 0 or hasScheduled then
-          wake()
-        end
-        if #settled > 0 or #received > 0 or sequence > answered + 1 then
-          call('SET', receipt, cjson.encode(record), 'PX', {{ReceiptMilliseconds}})
-        end
-        return {settled, renewed, received, deadLettered, wait, counts()}
         """;
 
-    // A job whose worker has died is not blamed if other jobs ran beside it. Its last attempts then run alone (JobGate), and those count.
-    private const string Actions = """
-        local actions = {}
-        local function retry(id, state, problem, failedAt)
-          state.error = problem
-          local delay = math.min(retryDelay * 2 ^ math.min(state.attempts - 1, 40), math.max(retryDelay, maxRetryDelay))
-          local jitter = tonumber(string.sub(redis.sha1hex(id .. token), 1, 4), 16) / 65536
-          schedule(id, state, failedAt + math.ceil(delay * (1 - jitter / 2)))
-          hasScheduled = true
-        end
-        function actions.Complete(id)
-          call('HDEL', jobs, id)
-          call('HDEL', states, id)
-          call('ZADD', completed, now + window, id)
-          hasCompleted = true
-        end
-        function actions.DeadLetter(id, state, problem)
-          state.error = problem
-          save(id, state)
-          local before = call('ZREVRANGEBYSCORE', dead, horizon, now, 'WITHSCORES', 'LIMIT', 0, 1)[2]
-          call('ZADD', dead, before and before + step or now, id)
-          table.insert(deadLettered, {id, problem})
-        end
-        function actions.Abandon(id, state, problem, failedAt)
-          if state.attempts - (state.excused or 0) >= maxAttempts then return actions.DeadLetter(id, state, problem) end
-          retry(id, state, problem, failedAt)
-        end
-        function actions.Expire(id, state, problem, failedAt)
-          if state.attempts >= maxAttempts then return actions.DeadLetter(id, state, problem) end
-          retry(id, state, problem, failedAt)
-        end
-        function actions.Excuse(id, state, problem, failedAt)
-          state.excused = (state.excused or 0) + 1
-          retry(id, state, problem, failedAt)
-        end
-        function actions.Release(id, state)
-          state.attempts = state.attempts - 1
-          save(id, state)
-          call('ZADD', waiting, tonumber(state.due) > horizon and now or state.due, id)
-          hasScheduled = true
-        end
-        local function settle(id, holder, action, problem, at)
-          local state = stateOf(id)
-          if state.token ~= holder then return false end
-          state.shared = action == 'Share' and holder or nil
-          if action == 'Isolate' or action == 'Share' then
-            save(id, state)
-          else
-            state.token = nil
-            call('ZREM', leased, id)
-            actions[action](id, state, problem, at)
+    // Parked jobs are older than all others, so they go first. A scan reads at most 500 jobs, and the next request goes on with it.
+    private const string Leasing = """
+        local bytes = 0
+        local function isFull() return #received >= batchMax or bytes >= bytesMax end
+        local function consumerFor(state)
+          for _, consumer in ipairs(consumers) do
+            if consumer.free > 0 and accepts(consumer, state) then return consumer end
           end
-          return true
+        end
+        local function lease(id, state, due, consumer)
+          local payload = call('HGET', jobs, id)
+          call('ZREM', waiting, id)
+          if not payload then return call('HDEL', states, id) end
+          state.attempts, state.token, state.due = state.attempts + 1, token, due
+          state.lease, state.rules, state.shared = consumer.lease, consumer.rules, isolates and token or nil
+          save(id, state)
+          call('ZADD', leased, now + consumer.lease, id)
+          table.insert(record.received, id)
+          local waited = now - math.floor(tonumber(due))
+          local isSuspect = state.excused and state.attempts >= consumer.rules[1] and 1 or 0
+          local parent, trace, isOther = state.traceparent or '', state.tracestate or '', isOwn(consumer, state) and 0 or 1
+          table.insert(received, {id, payload, state.attempts, waited, parent, trace, state.type or '', isSuspect, consumer.number, isOther})
+          consumer.free, free, bytes = consumer.free - 1, free - 1, bytes + #payload
+        end
+        local function leaseParked()
+          local parked = call('ZCARD', index)
+          if parked == 0 then return end
+          local edge = call('ZRANGE', waiting, parked - 1, parked, 'WITHSCORES')
+          if not edge[1] or not isParked(edge[1], edge[2]) or edge[3] and isParked(edge[3], edge[4]) then return call('DEL', index) end
+          local heads = allHeads()
+          while not isFull() do
+            local oldest
+            for i, head in ipairs(heads) do
+              if head.isStale then return call('DEL', index) end
+              if consumerFor(head.state) and (not oldest or tonumber(head.due) < tonumber(heads[oldest].due)) then oldest = i end
+            end
+            if not oldest then return end
+            local head = table.remove(heads, oldest)
+            call('ZREM', index, head.entry)
+            lease(head.id, head.state, head.due, consumerFor(head.state))
+            heads[#heads + 1] = headIn('[' .. head.kind, '(' .. head.kind .. '~')
+          end
+        end
+        local function leaseUnparked()
+          local scanned = 0
+          while free > 0 and not isFull() and scanned < 500 do
+            local first, size = call('ZCARD', index), math.min(math.max(free, scanned), batchMax)
+            local page = call('ZRANGE', waiting, first, first + size - 1, 'WITHSCORES')
+            for i = 1, #page, 2 do
+              local id, due = page[i], page[i + 1]
+              if free == 0 or isFull() or tonumber(due) >= now + 1 then return end
+              local state = stateOf(id)
+              local consumer = consumerFor(state)
+              if consumer then
+                lease(id, state, due, consumer)
+              elseif not park(id, state, due) then
+                return call('DEL', index)
+              end
+            end
+            if #page < 2 * size then return end
+            scanned = scanned + size
+          end
         end
         """;
 
@@ -166,6 +244,8 @@ internal static partial class QueueScripts
           return last
         end
         local function rewind()
+          local window = 0
+          for _, consumer in ipairs(consumers) do window = math.max(window, consumer.rules[4]) end
           if (tonumber(call('HGET', clock, 'at')) or 0) > horizon then
             call('HSET', clock, 'at', now, 'waiting', horizon, 'leased', horizon, 'completed', horizon + window)
           end
@@ -175,7 +255,7 @@ internal static partial class QueueScripts
             if (state.at or 0) > horizon then schedule(id, state, now + math.max(0, math.floor(due) - state.at)) end
           end)
           local hasLeases = rewindPage(leased, 'leased', cursors[2], function(id)
-            call('ZADD', leased, 'LT', now + math.max(lease, stateOf(id).lease or 0), id)
+            call('ZADD', leased, 'LT', now + math.max(consumers[1].lease, stateOf(id).lease or 0), id)
           end)
           local hasIds = rewindPage(completed, 'completed', cursors[3], function(id) call('ZADD', completed, 'LT', now + window, id) end)
           return hasDelays or hasLeases or hasIds

@@ -13,20 +13,20 @@ internal static partial class QueueScripts
     public const string IsFull = "The queue is full";
 
     /// <summary>
-    /// Adds a job, or returns 0 if its id is known. Arguments: id, payload, delay, trace parent and state, capacity, type. With a receipt,
-    /// a repeated call returns 1 if the first one did.
+    /// Adds a job, or returns 0 if its id is known. Arguments: id, payload, delay, trace parent and state, capacity, class and stable name.
+    /// With a receipt, a repeated call returns 1 if the first one did.
     /// </summary>
     public const string Enqueue = $$"""
         {{Header}}
         {{States}}
         {{Scheduling}}
-        local id = ARGV[1]
+        local id, receipt = ARGV[1], KEYS[9]
         if receipt and call('EXISTS', receipt) == 1 then return 1 end
         if isKnown(id) then return 0 end
         if call('HLEN', jobs) >= tonumber(ARGV[6]) then
           return redis.error_reply('ERR {{IsFull}} (' .. ARGV[6] .. ' jobs). Add workers, delete dead letters, or raise Capacity.')
         end
-        local state = {attempts = 0, type = ARGV[7]}
+        local state = newState(ARGV[7], ARGV[8])
         if ARGV[4] ~= '' then state.traceparent, state.tracestate = ARGV[4], ARGV[5] end
         local isAdded, problem = pcall(function()
           call('HSET', jobs, id, ARGV[2])
@@ -55,14 +55,15 @@ internal static partial class QueueScripts
     /// Returns the highest score of all dead letters, and a page of them. Arguments: a range of scores. Dead letters have unique scores.
     /// </summary>
     public const string ReadDeadLetters = $$"""
-        {{Header}}
+        {{WideHeader}}
         {{States}}
+        {{Details}}
         local found = call('ZRANGEBYSCORE', dead, ARGV[1], ARGV[2], 'WITHSCORES', 'LIMIT', 0, 100)
         local page, bytes = {}, 0
         for i = 1, #found, 2 do
           local payload, state = call('HGET', jobs, found[i]) or '', stateOf(found[i])
           local score = found[i + 1]
-          table.insert(page, {found[i], payload, state.attempts, state.error or '', tonumber(score), score, state.type or ''})
+          table.insert(page, {found[i], payload, state.attempts, errorOf(found[i], state), tonumber(score), score, state.type or ''})
           bytes = bytes + #payload
           if bytes >= 1048576 then break end
         end
@@ -71,12 +72,12 @@ internal static partial class QueueScripts
 
     /// <summary>Makes a dead letter due again. Argument: its id. Returns 1 if it was there.</summary>
     public const string RetryDeadLetter = $$"""
-        {{Header}}
+        {{WideHeader}}
         {{States}}
         {{Scheduling}}
+        {{Entries}}
         local source = dead
         {{Take}}
-        local state = stateOf(id)
         state.attempts, state.excused = 0, nil
         schedule(id, state, now)
         noteTime()
@@ -86,14 +87,14 @@ internal static partial class QueueScripts
 
     /// <summary>Deletes a dead letter. Argument: its id. Returns 1 if it was there.</summary>
     public const string DeleteDeadLetter = $$"""
-        {{Header}}
+        {{WideHeader}}
         local source = dead
         {{Delete}}
         """;
 
     /// <summary>Deletes a job that is waiting. Argument: its id. Returns 1 if it was there.</summary>
     public const string Cancel = $$"""
-        {{Header}}
+        {{WideHeader}}
         local source = waiting
         {{Delete}}
         """;
@@ -101,13 +102,24 @@ internal static partial class QueueScripts
     // A receipt has to outlast the retries of its caller (QueueCommands.RetryTime).
     private const string ReceiptMilliseconds = "120000";
 
-    // Jobs of the same millisecond are a step apart, so that they keep their order. No node's clock is beyond the horizon, so a
-    // later time comes from a clock that has been corrected since.
-    private const string Header = $$"""
-        local jobs, states, waiting, leased, dead, completed, signal, clock, receipt = unpack(KEYS)
+    // No node's clock is beyond the horizon, so a later time comes from a clock that has been corrected since.
+    private const string Time = $$"""
         local call, time = redis.call, redis.call('TIME')
-        local now, step = time[1] * 1000 + math.floor(time[2] / 1000), 1 / 1024
+        local now = time[1] * 1000 + math.floor(time[2] / 1000)
         local horizon = now + {{ClockSteps.SkewMilliseconds}}
+        """;
+
+    // Jobs of the same millisecond are a step apart, so that they keep their order.
+    private const string Header = $$"""
+        local jobs, states, waiting, leased, dead, completed, signal, clock = unpack(KEYS)
+        {{Time}}
+        local step = 1 / 1024
+        """;
+
+    // Producers name only the first eight keys.
+    private const string WideHeader = $$"""
+        {{Header}}
+        local index, parkings, types, paused, errors, failures, receipt = unpack(KEYS, 9)
         """;
 
     // The time is noted at most once a second, and kept for as long as the queue has jobs or remembers ids.
@@ -138,6 +150,33 @@ internal static partial class QueueScripts
     private const string States = """
         local function stateOf(id) return cjson.decode(call('HGET', states, id) or '{"attempts":0}') end
         local function save(id, state) call('HSET', states, id, cjson.encode(state)) end
+        local function newState(class, name) return {attempts = 0, type = class, name = name ~= '' and name or nil} end
+        """;
+
+    // A job's state has the beginning of its last error, and the newest 1,000 failures have more in `errors`. A worker of 0.8.0 replaces
+    // only the beginning, so a detail counts only if it begins that way.
+    private const string Details = $$"""
+        local function dropDetail(id, state)
+          if not state.hasDetail then return end
+          state.hasDetail = nil
+          call('HDEL', errors, id)
+          call('ZREM', failures, id)
+        end
+        local function noteError(id, state, problem, detail)
+          dropDetail(id, state)
+          state.error = problem
+          if not detail or detail == '' then return end
+          state.hasDetail = true
+          local newest = call('ZRANGE', failures, -1, -1, 'WITHSCORES')[2] or 0
+          call('ZADD', failures, newest + 1, id)
+          if call('ZCARD', failures) > 1000 then call('HDEL', errors, call('ZPOPMIN', failures)[1]) end
+          call('HSET', errors, id, detail)
+        end
+        local function errorOf(id, state)
+          local brief, detail = state.error or '', state.hasDetail and call('HGET', errors, id)
+          local length = #brief - #'{{ErrorText.CutMark}}'
+          return detail and length > 0 and string.sub(detail, 1, length) == string.sub(brief, 1, length) and detail or brief
+        end
         """;
 
     private const string Counting = """
@@ -154,9 +193,12 @@ internal static partial class QueueScripts
     private const string Delete = $$"""
         {{States}}
         {{Scheduling}}
+        {{Entries}}
+        {{Details}}
         {{Take}}
         call('HDEL', jobs, id)
         call('HDEL', states, id)
+        dropDetail(id, state)
         noteTime()
         return 1
         """;
@@ -164,7 +206,10 @@ internal static partial class QueueScripts
     private const string Take = $$"""
         local id = ARGV[1]
         if call('EXISTS', receipt) == 1 then return 1 end
-        if call('ZREM', source, id) == 0 then return 0 end
+        local score, state = call('ZSCORE', source, id), stateOf(id)
+        if not score then return 0 end
+        call('ZREM', source, id)
+        call('ZREM', index, entryOf(id, state, score))
         call('SET', receipt, 1, 'PX', {{ReceiptMilliseconds}})
         """;
 }

@@ -15,6 +15,9 @@ internal abstract class QueueService(IServiceProvider services) : IHostedLifecyc
     /// <summary>The logger of work queues.</summary>
     protected ILogger Logger { get; } = QueueTraces.LoggerOf(services);
 
+    /// <summary>A clock of the service's queues, which supplies its thread in a simulation.</summary>
+    protected virtual TimeProvider Time => TimeProvider.System;
+
     /// <inheritdoc/>
     public Task StartingAsync(CancellationToken cancellationToken)
     {
@@ -26,9 +29,7 @@ internal abstract class QueueService(IServiceProvider services) : IHostedLifecyc
     public Task StartAsync(CancellationToken cancellationToken)
     {
         Inspect();
-#pragma warning disable RS0030 // the application's functions must not run on the synchronization context that starts the host
-        _running = Task.Run(() => RunAsync(_stopping.Token), CancellationToken.None);
-#pragma warning restore RS0030
+        _running = IQueueSeams.RunAsync(Time, () => RunAsync(_stopping.Token));
         return Task.CompletedTask;
     }
 

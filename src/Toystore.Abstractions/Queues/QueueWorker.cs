@@ -1,307 +1,139 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Toystore.Queues;
 
 /// <summary>
-/// Runs <see cref="WorkerOptions.Concurrency"/> loops that each receive a job, handle it and settle it. Errors of the store or of a handler
-/// are logged, and never stop the host.
+/// All handlers that a host has for one queue. They share a receiver, which leases a job only for a handler that can run it now. Errors of
+/// the store or of a handler are logged, and never stop the host.
 /// </summary>
-internal sealed class QueueWorker(JobHandler own, JobHandlers handlers, WorkerOptions options, IServiceProvider services)
-    : IHostedLifecycleService,
-        IDisposable
+internal sealed class QueueWorker : IDisposable
 {
-    private const int IsolationDoublingsMax = 16;
-
     private static readonly TimeSpan ErrorPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly ILogger _logger = QueueTraces.LoggerOf(services);
-    private readonly HostStart _start = new(services);
-    private readonly QueueReceiver _receiver = new(own.Queue) { Isolates = true };
-    private readonly WorkerMetrics? _metrics = services.GetService<IMeterFactory>() is { } meters
-        ? new(meters.Create(QueueTraces.Name), own.Queue.Name)
-        : null;
-
     private readonly CancellationTokenSource _stopping = new(); // ends receiving
-    private readonly CancellationTokenSource _aborting = new(); // cancels handlers
-    private Task _loops = Task.CompletedTask;
-    private Task? _drained;
+    private readonly ILogger _logger;
+    private readonly WorkerMetrics? _metrics;
+    private readonly QueueReceiver _receiver;
+    private readonly HostPresence _presence;
+    private readonly List<Lane> _lanes;
     private bool _hasLoggedOutage;
 
-    private string Name => own.Queue.Name;
-
-    private TimeProvider Time => own.Queue.Time;
-
-    /// <inheritdoc/>
-    public Task StartingAsync(CancellationToken cancellationToken)
+    /// <summary>Creates a worker for handlers of the same queue.</summary>
+    public QueueWorker(List<JobHandler> handlers, JobGate gate, IServiceProvider services)
     {
-        _start.NoteStarting();
-        return Task.CompletedTask;
-    }
+        Queue = handlers[0].Queue;
+        _logger = QueueTraces.LoggerOf(services);
+        _metrics = services.GetService<IMeterFactory>() is { } meters ? new(meters.Create(QueueTraces.Name), Queue.Name) : null;
 
-    /// <inheritdoc/>
-    public Task StartAsync(CancellationToken cancellationToken)
-    {
+        var hasOneType = handlers.TrueForAll(handler => handler.Type.Class == handlers[0].Type.Class);
+        var consumers = handlers.ConvertAll(handler => handler.ToConsumer(hasOneType));
+        _presence = new HostPresence(Queue, consumers, _logger);
+        _receiver = new QueueReceiver(Queue, consumers) { Gate = gate };
         _receiver.Synced += OnSynced;
-#pragma warning disable RS0030 // handlers must not run on the synchronization context that starts the host
-        _loops = Task.Run(RunLoopsAsync, CancellationToken.None);
-#pragma warning restore RS0030
-        return Task.CompletedTask;
+        gate.Opened += _receiver.CheckNow;
+        _lanes = [.. handlers.Select((handler, consumer) => new Lane(handler, consumer, RunnerOf(handler)))];
+
+        JobRunner RunnerOf(JobHandler handler) =>
+            new(handler, new JobAttempts(handler, services, _metrics), _receiver, gate, _logger, _stopping.Token);
     }
 
-    /// <inheritdoc/>
-    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    /// <summary>The queue.</summary>
+    public QueueCommands Queue { get; }
 
-    /// <summary>Begins to drain without waiting, so that all workers of a host drain at the same time.</summary>
-    public Task StoppingAsync(CancellationToken cancellationToken)
+    /// <inheritdoc cref="HostPresence.RegisterAsync"/>
+    public Task RegisterAsync(CancellationToken cancellationToken) => _presence.RegisterAsync(cancellationToken);
+
+    /// <summary>Runs <see cref="WorkerOptions.Concurrency"/> loops for each handler, once the application has started.</summary>
+    public void Start(HostStart start)
     {
-        _ = StopAsync(cancellationToken);
-        return Task.CompletedTask;
+        foreach (var lane in _lanes)
+        {
+            lane.Loops = IQueueSeams.RunAsync(Queue.Time, () => RunLoopsAsync(lane, start));
+        }
     }
 
-    /// <inheritdoc/>
-    public Task StopAsync(CancellationToken cancellationToken) => _drained ??= DrainAsync(cancellationToken);
-
-    /// <inheritdoc/>
-    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    /// <summary>Takes no more jobs, and gives the running ones their time to finish.</summary>
+    /// <remarks>Like the host's own timeout, these run on the system's clock, so that a test with a fake clock can stop its host.</remarks>
+    public async Task DrainAsync(CancellationToken cancellationToken)
+    {
+        _stopping.Cancel();
+        await Task.WhenAll(_lanes.Select(lane => DrainAsync(lane, cancellationToken)));
+        var leaving = _presence.LeaveAsync();
+        var finishing = FinishAsync();
+        await Task.WhenAll(leaving, finishing).WaitAsync(CleanupTimeout, TimeProvider.System, CancellationToken.None).EndedAsync();
+        if (!finishing.IsCompleted)
+        {
+            _logger.StoppedUnfinished(Queue.Name);
+        }
+    }
 
     /// <inheritdoc/>
     public void Dispose()
     {
         _stopping.Cancel();
-        _aborting.CancelSafely();
+        _presence.Dispose();
+        _lanes.ForEach(static lane => lane.Runner.Abort());
     }
 
-    // Like the host's own timeout, these run on the system's clock, so that a test with a fake clock can stop its host.
-    private async Task DrainAsync(CancellationToken cancellationToken)
+    private static async Task DrainAsync(Lane lane, CancellationToken cancellationToken)
     {
-        _stopping.Cancel();
-        await Task.WhenAny(_loops, Task.Delay(options.ShutdownTimeout, TimeProvider.System, cancellationToken));
-        _aborting.CancelSafely();
-        try
-        {
-            await Task.WhenAll(_loops, _receiver.WhenIdleAsync()).WaitAsync(CleanupTimeout, TimeProvider.System, CancellationToken.None);
-        }
-        catch (TimeoutException)
-        {
-            _logger.StoppedUnfinished(Name);
-        }
+        await lane.Loops.WaitAsync(lane.Handler.Options.ShutdownTimeout, TimeProvider.System, cancellationToken).EndedAsync();
+        lane.Runner.Abort();
     }
 
-    private async Task RunLoopsAsync()
+    private async Task FinishAsync()
     {
-        await Task.WhenAny(_start.WaitAsync(own.Queue, _stopping.Token));
-        await Task.WhenAll(Enumerable.Range(0, options.Concurrency).Select(_ => LoopAsync()));
+        await Task.WhenAll(_lanes.Select(static lane => lane.Loops));
+        await _receiver.WhenIdleAsync();
     }
 
-    private async Task LoopAsync()
+    private async Task RunLoopsAsync(Lane lane, HostStart start)
+    {
+        await start.WaitAsync(lane.Handler.Queue, _stopping.Token).EndedAsync();
+        await Task.WhenAll(Enumerable.Range(0, lane.Handler.Options.Concurrency).Select(_ => LoopAsync(lane)));
+    }
+
+    private async Task LoopAsync(Lane lane)
     {
         Activity.Current = null;
         await Task.Yield(); // so that a handler that blocks does not keep the other loops from starting
 
         // A settlement is awaited after the next receive, so that the two share a request.
-        var settlement = Settlement.None;
-        while (await ReceiveAsync() is { } lease)
+        var settling = Settling.None;
+        while (await ReceiveAsync(lane) is { } lease)
         {
-            await settlement.Completion;
-            settlement = await DispatchAsync(lease);
+            await settling.Completion;
+            settling = await lane.Runner.RunAsync(lease);
         }
 
-        await settlement.Completion;
+        await settling.Completion;
     }
 
     // Returns null when the worker stops.
-    private async Task<JobLease?> ReceiveAsync()
+    private async Task<JobLease?> ReceiveAsync(Lane lane)
     {
         while (!_stopping.IsCancellationRequested)
         {
             try
             {
-                return await _receiver.ReceiveAsync(TimeSpan.MaxValue, _stopping.Token);
+                return await _receiver.ReceiveAsync(lane.Consumer, TimeSpan.MaxValue, _stopping.Token);
             }
             catch (Exception problem)
             {
                 if (!_stopping.IsCancellationRequested && !Interlocked.Exchange(ref _hasLoggedOutage, true))
                 {
-                    _logger.CannotReceive(Name, problem);
+                    _logger.CannotReceive(Queue.Name, problem);
                 }
 
-                await Task.WhenAny(Task.Delay(ErrorPause, Time, _stopping.Token));
+                await Task.Delay(ErrorPause, Queue.Time, _stopping.Token).EndedAsync();
             }
         }
 
         return null;
-    }
-
-    // Returns when the job has run.
-    private async Task<Settlement> DispatchAsync(JobLease lease)
-    {
-        if (handlers.Find(own, lease.Job) is not { } handler)
-        {
-            return BeginSettlement(
-                lease,
-                SettleAction.DeadLetter,
-                $"The worker has no handler for {lease.Job.Type}. Register one, and retry."
-            );
-        }
-
-        try
-        {
-            await handler.Places.WaitAsync(_stopping.Token);
-            try
-            {
-                return await RunInGateAsync(handler, lease);
-            }
-            finally
-            {
-                handler.Places.Release();
-            }
-        }
-        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
-        {
-            return BeginSettlement(lease, SettleAction.Release, "");
-        }
-    }
-
-    // A suspect holds up the host only for so long. That time doubles with each further attempt, so a job that crashes late is found too.
-    private async Task<Settlement> RunInGateAsync(JobHandler handler, JobLease lease)
-    {
-        var doublings = Math.Clamp(lease.Job.Attempt - Math.Max(2, options.MaxAttempts), 0, IsolationDoublingsMax);
-        var isolation = TimeSpan.FromTicks(Math.Min(options.Lease.Ticks << doublings, TimeSpan.TicksPerDay));
-        var isAlone = lease.Job.IsSuspect && await handlers.Gate.TryEnterAloneAsync(isolation, Time, _stopping.Token);
-        if (!lease.Job.IsSuspect)
-        {
-            await handlers.Gate.EnterAsync(_stopping.Token);
-        }
-
-        try
-        {
-            return isAlone ? await RunAloneAsync(handler, lease, isolation) : await RunAsync(handler, lease);
-        }
-        finally
-        {
-            handlers.Gate.Leave();
-        }
-    }
-
-    private async Task<Settlement> RunAloneAsync(JobHandler handler, JobLease lease, TimeSpan isolation)
-    {
-        Task running;
-        try
-        {
-            running = RunAndSettleAsync();
-            await Task.WhenAny(running.WaitAsync(isolation, Time));
-
-            // The gate stays closed until the queue knows, or this job would get the blame for the next one's crash.
-            if (!running.IsCompleted && !await TryChangeAsync(lease, SettleAction.Share))
-            {
-                await running;
-            }
-        }
-        finally
-        {
-            handlers.Gate.Open();
-        }
-
-        await running;
-        return Settlement.None;
-
-        async Task RunAndSettleAsync()
-        {
-            var settlement = await TryChangeAsync(lease, SettleAction.Isolate)
-                ? await RunAsync(handler, lease)
-                : BeginSettlement(lease, SettleAction.Release, "");
-            await settlement.Completion;
-        }
-    }
-
-    private async Task<Settlement> RunAsync(JobHandler handler, JobLease lease)
-    {
-        var (action, error) = await HandleAsync(handler, lease);
-        return BeginSettlement(lease, action, error);
-    }
-
-    private async Task<bool> TryChangeAsync(JobLease lease, SettleAction action)
-    {
-        try
-        {
-            return await _receiver.SettleAsync(lease, action);
-        }
-        catch (Exception) // the job's settlement reports the problem
-        {
-            return false;
-        }
-    }
-
-    private async Task<(SettleAction Action, string Error)> HandleAsync(JobHandler handler, JobLease lease)
-    {
-        var job = lease.Job;
-        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(lease.LostToken, _aborting.Token);
-        if (cancellation.IsCancellationRequested || _stopping.IsCancellationRequested)
-        {
-            return (SettleAction.Release, "");
-        }
-
-        using var span = QueueTraces.StartProcess(Name, job);
-        var began = Time.GetTimestamp();
-        var hasReturned = false;
-        try
-        {
-            await using (var scope = services.CreateAsyncScope())
-            {
-                await handler.RunAsync(job, scope.ServiceProvider, cancellation.Token);
-                hasReturned = true;
-                _metrics?.Handled(Time.GetElapsedTime(began), problem: null);
-            }
-
-            return (SettleAction.Complete, "");
-        }
-        catch (Exception problem) when (hasReturned)
-        {
-            _logger.FailedAfterHandler(job.Id, Name, problem);
-            return (SettleAction.Complete, "");
-        }
-        catch (Exception problem)
-        {
-            _metrics?.Handled(Time.GetElapsedTime(began), problem);
-            span?.Fail(problem).AddException(problem);
-            if (_aborting.IsCancellationRequested && problem is not DeadLetterException)
-            {
-                return (SettleAction.Release, "");
-            }
-
-            _logger.AttemptFailed(job.Attempt, job.Id, Name, problem);
-            return problem switch
-            {
-                DeadLetterException => (SettleAction.DeadLetter, problem.Message),
-                OperationCanceledException when cancellation.IsCancellationRequested => (
-                    SettleAction.Abandon,
-                    "The handler was cancelled because its lease could not be renewed."
-                ),
-                _ => (SettleAction.Abandon, problem.ToString()),
-            };
-        }
-    }
-
-    private Settlement BeginSettlement(JobLease lease, SettleAction action, string error) => new(SettleAsync(lease, action, error));
-
-    private async Task SettleAsync(JobLease lease, SettleAction action, string error)
-    {
-        try
-        {
-            if (!await _receiver.SettleAsync(lease, action, error))
-            {
-                _logger.LeaseLost(lease.Job.Id, Name);
-            }
-        }
-        catch (Exception problem)
-        {
-            _logger.CannotSettle(lease.Job.Id, Name, problem);
-        }
     }
 
     private void OnSynced(SyncReply reply)
@@ -310,13 +142,13 @@ internal sealed class QueueWorker(JobHandler own, JobHandlers handlers, WorkerOp
         _metrics?.Synced(reply);
         foreach (var (id, error) in reply.DeadLettered)
         {
-            _logger.DeadLettered(id, Name, error);
+            _logger.DeadLettered(id, Queue.Name, error);
         }
     }
 
-    // A job's result on its way to the queue.
-    private readonly record struct Settlement(Task Completion)
+    // A handler, its position among the receiver's consumers, and its loops.
+    private sealed record Lane(JobHandler Handler, int Consumer, JobRunner Runner)
     {
-        public static Settlement None => new(Task.CompletedTask);
+        public Task Loops { get; set; } = Task.CompletedTask;
     }
 }

@@ -12,7 +12,18 @@ internal sealed record Schedule(QueueCommands Queue, string Name, CronSchedule C
     /// <summary>Returns the occurrence at a time, with its job.</summary>
     public Occurrence At(DateTimeOffset due) =>
         new(this, due, CreateJob(due, string.Create(CultureInfo.InvariantCulture, $"{Name}:{due.UtcDateTime:s}Z")));
+
+    /// <summary>Returns the occurrence that an operator has triggered at a time, with its job.</summary>
+    public Occurrence TriggeredAt(DateTimeOffset time)
+    {
+        var id = string.Create(CultureInfo.InvariantCulture, $"{Name}:triggered:{time.UtcDateTime:yyyy-MM-ddTHH:mm:ss.fff}Z");
+        return new(this, time, CreateJob(time, id)) { IsTriggered = true };
+    }
 }
 
 /// <summary>The job that a schedule has at one time.</summary>
-internal sealed record Occurrence(Schedule Schedule, DateTimeOffset Due, NewJob Job);
+internal sealed record Occurrence(Schedule Schedule, DateTimeOffset Due, NewJob Job)
+{
+    /// <summary>True if an operator has asked for this job.</summary>
+    public bool IsTriggered { get; init; }
+}

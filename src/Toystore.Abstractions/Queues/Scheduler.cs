@@ -8,6 +8,9 @@ internal sealed class Scheduler(IEnumerable<Schedule> schedules, IServiceProvide
     private readonly List<Schedule> _schedules = [.. schedules];
 
     /// <inheritdoc/>
+    protected override TimeProvider Time => _schedules[0].Queue.Time;
+
+    /// <inheritdoc/>
     protected override void Inspect()
     {
         foreach (var schedule in _schedules)
@@ -50,7 +53,7 @@ internal sealed class Scheduler(IEnumerable<Schedule> schedules, IServiceProvide
         while (!stopping.IsCancellationRequested)
         {
             queues.ForEach(queue => queue.BeginCheck(stopping));
-            await WaitForWorkAsync(queues, first.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await WaitForWorkAsync(queues, first.Time, stopping).EndedAsync();
         }
 
         await Task.WhenAll(queues.Select(static queue => queue.Check));

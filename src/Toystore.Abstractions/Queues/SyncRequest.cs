@@ -1,17 +1,21 @@
+using System.Text;
+
 namespace Toystore.Queues;
 
 /// <summary>Everything that a receiver asks of its queue in one round trip (<see cref="QueueScripts.Sync"/>).</summary>
 /// <param name="Receiver">The random id of the receiver.</param>
 /// <param name="Sequence">The number of this request, from 1.</param>
 /// <param name="Answered">The number of the last request whose reply arrived.</param>
-/// <param name="Wanted">The number of jobs to lease, at most.</param>
+/// <param name="Consumers">The receiver's consumers, as <see cref="Consumer.ToJson">JSON</see>.</param>
+/// <param name="Wanted">For each consumer, the number of jobs to lease at most.</param>
 /// <param name="Settlements">The leases to end.</param>
 /// <param name="Renewals">The leases to extend.</param>
 internal sealed record SyncRequest(
     string Receiver,
     long Sequence,
     long Answered,
-    int Wanted,
+    ReadOnlyMemory<byte> Consumers,
+    IReadOnlyList<int> Wanted,
     IReadOnlyList<Settlement> Settlements,
     IReadOnlyList<Delivery> Renewals
 )
@@ -30,13 +34,15 @@ internal sealed record SyncRequest(
 /// <param name="DeadLettered">The jobs that this request dead-lettered, whoever held them.</param>
 /// <param name="Wait">The time until the queue should be checked again; zero if more jobs are due.</param>
 /// <param name="Counts">The size of the queue afterwards.</param>
+/// <param name="Parkings">The value of <see cref="QueueKeys.Parkings"/>.</param>
 internal sealed record SyncReply(
     IReadOnlyList<bool> Settled,
     IReadOnlyList<bool> Renewed,
     IReadOnlyList<Delivery> Received,
     IReadOnlyList<(string Id, string Error)> DeadLettered,
     TimeSpan Wait,
-    WorkQueueCounts Counts
+    WorkQueueCounts Counts,
+    long Parkings
 );
 
 /// <summary>A leased job, before it is deserialized. <c>Waited</c> is the time for which it had been due.</summary>
@@ -55,10 +61,20 @@ internal sealed record Delivery(
 
     /// <summary>True if a worker has died while running this job, and another such death would dead-letter it.</summary>
     public bool IsSuspect { get; init; }
+
+    /// <summary>The position of the job's consumer in the request, from 0.</summary>
+    public int Consumer { get; init; }
+
+    /// <summary>True if the job was enqueued as a type that is not its consumer's.</summary>
+    public bool IsOfOtherType { get; init; }
 }
 
 /// <summary>The end of a lease.</summary>
-internal sealed record Settlement(Delivery Job, SettleAction Action, string Error = "");
+internal sealed record Settlement(Delivery Job, SettleAction Action, string Error = "")
+{
+    /// <summary>True to store a long error in detail too. The store may refuse that, as when its disks are full.</summary>
+    public bool KeepsDetail { get; init; } = Encoding.UTF8.GetByteCount(Error) > ErrorText.BriefBytesMax;
+}
 
 /// <summary>The ways to end or change a lease. The script uses the same names.</summary>
 internal enum SettleAction
@@ -74,6 +90,9 @@ internal enum SettleAction
 
     /// <summary>Puts the job back in its place, without counting the attempt.</summary>
     Release,
+
+    /// <summary>Puts the job back like <see cref="Release"/>, and records that it does not fit the receiver's only type.</summary>
+    Decline,
 
     /// <summary>Keeps the lease, and records that the job now runs alone, so that it is to blame if its worker dies.</summary>
     Isolate,

@@ -12,8 +12,6 @@ namespace Toystore.Queues;
 [SuppressMessage("Naming", "CA1711", Justification = "It is a queue, but its members are asynchronous.")]
 public sealed class WorkQueue<T>
 {
-    private static readonly string TypeName = typeof(T).ToString();
-
     private readonly QueueCommands _commands;
     private readonly ObjectFormat<T> _format;
     private bool _hasWarned;
@@ -22,11 +20,22 @@ public sealed class WorkQueue<T>
     {
         _commands = commands;
         _format = format;
-        Receiver = new QueueReceiver(commands);
+        Receiver = new QueueReceiver(commands, [new Consumer(Type, commands.Options, OtherTypes.All)]);
     }
 
     /// <summary>The name of the queue.</summary>
     public string Name => _commands.Name;
+
+    /// <summary>True if the type is one that reads the payloads of all others.</summary>
+    internal static bool ReadsAnyType =>
+        typeof(T) == typeof(object)
+        || typeof(T) == typeof(byte[])
+        || typeof(T) == typeof(ReadOnlyMemory<byte>)
+        || typeof(T).Assembly == typeof(JsonElement).Assembly;
+
+    /// <summary>The names of the type.</summary>
+    /// <exception cref="ArgumentException">The type's attribute has an invalid name.</exception>
+    internal static JobTypeName Type => field ??= JobTypeName.Of(typeof(T));
 
     internal QueueReceiver Receiver { get; }
 
@@ -66,7 +75,7 @@ public sealed class WorkQueue<T>
         var limit = wait == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : wait;
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, TimeSpan.Zero, nameof(wait));
         var began = Time.GetTimestamp();
-        while (await Receiver.ReceiveAsync(limit - Time.GetElapsedTime(began), cancellationToken) is { } lease)
+        while (await Receiver.ReceiveAsync(consumer: 0, limit - Time.GetElapsedTime(began), cancellationToken) is { } lease)
         {
             WarnOfOtherType(lease.Job, IHasOrigin.LoggerOf(_commands.Store));
             if (TryRead(lease.Job.Payload, out var value, out var error))
@@ -106,16 +115,16 @@ public sealed class WorkQueue<T>
     {
         ArgumentNullException.ThrowIfNull(job);
         options?.Validate();
-        var type = typeof(T) == typeof(object) ? job.GetType().ToString() : TypeName;
+        var type = typeof(T) == typeof(object) ? JobTypeName.Of(job.GetType()) : Type;
         return new NewJob(options?.Id ?? QueueCommands.NewId(), _format.ToBytes(job), type, options?.Delay ?? TimeSpan.Zero);
     }
 
     /// <summary>Logs the first job that was enqueued as another type, unless this queue reads payloads of any type.</summary>
     internal void WarnOfOtherType(Delivery job, ILogger logger)
     {
-        if (job.Type.Length > 0 && job.Type != TypeName && !ReadsAnyType() && !Interlocked.Exchange(ref _hasWarned, true))
+        if (job.IsOfOtherType && !ReadsAnyType && !Interlocked.Exchange(ref _hasWarned, true))
         {
-            logger.OtherType(job.Id, Name, job.Type, TypeName);
+            logger.OtherType(job.Id, Name, job.Type, Type.Class);
         }
     }
 
@@ -135,12 +144,6 @@ public sealed class WorkQueue<T>
             return false;
         }
     }
-
-    private static bool ReadsAnyType() =>
-        typeof(T) == typeof(object)
-        || typeof(T) == typeof(byte[])
-        || typeof(T) == typeof(ReadOnlyMemory<byte>)
-        || typeof(T).Assembly == typeof(JsonElement).Assembly;
 
     private async Task<bool> SendAsync(NewJob job, bool keepsReceipt, CancellationToken cancellationToken)
     {

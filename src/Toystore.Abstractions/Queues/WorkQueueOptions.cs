@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace Toystore.Queues;
 
-/// <summary>The rules of a queue, which are not stored. Producers apply <see cref="Capacity"/>, and receivers apply the rest.</summary>
+/// <summary>The rules for a queue's jobs. Producers apply <see cref="Capacity"/>, and a job gets the rest from its receiver.</summary>
 public class WorkQueueOptions
 {
     /// <summary>The advice for a time of whole days, without its full stop.</summary>

@@ -4,32 +4,31 @@ using Microsoft.Extensions.Options;
 namespace Toystore.Queues;
 
 /// <summary>Warns of mistakes with the workers of a host, which would otherwise only show as jobs that run late, or not at all.</summary>
-internal sealed class WorkerChecks(JobHandlers handlers, IServiceProvider services) : QueueService(services)
+internal sealed class WorkerChecks(IEnumerable<JobHandler> registered, IServiceProvider services) : QueueService(services)
 {
     private const string UsesHostOptions = "A host that has these options keeps their type, and uses IOptions of it itself.";
 
     private static readonly TimeSpan FirstListCheck = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ListCheckInterval = TimeSpan.FromMinutes(1);
 
+    private readonly List<JobHandler> _handlers = [.. registered];
     private readonly IServiceProvider _services = services;
+
+    /// <inheritdoc/>
+    protected override TimeProvider Time => _handlers[0].Queue.Time;
 
     /// <inheritdoc/>
     protected override void Inspect()
     {
         var hostTimeout = ShutdownTimeoutOfHost();
-        var warnings = handlers.All.SelectMany(handler =>
-            WarningsOf(handler.Options, hostTimeout).Select(text => (handler.Queue.Name, text))
-        );
+        var warnings = _handlers.SelectMany(handler => WarningsOf(handler.Options, hostTimeout).Select(text => (handler.Queue.Name, text)));
         foreach (var (queue, warning) in warnings.Distinct())
         {
             Logger.DoubtfulOption(queue, warning);
         }
 
-        foreach (
-            var same in handlers
-                .All.GroupBy(static handler => (handler.Queue.Identity, handler.Type))
-                .Where(static same => same.Count() > 1)
-        )
+        var byType = _handlers.GroupBy(static handler => (handler.Queue.Identity, Type: handler.Type.Shown));
+        foreach (var same in byType.Where(static same => same.Count() > 1))
         {
             Logger.SeveralHandlers(same.Key.Type, same.First().Queue.Name, string.Join(", ", same.Select(static handler => handler.Name)));
         }
@@ -38,8 +37,8 @@ internal sealed class WorkerChecks(JobHandlers handlers, IServiceProvider servic
     /// <inheritdoc/>
     protected override Task RunAsync(CancellationToken stopping) =>
         Task.WhenAll(
-            handlers
-                .All.Select(static handler => handler.Queue)
+            _handlers
+                .Select(static handler => handler.Queue)
                 .DistinctBy(static queue => queue.Identity)
                 .Select(queue => WatchListAsync(queue, stopping))
         );
@@ -51,6 +50,7 @@ internal sealed class WorkerChecks(JobHandlers handlers, IServiceProvider servic
         [
             (nameof(options.RetryDelay), options.RetryDelay, 1),
             (nameof(options.Lease), options.Lease, 1),
+            (nameof(options.Timeout), options.Timeout ?? TimeSpan.Zero, 1),
             (nameof(options.ShutdownTimeout), options.ShutdownTimeout, 1),
             (nameof(options.MaxRetryDelay), options.MaxRetryDelay, 8),
             (nameof(options.DeduplicationWindow), options.DeduplicationWindow, 32),

@@ -1,10 +1,15 @@
 namespace Toystore.Queues;
 
-/// <summary>The options of a hosted worker.</summary>
+/// <summary>The options for one type of job in a hosted worker.</summary>
 public sealed class WorkerOptions : WorkQueueOptions
 {
-    /// <summary>The number of jobs that this worker handles at once: 1 to 1,000, 10 by default.</summary>
+    /// <summary>The number of jobs of this type that a host handles at once: 1 to 1,000, 10 by default.</summary>
     public int Concurrency { get; set; } = 10;
+
+    /// <summary>
+    /// The time after which an attempt fails, and its handler's token is cancelled: up to 30 days; null, the default, for no limit.
+    /// </summary>
+    public TimeSpan? Timeout { get; set; }
 
     /// <summary>
     /// The time that running jobs get to finish when the host stops: up to a day, 20 s by default. The host's own timeout also ends it.
@@ -25,6 +30,11 @@ public sealed class WorkerOptions : WorkQueueOptions
     {
         RequireRange(Concurrency, 1, 1000);
         RequireRange(ShutdownTimeout, TimeSpan.Zero, TimeSpan.FromDays(1));
+        if (Timeout is { } timeout && timeout != System.Threading.Timeout.InfiniteTimeSpan)
+        {
+            RequireRange(timeout, TimeSpan.FromMilliseconds(1), TimeSpan.FromDays(30), nameof(Timeout));
+        }
+
         return base.ValidatedCopy();
     }
 }

@@ -14,8 +14,14 @@ internal sealed record ClusterPicture(
     IReadOnlyDictionary<string, Rate> Rates
 )
 {
-    /// <summary>The health of the cluster, judged by this state.</summary>
-    public HealthSummary HealthSummary { get; } = HealthSummary.Of(Status, Moves);
+    /// <summary>The work queues of all users.</summary>
+    public IReadOnlyList<SurveyedQueue> Queues { get; init; } = [];
+
+    /// <summary>Returns the health of the cluster, and of the queues that a visitor may read.</summary>
+    public HealthSummary HealthFor(Visitor visitor) => HealthSummary.Of(Status, Moves, QueuesFor(visitor));
+
+    /// <summary>Returns the queues that a visitor may read.</summary>
+    public List<SurveyedQueue> QueuesFor(Visitor visitor) => [.. Queues.Where(queue => visitor.MayRead(queue.Address))];
 }
 
 /// <summary>The rates of client requests, per second.</summary>
@@ -29,7 +35,8 @@ internal sealed class ClusterFeed(
     IClusterView view,
     TimeProvider time,
     IClusterChanges? changes = null,
-    IClusterInspection? inspection = null
+    IClusterInspection? inspection = null,
+    QueueSurvey? survey = null
 ) : IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
@@ -114,7 +121,9 @@ internal sealed class ClusterFeed(
             var last = before is null ? Remembered : at - before.At + TimeSpan.FromSeconds(20); // samples are ten seconds apart
             var news = inspection is null ? null : await inspection.HistoryAsync(last < Remembered ? last : Remembered, cancellationToken);
             var history = History.Join(before?.History, news, at - Remembered);
-            (Now, Problem) = (new ClusterPicture(at, status, moves, history, Rates(before, at, status, history)), null);
+            var queues = survey is null ? [] : await survey.ReadAsync(cancellationToken);
+            Now = new ClusterPicture(at, status, moves, history, Rates(before, at, status, history)) { Queues = queues };
+            Problem = null;
         }
         catch (Exception problem) when (problem is not OperationCanceledException)
         {

@@ -36,6 +36,7 @@ public static class ConsoleExtensions
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<ClusterFeed>();
         services.TryAddSingleton<KeyCountCache>();
+        services.TryAddSingleton<QueueSurvey>();
         services.TryAddSingleton<LocalRedis>();
         services.TryAddScoped<Visitor>();
         return services;

@@ -25,10 +25,11 @@ internal sealed record Finding(Weight Weight, string Text, string Page);
 /// <summary>The health of the cluster in a sentence, with the findings that explain it, the worst first.</summary>
 internal sealed record HealthSummary(Weight Weight, string Sentence, IReadOnlyList<Finding> Findings)
 {
+    private const int QueueFindingsMax = 10;
     private const double FreeLeast = 0.1; // the share of a disk below which it counts as nearly full
 
-    /// <summary>Judges the cluster by the reports of its members. <paramref name="moves"/> is null if unknown.</summary>
-    public static HealthSummary Of(ClusterStatus status, MovesReport? moves)
+    /// <summary>Judges the cluster by the reports of its members, and by its queues. <paramref name="moves"/> is null if unknown.</summary>
+    public static HealthSummary Of(ClusterStatus status, MovesReport? moves, IEnumerable<SurveyedQueue>? queues = null)
     {
         if (status.Members.All(static member => member.Node is null))
         {
@@ -142,6 +143,7 @@ internal sealed record HealthSummary(Weight Weight, string Sentence, IReadOnlyLi
             findings.Add(new Finding(Weight.Busy, moves.Summary, "healing"));
         }
 
+        findings.AddRange((queues ?? []).SelectMany(static queue => queue.Findings()).Take(QueueFindingsMax));
         findings.Sort(static (one, other) => other.Weight.CompareTo(one.Weight));
         var weight = findings.Count == 0 ? Weight.Good : findings[0].Weight;
         var sentence = weight switch

@@ -60,6 +60,12 @@ internal sealed class Visitor(IServiceProvider services)
     /// <summary>True if the visitor has a right for a use of a key.</summary>
     public bool May(Right right, Key key, KeyUse use) => Caller.Permit?.May(right, key.Span, use) == true;
 
+    /// <summary>True if the visitor may read a work queue.</summary>
+    public bool MayRead(QueueAddress queue) => May(Rights.Of("zcard"), queue.StoredKey, KeyUse.Read);
+
+    /// <summary>True if the visitor may change a work queue.</summary>
+    public bool MayChange(QueueAddress queue) => May(Rights.Of("eval"), queue.StoredKey, KeyUse.Both);
+
     /// <summary>Runs a Redis command with the visitor's rights.</summary>
     public Task<CommandOutput> RunAsync(TypedCommand command, int database, CancellationToken cancellationToken) =>
         command.RunAsync(services.GetRequiredService<LocalRedis>(), Caller, database, cancellationToken);

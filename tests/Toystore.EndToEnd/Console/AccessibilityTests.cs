@@ -30,6 +30,7 @@ public sealed class AccessibilityTests : LocalClusterTests
         ("keys?view=changes", "Watching these keys"),
         ("keys?key=events", "mailers"),
         ("queues", "Load groups"),
+        ("queues/queue?name=mail&state=Delayed", "Run now"),
         ("insight", "Largest keys and prefixes"),
         ("healing", "owners compare their data"),
         ("events", "is up (incarnation"),
@@ -58,6 +59,7 @@ public sealed class AccessibilityTests : LocalClusterTests
                     Cancel
                 )
             );
+            await store.GetWorkQueue<string>("mail").EnqueueAsync(value, new() { Delay = TimeSpan.FromDays(1) }, Cancel);
         }
 
         await using var browser = await Browser.StartAsync();

@@ -100,13 +100,15 @@ public sealed class CronScheduleTests
                 && schedule.Latest((last ?? start).AddSeconds(last is null ? 0 : -1), occurrence.AddSeconds(-1)) == last;
             if (!isRight)
             {
-                Assert.Fail($"{schedule.Version}: after {last ?? start:O} comes {schedule.Next(last ?? start):O}, not {occurrence:O}");
+                Assert.Fail(
+                    $"{schedule.Expression} {schedule.Zone}: after {last ?? start:O} comes {schedule.Next(last ?? start):O}, not {occurrence:O}"
+                );
             }
 
             last = occurrence;
         }
 
-        Assert.Equal((schedule.Version, last), (schedule.Version, schedule.Latest(start, end)));
+        Assert.Equal((schedule.Zone, schedule.Expression, last), (schedule.Zone, schedule.Expression, schedule.Latest(start, end)));
     }
 
     private static List<DateTimeOffset> ByMinute(List<DateTimeOffset> minutes, bool isInterval, Func<DateTime, bool> matches)

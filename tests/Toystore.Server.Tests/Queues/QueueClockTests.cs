@@ -49,9 +49,8 @@ public sealed class QueueClockTests
     {
         await EnqueueAsync("a");
         var link = new FaultyLink(_store);
-        Assert.NotNull(
-            await link.GetWorkQueue<string>("q", new() { Lease = TimeSpan.FromHours(1) }).TryReceiveAsync(cancellationToken: Cancel)
-        );
+        var options = new WorkQueueOptions { Lease = TimeSpan.FromHours(1), RetryDelay = TimeSpan.Zero };
+        Assert.NotNull(await link.GetWorkQueue<string>("q", options).TryReceiveAsync(cancellationToken: Cancel));
         link.Refusal = FaultyLink.Unavailable;
         _time.Ahead = TimeSpan.Zero;
         Assert.Empty(await _queue.DrainAsync());

@@ -18,7 +18,7 @@ public sealed class QueueHostingTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Each_type_gets_its_own_handler_and_one_without_a_handler_is_dead_lettered()
+    public async Task Each_type_gets_its_own_handler_and_one_without_a_handler_waits()
     {
         for (var number = 0; number < 20; number++)
         {
@@ -32,15 +32,14 @@ public sealed class QueueHostingTests
                 .AddToystoreWorker<Mail, Recorder>("q")
                 .AddToystoreWorker<Refund, Recorder>("q", static options => options.Concurrency = 1)
         );
-        await UntilDrainedAsync(dead: 1);
+        await UntilDrainedAsync(ready: 1);
 
         Assert.Equal(
             [new(new Mail("ann"), 20), new(new Refund(5), 20)],
             _handled.Jobs.CountBy(static job => job).OrderBy(static each => $"{each.Key}")
         );
         Assert.Equal(1, _handled.RefundsAtOnceMax);
-        var letter = await _store.GetWorkQueue<Uri>("q").DeadLettersAsync(Cancel).SingleAsync(Cancel);
-        Assert.Equal(("System.Uri", "The worker has no handler for System.Uri. Register one, and retry."), (letter.Type, letter.Error));
+        Assert.Equal(1, Assert.Single(await _store.GetWorkQueue<Uri>("q").DrainAsync()).Attempt);
     }
 
     [Fact]
@@ -56,7 +55,7 @@ public sealed class QueueHostingTests
                     options.Store = static at => at.GetRequiredService<IToystore>().InDatabase(1)
                 )
         );
-        await UntilDrainedAsync(dead: 0);
+        await UntilDrainedAsync(ready: 0);
 
         Assert.Equal([new Mail("ann"), new Mail("ann")], _handled.Jobs);
         Assert.Single(host.Services.GetFakeLogCollector().GetSnapshot(), static record => record.Id == 2506);
@@ -164,9 +163,9 @@ public sealed class QueueHostingTests
         Assert.Equal([id], ids);
     }
 
-    private Task UntilDrainedAsync(int dead) =>
+    private Task UntilDrainedAsync(int ready) =>
         RedisServer.UntilAsync("the queue is empty", async () =>
-            await _store.GetWorkQueue<Mail>("q").GetCountsAsync(Cancel) == new WorkQueueCounts(0, 0, 0, dead)
+            await _store.GetWorkQueue<Mail>("q").GetCountsAsync(Cancel) == new WorkQueueCounts(ready, 0, 0, 0)
         );
 
     private async Task<IHost> StartAsync(Action<IServiceCollection> register)

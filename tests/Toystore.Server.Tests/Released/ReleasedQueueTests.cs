@@ -3,7 +3,7 @@ using Run = System.Func<string, object[], System.Threading.Tasks.Task<object?>>;
 
 namespace Toystore.Tests.Released;
 
-/// <summary>The packages of 0.7.0 and of today share a queue.</summary>
+/// <summary>The packages of 0.7.0, of 0.8.0 and of today share a queue.</summary>
 public sealed class ReleasedQueueTests
 {
     private readonly InMemoryToystore _store = new();
@@ -23,6 +23,26 @@ public sealed class ReleasedQueueTests
         Assert.Equal(["System.String", ""], await queue.DeadLettersAsync(Cancel).Select(static letter => letter.Type).ToListAsync(Cancel));
         Assert.True(await queue.RetryDeadLetterAsync("old", Cancel));
         Assert.Equal([new("old", "old", 1)], await queue.DrainAsync());
+    }
+
+    [Theory]
+    [InlineData("cecd115")]
+    [InlineData("0.8.0")]
+    public async Task An_earlier_release_takes_and_adds_jobs_among_those_that_a_host_has_parked(string release)
+    {
+        var old = new ReleasedLibraries(release);
+        var queue = _store.GetWorkQueue<object>("q");
+        using var host = await new QueueHost(_store).On<string>().On<Uri>().StartAsync();
+        await queue.EnqueueAsync(1, cancellationToken: Cancel);
+        await queue.EnqueueAsync(2, cancellationToken: Cancel);
+        await old.Bind(Calls.EnqueueAsync)(RunAsync, "first");
+        Assert.Equal("first", await host.NextAsync());
+
+        Assert.Equal("1", await old.Bind(Calls.RejectNextAsync)(RunAsync));
+        await old.Bind(Calls.EnqueueAsync)(RunAsync, "second");
+        Assert.Equal("second", await host.NextAsync());
+        using var numbers = await new QueueHost(_store).On<int>().StartAsync();
+        await numbers.NextAsync();
     }
 
     private static object? PlainOf(CommandOutcome reply) =>

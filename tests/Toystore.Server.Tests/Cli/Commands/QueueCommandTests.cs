@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
 using Toystore.Cli;
 using Toystore.Node;
 using Toystore.Queues;
@@ -69,6 +70,61 @@ public sealed class QueueCommandTests : IAsyncLifetime
 
         Assert.Equal(new("job7", "to ann", 1), (await _queue.DrainAsync())[^1]);
         Assert.False(await _server.Node.InDatabase(2).ExistsAsync("queue:{operated}:jobs", Cancel));
+    }
+
+    [Fact]
+    public async Task Jobs_are_listed_run_and_cancelled()
+    {
+        await (await _queue.ReceiveAsync(Cancel)).CompleteAsync(Cancel);
+        await _queue.EnqueueAsync("later", new() { Id = "[red]later", Delay = TimeSpan.FromDays(1) }, Cancel);
+        Assert.Equal(ExitCode.Done, await RunAsync("queue jobs operated --state delayed"));
+        Assert.Matches(@"\[red]later\W+System.String\W+20\d\d-", _terminal.Output);
+        Assert.Equal(ExitCode.Usage, await RunAsync("queue jobs operated --state lost"));
+
+        Assert.Equal(ExitCode.Done, await RunAsync("queue run operated [red]later"));
+        var running = await _queue.ReceiveAsync(Cancel);
+        Assert.Equal(ExitCode.Done, await RunAsync("queue cancel operated [red]later"));
+        Assert.False(await running.CompleteAsync(Cancel));
+        Assert.Equal(ExitCode.NotFound, await RunAsync("queue cancel operated [red]later"));
+    }
+
+    [Fact]
+    public async Task A_queue_is_paused_and_resumed_but_a_misspelt_one_is_not()
+    {
+        Assert.Equal(ExitCode.NotFound, await RunAsync("queue pause opperated"));
+        Assert.Equal(ExitCode.Done, await RunAsync("queue pause operated"));
+        Assert.Empty(await _queue.DrainAsync());
+        Assert.Equal(ExitCode.Done, await RunAsync("queue list"));
+        Assert.Matches(@"operated\W+1\W+0\W+0\W+120\W+0\W+paused", _terminal.Output);
+        Assert.Equal(ExitCode.Done, await RunAsync("queue resume operated"));
+        Assert.Single(await _queue.DrainAsync());
+    }
+
+    [Fact]
+    public async Task An_empty_queue_is_shown_with_its_hosts_and_schedules_which_can_be_triggered()
+    {
+        using var host = new QueueHost(_server.Node.InDatabase(2)).On<string>();
+        host.Services.AddToystoreRecurringJob("q", "yearly", "0 0 1 1 *", static _ => "job");
+        await host.StartAsync();
+        await RedisServer.UntilAsync("the schedule is stored", async () =>
+            await RunAsync("queue pause q --schedule yearly") == ExitCode.Done
+        );
+        Assert.Equal(ExitCode.Done, await RunAsync("queue list"));
+        Assert.Matches(@"\bq\W+0\W+0\W+0\W+0\W+1", _terminal.Output);
+        Assert.Equal(ExitCode.Done, await RunAsync("queue resume q --schedule yearly"));
+        Assert.Equal(ExitCode.Done, await RunAsync("queue show q"));
+        Assert.Matches($@":{Environment.ProcessId}\W+System.String", _terminal.Output);
+        Assert.Matches(@"yearly\W+0 0 1 1 \* \(UTC\)\W+20\d\d-01-01 00:00:00Z", _terminal.Output);
+
+        Assert.Equal(ExitCode.NotFound, await RunAsync("queue trigger q daily"));
+        Assert.Equal(ExitCode.Done, await RunAsync("queue trigger q yearly"));
+        Assert.StartsWith("yearly:triggered:", await host.NextAsync(), StringComparison.Ordinal);
+        Assert.Equal(ExitCode.Conflict, await RunAsync("queue forget q --schedule yearly"));
+        Assert.Equal(ExitCode.Conflict, await RunAsync("queue forget q --type System.String"));
+        Assert.Equal(ExitCode.Usage, await RunAsync("queue forget q"));
+        await host.StopAsync();
+        Assert.Equal(ExitCode.Done, await RunAsync("queue show q --json"));
+        Assert.Equal(ExitCode.Done, await RunAsync("queue forget q --type System.String"));
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using Toystore.Queues;
 using Toystore.Server.Console;
 
 namespace Toystore.Tests.Server.Console;
@@ -5,6 +6,31 @@ namespace Toystore.Tests.Server.Console;
 public sealed class HealthSummaryTests
 {
     private static readonly MovesReport Settled = new("1.1", true, "Everything is where it belongs.", 0, 0, 0, 0, null, [], [], []);
+
+    [Theory]
+    [InlineData("dead", "The queue mail of database 2 has 1 dead letter.", "queues/dead?name=mail&db=2")]
+    [InlineData("stranded", "The queue mail of database 2 has 3 jobs of Refund that no host can run.", "queues/queue?name=mail&db=2")]
+    [InlineData(
+        "unattended",
+        "The queue mail of database 2 has no host, and a job has waited for 2 min 0 s.",
+        "queues/queue?name=mail&db=2"
+    )]
+    [InlineData("paused", "The queue mail of database 2 is paused.", "queues/queue?name=mail&db=2")]
+    public void All_is_not_well_beside_a_queue_that_needs_attention(string trouble, string text, string page)
+    {
+        var sound = new QueueReport(default, new(3, 0, 0, 0), IsPaused: false, 0, TimeSpan.FromSeconds(5), [], [], []);
+        var troubled = trouble switch
+        {
+            "dead" => sound with { Counts = new(0, 0, 0, 1) },
+            "stranded" => sound with { Stranded = [new("Refund", 3)] },
+            "unattended" => sound with { LongestWait = TimeSpan.FromMinutes(2) },
+            _ => sound with { IsPaused = true },
+        };
+        SurveyedQueue[] queues = [new(new(0, "other"), sound, null), new(new(2, "mail"), troubled, null)];
+        var summary = HealthSummary.Of(Cluster(Up("n1"), Up("n2"), Up("n3")), Settled, queues);
+        Assert.Equal(Weight.Warning, summary.Weight);
+        Assert.Equal([new(Weight.Warning, text, page)], summary.Findings);
+    }
 
     [Fact]
     public void A_problem_is_shown_with_its_remedy_and_its_page()

@@ -3,62 +3,15 @@ using System.Text;
 using System.Text.Unicode;
 using Toystore.Queues;
 
-namespace Toystore.Cli.Commands;
+namespace Toystore.Cli.Queues;
 
-/// <summary><c>toystore queue</c>: shows work queues and their dead letters, and retries or deletes those.</summary>
-internal static class QueueCommand
+/// <summary>The commands that show, retry and delete dead letters.</summary>
+internal static class DeadLetterCommands
 {
-    private const int QueuesMax = 10_000;
     private const int LettersShown = 100;
 
-    public static Command Create(SharedOptions shared, Terminal terminal) =>
-        new("queue", "Show work queues, and retry or delete their dead letters.")
-        {
-            List(shared, terminal),
-            Dead(shared, terminal),
-            Take(
-                new("retry", "Enqueue dead letters again, starting at attempt 1."),
-                QueueScripts.RetryDeadLetter,
-                "Retried",
-                shared,
-                terminal
-            ),
-            Take(new("delete", "Delete dead letters, with their payloads."), QueueScripts.DeleteDeadLetter, "Deleted", shared, terminal),
-        };
-
-    private static Command List(SharedOptions shared, Terminal terminal)
-    {
-        var database = RequestChoices.Database();
-        var command = new Command("list", "Show the queues that have jobs.") { database };
-        command.Does(terminal, async (parsed, cancellationToken) =>
-        {
-            using var client = shared.Connect(parsed);
-            var number = parsed.GetValue(database) ?? 0;
-            var rows = new List<Row>();
-            foreach (var keys in await QueueKeys.FindAsync(options => client.ListAsync(options, cancellationToken), number, QueuesMax))
-            {
-                var counts = await new QueueCommands(client.InDatabase(number), keys, new()).CountAsync(cancellationToken);
-                rows.Add(new Row(keys.Name, counts.Ready, counts.Delayed, counts.Leased, counts.Dead));
-            }
-
-            rows.RemoveAll(static row => row.Ready + row.Delayed + row.Leased + row.Dead == 0);
-            if (parsed.GetValue(shared.Json) || rows.Count == 0)
-            {
-                await terminal.PrintAsync(parsed.GetValue(shared.Json), rows, "No work queue has jobs.");
-                return ExitCode.Done;
-            }
-
-            terminal.Tables.Write(
-                TextTable.Of(["queue", "ready", "delayed", "leased", "dead"], rows, static row =>
-                    [row.Name, Sizes.Count(row.Ready), Sizes.Count(row.Delayed), Sizes.Count(row.Leased), Sizes.Count(row.Dead)]
-                )
-            );
-            return ExitCode.Done;
-        });
-        return command;
-    }
-
-    private static Command Dead(SharedOptions shared, Terminal terminal)
+    /// <summary>Creates <c>dead</c>.</summary>
+    public static Command Dead(SharedOptions shared, Terminal terminal)
     {
         var command = new Command("dead", "Show the dead letters of a queue, oldest first, with their errors and payloads.");
         var choice = new QueueChoice(command);
@@ -90,6 +43,14 @@ internal static class QueueCommand
         });
         return command;
     }
+
+    /// <summary>Creates <c>retry</c>.</summary>
+    public static Command Retry(SharedOptions shared, Terminal terminal) =>
+        Take(new("retry", "Enqueue dead letters again, starting at attempt 1."), QueueScripts.RetryDeadLetter, "Retried", shared, terminal);
+
+    /// <summary>Creates <c>delete</c>.</summary>
+    public static Command Delete(SharedOptions shared, Terminal terminal) =>
+        Take(new("delete", "Delete dead letters, with their payloads."), QueueScripts.DeleteDeadLetter, "Deleted", shared, terminal);
 
     private static Command Take(Command command, string script, string verb, SharedOptions shared, Terminal terminal)
     {
@@ -148,25 +109,5 @@ internal static class QueueCommand
             Payload = isText ? Encoding.UTF8.GetString(letter.Payload.Span) : null,
             PayloadBase64 = isText ? null : Convert.ToBase64String(letter.Payload.Span),
         };
-    }
-
-    private sealed record Row(string Name, long Ready, long Delayed, long Leased, long Dead);
-
-    // The argument and the option that name a queue.
-    private sealed class QueueChoice
-    {
-        private readonly Argument<string> _name = new("QUEUE") { Description = "The name of the queue." };
-        private readonly Option<int?> _database = RequestChoices.Database();
-
-        public QueueChoice(Command command)
-        {
-            command.Add(_name);
-            command.Add(_database);
-        }
-
-        public QueueCommands QueueOf(ParseResult parsed, IToystore store) =>
-            parsed.GetValue(_name) is { } name && QueueKeys.IsValid(name)
-                ? new QueueCommands(store.InDatabase(parsed.GetValue(_database) ?? 0), new QueueKeys(name), new())
-                : throw new UsageException("Give the name of a queue without braces, as `toystore queue list` shows it.");
     }
 }

@@ -1,0 +1,110 @@
+using System.CommandLine;
+using Toystore.Queues;
+
+namespace Toystore.Cli.Queues;
+
+/// <summary>The commands that list, run and cancel the jobs that are waiting or running.</summary>
+internal static class JobCommands
+{
+    private const int JobsShown = 100;
+
+    /// <summary>Creates <c>jobs</c>.</summary>
+    public static Command List(SharedOptions shared, Terminal terminal)
+    {
+        var command = new Command("jobs", "Show the jobs of a queue that are ready, delayed, running or retrying.");
+        var choice = new QueueChoice(command);
+        var state = new Option<string>("--state") { Description = "The jobs to show.", DefaultValueFactory = static _ => "ready" };
+        var limit = RequestChoices.Positive("--limit", $"Stop after this many jobs. [default: {JobsShown}]");
+        command.Add(state.AcceptOnlyFromAmong("ready", "delayed", "running", "retrying"));
+        command.Add(limit);
+        command.Does(terminal, async (parsed, cancellationToken) =>
+        {
+            using var client = shared.Connect(parsed);
+            var queue = choice.QueueOf(parsed, client);
+            var wanted = Enum.Parse<JobState>(parsed.GetRequiredValue(state), ignoreCase: true);
+            var (jobs, next) = await ReadAsync(queue, wanted, parsed.GetValue(limit) ?? JobsShown, cancellationToken);
+            if (parsed.GetValue(shared.Json) || jobs.Count == 0)
+            {
+                var none = $"The queue {queue.Name} has no {parsed.GetValue(state)} jobs.";
+                await terminal.PrintAsync(parsed.GetValue(shared.Json), jobs.Select(DocumentOf), none);
+                return ExitCode.Done;
+            }
+
+            terminal.Tables.Write(TextTable.Of(["job", "type", "due", "attempts", "last error"], jobs, RowOf));
+            if (next is not null)
+            {
+                await terminal.Output.WriteLineAsync("There may be more. --limit shows them.");
+            }
+
+            return ExitCode.Done;
+        });
+        return command;
+    }
+
+    /// <summary>Creates <c>run</c>.</summary>
+    public static Command Run(SharedOptions shared, Terminal terminal) =>
+        Change(new("run", "Make a delayed or retrying job due now."), QueueScripts.RunNow, "waiting", "is due now", shared, terminal);
+
+    /// <summary>Creates <c>cancel</c>.</summary>
+    public static Command Cancel(SharedOptions shared, Terminal terminal)
+    {
+        var command = new Command("cancel", "Delete a job. If it is running, its handler's token is cancelled at the next renewal.");
+        return Change(command, QueueScripts.CancelEvenIfRunning, "waiting or running", "is cancelled", shared, terminal);
+    }
+
+    private static Command Change(Command command, string script, string states, string result, SharedOptions shared, Terminal terminal)
+    {
+        var choice = new QueueChoice(command);
+        var id = new Argument<string>("ID") { Description = "The id of the job, as `toystore queue jobs` shows it." };
+        command.Add(id);
+        command.Does(terminal, async (parsed, cancellationToken) =>
+        {
+            using var client = shared.Connect(parsed);
+            var queue = choice.QueueOf(parsed, client);
+            var job = parsed.GetRequiredValue(id);
+            if (job.Length == 0 || !await queue.TakeAsync(script, job, cancellationToken))
+            {
+                await terminal.Error.WriteLineAsync($"The queue {queue.Name} has no {states} job {job}.");
+                return ExitCode.NotFound;
+            }
+
+            await terminal.PrintAsync(parsed.GetValue(shared.Json), new { Id = job }, $"Job {job} {result}.");
+            return ExitCode.Done;
+        });
+        return command;
+    }
+
+    private static async Task<JobPage> ReadAsync(QueueCommands queue, JobState state, int limit, CancellationToken cancellationToken)
+    {
+        var jobs = new List<JobReport>();
+        long? position = 0;
+        while (position is not null && jobs.Count < limit)
+        {
+            var page = await queue.ListJobsAsync(state, position.Value, limit - jobs.Count, cancellationToken);
+            jobs.AddRange(page.Jobs);
+            position = page.Next;
+        }
+
+        return new JobPage(jobs, position);
+    }
+
+    private static string[] RowOf(JobReport job) =>
+        [
+            SafeText.InOneLine(job.Id),
+            SafeText.InOneLine(job.Type),
+            FormattableString.Invariant($"{job.Due:u}"),
+            Sizes.Count(job.Attempts),
+            SafeText.InOneLine(job.Error.Split('\r', '\n')[0]),
+        ];
+
+    private static object DocumentOf(JobReport job) =>
+        new
+        {
+            job.Id,
+            job.Type,
+            job.Due,
+            job.Attempts,
+            job.Error,
+            job.PayloadBytes,
+        };
+}

@@ -1,0 +1,171 @@
+using System.CommandLine;
+using Toystore.Queues;
+
+namespace Toystore.Cli.Queues;
+
+/// <summary><c>toystore queue</c>, and its commands that show queues with their hosts and schedules.</summary>
+internal static class QueueCommand
+{
+    private const int QueuesMax = 10_000;
+    private const int SchedulesMax = 10_000;
+
+    public static Command Create(SharedOptions shared, Terminal terminal) =>
+        new("queue", "Show and control work queues, their jobs and their schedules.")
+        {
+            List(shared, terminal),
+            Show(shared, terminal),
+            JobCommands.List(shared, terminal),
+            JobCommands.Run(shared, terminal),
+            JobCommands.Cancel(shared, terminal),
+            DeadLetterCommands.Dead(shared, terminal),
+            DeadLetterCommands.Retry(shared, terminal),
+            DeadLetterCommands.Delete(shared, terminal),
+            ControlCommands.Pause(shared, terminal),
+            ControlCommands.Resume(shared, terminal),
+            ControlCommands.Trigger(shared, terminal),
+            ControlCommands.Forget(shared, terminal),
+        };
+
+    private static Command List(SharedOptions shared, Terminal terminal)
+    {
+        var database = RequestChoices.Database();
+        var command = new Command("list", "Show all queues, with their numbers of jobs and hosts.") { database };
+        command.Does(terminal, async (parsed, cancellationToken) =>
+        {
+            using var client = shared.Connect(parsed);
+            var number = parsed.GetValue(database) ?? 0;
+            var queues = new List<Summary>();
+            foreach (var keys in await QueueKeys.FindAsync(options => client.ListAsync(options, cancellationToken), number, QueuesMax))
+            {
+                var report = await new QueueCommands(client.InDatabase(number), keys, new()).DescribeAsync(cancellationToken);
+                queues.Add(new Summary(keys.Name, report));
+            }
+
+            if (parsed.GetValue(shared.Json) || queues.Count == 0)
+            {
+                await terminal.PrintAsync(parsed.GetValue(shared.Json), queues, "There is no work queue.");
+                return ExitCode.Done;
+            }
+
+            WriteCounts(terminal, queues);
+            return ExitCode.Done;
+        });
+        return command;
+    }
+
+    private static Command Show(SharedOptions shared, Terminal terminal)
+    {
+        var command = new Command("show", "Show a queue with its hosts, their types, and its schedules.");
+        var choice = new QueueChoice(command);
+        command.Does(terminal, async (parsed, cancellationToken) =>
+        {
+            using var client = shared.Connect(parsed);
+            var queue = choice.QueueOf(parsed, client);
+            var summary = new Summary(queue.Name, await queue.DescribeAsync(cancellationToken));
+            var schedules = await queue
+                .SchedulesAsync(cancellationToken)
+                .Take(SchedulesMax)
+                .OrderBy(static schedule => schedule.Name, StringComparer.Ordinal)
+                .ToListAsync(cancellationToken);
+            if (parsed.GetValue(shared.Json))
+            {
+                await Json.PrintAsync(terminal, new { Queue = summary, Schedules = schedules });
+                return ExitCode.Done;
+            }
+
+            WriteCounts(terminal, [summary]);
+            await WriteHostsAsync(terminal, summary);
+            WriteSchedules(terminal, schedules);
+            return ExitCode.Done;
+        });
+        return command;
+    }
+
+    private static void WriteCounts(Terminal terminal, List<Summary> queues) =>
+        terminal.Tables.Write(
+            TextTable.Of(["queue", "ready", "delayed", "leased", "dead", "hosts", "note"], queues, static queue =>
+                [
+                    SafeText.InOneLine(queue.Name),
+                    Sizes.Count(queue.Ready),
+                    Sizes.Count(queue.Delayed),
+                    Sizes.Count(queue.Leased),
+                    Sizes.Count(queue.Dead),
+                    Sizes.Count(queue.Hosts.Count),
+                    NoteOn(queue),
+                ]
+            )
+        );
+
+    private static string NoteOn(Summary queue) =>
+        queue switch
+        {
+            { IsPaused: true } => "paused",
+            { Stranded: [_, ..] stranded } => $"no host can run {Sizes.Count(stranded.Sum(static jobs => jobs.Count), "job")}",
+            { IsUnattended: true } => "nobody takes its jobs",
+            _ => "",
+        };
+
+    private static async Task WriteHostsAsync(Terminal terminal, Summary queue)
+    {
+        if (queue.Hosts.Count > 0)
+        {
+            terminal.Tables.Write(
+                TextTable.Of(["host", "types"], queue.Hosts, static host =>
+                    [SafeText.InOneLine(host.Name), SafeText.InOneLine(string.Join(", ", host.Types))]
+                )
+            );
+        }
+
+        foreach (var type in queue.Types.Except(queue.Hosts.SelectMany(static host => host.Types)))
+        {
+            await terminal.Output.WriteLineAsync($"The type {SafeText.InOneLine(type)} is registered, but no running host has it.");
+        }
+
+        foreach (var (type, count) in queue.Stranded)
+        {
+            await terminal.Output.WriteLineAsync($"No running host can run {Sizes.Count(count, "job")} of {SafeText.InOneLine(type)}.");
+        }
+    }
+
+    private static void WriteSchedules(Terminal terminal, List<ScheduleReport> schedules)
+    {
+        if (schedules.Count > 0)
+        {
+            terminal.Tables.Write(
+                TextTable.Of(["schedule", "expression", "last", "next", "note"], schedules, static schedule =>
+                    [
+                        SafeText.InOneLine(schedule.Name),
+                        SafeText.InOneLine(string.Join(", ", schedule.Versions)),
+                        FormattableString.Invariant($"{schedule.Last:u}"),
+                        FormattableString.Invariant($"{schedule.Next:u}"),
+                        schedule.Note,
+                    ]
+                )
+            );
+        }
+    }
+
+    // A queue as --json prints it.
+    private sealed class Summary(string name, QueueReport report)
+    {
+        public string Name => name;
+
+        public long Ready => report.Counts.Ready;
+
+        public long Delayed => report.Counts.Delayed;
+
+        public long Leased => report.Counts.Leased;
+
+        public long Dead => report.Counts.Dead;
+
+        public bool IsPaused => report.IsPaused;
+
+        public bool IsUnattended => report.IsUnattended;
+
+        public IReadOnlyList<HostReport> Hosts => report.Hosts;
+
+        public IReadOnlyList<string> Types => report.Types;
+
+        public IReadOnlyList<StrandedJobs> Stranded => report.Stranded;
+    }
+}

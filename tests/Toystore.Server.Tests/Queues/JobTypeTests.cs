@@ -1,0 +1,198 @@
+using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
+using Toystore.Queues;
+using Toystore.Tests.Storage.Redis;
+
+namespace Toystore.Tests.Queues;
+
+/// <summary>Which host gets a job of which type. The clock stands still, so a host that misses its wake-up never runs its job.</summary>
+public sealed class JobTypeTests
+{
+    private readonly FakeTimeProvider _time = new();
+    private readonly InMemoryToystore _store;
+
+    public JobTypeTests() => _store = new InMemoryToystore(_time);
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    private QueueCommands Queue => new(_store, new QueueKeys("q"), new());
+
+    [Fact]
+    public async Task A_registered_type_waits_for_its_host_after_a_rollback_and_is_reported()
+    {
+        using (var next = await new QueueHost(_store).On<Mail>().On<Letter>().StartAsync())
+        {
+            await next.StopAsync();
+        }
+
+        await EnqueueAsync("letter", new Letter("ann"));
+        await EnqueueAsync("mail", new Mail("ann"));
+        using var old = await new QueueHost(_store).On<Mail>().StartAsync();
+        Assert.Equal("mail", await old.NextAsync());
+        await AdvanceUntilAsync(() => old.MessagesOf(2514).Count > 0);
+        Assert.Contains($"{typeof(Letter)} wait in the queue q (1 now)", Assert.Single(old.MessagesOf(2514)), StringComparison.Ordinal);
+        Assert.Equal([new($"{typeof(Letter)}", 1)], (await Queue.DescribeAsync(Cancel)).Stranded);
+        Assert.Equal(0, Assert.Single((await Queue.ListJobsAsync(JobState.Ready, 0, 10, Cancel)).Jobs).Attempts);
+
+        using var again = await new QueueHost(_store).On<Mail>().On<Letter>().StartAsync();
+        Assert.Equal("letter", await again.NextAsync());
+    }
+
+    [Fact]
+    public async Task A_forgotten_type_goes_to_the_only_handler_but_a_type_of_a_live_host_cannot_be_forgotten()
+    {
+        using var letters = await new QueueHost(_store).On<Letter>().StartAsync();
+        using var mails = await new QueueHost(_store).On<Mail>().StartAsync();
+        Assert.Equal(ChangeOutcome.InUse, await Queue.ForgetTypeAsync($"{typeof(Letter)}", Cancel));
+        await letters.StopAsync();
+        await EnqueueAsync("letter", new Letter("ann"));
+        await UntilStrandedAsync();
+
+        Assert.Equal(ChangeOutcome.Done, await Queue.ForgetTypeAsync($"{typeof(Letter)}", Cancel));
+        Assert.Equal("letter", await mails.NextAsync());
+        Assert.Equal(ChangeOutcome.NotFound, await Queue.ForgetTypeAsync($"{typeof(Letter)}", Cancel));
+    }
+
+    [Fact]
+    public async Task A_payload_that_does_not_fit_the_only_handler_waits_and_holds_up_no_other_of_its_type()
+    {
+        await EnqueueAsync("refund", new Refund("order", 5));
+        await EnqueueAsync("other members", JsonElement.Parse("""{"cents":5}"""));
+        await EnqueueAsync("unreadable", JsonElement.Parse("""{"to":5}"""));
+        await EnqueueAsync("fitting", JsonElement.Parse("""{"to":"ann"}"""));
+        using var host = await new QueueHost(_store).On<Mail>().StartAsync();
+        Assert.Equal("fitting", await host.NextAsync());
+        await RedisServer.UntilAsync("the others wait", async () =>
+            (await Queue.DescribeAsync(Cancel)).Stranded.Sum(static jobs => jobs.Count) == 3
+        );
+        Assert.All((await Queue.ListJobsAsync(JobState.Ready, 0, 10, Cancel)).Jobs, static job => Assert.Equal(0, job.Attempts));
+
+        using var refunds = await new QueueHost(_store).On<Refund>().On<Letter>().StartAsync();
+        Assert.Equal("refund", await refunds.NextAsync());
+        Assert.Equal(0, host.Unclaimed);
+    }
+
+    [Theory]
+    [InlineData("""{"order":"a","cents":5}""", true)]
+    [InlineData("""{"Order":"a","cents":5,"more":1}""", true)]
+    [InlineData("""{"$id":"1","order":"a"}""", true)]
+    [InlineData("""{"order":"a","amount":5}""", false)]
+    [InlineData("""{"to":"ann"}""", false)]
+    [InlineData("{}", false)]
+    public void A_payload_fits_if_it_has_only_more_members_or_only_fewer(string json, bool fits) =>
+        Assert.Equal(fits, PayloadFit.Fits(System.Text.Encoding.UTF8.GetBytes(json), ObjectFormat.TypeOf<Refund>(_store)));
+
+    [Fact]
+    public async Task A_renamed_class_gets_the_jobs_of_its_stable_and_its_former_names()
+    {
+        await EnqueueAsync("before the name", new Letter("ann"));
+        await EnqueueAsync("before the renaming", new Notice("ann"));
+        await EnqueueAsync("now", new RenamedNotice("ann"));
+        using var host = await new QueueHost(_store)
+            .On<RenamedNotice>(configure: static one => one.Concurrency = 1)
+            .On<Mail>()
+            .StartAsync();
+        Assert.Equal(
+            ["before the name", "before the renaming", "now"],
+            [await host.NextAsync(), await host.NextAsync(), await host.NextAsync()]
+        );
+        Assert.Empty(host.MessagesOf(2506));
+    }
+
+    [Fact]
+    public async Task A_job_with_a_stable_name_keeps_its_class_for_earlier_workers()
+    {
+        await EnqueueAsync("a", new Notice("ann"));
+        var state = JsonElement.Parse($"{await _store.CallAsync("HGET", ["queue:{q}:states", "a"], Cancel)}");
+        Assert.Equal(($"{typeof(Notice)}", "notice"), (state.GetProperty("type").GetString(), state.GetProperty("name").GetString()));
+    }
+
+    [Fact]
+    public void An_empty_stable_name_is_refused() => Assert.Throws<ArgumentException>(() => _store.GetWorkQueue<Nameless>("q"));
+
+    [Fact]
+    public async Task A_handler_of_json_and_a_plain_receiver_get_registered_types_too()
+    {
+        using (var letters = await new QueueHost(_store).On<Letter>().StartAsync())
+        {
+            await letters.StopAsync();
+        }
+
+        await EnqueueAsync("first", new Letter("ann"));
+        Assert.Equal("first", Assert.Single(await _store.GetWorkQueue<Mail>("q").DrainAsync()).Id);
+        await EnqueueAsync("second", new Letter("ann"));
+        using var host = await new QueueHost(_store).On<JsonElement>().StartAsync();
+        Assert.Equal("second", await host.NextAsync());
+    }
+
+    [Fact]
+    public async Task Hosts_of_different_types_each_wake_for_their_own_jobs()
+    {
+        using var mails = await new QueueHost(_store).On<Mail>().StartAsync();
+        using var letters = await new QueueHost(_store).On<Letter>().StartAsync();
+        for (var number = 0; number < 100; number++)
+        {
+            await EnqueueAsync($"{number}", number % 2 == 0 ? new Mail("ann") : new Letter("ann"));
+            Assert.Equal($"{number}", await (number % 2 == 0 ? mails : letters).NextAsync());
+        }
+    }
+
+    [Fact]
+    public async Task A_host_starts_while_its_cluster_is_down_and_registers_its_types_later()
+    {
+        var link = new FaultyLink(_store) { Refusal = FaultyLink.Unavailable };
+        using var host = await new QueueHost(link).On<Mail>().StartAsync();
+        Assert.Single(host.MessagesOf(2515));
+
+        link.Refusal = null;
+        await RedisServer.UntilAsync("the type is registered", async () =>
+        {
+            _time.Advance(TimeSpan.FromSeconds(1));
+            return (await Queue.DescribeAsync(Cancel)).Types.Count == 1;
+        });
+    }
+
+    [Fact]
+    public async Task Types_are_registered_before_any_service_starts()
+    {
+        List<string> types = [];
+        using var host = new QueueHost(_store);
+        host.Services.AddHostedService(_ => new Server(async () => types.AddRange((await Queue.DescribeAsync(Cancel)).Types)));
+        await host.On<Notice>().StartAsync();
+        Assert.Equal(["notice"], types);
+    }
+
+    private async Task EnqueueAsync(string id, object job) =>
+        await _store.GetWorkQueue<object>("q").EnqueueAsync(job, new() { Id = id }, Cancel);
+
+    private Task UntilStrandedAsync() =>
+        RedisServer.UntilAsync("the job is stranded", async () => (await Queue.DescribeAsync(Cancel)).Stranded.Count > 0);
+
+    private Task AdvanceUntilAsync(Func<bool> holds) => RedisServer.UntilAsync("the worker reacts", () =>
+        {
+            _time.Advance(TimeSpan.FromSeconds(1));
+            return Task.FromResult(holds());
+        });
+
+    private sealed record Mail(string To);
+
+    private sealed record Letter(string To);
+
+    private sealed record Refund(string Order, int Cents);
+
+    [JobType("notice")]
+    private sealed record Notice(string To);
+
+    [JobType("notice", FormerNames = ["Toystore.Tests.Queues.JobTypeTests+Letter"])]
+    private sealed record RenamedNotice(string To);
+
+    [JobType("")]
+    private sealed record Nameless;
+
+    private sealed class Server(Func<Task> start) : Microsoft.Extensions.Hosting.IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) => start();
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}

@@ -1,0 +1,31 @@
+namespace Toystore.Tests.Queues.Simulated;
+
+/// <summary>Jobs and schedules across deploys. <c>TOYSTORE_DEPLOY_SEEDS=FIRST,COUNT</c> runs other seeds, or more.</summary>
+public sealed class DeployTests
+{
+    [Fact]
+    public void Jobs_survive_deploys_failed_starts_crashes_and_rollbacks()
+    {
+        var range = (Environment.GetEnvironmentVariable("TOYSTORE_DEPLOY_SEEDS") ?? "1,8").Split(',').Select(int.Parse).ToList();
+        var violations = Enumerable.Range(range[0], range[1]).SelectMany(Play).Take(30).ToList();
+        Assert.True(violations.Count == 0, string.Join('\n', violations));
+    }
+
+    [Fact]
+    public void A_seed_always_runs_the_same_way_and_runs_every_kind_of_job()
+    {
+        var first = new DeployWorld(seed: 2);
+        var second = new DeployWorld(seed: 2);
+        first.Run();
+        second.Run();
+        Assert.Equal(first.Loop.Hash, second.Loop.Hash);
+        Assert.Equal(Enum.GetValues<JobKind>(), first.Oracle.Jobs.Select(static job => job.Kind).Distinct().Order());
+    }
+
+    // The first violation of each kind.
+    private static IEnumerable<string> Play(int seed) =>
+        new DeployWorld(seed)
+            .Run()
+            .DistinctBy(static violation => violation.Split(':')[0])
+            .Select(violation => $"Seed {seed}: {violation}");
+}
