@@ -40,6 +40,9 @@ internal sealed class StoreOrigin(Func<CancellationToken, ValueTask<string?>> as
 {
     private Task<string?>? _cluster;
 
+    /// <summary>True for a node in this process, which serves only once its host has started it.</summary>
+    public bool IsEmbedded { get; init; }
+
     /// <summary>The application's logger; null unless the store was registered with its services.</summary>
     public ILogger? Logger { get; set; }
 

@@ -86,7 +86,7 @@ public sealed partial class ToystoreNode
         Activity = new ClientActivity(time);
         _loggers = new RememberingLoggers(loggers, _events);
         _logger = _loggers.CreateLogger<ToystoreNode>();
-        _origin = new StoreOrigin(AskForClusterAsync);
+        _origin = new StoreOrigin(AskForClusterAsync) { IsEmbedded = true };
 
         // Its lines are not among the events, which are shown to users who may not read the audit log.
         var hasFiles = !_options.Audit.ToLog && _options is { DataDirectory.Length: > 0 };

@@ -97,7 +97,7 @@ public sealed partial class InMemoryToystore
 
             held ??= new HeldCollection(type);
             var added = elements.Count(element => held.Put(element, ++_elementsPut) && !HasExpired(element));
-            held.RemoveAll(HasExpired);
+            held.RemoveExpired(HasExpired);
             WriteHead(key, held, options.ExpiresAt is { } at ? UnixTime.From(at) : expiresAt);
             return new(Answered(added));
         }
@@ -176,7 +176,7 @@ public sealed partial class InMemoryToystore
         }
 
         var held = _collections[key];
-        held.RemoveAll(HasExpired);
+        held.RemoveExpired(HasExpired);
         return (held, held.ExpiresAt, false);
     }
 
@@ -213,6 +213,7 @@ public sealed partial class InMemoryToystore
         private const ulong FirstPosition = 1UL << 63;
 
         private readonly Dictionary<string, CollectionElement> _named = new(StringComparer.Ordinal);
+        private bool _hasHadExpiry; // otherwise no call has to read all fields
 
         public CollectionType Type => type;
 
@@ -229,15 +230,16 @@ public sealed partial class InMemoryToystore
             var isNew = !Remove(element.Name);
             _named.Add(Encoding.Latin1.GetString(element.Name.Span), element);
             Ordered.Add(element);
+            _hasHadExpiry |= element.ExpiresAt is not null;
             return isNew;
         }
 
         public bool Remove(ReadOnlyMemory<byte> name) =>
             _named.Remove(Encoding.Latin1.GetString(name.Span), out var element) && Ordered.Remove(element);
 
-        public void RemoveAll(Func<CollectionElement, bool> isGone)
+        public void RemoveExpired(Func<CollectionElement, bool> hasExpired)
         {
-            foreach (var field in type == CollectionType.Hash ? Ordered.Where(isGone).ToList() : [])
+            foreach (var field in type == CollectionType.Hash && _hasHadExpiry ? Ordered.Where(hasExpired).ToList() : [])
             {
                 Remove(field.Name);
             }

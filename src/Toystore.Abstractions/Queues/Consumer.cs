@@ -46,6 +46,7 @@ internal sealed class Consumer(JobTypeName type, WorkQueueOptions options, Other
     {
         writer.WriteStartObject();
         writer.WriteString("type", type.Shown);
+        writer.WriteString("class", type.Class);
         writer.WriteBoolean("isNamed", type.Stable.Length > 0);
         writer.WriteStartObject("names");
         foreach (var name in type.Former.Append(type.Class).Append(type.Shown).Distinct())

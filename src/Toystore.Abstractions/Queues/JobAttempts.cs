@@ -32,7 +32,11 @@ internal sealed class JobAttempts(JobHandler handler, IServiceProvider services,
         var began = Time.GetTimestamp();
         try
         {
-            await (handler.Options.Timeout is { } timeout ? HandleAsync(job, timeout, cancellation) : HandleAsync(job, cancellation.Token));
+            await (
+                handler.Options.Timeout is { } timeout
+                    ? HandleAsync(job, timeout, cancellation)
+                    : HandleAsync(job, returned: null, cancellation.Token)
+            );
             metrics?.Handled(Time.GetElapsedTime(began), problem: null);
             return new(SettleAction.Complete);
         }
@@ -62,12 +66,18 @@ internal sealed class JobAttempts(JobHandler handler, IServiceProvider services,
     private async Task HandleAsync(Delivery job, TimeSpan timeout, CancellationTokenSource cancellation)
     {
         var token = cancellation.Token;
-        var handling = IQueueSeams.RunAsync(Time, () => HandleAsync(job, token)); // a handler may block its thread
+        var returned = new TaskCompletionSource();
+        var handling = IQueueSeams.RunAsync(Time, () => HandleAsync(job, returned, token)); // a handler may block its thread
         await handling.WaitAsync(timeout, Time, CancellationToken.None).EndedAsync();
         if (handling.IsCompleted)
         {
             await handling;
             return;
+        }
+
+        if (returned.Task.IsCompleted)
+        {
+            return; // only the disposal of its scope is slow
         }
 
         cancellation.CancelSafely();
@@ -80,7 +90,7 @@ internal sealed class JobAttempts(JobHandler handler, IServiceProvider services,
         throw new TimeoutException($"The handler did not finish within its Timeout of {timeout}.");
     }
 
-    private async Task HandleAsync(Delivery job, CancellationToken cancellationToken)
+    private async Task HandleAsync(Delivery job, TaskCompletionSource? returned, CancellationToken cancellationToken)
     {
         var hasReturned = false;
         try
@@ -88,6 +98,7 @@ internal sealed class JobAttempts(JobHandler handler, IServiceProvider services,
             await using var scope = services.CreateAsyncScope();
             await handler.RunAsync(job, scope.ServiceProvider, cancellationToken);
             hasReturned = true;
+            returned?.SetResult();
         }
         catch (Exception problem) when (hasReturned)
         {

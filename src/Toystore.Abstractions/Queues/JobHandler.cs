@@ -23,6 +23,9 @@ internal abstract class JobHandler(QueueCommands queue, JobTypeName type, string
     /// <summary>The options of the registration.</summary>
     public WorkerOptions Options => (WorkerOptions)queue.Options;
 
+    /// <inheritdoc cref="PayloadFit.ShapeOf"/>
+    public abstract string Shape { get; }
+
     /// <summary>Returns the handler as a consumer. It takes jobs of other types if it has the only type of its worker.</summary>
     public abstract Consumer ToConsumer(bool hasOnlyType);
 
@@ -40,10 +43,16 @@ internal sealed class JobHandler<T, THandler>(WorkQueue<T> queue, JsonTypeInfo<T
     where THandler : class, IJobHandler<T>
 {
     /// <inheritdoc/>
+    public override string Shape => field ??= PayloadFit.ShapeOf(Contract);
+
+    // With the items of tuples.
+    private JsonTypeInfo<T> Contract => JsonContracts.For(contract)?.Of<T>() ?? contract;
+
+    /// <inheritdoc/>
     public override Consumer ToConsumer(bool hasOnlyType)
     {
         var takes = WorkQueue<T>.ReadsAnyType ? OtherTypes.All : OtherTypes.Unregistered;
-        return new Consumer(Type, Options, hasOnlyType ? takes : OtherTypes.None, PayloadFit.ShapeOf(Contract));
+        return new Consumer(Type, Options, hasOnlyType ? takes : OtherTypes.None, Shape);
     }
 
     /// <inheritdoc/>
@@ -56,7 +65,8 @@ internal sealed class JobHandler<T, THandler>(WorkQueue<T> queue, JsonTypeInfo<T
 
         try
         {
-            return PayloadFit.Fits(job.Payload, Contract) && queue.TryRead(job.Payload, out _, out _);
+            // An object with the right members and a bad value is meant for this handler, and becomes a dead letter.
+            return PayloadFit.HasMembers(Contract) ? PayloadFit.Fits(job.Payload, Contract) : queue.TryRead(job.Payload, out _, out _);
         }
         catch (Exception problem) when (problem is JsonException or InvalidOperationException)
         {
@@ -72,7 +82,4 @@ internal sealed class JobHandler<T, THandler>(WorkQueue<T> queue, JsonTypeInfo<T
             ? scope.GetRequiredService<THandler>().HandleAsync(new Job<T>(job.Id, value, job.Attempt), cancellationToken)
             : throw new DeadLetterException(error);
     }
-
-    // With the items of tuples.
-    private JsonTypeInfo<T> Contract => JsonContracts.For(contract)?.Of<T>() ?? contract;
 }

@@ -33,7 +33,7 @@ internal sealed class JobRunner(
     {
         if (!handler.Fits(lease.Job))
         {
-            return Settle(lease, SettleAction.Decline);
+            return Settle(lease, SettleAction.Decline, handler.Shape);
         }
 
         try

@@ -16,12 +16,17 @@ internal sealed record JobTypeName(string Class, string Stable = "")
     public string Shown => Stable.Length > 0 ? Stable : Class;
 
     /// <summary>Returns the names of a type.</summary>
-    /// <exception cref="ArgumentException">The type's attribute has an invalid name.</exception>
+    /// <exception cref="ArgumentException">The type's attribute has an invalid name, or the type is generic.</exception>
     public static JobTypeName Of(Type type)
     {
         if (type.GetCustomAttribute<JobTypeAttribute>() is not { } attribute)
         {
             return new(type.ToString());
+        }
+
+        if (type.IsGenericType)
+        {
+            throw new ArgumentException($"{type} is generic, so its [JobType] would name several types. Put it on a class for each.");
         }
 
         if (attribute.Name is not { Length: > 0 and <= LengthMax } || attribute.FormerNames?.Any(string.IsNullOrEmpty) != false)

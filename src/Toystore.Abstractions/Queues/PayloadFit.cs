@@ -11,19 +11,18 @@ namespace Toystore.Queues;
 /// </summary>
 internal static class PayloadFit
 {
+    /// <summary>True if a type reads objects with a fixed set of members.</summary>
+    public static bool HasMembers(JsonTypeInfo type) =>
+        type is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null } && !type.Properties.Any(static each => each.IsExtensionData);
+
     /// <summary>
-    /// Returns false if a payload and a type share no member, or if each has one that the other lacks and the type needs its own. A
-    /// payload with only more members, or only fewer, fits.
+    /// Returns false if a payload shares no member with a type that <see cref="HasMembers"/>, or if each has one that the other lacks. A
+    /// parameter with a default value may be missing.
     /// </summary>
-    /// <exception cref="JsonException">The type is an object, and the payload is no JSON.</exception>
-    /// <exception cref="InvalidOperationException">The type is an object, and the payload is other JSON.</exception>
+    /// <exception cref="JsonException">The payload is no JSON.</exception>
+    /// <exception cref="InvalidOperationException">The payload is JSON, but no object.</exception>
     public static bool Fits(ReadOnlyMemory<byte> payload, JsonTypeInfo type)
     {
-        if (type.Kind != JsonTypeInfoKind.Object || type.PolymorphismOptions is not null || type.Properties.Any(IsExtension))
-        {
-            return true;
-        }
-
         var comparer = type.Options.PropertyNameCaseInsensitive ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal;
         var stored = MembersOf(payload, type.Options).ToHashSet(comparer);
         var members = type.Properties.Where(static member => member is not { Get: null, Set: null }).ToList();
@@ -39,17 +38,13 @@ internal static class PayloadFit
     /// <summary>Returns eight hexadecimal digits that change with the name and the members of a type.</summary>
     public static string ShapeOf(JsonTypeInfo type)
     {
-        var members = type.Properties.Select(static member => $"{member.Name} {member.PropertyType} {IsNeeded(member)}");
+        var members = type.Properties.Select(static member => $"{member.Name} {IsNeeded(member)}");
         var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{type.Type} {string.Join(' ', members)}"));
         return Convert.ToHexStringLower(hash.AsSpan(0, 4));
     }
 
-    private static bool IsExtension(JsonPropertyInfo member) => member.IsExtensionData;
-
     private static bool IsNeeded(JsonPropertyInfo member) =>
-        member.AssociatedParameter is { IsMemberInitializer: false } parameter
-            ? !parameter.HasDefaultValue
-            : member is { Set: not null, IsSetNullable: false };
+        member.AssociatedParameter is { IsMemberInitializer: false } parameter ? !parameter.HasDefaultValue : member.Set is not null;
 
     // Metadata, such as $id, is no member.
     private static List<string> MembersOf(ReadOnlyMemory<byte> payload, JsonSerializerOptions options)

@@ -72,8 +72,10 @@ internal sealed class QueueKeys
     /// <summary>A hash from each name of a registered type to the name by which it is shown.</summary>
     public Key Types => KeyOf(":types");
 
-    /// <summary>A hash from the id of a host to JSON: its name, its types, and when it last announced itself.</summary>
-    public Key Hosts => KeyOf(":hosts");
+    /// <summary>
+    /// A hash from the id of a host to JSON: its name, its types, and when it last announced itself. It is named like <see cref="Index"/>.
+    /// </summary>
+    public Key Hosts => ReceiptOf("hosts");
 
     /// <summary>A string that exists while the queue is paused.</summary>
     public Key Paused => KeyOf(PausedPart);

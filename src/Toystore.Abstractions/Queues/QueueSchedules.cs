@@ -3,9 +3,9 @@ using Microsoft.Extensions.Logging;
 namespace Toystore.Queues;
 
 /// <summary>
-/// The schedules that a host has in one queue. One call reads all that are due, and another enqueues their jobs. Of several occurrences
-/// that are due, only the latest is enqueued. The first call also finds triggers, so it is made at least every five seconds. Used by one
-/// loop.
+/// The schedules that a host has in one queue. One call reads up to 1,000 that are due, and another enqueues their jobs. Of several
+/// occurrences that are due, only the latest is enqueued. The first call also finds triggers, so it is made at least every five seconds.
+/// Used by one loop.
 /// </summary>
 internal sealed class QueueSchedules(List<Schedule> schedules, ILogger logger)
 {
@@ -77,7 +77,10 @@ internal sealed class QueueSchedules(List<Schedule> schedules, ILogger logger)
         _checkTriggersAt = now + TriggerInterval;
         try
         {
-            await EnqueueAsync(await FindDueAsync(entries, cancellationToken), cancellationToken);
+            foreach (var some in entries.Chunk(EnqueuedAtOnce).DefaultIfEmpty([]))
+            {
+                await EnqueueAsync(await FindDueAsync(some, cancellationToken), cancellationToken);
+            }
         }
         catch (Exception problem) when (!cancellationToken.IsCancellationRequested)
         {
@@ -85,7 +88,7 @@ internal sealed class QueueSchedules(List<Schedule> schedules, ILogger logger)
         }
     }
 
-    private async Task<List<(Entry Entry, Occurrence Occurrence)>> FindDueAsync(List<Entry> entries, CancellationToken cancellationToken)
+    private async Task<List<(Entry Entry, Occurrence Occurrence)>> FindDueAsync(Entry[] entries, CancellationToken cancellationToken)
     {
         Untraced.Begin();
         var checking = entries.Select(static entry => entry.Schedule);
@@ -160,7 +163,10 @@ internal sealed class QueueSchedules(List<Schedule> schedules, ILogger logger)
         }
 
         entry.IsFailing = true;
-        entry.CheckAt = Now + ErrorPause;
+        if (entry.CheckAt <= Now) // otherwise a trigger has failed, which must not put off the next occurrence
+        {
+            entry.CheckAt = Now + ErrorPause;
+        }
     }
 
     private sealed class Entry(Schedule schedule)

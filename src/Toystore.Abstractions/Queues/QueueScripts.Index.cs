@@ -30,6 +30,7 @@ internal static partial class QueueScripts
           head.isStale = not head.due or entryOf(id, head.state, head.due) ~= entry
           return head
         end
+        local function headOf(kind) return headIn('[' .. kind, '(' .. kind .. '~') end
         local function allHeads()
           local heads, head = {}, headIn('-', '+')
           while head and #heads < 1000 do

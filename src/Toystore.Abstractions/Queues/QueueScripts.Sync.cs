@@ -138,10 +138,7 @@ internal static partial class QueueScripts
           parkIfInFront(id, state)
           hasScheduled = true
         end
-        function actions.Decline(id, state)
-          state.declined = string.sub(consumers[1].shape .. (state.declined or ''), 1, 64)
-          actions.Release(id, state)
-        end
+        actions.Decline = actions.Release
         local function settle(id, holder, action, problem, at, detail)
           local state = stateOf(id)
           if state.token ~= holder then return false end
@@ -150,7 +147,11 @@ internal static partial class QueueScripts
             save(id, state)
             return true
           end
-          if action ~= 'Complete' and action ~= 'Release' and action ~= 'Decline' then noteError(id, state, problem, detail) end
+          if action == 'Decline' then
+            state.declined = string.sub(problem .. (state.declined or ''), 1, 64)
+          elseif action ~= 'Complete' and action ~= 'Release' then
+            noteError(id, state, problem, detail)
+          end
           state.token = nil
           call('ZREM', leased, id)
           actions[action](id, state, takeRules(state), at)
@@ -168,12 +169,16 @@ internal static partial class QueueScripts
         """;
 
     // Parked jobs are older than all others, so they go first. A scan reads at most 500 jobs, and the next request goes on with it.
+    // Workers of 0.8.0 take the heads, whose entries are then removed one by one. A job's own class goes before one that had its name.
     private const string Leasing = """
         local bytes = 0
         local function isFull() return #received >= batchMax or bytes >= bytesMax end
         local function consumerFor(state)
+          local hasClass = false
+          for _, consumer in ipairs(consumers) do hasClass = hasClass or consumer.class == state.type and isOwn(consumer, state) end
           for _, consumer in ipairs(consumers) do
-            if consumer.free > 0 and accepts(consumer, state) then return consumer end
+            local isPassedOver = hasClass and consumer.class ~= state.type
+            if consumer.free > 0 and not isPassedOver and accepts(consumer, state) then return consumer end
           end
         end
         local function lease(id, state, due, consumer)
@@ -191,12 +196,23 @@ internal static partial class QueueScripts
           table.insert(received, {id, payload, state.attempts, waited, parent, trace, state.type or '', isSuspect, consumer.number, isOther})
           consumer.free, free, bytes = consumer.free - 1, free - 1, bytes + #payload
         end
+        local function freshHeads()
+          local heads, budget = {}, 500
+          for _, head in ipairs(allHeads()) do
+            while head and head.isStale and budget > 0 do
+              call('ZREM', index, head.entry)
+              head, budget = headOf(head.kind), budget - 1
+            end
+            heads[#heads + 1] = head
+          end
+          return heads
+        end
         local function leaseParked()
-          local parked = call('ZCARD', index)
+          if call('EXISTS', index) == 0 then return end
+          local heads, parked = freshHeads(), call('ZCARD', index)
           if parked == 0 then return end
           local edge = call('ZRANGE', waiting, parked - 1, parked, 'WITHSCORES')
           if not edge[1] or not isParked(edge[1], edge[2]) or edge[3] and isParked(edge[3], edge[4]) then return call('DEL', index) end
-          local heads = allHeads()
           while not isFull() do
             local oldest
             for i, head in ipairs(heads) do
@@ -207,7 +223,7 @@ internal static partial class QueueScripts
             local head = table.remove(heads, oldest)
             call('ZREM', index, head.entry)
             lease(head.id, head.state, head.due, consumerFor(head.state))
-            heads[#heads + 1] = headIn('[' .. head.kind, '(' .. head.kind .. '~')
+            heads[#heads + 1] = headOf(head.kind)
           end
         end
         local function leaseUnparked()

@@ -18,11 +18,11 @@ internal sealed class QueueWorkers : IHostedLifecycleService, IDisposable
         _workers = [.. queues.Select(queue => new QueueWorker([.. queue], gate, services))];
     }
 
-    /// <summary>Registers the types before any service has started, except at an embedded node, which is still starting itself.</summary>
+    /// <summary>Registers the types before any service has started, unless the store may be a node that is still to start.</summary>
     public Task StartingAsync(CancellationToken cancellationToken)
     {
         _start.NoteStarting();
-        var remote = _workers.Where(static worker => worker.Queue.Identity.Origin is not IHostedService);
+        var remote = _workers.Where(static worker => worker.Queue.Identity.Origin is StoreOrigin { IsEmbedded: false });
         return Task.WhenAll(remote.Select(worker => worker.RegisterAsync(cancellationToken)));
     }
 

@@ -91,7 +91,7 @@ internal enum SettleAction
     /// <summary>Puts the job back in its place, without counting the attempt.</summary>
     Release,
 
-    /// <summary>Puts the job back like <see cref="Release"/>, and records that it does not fit the receiver's only type.</summary>
+    /// <summary>Puts the job back like <see cref="Release"/>, and records the shape, given as the error, that it does not fit.</summary>
     Decline,
 
     /// <summary>Keeps the lease, and records that the job now runs alone, so that it is to blame if its worker dies.</summary>

@@ -1,5 +1,7 @@
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Toystore.Node;
 using Toystore.Queues;
 using Toystore.Tests.Storage.Redis;
 
@@ -59,11 +61,12 @@ public sealed class JobTypeTests
         await EnqueueAsync("refund", new Refund("order", 5));
         await EnqueueAsync("other members", JsonElement.Parse("""{"cents":5}"""));
         await EnqueueAsync("unreadable", JsonElement.Parse("""{"to":5}"""));
+        await EnqueueAsync("no object", 5);
         await EnqueueAsync("fitting", JsonElement.Parse("""{"to":"ann"}"""));
         using var host = await new QueueHost(_store).On<Mail>().StartAsync();
         Assert.Equal("fitting", await host.NextAsync());
         await RedisServer.UntilAsync("the others wait", async () =>
-            (await Queue.DescribeAsync(Cancel)).Stranded.Sum(static jobs => jobs.Count) == 3
+            (await Queue.DescribeAsync(Cancel)).Stranded.Sum(static jobs => jobs.Count) == 3 && (await Queue.CountAsync(Cancel)).Dead == 1
         );
         Assert.All((await Queue.ListJobsAsync(JobState.Ready, 0, 10, Cancel)).Jobs, static job => Assert.Equal(0, job.Attempts));
 
@@ -108,7 +111,46 @@ public sealed class JobTypeTests
     }
 
     [Fact]
-    public void An_empty_stable_name_is_refused() => Assert.Throws<ArgumentException>(() => _store.GetWorkQueue<Nameless>("q"));
+    public void An_empty_stable_name_and_one_of_a_generic_type_are_refused()
+    {
+        Assert.Throws<ArgumentException>(() => _store.GetWorkQueue<Nameless>("q"));
+        Assert.Throws<ArgumentException>(() => _store.GetWorkQueue<Envelope<Mail>>("q"));
+    }
+
+    [Fact]
+    public async Task A_class_that_has_the_former_name_of_another_gets_its_own_jobs()
+    {
+        await EnqueueAsync("letter", new Letter("ann"));
+        var handled = new TaskCompletionSource<Type>();
+        using var host = await new QueueHost(_store).On<RenamedNotice>(Note<RenamedNotice>).On<Letter>(Note<Letter>).StartAsync();
+        await host.NextAsync();
+        Assert.Equal(typeof(Letter), await handled.Task);
+
+        Task Note<T>(CancellationToken token) => Task.FromResult(handled.TrySetResult(typeof(T)));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Types_are_registered_at_an_embedded_node_when_the_host_has_started(bool isNodeAddedFirst)
+    {
+        using var host = new QueueHost(_store);
+        host.Services.RemoveAll<IToystore>();
+        Action[] steps = [() => host.On<Notice>(), () => host.Services.AddToystore(Configure)];
+        Array.ForEach(isNodeAddedFirst ? [steps[1], steps[0]] : steps, static step => step());
+        await host.StartAsync();
+        Assert.Equal(["notice"], (await new QueueCommands(host.Store, new("q"), new()).DescribeAsync(Cancel)).Types);
+        Assert.Empty(host.MessagesOf(2515));
+        await host.StopAsync();
+
+        static void Configure(ToystoreOptions options)
+        {
+            options.ClusterId = "4d0c2b8e-6a0d-4f53-9b1e-0c9d5f7e1a14";
+            options.NodeId = "n1";
+            options.Store = StoreKind.Memory;
+            options.Members.Add(new MemberOptions { Id = "n1", Peer = BrokenNode.Nobody().Authority });
+        }
+    }
 
     [Fact]
     public async Task A_handler_of_json_and_a_plain_receiver_get_registered_types_too()
@@ -185,6 +227,9 @@ public sealed class JobTypeTests
 
     [JobType("notice", FormerNames = ["Toystore.Tests.Queues.JobTypeTests+Letter"])]
     private sealed record RenamedNotice(string To);
+
+    [JobType("envelope")]
+    private sealed record Envelope<T>(T Content);
 
     [JobType("")]
     private sealed record Nameless;

@@ -16,6 +16,9 @@ internal sealed class QueueHost : IDisposable
 
     public IServiceCollection Services => _builder.Services;
 
+    /// <summary>The application's store, once the host has started.</summary>
+    public IToystore Store => _host!.Services.GetRequiredService<IToystore>();
+
     /// <summary>The number of jobs that have begun, and that <see cref="NextAsync"/> has not returned.</summary>
     public int Unclaimed => _begun.Reader.Count;
 

@@ -39,6 +39,19 @@ public sealed class QueueIndexTests
         Assert.Equal(0, await ParkedAsync());
     }
 
+    [Fact]
+    public async Task The_index_stays_while_an_earlier_worker_takes_jobs_from_the_front()
+    {
+        await EnqueueAsync("Refund", [.. Enumerable.Range(0, 1000).Select(static number => $"{number}")]);
+        await ReceiveAsync(Mails);
+        for (var round = 1; round <= 3; round++)
+        {
+            await _store.CallAsync("ZPOPMIN", ["queue:{q}:waiting", 20], Cancel);
+            Assert.True((await SyncAsync(Mails)).Wait > TimeSpan.Zero);
+            Assert.Equal(1000 - (20 * round), await ParkedAsync());
+        }
+    }
+
     // These are the changes that workers and producers of 0.8.0 make.
     [Theory]
     [InlineData(null, true)]
@@ -86,7 +99,7 @@ public sealed class QueueIndexTests
         Assert.Equal([new("Refund", refunds)], (await _queue.DescribeAsync(Cancel)).Stranded);
 
         // The index is larger than a script may change, and is dropped all the same.
-        await _store.CallAsync("ZREM", ["queue:{q}:waiting", "0"], Cancel);
+        await _store.CallAsync("ZREM", ["queue:{q}:waiting", "7"], Cancel);
         await EnqueueAsync("Mail", "third");
         Assert.Equal(["third"], await ReceiveAsync(Mails));
     }

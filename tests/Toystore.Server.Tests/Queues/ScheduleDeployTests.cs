@@ -101,6 +101,37 @@ public sealed class ScheduleDeployTests
     }
 
     [Fact]
+    public async Task More_schedules_than_one_script_may_change_all_run()
+    {
+        using var host = await StartAsync(static services =>
+        {
+            for (var number = 0; number < 2600; number++)
+            {
+                services.AddToystoreRecurringJob("q", $"n{number}", "0 1 * * *", static due => due);
+            }
+        });
+        await PassAsync(hours: 1, stepMinutes: 60);
+        Assert.Equal(2600, (await _store.GetWorkQueue<DateTimeOffset>("q").GetCountsAsync(Cancel)).Ready);
+    }
+
+    [Fact]
+    public async Task A_trigger_that_fails_costs_its_schedule_no_occurrence()
+    {
+        using var host = await StartAsync(static services =>
+            services.AddToystoreRecurringJob("q", "often", "*/12 * * * * *", static due =>
+                due.Second % 12 == 0 ? due : throw new IOException()
+            )
+        );
+        await PassAsync(hours: 1 / 3600.0, stepMinutes: 1 / 60.0);
+        await _store.GetWorkQueue<DateTimeOffset>("q").Commands.ChangeScheduleAsync("often", ScheduleAction.Trigger, Cancel);
+        await PassAsync(hours: 50 / 3600.0, stepMinutes: 1 / 60.0);
+        Assert.Equal(
+            [12, 24, 36, 48],
+            (await _store.GetWorkQueue<DateTimeOffset>("q").DrainAsync()).Select(static job => job.Value.Second)
+        );
+    }
+
+    [Fact]
     public async Task A_function_that_throws_or_a_full_queue_is_logged_once_and_holds_up_no_other_schedule()
     {
         using var host = await StartAsync(static services =>

@@ -1,4 +1,3 @@
-using Toystore.Core;
 using Toystore.Queues;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Scheduling;
