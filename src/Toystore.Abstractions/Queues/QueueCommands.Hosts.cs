@@ -7,6 +7,8 @@ internal sealed partial class QueueCommands
 {
     private const int JobsPerPageMax = 100;
 
+    private Key[] HostKeys => [keys.Types, keys.Hosts];
+
     /// <summary>Registers the types of a host, and notes that it is live. Returns the jobs that no live host can run.</summary>
     public async Task<List<StrandedJobs>> AnnounceAsync(
         string id,
@@ -15,7 +17,7 @@ internal sealed partial class QueueCommands
         CancellationToken cancellationToken
     )
     {
-        var command = ToystoreTransactions.EvalOf(QueueScripts.Announce, [.. WideKeys(), keys.Hosts], [id, name, consumers]);
+        var command = ToystoreTransactions.EvalOf(QueueScripts.Announce, [.. WideKeys(), .. HostKeys], [id, name, consumers]);
         return StrandedOf(await RunAsync("Registering job types", command, cancellationToken));
     }
 
@@ -26,7 +28,7 @@ internal sealed partial class QueueCommands
     /// <summary>Returns the state of the queue, its hosts and its types. Read rights are enough.</summary>
     public async Task<QueueReport> DescribeAsync(CancellationToken cancellationToken)
     {
-        var reply = Items(await ReadAsync("Reading hosts", QueueScripts.Describe, [.. WideKeys(), keys.Hosts], [], cancellationToken));
+        var reply = Items(await ReadAsync("Reading hosts", QueueScripts.Describe, [.. WideKeys(), .. HostKeys], [], cancellationToken));
         var hosts = Items(reply[5]).Select(Items).Select(static host => new HostReport($"{host[0]}", TimeOf(host[1]), NamesOf(host[2])));
         return new QueueReport(
             TimeOf(reply[0]),
@@ -54,7 +56,7 @@ internal sealed partial class QueueCommands
     /// <summary>Returns true if the queue has jobs, registered types or schedules, has had jobs lately, or is paused.</summary>
     public async Task<bool> ExistsAsync(CancellationToken cancellationToken)
     {
-        var command = ToystoreCommand.Of("EXISTS", keys.Jobs, keys.Completed, keys.Types, keys.Recurring, keys.Paused);
+        var command = ToystoreCommand.Of("EXISTS", keys.Jobs, keys.Completed, keys.Types, keys.Recurring, keys.Control);
         return Number(await RunAsync("Looking for keys", command, cancellationToken)) > 0;
     }
 
@@ -65,7 +67,7 @@ internal sealed partial class QueueCommands
     /// <summary>Forgets a type that no live host has. Its jobs then go to a host's only handler, if they fit it.</summary>
     public async Task<ChangeOutcome> ForgetTypeAsync(string type, CancellationToken cancellationToken)
     {
-        Key[] scriptKeys = [.. WideKeys(NewId()), keys.Hosts];
+        Key[] scriptKeys = [.. WideKeys(NewId()), .. HostKeys];
         return (ChangeOutcome)Number(
             await WriteAsync($"Forgetting {type}", QueueScripts.ForgetType, scriptKeys, [type], cancellationToken)
         );

@@ -17,7 +17,7 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
     private const int TakenAtOnce = 32;
 
     private readonly Key[] _keys = [keys.Jobs, keys.States, keys.Waiting, keys.Leased, keys.Dead, keys.Completed, keys.Signal, keys.Clock];
-    private readonly Key[] _moreKeys = [keys.Index, keys.Parkings, keys.Types, keys.Paused, keys.Errors, keys.Failures];
+    private readonly Key[] _moreKeys = [keys.Index, keys.Control];
 
     /// <summary>The name of the queue.</summary>
     public string Name => keys.Name;
@@ -116,7 +116,7 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
     /// <summary>Waits up to five seconds for the signal that jobs may be due. Returns true if it has come.</summary>
     public Task<bool> WaitForSignalAsync() => WaitForItemAsync(keys.Signal);
 
-    /// <summary>Waits up to five seconds for <see cref="QueueKeys.Parkings"/> to go up from a number. Returns true if it has.</summary>
+    /// <summary>Waits up to five seconds for the parkings to go up from a number. Returns true if they have.</summary>
     public Task<bool> WaitForParkingAsync(long parkings) => WaitForItemAsync(keys.SignalAfter(parkings));
 
     /// <summary>Counts the jobs.</summary>

@@ -16,7 +16,6 @@ internal sealed class QueueKeys
     private const string CompletedPart = ":completed";
     private const string SignalPart = ":signal";
     private const string ClockPart = ":clock";
-    private const string PausedPart = ":paused";
     private const string ReceiptPart = ":receipt:";
     private const int NameLengthMax = 200;
 
@@ -66,8 +65,11 @@ internal sealed class QueueKeys
     /// </summary>
     public Key Index => ReceiptOf("index");
 
-    /// <summary>A counter that goes up when the index gets jobs of another type. It is named like <see cref="Index"/>.</summary>
-    public Key Parkings => ReceiptOf("parked");
+    /// <summary>
+    /// A hash with the field <c>paused</c> while the queue is, and <c>parkings</c>, which goes up when the index gets jobs of another type.
+    /// It is named like <see cref="Index"/>.
+    /// </summary>
+    public Key Control => ReceiptOf("control");
 
     /// <summary>A hash from each name of a registered type to the name by which it is shown.</summary>
     public Key Types => KeyOf(":types");
@@ -76,15 +78,6 @@ internal sealed class QueueKeys
     /// A hash from the id of a host to JSON: its name, its types, and when it last announced itself. It is named like <see cref="Index"/>.
     /// </summary>
     public Key Hosts => ReceiptOf("hosts");
-
-    /// <summary>A string that exists while the queue is paused.</summary>
-    public Key Paused => KeyOf(PausedPart);
-
-    /// <summary>A hash from id to a long error, for the jobs in <see cref="Failures"/>.</summary>
-    public Key Errors => KeyOf(":errors");
-
-    /// <summary>A sorted set of the ids of the newest failures that have long errors.</summary>
-    public Key Failures => KeyOf(":failures");
 
     /// <summary>A hash from the name of a recurring job to the time up to which its occurrences were enqueued.</summary>
     public Key Recurring => KeyOf(":recurring");
@@ -95,7 +88,7 @@ internal sealed class QueueKeys
     /// <summary>A hash from the name of a recurring job to the time at which an operator has triggered it.</summary>
     public Key Triggers => KeyOf(":triggers");
 
-    /// <summary>Returns the key of a list that gets an item when <see cref="Parkings"/> goes up from a number.</summary>
+    /// <summary>Returns the key of a list that gets an item when the parkings in <see cref="Control"/> go up from a number.</summary>
     public Key SignalAfter(long parkings) => ReceiptOf(FormattableString.Invariant($"parked:{parkings}"));
 
     /// <summary>Returns the key of an expiring string that records what a caller's last script did.</summary>
@@ -114,7 +107,7 @@ internal sealed class QueueKeys
         }
 
         var part = Encoding.Latin1.GetString(name[(name.IndexOf((byte)'}') + 1)..]);
-        return part is StatesPart or WaitingPart or LeasedPart or DeadPart or CompletedPart or SignalPart or ClockPart or PausedPart
+        return part is StatesPart or WaitingPart or LeasedPart or DeadPart or CompletedPart or SignalPart or ClockPart
             || part.StartsWith(ReceiptPart, StringComparison.Ordinal);
     }
 

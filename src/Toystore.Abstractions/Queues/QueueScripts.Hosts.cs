@@ -81,9 +81,9 @@ internal static partial class QueueScripts
         return 1
         """;
 
-    // The hash `hosts` is the last key. A job is stranded if it is parked, and no live host would take it.
+    // A job is stranded if it is parked, and no live host would take it.
     private const string Hosts = """
-        local hosts, liveTime = KEYS[#KEYS], 45000
+        local liveTime = 45000
         local function readHosts()
           local live, gone, all = {}, {}, call('HGETALL', hosts)
           for i = 1, #all, 2 do

@@ -42,15 +42,13 @@ internal static partial class QueueScripts
         """;
 
     // A host that cannot run a due job must clear the signal, or it would spin. So those that can are woken by a second one: each waits
-    // on the list whose number is in `parkings`, which then gets an item that nobody clears, and the number goes up.
+    // on the list whose number is in `control`, which then gets an item that nobody clears, and the number goes up.
     private const string Parking = """
         local function isParked(id, due) return call('ZSCORE', index, entryOf(id, stateOf(id), due)) ~= false end
         local function signalParked()
-          local list = parkings .. ':' .. (call('GET', parkings) or 0)
+          local list = prefix .. 'receipt:parked:' .. (call('HINCRBY', control, 'parkings', 1) - 1)
           call('RPUSH', list, 1)
           call('PEXPIRE', list, 10000)
-          call('INCR', parkings)
-          call('EXPIRE', parkings, 86400)
         end
         local hasNewKind, parkedKinds = false, {}
         local function park(id, state, due)

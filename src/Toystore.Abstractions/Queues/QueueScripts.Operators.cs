@@ -20,7 +20,7 @@ internal static partial class QueueScripts
         end
         local oldest = math.floor(math.min(scoreAt(waiting, 0) or now, scoreAt(leased, 0) or now, now))
         local done = tonumber(call('HGET', clock, 'done') or 0)
-        return {now, counts(), call('EXISTS', paused), done, now - oldest, shown, call('HVALS', types), stranded(live)}
+        return {now, counts(), call('HEXISTS', control, 'paused'), done, now - oldest, shown, call('HVALS', types), stranded(live)}
         """;
 
     /// <summary>
@@ -90,7 +90,7 @@ internal static partial class QueueScripts
     /// <summary>Stops handing out jobs. Those that are running go on.</summary>
     public const string Pause = $$"""
         {{WideHeader}}
-        call('SET', paused, 1)
+        call('HSET', control, 'paused', 1)
         return 1
         """;
 
@@ -99,7 +99,7 @@ internal static partial class QueueScripts
         {{WideHeader}}
         {{Scheduling}}
         {{Parking}}
-        if call('DEL', paused) == 1 and call('EXISTS', jobs) == 1 then
+        if call('HDEL', control, 'paused') == 1 and call('EXISTS', jobs) == 1 then
           wake()
           signalParked()
         end

@@ -64,7 +64,7 @@ internal static partial class QueueScripts
           call('HINCRBY', clock, 'done', completions)
         end
 
-        local isPaused = call('EXISTS', paused) == 1
+        local isPaused = call('HEXISTS', control, 'paused') == 1
         if free > 0 then takeBackExpired() end
         if free > 0 and not isPaused then
           leaseParked()
@@ -84,7 +84,7 @@ internal static partial class QueueScripts
         if #settled > 0 or #received > 0 or sequence > answered + 1 then
           call('SET', receipt, cjson.encode(record), 'PX', {{ReceiptMilliseconds}})
         end
-        return {settled, renewed, received, deadLettered, wait, counts(), tonumber(call('GET', parkings) or 0)}
+        return {settled, renewed, received, deadLettered, wait, counts(), tonumber(call('HGET', control, 'parkings') or 0)}
         """;
 
     // A lease records the rules of its type, since any host may take it back: attempts, first and longest delay, and deduplication window.

@@ -116,10 +116,12 @@ internal static partial class QueueScripts
         local step = 1 / 1024
         """;
 
-    // Producers name only the first eight keys.
+    // Producers name only the first eight keys. Those that most calls do not use are not named at all, since a named key costs a read.
     private const string WideHeader = $$"""
         {{Header}}
-        local index, parkings, types, paused, errors, failures, receipt = unpack(KEYS, 9)
+        local index, control, receipt = unpack(KEYS, 9)
+        local prefix = string.sub(jobs, 1, -#'jobs' - 1)
+        local types, hosts, errors, failures = prefix .. 'types', prefix .. 'receipt:hosts', prefix .. 'errors', prefix .. 'failures'
         """;
 
     // The time is noted at most once a second, and kept for as long as the queue has jobs or remembers ids.

@@ -34,7 +34,7 @@ internal sealed record SyncRequest(
 /// <param name="DeadLettered">The jobs that this request dead-lettered, whoever held them.</param>
 /// <param name="Wait">The time until the queue should be checked again; zero if more jobs are due.</param>
 /// <param name="Counts">The size of the queue afterwards.</param>
-/// <param name="Parkings">The value of <see cref="QueueKeys.Parkings"/>.</param>
+/// <param name="Parkings">The number of parkings in <see cref="QueueKeys.Control"/>.</param>
 internal sealed record SyncReply(
     IReadOnlyList<bool> Settled,
     IReadOnlyList<bool> Renewed,
