@@ -105,8 +105,8 @@ public abstract partial class TypedApiTests
 
         Assert.Single(await queue.DrainAsync());
         Assert.True((await order.CommitAsync(Cancel)).IsCommitted);
-        await (await queue.ReceiveAsync(Cancel)).DeadLetterAsync(new string('€', 1000), Cancel);
-        Assert.Equal(new string('€', 133), (await queue.DeadLettersAsync(Cancel).SingleAsync(Cancel)).Error);
+        await (await queue.ReceiveAsync(Cancel)).DeadLetterAsync(new string('€', 3000), Cancel);
+        Assert.Equal(new string('€', 2728) + " [cut]", (await queue.DeadLettersAsync(Cancel).SingleAsync(Cancel)).Error);
     }
 
     [Fact]
