@@ -12,6 +12,9 @@ public sealed class DeployTests
     }
 
     [Fact]
+    public void A_job_whose_host_has_crashed_waits_for_its_type_and_then_runs_alone() => Assert.Empty(Play(seed: 108));
+
+    [Fact]
     public void A_seed_always_runs_the_same_way_and_runs_every_kind_of_job()
     {
         var first = new DeployWorld(seed: 2);

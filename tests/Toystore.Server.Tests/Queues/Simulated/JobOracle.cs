@@ -177,12 +177,21 @@ internal sealed class JobOracle(DeployWorld world)
     private void CheckPromptness(JobRecord job, TimeSpan readySince)
     {
         var limit = job.Runs.Count == 0 ? Prompt : PromptForRetry;
-        var able = world.Hosts.Where(host => host.IsServing && host.Version.CanRun(job));
+        var able = world.Hosts.Where(host => host.IsServing && host.Version.CanRun(job) && !HasRunAlone(host, limit));
         if (world.Now - readySince > limit && able.FirstOrDefault(host => world.Now - host.FreeSince(job.Kind) > limit) is { } idle)
         {
             Violate($"Waiting job: {job.Id} is due, and {idle.Name} is idle");
         }
     }
+
+    // A job that has been through a crash may wait long for a host of its type, and then has that host to itself.
+    private bool HasRunAlone(SimulatedHost host, TimeSpan within) =>
+        Jobs.Any(job =>
+            job.Runs is [.., var last]
+            && last.Host == host
+            && world.Now - (last.EndedAt ?? world.Now) <= within
+            && job.Runs.Exists(static run => run.IsLost)
+        );
 
     // An occurrence is made up for after an outage, but never one from before its expression was deployed.
     private JobRecord NewOccurrence(string id)
