@@ -248,7 +248,11 @@ internal sealed class QueueReceiver(QueueCommands commands, IReadOnlyList<Consum
             _parkings = reply.Parkings;
             _failingSince = null;
             _recoverUntil = TimeSpan.Zero;
-            _checkAt = _checkAt == Never ? Now + reply.Wait : _checkAt;
+            if (_checkAt == Never)
+            {
+                _checkAt = Now + reply.Wait;
+            }
+
             foreach (var (pending, wasHeld) in batch.Settlements.Zip(reply.Settled))
             {
                 _settlements.Remove(pending);
@@ -315,8 +319,11 @@ internal sealed class QueueReceiver(QueueCommands commands, IReadOnlyList<Consum
             if (problem is ToystoreException { MayBeDone: true })
             {
                 problem = new ToystoreException($"The queue {commands.Name} did not answer. Repeat the call.", mayBeDone: true, problem);
-                _recoverUntil = batch.Request.Wanted.Sum() > 0 ? now + QueueCommands.RetryTime : _recoverUntil;
                 batch.Settlements.ForEach(pending => pending.Unconfirmed = problem);
+                if (batch.Request.Wanted.Sum() > 0)
+                {
+                    _recoverUntil = now + QueueCommands.RetryTime;
+                }
             }
 
             var cutoff = now - QueueCommands.RetryTime;
