@@ -67,8 +67,8 @@ internal sealed class QueueKeys
 
     /// <summary>
     /// A hash with the field <c>paused</c> while the queue is, and <c>parkings</c>, which goes up when the index gets jobs of another type.
-    /// It is named like <see cref="Index"/>.
     /// </summary>
+    /// <remarks>Named like a receipt, as <see cref="Index"/> is.</remarks>
     public Key Control => ReceiptOf("control");
 
     /// <summary>A hash from each name of a registered type to the name by which it is shown.</summary>
