@@ -147,6 +147,11 @@ internal sealed class DevSupervisor(Terminal terminal, DevLayout layout, DevClus
             {
                 var now = layout.RunningNode(member.Id);
                 var isNew = !_seen.TryGetValue(member.Id, out var before);
+                if (isNew && now is null)
+                {
+                    continue; // `dev add` lists a node before it starts it
+                }
+
                 _seen[member.Id] = now;
                 if (before is not null && now != before)
                 {
