@@ -30,6 +30,12 @@ public interface IStore : IAsyncDisposable
     StoreState State { get; }
 
     /// <summary>
+    /// The time that the slowest write has taken, of those that are under way or have just ended. Zero if the store does not measure it.
+    /// Never waits for the disk.
+    /// </summary>
+    TimeSpan WriteTime => TimeSpan.Zero;
+
+    /// <summary>
     /// The reason, in a few words, why records may be missing that the store acknowledged before it was opened; null if none are. It stays
     /// until <see cref="ForgetLoss"/>, even if the store is opened again.
     /// </summary>

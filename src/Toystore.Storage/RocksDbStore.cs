@@ -132,6 +132,9 @@ public sealed class RocksDbStore : IStore
         }
     }
 
+    /// <inheritdoc/>
+    public TimeSpan WriteTime => _writers.Max(static writer => writer.WriteTime);
+
     // The state while the disk hangs; null if it does not. This asks neither the disk nor RocksDB, because they might not answer.
     private StoreState? HangingState
     {

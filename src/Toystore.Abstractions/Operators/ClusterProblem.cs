@@ -19,6 +19,9 @@ public sealed record ClusterProblem(string Kind, IReadOnlyList<string> Nodes, st
     /// <summary>A region has fewer members than copies.</summary>
     public const string SmallRegion = "small-region";
 
+    /// <summary>A member's disk hangs or crawls.</summary>
+    public const string SlowDisk = "slow-disk";
+
     /// <summary>Deleted and expired data is not being purged.</summary>
     public const string StalledFloor = "stalled-floor";
 

@@ -240,6 +240,26 @@ public sealed record NodeStatus(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool CannotWrite { get; init; }
 
+    /// <summary>The time of the slowest write to the node's disk in the last second, in seconds; 0 if all were fast.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public double SlowWriteSeconds { get; init; }
+
+    /// <summary>True while the node's disk hangs or crawls, and for as long as the node leaves leading to others because of that.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasSlowDisk { get; init; }
+
+    /// <summary>True while the node's disk is full.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasFullDisk { get; init; }
+
+    /// <summary>True while the node has yet to take back slots that it would lead, after a start or a slow disk.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsComingBack { get; init; }
+
+    /// <summary>True while a broken link keeps the node from leading some slots.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsCutOff { get; init; }
+
     /// <summary>The address of the node's Redis Sentinel; null if it has none, or does not report it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Sentinel { get; init; }

@@ -46,8 +46,8 @@ public abstract record ReadOutcome
         /// <summary>True if a round holds the key, so that only the leader of its slot can read it.</summary>
         internal bool IsHeld { get; init; }
 
-        /// <summary>The detail, with the number of answers if owners were asked.</summary>
-        internal string Explanation => Needed == 0 ? Detail : $"{Got} of {Needed} owners answered. {Detail}";
+        /// <summary>The detail, with the number of answers if they were too few.</summary>
+        internal string Explanation => Got < Needed ? $"{Got} of {Needed} owners answered. {Detail}" : Detail;
 
         /// <inheritdoc cref="WriteOutcome.NotDone.IsTransient"/>
         internal bool IsTransient

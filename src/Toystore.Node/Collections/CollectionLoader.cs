@@ -40,6 +40,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         cached.WholeUnder = null;
         try
         {
+            var unstored = hasQuorum ? null : parts.Replica.BeingWritten(cached.Records.Prefix);
             if (!cached.IsLoaded)
             {
                 await ReadOwnAsync(cluster, cached);
@@ -49,6 +50,13 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
             var needed = hasQuorum ? cluster.Ring.QuorumsOf(Slot.Of(cached.Key)).Strict.Reads : 1;
             var before = cached.Digest;
             var isRead = await ReadAsync(cluster, cached, TakeArrivals(cluster, cached, head), needed);
+
+            // Other owners may have acknowledged a write that this node's disk is still busy with. It is read again until the disk has it.
+            foreach (var (place, held) in unstored ?? [])
+            {
+                cached.Take(place.Key, held.Container);
+                cached.NoteArrival(place.Key);
+            }
 
             // A quorum may miss an element that memory had, if it was written with a small W. It is awaited, so that its head stays.
             if (isWhole && cached.Digest != before && cached.Digest != head.Digest && parts.Replica.Clock > cached.AwaitsUntil)

@@ -68,6 +68,27 @@ internal sealed class KeyTurns<THeld>
         }
     }
 
+    /// <summary>Returns the content that the selected keys will have, for those of them that have writes under way.</summary>
+    public List<(StoreKey Place, THeld Held)> Pending(Func<StoreKey, bool> selects)
+    {
+        var pending = new List<(StoreKey, THeld)>();
+        lock (_lock)
+        {
+            for (var bucket = 0; bucket < Buckets && _count > 0; bucket++)
+            {
+                for (var turn = _turns[bucket].First; turn is not null; turn = turn.Next)
+                {
+                    if (selects(turn.Place) && LatestOf(turn) is { } latest)
+                    {
+                        pending.Add((turn.Place, latest));
+                    }
+                }
+            }
+        }
+
+        return pending;
+    }
+
     /// <summary>Waits for the key's turn. End it with <see cref="Leave"/>.</summary>
     public ValueTask<Turn> EnterAsync(StoreKey place)
     {

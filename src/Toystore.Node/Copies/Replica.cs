@@ -97,6 +97,10 @@ internal sealed partial class Replica(
     /// <summary>True if a write of a copy is on its way to the disk.</summary>
     public bool IsBeingWritten(StoreKey place) => Turns.IsInUse(place);
 
+    /// <summary>Returns the copies with a prefix that are on their way to the disk, as they will be afterwards.</summary>
+    public List<(StoreKey Place, HeldContainer Held)> BeingWritten(byte[] prefix) =>
+        Turns.Pending(place => place.Key.Span.StartsWith(prefix));
+
     /// <summary>Returns the numbers of keys that are being changed, of holds and of notices.</summary>
     public IEnumerable<QueueReading> Queues() => [new("keys being changed", Turns.Count, null), .. Holds.Queues()];
 

@@ -9,7 +9,8 @@ internal static class StoreMetrics
     /// <summary>Registers the metrics.</summary>
     /// <param name="meter">The node's meter. Disposing of it ends these metrics, too.</param>
     /// <param name="store">The store.</param>
-    public static void Publish(Meter meter, IStore store)
+    /// <param name="isSlow">The function that returns <see cref="NodeStatus.HasSlowDisk"/>.</param>
+    public static void Publish(Meter meter, IStore store, Func<bool> isSlow)
     {
         meter.CreateObservableUpDownCounter(
             "toystore.store.size",
@@ -43,6 +44,12 @@ internal static class StoreMetrics
             () => store.Writable == StoreWrite.Done ? 0L : 1,
             "{store}",
             "1 while the store refuses writes."
+        );
+        meter.CreateObservableUpDownCounter(
+            "toystore.store.slow",
+            () => isSlow() ? 1L : 0,
+            "{store}",
+            "1 while the disk hangs or crawls, and while the node leaves leading to others because of that."
         );
         meter.CreateObservableUpDownCounter(
             "toystore.store.problem",

@@ -235,6 +235,7 @@ internal sealed class NodeEngine : IAsyncDisposable
             _jobs.VoteRefill,
             _jobs.Leader.Upkeep,
             _requests.Detours,
+            _requests.Fitness,
             _healing.Mender,
             _healing.Scrubber,
             _healing.Exchanges,
@@ -329,6 +330,8 @@ internal sealed class NodeEngine : IAsyncDisposable
         {
             await JoinMembersAsync(cancellationToken);
         }
+
+        await EndsBeforeAsync(_requests.Fitness.Surveyed, GreetTimeout);
     }
 
     /// <summary>Waits for the requests under way, says goodbye to the members, and closes everything.</summary>

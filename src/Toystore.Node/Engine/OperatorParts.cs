@@ -9,6 +9,7 @@ using Toystore.Node.Operators;
 using Toystore.Node.Peers;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
+using Toystore.Node.Voting;
 
 namespace Toystore.Node;
 
@@ -18,6 +19,7 @@ internal sealed class OperatorParts
     private readonly NodeBasis _basis;
     private readonly CopyParts _copies;
     private readonly HealingParts _healing;
+    private readonly FitnessSurvey _fitness;
     private readonly MembershipLoop? _membership;
     private readonly IReadOnlyDictionary<string, string> _settings;
     private readonly long _started;
@@ -37,6 +39,7 @@ internal sealed class OperatorParts
     {
         (_basis, _copies, _healing, _membership) = (basis, copies, healing, membership);
         var (seams, cluster) = (basis.Seams, basis.Cluster);
+        _fitness = requests.Fitness;
         _settings = basis.Options.SharedValues();
         _started = seams.Time.GetTimestamp();
         _vitals = new RecentVitals(() => CountVitals(jobs), seams.Time);
@@ -53,7 +56,7 @@ internal sealed class OperatorParts
         Inspection = new ClusterInspection(() => cluster.Now, copies.Replica, Memory, peers, seams.Time);
         if (seams.Meter is { } meter)
         {
-            StoreMetrics.Publish(meter, seams.Store);
+            StoreMetrics.Publish(meter, seams.Store, () => _fitness.HasSlowDisk);
             HintMetrics.Publish(meter, copies.Hints, basis.Counters, seams.Time);
             _lags.Publish(meter);
             MoveMetrics.Publish(meter, () => cluster.Now.Topology);
@@ -115,7 +118,8 @@ internal sealed class OperatorParts
     {
         var (seams, counters, hints) = (_basis.Seams, _basis.Counters, _copies.Hints);
         var clients = seams.CountClients();
-        return BaseStatus(seams, _basis.Options, _started, counters, () => _healing.Mender.Problem ?? WhyNoWrites) with
+        var status = BaseStatus(seams, _basis.Options, _started, counters, () => _healing.Mender.Problem ?? WhyNoWrites);
+        return _fitness.AddTo(status) with
         {
             IsDraining = seams.IsDraining(),
             CannotWrite = seams.CannotWrite(),

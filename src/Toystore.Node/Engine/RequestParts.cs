@@ -47,6 +47,7 @@ internal sealed class RequestParts
             Check = copies.Check,
         };
         Detours = new DetourSurvey(Coordination, copies.Known, copies.Votes, seams.Log);
+        Fitness = new FitnessSurvey(Coordination, copies.Known, seams.Log);
         Coordinator = new Coordinator(Coordination);
         Scanner = new KeyScanner(basis.Cluster, seams.Store, copies.Replica, seams.Time);
         Counter = new KeyCounter(Coordination, copies.Known);
@@ -61,6 +62,8 @@ internal sealed class RequestParts
     public KeyScanner Scanner { get; }
 
     public DetourSurvey Detours { get; }
+
+    public FitnessSurvey Fitness { get; }
 
     public KeyCounter Counter { get; }
 

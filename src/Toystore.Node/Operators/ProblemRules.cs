@@ -22,6 +22,7 @@ internal static class ProblemRules
             .. UnreachableRegions(status),
             .. WrongClocks(status),
             .. DisputedClocks(status),
+            .. SlowDisks(status),
             .. ExpiringCertificates(status, now),
             .. LaggingRegions(status),
             .. SmallRegions(status),
@@ -90,6 +91,18 @@ internal static class ProblemRules
             );
         }
     }
+
+    private static IEnumerable<ClusterProblem> SlowDisks(ClusterStatus status) =>
+        from member in status.Members
+        where member.Node is { HasSlowDisk: true }
+        let seconds = member.Node!.SlowWriteSeconds
+        select new ClusterProblem(
+            ClusterProblem.SlowDisk,
+            [member.Id],
+            (seconds > 0 ? $"The disk of {member.Id} is slow: a write takes {Duration(seconds)}." : $"The disk of {member.Id} was slow.")
+                + (member.Node!.IsComingBack ? " Other nodes lead its slots until it has been fast for a while." : ""),
+            "Check the disk's latency and its I/O limits, or replace it. The node recovers without a restart."
+        );
 
     // Short-lived certificates are usually renewed with a third of their life left, so they get a shorter notice.
     private static IEnumerable<ClusterProblem> ExpiringCertificates(ClusterStatus status, DateTimeOffset now) =>

@@ -47,12 +47,12 @@ internal sealed class JobChanges(
 
     private static readonly Reply Undone = Errors.Of(
         ErrorCause.Busy,
-        "A write that ran together with this command could not be stored; this command changed nothing."
+        "A write that ran together with this command has an unknown outcome; this command changed nothing."
     );
 
     private bool _isAtomic;
     private bool _onlyRepairsHeads;
-    private bool? _needsRoom; // as the first job that has changed anything does; null unless disks are full
+    private bool? _needsRoom; // as the round's first job does; null unless disks are full
     private (long Records, long Bytes)? _indivisible; // the size of all changes; null unless an all-or-nothing transaction made some
     private FootprintWrites? _footprints;
     private List<OrderNeededException>? _unsorted;
@@ -78,9 +78,8 @@ internal sealed class JobChanges(
     /// </summary>
     public bool TryAdd(JobRequest request, Job job, Reply reply, int before)
     {
-        // A job that needs space would fail the commit of the removals beside it, if this disk is full or those of other owners are.
-        var isDiskFull = Keys.Journal.Count > before && Parts.Coordination.Store.Writable == StoreWrite.Full;
-        if (isDiskFull || (Keys.Journal.Count > before && Parts.Coordinator.HasMetFullDisks))
+        var isDiskFull = Keys.Journal.Count > before && IsStoppedByOwnDisk(request);
+        if (isDiskFull || Parts.Coordinator.HasMetFullDisks)
         {
             var needsRoom = !Keys.Journal.Skip(before).All(static change => change.NeedsNoRoom);
             if (needsRoom && isDiskFull)
@@ -93,7 +92,7 @@ internal sealed class JobChanges(
 
                 reply = Errors.Of(Parts.Coordinator.Unwritable());
             }
-            else if (needsRoom != (_needsRoom ??= needsRoom))
+            else if (!TryJoinAlike(needsRoom))
             {
                 Keys.UndoTo(before);
                 return false;
@@ -195,6 +194,16 @@ internal sealed class JobChanges(
     }
 
     private static bool IsChangedOnWeakRead(OpenKey key) => key is StoredKey { Changes: > 0, Certainty: < Certainty.Strict };
+
+    private bool IsStoppedByOwnDisk(JobRequest request) =>
+        Parts.Coordination.Store.Writable == StoreWrite.Full && !Parts.Coordination.Fitness.LeadsWhileFull(request.Role, request.Slot);
+
+    // While disks are full, a job that needs space would fail the commit of the reads and removals beside it.
+    private bool TryJoinAlike(bool needsRoom)
+    {
+        _needsRoom ??= needsRoom;
+        return needsRoom == _needsRoom;
+    }
 
     // An all-or-nothing transaction shares a round only with changes that fit into its write set. The plan has the exact check.
     private bool TryKeepInOneSet(Job job, int before)
@@ -360,15 +369,24 @@ internal sealed class JobChanges(
         }
     }
 
+    // A job that has changed nothing is sent again, unless it could then see a later write of its batch.
     private void FailJobs(WriteOutcome failure)
     {
-        _plan?.Revert(Keys, mayBeStored: failure is WriteOutcome.Unknown);
-        foreach (var (request, index, hasChanged) in uncommitted)
+        var mayBeStored = failure is WriteOutcome.Unknown;
+        _plan?.Revert(Keys, mayBeStored);
+        var error = ReferenceEquals(failure, TooLarge) ? Errors.Of(ErrorCause.TooLarge, TooLarge.Detail) : Errors.Of(failure);
+        JobRequest? withLaterWrite = null;
+        foreach (var (request, index, hasChanged) in Enumerable.Reverse(uncommitted))
         {
-            request.Replies[index] =
-                !hasChanged && _plan is not null ? Undone
-                : ReferenceEquals(failure, TooLarge) ? Errors.Of(ErrorCause.TooLarge, TooLarge.Detail)
-                : Errors.Of(failure);
+            if (hasChanged || _plan is null)
+            {
+                request.Replies[index] = error;
+                withLaterWrite = request;
+            }
+            else
+            {
+                request.Replies[index] = mayBeStored && request == withLaterWrite ? Undone : Reply.SendAgain.Instance;
+            }
         }
     }
 

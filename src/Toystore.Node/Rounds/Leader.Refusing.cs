@@ -19,7 +19,7 @@ internal sealed partial class Leader
             return null;
         }
 
-        if (batch.IsLastResort)
+        if (batch.IsLastResort || Fitness.LeadsWhileFull(batch.Role, slot))
         {
             if (batch.Role == LeaderRole.Borrower)
             {

@@ -86,6 +86,9 @@ internal sealed class WrappingStore : IStore
     public StoreState State => _store.State;
 
     /// <inheritdoc/>
+    public TimeSpan WriteTime => _store.WriteTime;
+
+    /// <inheritdoc/>
     public string? Loss => _store.Loss;
 
     /// <inheritdoc/>

@@ -13,13 +13,18 @@ namespace Toystore.Node.Voting;
 /// <summary>
 /// Tells broken links from dead nodes. While this node reaches too few owners of some slot, it pings the missing members through others
 /// once a second. If enough of them answer, another node can lead in its place, and it publishes <see cref="Detours"/>. If they are dead or
-/// behind a partition, nobody on this side could do better, and nothing changes. A node that has all its quorums sends nothing.
+/// behind a partition, nobody on this side could do better, and nothing changes.
 /// </summary>
+/// <remarks>
+/// An owner whose disk is full cannot make up for a broken link. So while a member that may be alive is missing, the survey asks the others
+/// about their disks. A node that misses no such member, and has all its quorums, sends nothing.
+/// </remarks>
 internal sealed class DetourSurvey(CoordinationParts parts, KnownSlots known, VoteLog log, ILogger logger) : BackgroundLoop
 {
     private const int RelaysAskedMax = 4;
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
+    private readonly MemberReports _reports = new(parts);
     private (ClusterSnapshot? Cluster, List<NodeId> Missing, OwnDisk? Disk, Slot[] Slots) _lastResult = (null, [], null, []);
 
     private LeaderCalls Leaders => parts.Leaders;
@@ -64,7 +69,8 @@ internal sealed class DetourSurvey(CoordinationParts parts, KnownSlots known, Vo
         var others = Leaders.Others();
         var missing = others.FindAll(node => !Leaders.CanReach(node));
         var disk = new OwnDisk(StoresPromises, known.Missing);
-        if (missing.Count == 0 || SlotsWithoutQuorum(cluster, missing, disk) is not { Length: > 0 } slots)
+        var full = await FindFullAsync(missing);
+        if (missing.Count == 0 || SlotsWithoutQuorum(cluster, [.. missing, .. full], disk) is not { Length: > 0 } slots)
         {
             return null;
         }
@@ -88,9 +94,21 @@ internal sealed class DetourSurvey(CoordinationParts parts, KnownSlots known, Vo
 
         // Requests avoid these links from now on, so nothing else may find that they work again.
         missing.ForEach(Leaders.Ping);
-        var stillMissing = missing.FindAll(node => !relays.ContainsKey(node));
+        List<NodeId> stillMissing = [.. missing.Where(node => !relays.ContainsKey(node)), .. full];
         var cutOff = new SlotSet(slots.Where(slot => HasQuorum(cluster, slot, stillMissing, disk)));
-        return cutOff.Count > 0 ? new Detours(relays, cutOff) : null;
+        return cutOff.Count > 0 ? new Detours(relays, cutOff, full) : null;
+    }
+
+    // A node whose own disk is full leads only removals, for which full owners vote.
+    private async ValueTask<NodeId[]> FindFullAsync(List<NodeId> missing)
+    {
+        if (parts.Store.Writable != StoreWrite.Done || missing.TrueForAll(parts.Check.IsDown.Invoke))
+        {
+            return [];
+        }
+
+        var reports = await _reports.AskAsync(Pause / 4);
+        return [.. reports.Where(static report => report.Status.HasFullDisk).Select(static report => report.Member)];
     }
 
     private Slot[] SlotsWithoutQuorum(ClusterSnapshot cluster, List<NodeId> missing, OwnDisk disk)

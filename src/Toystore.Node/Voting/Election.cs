@@ -120,12 +120,7 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
         }
 
         // A leader that is at work may need time for its round. An idle one answers at once, or loses its slots unasked.
-        var options = (isForHub ? VoteOptions.IsForHub : 0) | (parts.Coordination.Fitness.IsSound ? 0 : VoteOptions.IsUnwritable);
-        var request = new PeerRequest.Votes(
-            VoteKind.Yield,
-            leader,
-            [.. slots.Select(each => new SlotQuestion(each.Slot, default, options))]
-        );
+        var request = new PeerRequest.Votes(VoteKind.Yield, leader, [.. slots.Select(each => QuestionToYield(each.Slot))]);
         var due = isHeard ? deadline : new Deadline(Math.Min(deadline.Timestamp, Deadline.After(IdleLeaderTimeout, parts.Time).Timestamp));
         var reply = await leaders.CallAsync(new LeaderChoice { Node = rival, Via = relay }, cluster.Epoch, request, due, givesUp: true);
         if (reply is PeerReply.Lost && !isHeard && due != deadline)
@@ -148,6 +143,12 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
 
             parts.Log.NoteLeader(each.Slot, each.Claim == default ? (isForHub ? leader : default) : rival);
         }
+    }
+
+    private SlotQuestion QuestionToYield(Slot slot)
+    {
+        var isSound = parts.Coordination.Fitness.IsSoundIn(slot);
+        return new SlotQuestion(slot, default, (isForHub ? VoteOptions.IsForHub : 0) | (isSound ? 0 : VoteOptions.IsUnwritable));
     }
 
     private async Task PromiseAsync(List<Candidate> slots)

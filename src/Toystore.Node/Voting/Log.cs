@@ -34,4 +34,14 @@ internal static partial class Log
         "This node cannot reach {Members}, although others can. It leaves the hub's role and {Slots} slots to other nodes. Check the network."
     )]
     public static partial void CutOffFromOwners(this ILogger logger, IEnumerable<NodeId> members, int slots);
+
+    [LoggerMessage(
+        2111,
+        LogLevel.Warning,
+        "A write to this node's disk has taken {Seconds:0.##} s. Other nodes lead its slots until the disk has been fast for a while. Check the disk."
+    )]
+    public static partial void LeavesForSlowDisk(this ILogger logger, double seconds);
+
+    [LoggerMessage(2112, LogLevel.Information, "This node has taken back all slots that it leads")]
+    public static partial void LeadsAgain(this ILogger logger);
 }

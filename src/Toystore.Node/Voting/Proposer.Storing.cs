@@ -104,6 +104,11 @@ internal sealed partial class Proposer
         // The protocol needs only a quorum, but the client may have asked for a higher W.
         var tally = SumOf(calls, proposal);
         var asked = proposal.W is null ? tally : SumOf(calls, proposal, proposal.W);
+        if (tally.AfterStoring(mayWait) == ProposalStep.Wait && tally.Reason == VoteVerdict.Outvoted)
+        {
+            mayWait = MayWaitAfterRefusal(calls, proposal); // a recovery is quicker than the timeout of an owner that is out of reach
+        }
+
         var step = tally.AfterStoring(mayWait);
         if (step == ProposalStep.Wait || asked.AfterStoring(mayWait) == ProposalStep.Wait)
         {

@@ -140,6 +140,7 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
         foreach (var proposal in proposals)
         {
             proposal.Due = new Deadline(now + ((proposal.Deadline.Timestamp - now) / 2));
+            proposal.IsHurried = false;
             last = Math.Max(last, proposal.Deadline.Timestamp);
         }
 

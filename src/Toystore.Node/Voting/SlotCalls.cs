@@ -275,7 +275,11 @@ internal sealed partial class SlotCalls : Gathering
         for (var index = 0; index < numbers.Count; index++)
         {
             var answer = votes?.Each[index] ?? AnswerOf(reply);
-            if (answer.Verdict == VoteVerdict.TooLow)
+            if (answer.Verdict == VoteVerdict.Full && from == _cluster.Self && LeadsWhileFull(numbers[index]))
+            {
+                answer = SlotAnswer.Of(VoteVerdict.Busy); // the others have room, so a full disk does not explain a failure
+            }
+            else if (answer.Verdict == VoteVerdict.TooLow)
             {
                 _parts.Coordination.Replica.Adopt(votes!.Mark);
             }
@@ -291,6 +295,8 @@ internal sealed partial class SlotCalls : Gathering
             Note(numbers[index], answer, withholdsYes && answer.Verdict == VoteVerdict.Yes ? CallStage.Withheld : CallStage.Answered);
         }
     }
+
+    private bool LeadsWhileFull(int number) => _parts.Coordination.Fitness.IsOnlyWayTo(_message.Each[_calls[number].Row].Slot);
 
     private struct Call(NodeId to, int row, CallStage stage)
     {

@@ -77,9 +77,12 @@ internal sealed record VotingParts(CoordinationParts Coordination, Coordinator C
         {
             VoteVerdict.Full => new(
                 NotDoneReason.DiskFull,
-                "The disks of the key's owners are full; nothing was written. Delete keys, or add space."
+                "At least one owner of the key has a full disk, and too few others can store the write; nothing was written. Delete keys, add space, or bring the other owners back."
             ),
-            VoteVerdict.ReadOnly => new(NotDoneReason.ReadOnly, "The disks of the key's owners refuse writes; nothing was written."),
+            VoteVerdict.ReadOnly => new(
+                NotDoneReason.ReadOnly,
+                "At least one owner of the key has a disk that refuses writes, and too few others can store the write; nothing was written."
+            ),
             VoteVerdict.Unreachable or VoteVerdict.Unsure => Refusals.TooFewVoters,
             VoteVerdict.Refilling => Refusals.Refilling,
             _ => Refusals.NoLeader,

@@ -15,10 +15,11 @@ internal static class Outcomes
             ),
             WriteOutcome.PreconditionFailed => (Severity.Warning, "Somebody else has changed the key. Read it again."),
             WriteOutcome.NotDone(_, var detail) => (Severity.Error, $"Not done. {detail}"),
-            WriteOutcome.Unknown(var needed, var got, var detail) => (
+            WriteOutcome.Unknown(var needed, var got, var detail) when got < needed => (
                 Severity.Warning,
                 $"The outcome is unknown: {got} of {needed} copies were confirmed. {detail} Read the key again."
             ),
+            WriteOutcome.Unknown unknown => (Severity.Warning, $"The outcome is unknown. {unknown.Detail} Read the key again."),
             WriteOutcome.Invalid(var problem) => (Severity.Error, problem),
             _ => throw new InvalidOperationException($"an unknown outcome: {outcome}"),
         };
@@ -43,7 +44,7 @@ internal static class Outcomes
     public static string? Say(ReadOutcome outcome) =>
         outcome switch
         {
-            ReadOutcome.Unavailable(var needed, var got, var detail) => $"{got} of {needed} owners answered. {detail}",
+            ReadOutcome.Unavailable unavailable => unavailable.Explanation,
             ReadOutcome.Overloaded => "The node is overloaded. Try again in a moment.",
             ReadOutcome.Invalid(var problem) => problem,
             _ => null,

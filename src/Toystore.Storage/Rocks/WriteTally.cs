@@ -6,12 +6,17 @@ namespace Toystore.Storage.Rocks;
 /// </summary>
 internal sealed class WriteTally(TimeProvider time)
 {
+    // A slow write is reported for a moment after its end, so that a reader who looks now and then sees every one.
+    private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan ReportedFor = TimeSpan.FromMilliseconds(400);
+
     private long _writes;
     private long _batches;
     private long _bytes;
     private long _syncs;
     private long _syncing; // ticks
     private long _began; // a timestamp; 0 while nothing is being written
+    private SlowWrite? _lastSlow;
 
     /// <summary>The counts since the store was opened.</summary>
     public StoreWork Work =>
@@ -26,6 +31,17 @@ internal sealed class WriteTally(TimeProvider time)
     /// <summary>The time that the current batch has taken so far; zero if none is being written.</summary>
     public TimeSpan UnderWay => Volatile.Read(ref _began) is var began && began == 0 ? TimeSpan.Zero : time.GetElapsedTime(began);
 
+    /// <summary>The time that the current batch has taken so far, or that of a slow one which has just ended, if that is longer.</summary>
+    public TimeSpan WriteTime
+    {
+        get
+        {
+            var underWay = UnderWay;
+            var last = Volatile.Read(ref _lastSlow);
+            return last is not null && last.Took > underWay && time.GetElapsedTime(last.EndedAt) < ReportedFor ? last.Took : underWay;
+        }
+    }
+
     /// <summary>Notes that a batch is about to be written.</summary>
     public void Begin() => Volatile.Write(ref _began, time.GetTimestamp() | 1);
 
@@ -33,6 +49,11 @@ internal sealed class WriteTally(TimeProvider time)
     public TimeSpan End()
     {
         var took = UnderWay;
+        if (took >= Slow)
+        {
+            Volatile.Write(ref _lastSlow, new SlowWrite(took, time.GetTimestamp()));
+        }
+
         Volatile.Write(ref _began, 0);
         return took;
     }
@@ -52,4 +73,6 @@ internal sealed class WriteTally(TimeProvider time)
             Volatile.Write(ref _syncing, _syncing + took.Ticks);
         }
     }
+
+    private sealed record SlowWrite(TimeSpan Took, long EndedAt);
 }

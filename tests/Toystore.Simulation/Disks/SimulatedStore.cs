@@ -69,6 +69,9 @@ internal sealed class SimulatedStore : IStore
         }
     }
 
+    /// <inheritdoc/>
+    public TimeSpan WriteTime => _writers.Max(static writer => writer.WriteTime);
+
     /// <summary>True if some of it takes no writes for the rest of this life.</summary>
     public bool HasFailed => Array.Exists(_writers, static writer => writer.Trouble == StoreWrite.Failed);
 

@@ -3,6 +3,7 @@ using Toystore.Core.Placement;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Scheduling;
 using Toystore.Storage;
+using Toystore.Storage.Rocks;
 
 namespace Toystore.Simulation.Disks;
 
@@ -18,6 +19,7 @@ internal sealed class SimulatedWriter(SimulatedDisk disk, int shard, SlotTrees t
 
     private readonly Queue<WritePart> _waiting = new();
     private readonly TaskCompletionSource _closed = new();
+    private readonly WriteTally _tally = new(new NodeClock(life.Loop));
     private List<WritePart> _group = [];
     private bool _penTaken;
     private bool _ending;
@@ -27,6 +29,9 @@ internal sealed class SimulatedWriter(SimulatedDisk disk, int shard, SlotTrees t
 
     /// <summary>How often it was opened anew: snapshots of before are lost.</summary>
     public int Era { get; private set; }
+
+    /// <inheritdoc cref="WriteTally.WriteTime"/>
+    public TimeSpan WriteTime => _tally.WriteTime;
 
     /// <summary>True if a write of a key waits here, or is being written.</summary>
     public bool IsWriting(StoreKey key) =>
@@ -48,6 +53,7 @@ internal sealed class SimulatedWriter(SimulatedDisk disk, int shard, SlotTrees t
         }
 
         _penTaken = true;
+        _tally.Begin();
         if (part.Call.Durability == Durability.Os && Trouble is null && !conditions.WritesHang && chance.Hits(conditions.OsWritesAtOnce))
         {
             if (TakeGroup())
@@ -244,10 +250,12 @@ internal sealed class SimulatedWriter(SimulatedDisk disk, int shard, SlotTrees t
             return; // whoever watches the disk ended it
         }
 
+        _tally.End();
         _group = [];
         _penTaken = _waiting.Count > 0;
         if (_penTaken)
         {
+            _tally.Begin();
             Then(default, Begin);
         }
         else if (_ending)

@@ -9,13 +9,16 @@ namespace Toystore.Simulation.Workloads;
 
 /// <summary>
 /// One node of a healthy cluster cannot do its work: the hub, or the leader of the bank's first account. Its disk fills, then turns
-/// read-only, and then it loses its links to two owners of that account. Finally it has both a read-only disk and one cut link. Every
-/// atomic operation has to succeed at every node, both during each trouble and after it.
+/// read-only, and then it loses its links to two owners of that account. Next its disk is full while those two lose their link, and then
+/// its syncs hang or crawl. Finally it has both a read-only disk and one cut link. Every atomic operation has to succeed at every node,
+/// both during each trouble and after it. A slow disk may hold one up for two seconds.
 /// </summary>
 internal sealed class TroubledLeader(World world, BankPlan plan)
 {
     private static readonly TimeSpan UntilSound = TimeSpan.FromSeconds(12);
     private static readonly TimeSpan UntilNoticed = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan SlowFor = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan StallMax = TimeSpan.FromSeconds(2);
 
     private readonly Chance _chance = world.For("troubled leader");
     private readonly BankClient _client = new(world, plan, "t", world.For("banker in trouble"));
@@ -45,25 +48,80 @@ internal sealed class TroubledLeader(World world, BankPlan plan)
             await RecoverAsync(node);
         }
 
+        // A disk that has turned read-only in the middle of a sync stays failed.
+        if (!node.HasFailedDisk)
+        {
+            await FillBesideCutLinkAsync(node, others);
+            await RecoverAsync(node);
+            await SlowDownAsync(node);
+        }
+
         node.Conditions.IsReadOnly = true;
         await CutOffAsync(node, others[..1]);
         node.Conditions.IsReadOnly = false;
         await RecoverAsync(node);
     }
 
-    private async Task CutOffAsync(SimulatedNode node, NodeId[] owners)
+    private Task CutOffAsync(SimulatedNode node, NodeId[] owners)
     {
-        var wires = owners.SelectMany(owner => new[] { world.Network[node.Id, owner], world.Network[owner, node.Id] }).ToList();
+        var disk = node.Conditions.IsReadOnly ? ", and its disk is read-only" : "";
+        return CutAsync(node.Id, owners, $"{node.Id} is cut off from {string.Join(" and ", owners)}{disk}");
+    }
+
+    private async Task FillBesideCutLinkAsync(SimulatedNode node, NodeId[] others)
+    {
+        node.Conditions.Room = Room.Reserve;
+        await CutAsync(others[0], [others[1]], $"{node.Id} is full, and {others[0]} is cut off from {others[1]}");
+        node.Conditions.Room = Room.Enough;
+    }
+
+    private async Task CutAsync(NodeId node, NodeId[] others, string situation)
+    {
+        var wires = others.SelectMany(other => new[] { world.Network[node, other], world.Network[other, node] }).ToList();
         world.BeginTrouble();
         wires.ForEach(static wire => wire.IsCut = true);
 
         // A node finds a broken link when its requests time out.
         var until = world.Loop.Now + UntilNoticed.Ticks;
         await Task.WhenAll(world.Nodes.Select(each => KeepAskingAsync(each.Index, until)));
-        var disk = node.Conditions.IsReadOnly ? ", and its disk is read-only" : "";
-        await RequireServiceAsync($"{node.Id} is cut off from {string.Join(" and ", owners)}{disk}");
+        await RequireServiceAsync(situation);
         wires.ForEach(static wire => wire.IsCut = false);
         world.EndTrouble();
+    }
+
+    private async Task SlowDownAsync(SimulatedNode node)
+    {
+        var usual = node.Conditions.Sync;
+        var hangs = _chance.Hits(0.5);
+        world.BeginTrouble();
+        node.Conditions.WritesHang = hangs;
+        node.Conditions.Sync = hangs ? usual : new Latency(TimeSpan.FromMilliseconds(700), TimeSpan.Zero);
+
+        var situation = $"the syncs of {node.Id} {(hangs ? "hang" : "crawl")}";
+        var until = world.Loop.Now + SlowFor.Ticks;
+        await Task.WhenAll(world.Nodes.Where(each => each != node).Select(each => RequirePromptServiceAsync(each, until, situation)));
+        node.Conditions.WritesHang = false;
+        node.Conditions.Sync = usual;
+        world.EndTrouble();
+        await world.Loop.PassAsync(StallMax);
+        await RequireServiceAsync($"the disk of {node.Id} is fast again");
+    }
+
+    private async Task RequirePromptServiceAsync(SimulatedNode node, long until, string situation)
+    {
+        while (world.Loop.Now < until)
+        {
+            var began = world.Loop.Now;
+            var request = await _client.AskAsync(node.Index, 0, _chance.Pick([BankKind.Increment, BankKind.Script, BankKind.Transaction]));
+            var took = new TimeSpan(world.Loop.Now - began);
+            if (request.Told != Told.Done || took > StallMax)
+            {
+                var problem = $"While {situation}, {node.Id} takes {took.TotalSeconds:0.0} s for {request}";
+                world.Violations.Add(FailureKind.Availability, nameof(TroubledLeader), problem);
+            }
+
+            await world.Loop.PassAsync(TimeSpan.FromMilliseconds(200));
+        }
     }
 
     private async Task KeepAskingAsync(int node, long until)

@@ -39,7 +39,7 @@ public sealed class HangingStoreTests
     {
         using var meter = new Meter("test");
         var store = new FaultyStore(new MemoryStore());
-        StoreMetrics.Publish(meter, store);
+        StoreMetrics.Publish(meter, store, isSlow: static () => false);
         Assert.Equal((0, 0), Measured());
         store.Problem = "The disk has been at one read for 5 s.";
         Assert.Equal((0, 1), Measured());

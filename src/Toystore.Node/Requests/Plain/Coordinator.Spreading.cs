@@ -437,7 +437,9 @@ internal sealed partial class Coordinator
             WriteState.Unknown => new WriteOutcome.Unknown(
                 request.Needed.Most,
                 written.Stored,
-                $"{written.Stored} of W = {request.Needed.Most} {(request.Sloppy ? "members" : "owners")} are known to hold it: {written.Detail}"
+                written.Stored < request.Needed.Most
+                    ? $"{written.Stored} of W = {request.Needed.Most} {(request.Sloppy ? "members" : "owners")} are known to hold it: {written.Detail}"
+                    : $"The write is stored, but later requests may miss it: {written.Detail}"
             )
             {
                 Context = ContextOf(request, write),

@@ -99,6 +99,10 @@ internal sealed partial class Coordinator(CoordinationParts parts)
         var request = new CoordinatedWrite(cluster, key, slot, value, options, needed, quorums, sloppy, deadline) { Replaces = replaces };
 
         var order = isLastWrite && PlainOrder.AppliesTo(cluster, slot, key) ? options.Order : WriteOrder.None;
+        if (order != WriteOrder.None && options.W is null && parts.Fitness.MustWriteAtLeader(slot))
+        {
+            return Refusals.Held;
+        }
 
         // A batch uses the key's policy to decide what a write replaces.
         if (

@@ -138,7 +138,7 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
 
         var place = new StoreKey(StoreArea.Data, slot, key);
         var notice = order != WriteOrder.None && PlainOrder.AppliesTo(_cluster, slot) ? _writes.NextNotice() : 0;
-        if (notice != 0 && parts.Replica.Holds.StateOf(place) != HoldState.Free)
+        if (notice != 0 && (parts.Replica.Holds.StateOf(place) != HoldState.Free || parts.Fitness.MustWriteAtLeader(slot)))
         {
             return Leave(false);
         }

@@ -65,6 +65,8 @@ internal sealed class QuorumReader(CoordinationParts parts)
     /// <summary>The result of a read that has to go to the leader.</summary>
     public static readonly QuorumReading Held = new(null, 0, 0, "") { Transient = Refusals.Held };
 
+    private const int RepairsInTimeout = 32;
+
     private readonly RecordHealing _healing = new(parts);
     private readonly ReadGatherings _gatherings = new(parts);
 
@@ -344,6 +346,23 @@ internal sealed class QuorumReader(CoordinationParts parts)
     private static bool IsPromised(ClusterSnapshot cluster, Slot slot, ReadQuorum read, int needed) =>
         cluster.Ring.QuorumsOf(slot) is var quorums && needed + quorums.Writes > quorums.Copies && read.StandIns == 0;
 
+    // A stale owner may be stale because its disk hangs. Returns null unless an owner that the read has not asked could take its place.
+    private TimeSpan? RepairWaitMax(ClusterSnapshot cluster, Slot slot, ReadQuorum read)
+    {
+        var owners = cluster.Ring.Owners(slot);
+        for (var owner = 0; owner < owners.Length && cluster.Ring.IsSettled(slot); owner++)
+        {
+            if (!read.HoldsMerged(owner) && !read.IsStale(owner) && parts.IsUp(cluster, owners[owner], Up.Connected))
+            {
+                return new TimeSpan(
+                    Math.Max(parts.HedgingIn(cluster).PatienceOfBatch.Ticks, parts.Limits.Timeout.Ticks / RepairsInTimeout)
+                );
+            }
+        }
+
+        return null;
+    }
+
     // `orderedSince`: the start timestamp of a read that respects holds; null for any other.
     private async ValueTask<QuorumReading> GiveBackAsync(
         ClusterSnapshot cluster,
@@ -380,7 +399,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
             return new QuorumReading(read.Merged, read.Answers, read.StandIns, "");
         }
 
-        var written = await repair.DecideAsync();
+        var written = await repair.DecideAsync(RepairWaitMax(cluster, slot, read));
         if (written.State != WriteState.Done && !written.Newer.IsThere && !written.IsUnordered)
         {
             // Not all stale owners could be repaired: any other member will do.

@@ -26,6 +26,7 @@ internal sealed partial class WriteGathering : Gathering
     private readonly Deadline _deadline;
     private readonly Shares _shares;
     private Task? _following;
+    private bool _endsEarly;
 
     // Guards the fields below.
     private readonly Lock _lock = new();
@@ -161,13 +162,18 @@ internal sealed partial class WriteGathering : Gathering
         }
     }
 
-    /// <summary>Waits until the outcome is decided, or until the deadline. Requests that are still under way go on.</summary>
+    /// <summary>
+    /// Waits until the outcome is decided, or until the deadline. Requests that are still under way go on. <paramref name="waitMax"/>: the
+    /// time after which the caller would rather ask other owners; null if there are none.
+    /// </summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    public async ValueTask<WriteResult> DecideAsync()
+    public async ValueTask<WriteResult> DecideAsync(TimeSpan? waitMax = null)
     {
         if (State() == WriteState.Pending)
         {
-            _parts.Wheel.Schedule(this, Deadline.After(_deadline.Remaining(_parts.Time) / 2, _parts.Time));
+            var half = _deadline.Remaining(_parts.Time) / 2;
+            _endsEarly = waitMax < half;
+            _parts.Wheel.Schedule(this, Deadline.After(_endsEarly ? waitMax!.Value : half, _parts.Time));
             while (State() == WriteState.Pending)
             {
                 await WaitAsync();
@@ -219,7 +225,7 @@ internal sealed partial class WriteGathering : Gathering
     {
         lock (_lock)
         {
-            _expired = _deadline.HasPassed(_parts.Time);
+            _expired = _endsEarly || _deadline.HasPassed(_parts.Time);
             if (!_expired && !_isDecided)
             {
                 _fold.GiveUpWaiting();

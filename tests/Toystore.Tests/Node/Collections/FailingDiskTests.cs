@@ -71,7 +71,7 @@ public sealed class FailingDiskTests
         );
 
     [Fact]
-    public void A_fallback_shows_once_the_disk_has_it_although_a_load_has_read_an_earlier_write() =>
+    public void A_fallback_shows_although_the_leaders_disk_has_only_an_earlier_write() =>
         Unpacked.Run(new ClusterShape(Members: 5, N: 5, W: 1), async cluster =>
         {
             var owners = cluster.OwnersOf("{t}");
@@ -85,14 +85,28 @@ public sealed class FailingDiskTests
             cluster.Part(owners[0], owners[1]);
             Assert.Equal("0", await cluster.AskAsync(owners[0], "hset {t} f 3")); // the second owner has stored it
 
-            // The first write counts as an arrival, so the leader loads it over the second, which only its memory had.
+            // The first write counts as an arrival, so the leader loads the field again while its disk is busy with the second.
             disk.ReleaseWrites(count: 1);
             await cluster.PassAsync(10);
-            Assert.Equal("2", await cluster.AskAsync(owners[0], "hget {t} f"));
+            Assert.Equal("3", await cluster.AskAsync(owners[0], "hget {t} f"));
 
             disk.ReleaseWrites();
             await cluster.PassAsync(10);
             Assert.Equal("3", await cluster.AskAsync(owners[0], "hget {t} f"));
+        });
+
+    [Fact]
+    public void A_fallback_that_the_leaders_disk_is_busy_with_shows_after_an_eviction() =>
+        Unpacked.Run(Uncached with { Members = 5, N = 5, W = 1 }, async cluster =>
+        {
+            var owners = cluster.OwnersOf("{t}");
+            await cluster.AskAsync(owners[0], "hset {t} f 1");
+            await cluster.PassAsync(3000);
+            cluster.Nodes[owners[0]].Store.HoldWrites();
+            cluster.Part(owners[0], owners[1]);
+            Assert.Equal("0", await cluster.AskAsync(owners[0], "hset {t} f 2"));
+            await cluster.PassAsync(3000);
+            Assert.Equal("2", await cluster.AskAsync(owners[0], "hget {t} f"));
         });
 
     [Fact]

@@ -67,6 +67,30 @@ public sealed class CutLinkTests
         });
 
     [Fact]
+    public void A_store_step_that_is_outvoted_does_not_wait_for_the_silent_owner() =>
+        TestCluster.Run(static async cluster =>
+        {
+            var key = cluster.KeyOf(0, 1, 2);
+            await cluster.AskAsync(0, $"incr {key}");
+            cluster.Cut(0, 2, Passage.LoseRequest);
+            cluster.Link(0, 2).Believed = PeerState.Suspect;
+
+            // Node 2 takes a ballot between the vote and the store step.
+            cluster.Link(1, 0).Rule = static request => request is PeerRequest.ToLeader ? Passage.Overload : Passage.Deliver;
+            cluster.Link(2, 0).Believed = PeerState.Suspect;
+            cluster.Link(1, 0).Believed = PeerState.Suspect;
+            cluster.Link(0, 1).DelayOf = static request =>
+                TimeSpan.FromMilliseconds(request is PeerRequest.Votes { Kind: VoteKind.Store } ? 100 : 0);
+            var outvoted = WithinAsync(cluster, seconds: 0.6, node: 0, $"incr {key}");
+            await cluster.PassAsync(10);
+            var rival = await cluster
+                .Nodes[2]
+                .Engine.Leader.Leads.ClaimAsync(cluster.Nodes[2].Engine.Snapshot, [Slot.Of(key)], asHub: false);
+            Assert.NotNull(rival[Slot.Of(key)].Lead);
+            Assert.Equal("2", await outvoted);
+        });
+
+    [Fact]
     public void A_load_does_not_wait_for_the_elements_of_the_silent_owner() =>
         TestCluster.Run(static async cluster =>
         {

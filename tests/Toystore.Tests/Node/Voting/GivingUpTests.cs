@@ -103,6 +103,54 @@ public sealed class GivingUpTests
             }
         });
 
+    [Theory]
+    [InlineData(3, 0)]
+    [InlineData(3, 1)]
+    [InlineData(3, 2)]
+    [InlineData(5, 2)]
+    public void A_full_owner_leads_while_the_two_others_cannot_reach_each_other(int members, int full) =>
+        Run(members, async (cluster, work) =>
+        {
+            var (one, other) = ((full + 1) % 3, (full + 2) % 3);
+            SetDisk(cluster, StoreWrite.Full, full);
+            cluster.Cut(one, other, Passage.LoseRequest);
+            cluster.Link(one, other).Believed = cluster.Link(other, one).Believed = PeerState.Suspect;
+            await cluster.PassAsync(2 * UntilSurveyed);
+            await work.RunAsync();
+            await work.RunWithSameLeadersAsync();
+            Assert.Equal(full, await cluster.LeaderOfAsync((Key)work.Own));
+            for (var node = 0; node < members; node++)
+            {
+                var lastWrite = new WriteOptions { Policy = ConflictPolicy.LastWriteWins };
+                Assert.IsType<WriteOutcome.Done>(
+                    await cluster[node].PutAsync((Key)$"{work.Own}plain", TestCluster.Value($"{node}"), lastWrite)
+                );
+                Assert.Equal($"{node}", await cluster.AskAsync(full, $"get {work.Own}plain"));
+            }
+
+            cluster.Heal();
+            SetDisk(cluster, StoreWrite.Done, full);
+            await cluster.PassAsync(UntilSurveyed);
+            await work.RunUntilRolesAreBackAsync();
+        });
+
+    [Theory]
+    [InlineData(StoreWrite.Full, "OOM")]
+    [InlineData(StoreWrite.ReadOnly, "READONLY")]
+    public void Reads_succeed_although_the_writes_in_their_batch_cannot_be_stored(StoreWrite disks, string error) =>
+        Run(3, async (cluster, work) =>
+        {
+            await cluster.AskAsync(0, $"hset {work.Own}hash field value");
+            await cluster.PassAsync(10);
+            SetDisk(cluster, disks, 1, 2);
+            string[] requests = [$"hget {work.Own}hash field", $"incr {work.Own}count", $"hget {work.Own}hash field"];
+            for (var turn = 0; turn < 2; turn++)
+            {
+                var replies = await Task.WhenAll(requests.Concat(requests).Select(request => cluster.AskAsync(1, request)));
+                Assert.Equal(["value", error, "value", "value", error, "value"], replies);
+            }
+        });
+
     [Fact]
     public void Two_full_owners_run_removals_while_the_third_is_cut_off_from_both() => Run(5, async (cluster, _) =>
         {
@@ -140,7 +188,7 @@ public sealed class GivingUpTests
             cluster.Part(1, 2);
             await cluster.PassAsync(UntilSurveyed);
             Assert.Equal("[1 1]", await cluster.ExecAsync(3, $"incr {a}", $"incr {b}"));
-            Assert.Equal(0, await LeaderOfAsync(cluster, a));
+            Assert.Equal(0, await cluster.LeaderOfAsync(a));
             Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(3, $"incr {cluster.KeyOf(0, 1, 2)}"));
         });
 
@@ -224,12 +272,6 @@ public sealed class GivingUpTests
             sent.Request is PeerRequest.Votes { Kind: VoteKind.Promise or VoteKind.Lend }
         );
 
-    private static async Task<int> LeaderOfAsync(TestCluster cluster, Key key)
-    {
-        var leader = await cluster.Nodes[^1].Engine.Commands.FindLeaderAsync(Slot.Of(key));
-        return cluster.Nodes.FindIndex(node => node.Id == leader!.Node);
-    }
-
     private static void Run(int members, Func<TestCluster, Work, Task> scenario) =>
         TestCluster.Run(VotingWorld.Five with { Members = members }, async cluster =>
         {
@@ -277,7 +319,7 @@ public sealed class GivingUpTests
             Assert.Equal([0, 0], await LeadersAsync());
         }
 
-        public async Task<List<int>> LeadersAsync() => [await LeaderOfAsync(cluster, (Key)A), await LeaderOfAsync(cluster, (Key)Own)];
+        public async Task<List<int>> LeadersAsync() => [await cluster.LeaderOfAsync((Key)A), await cluster.LeaderOfAsync((Key)Own)];
 
         private static string TagOf(TestCluster cluster, string prefix) =>
             $"{{{cluster.KeyWhere(static owners => owners[0] == 0 && owners.Max() == 2, prefix)}}}";

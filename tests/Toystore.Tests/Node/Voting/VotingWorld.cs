@@ -18,6 +18,13 @@ internal static class VotingWorld
     public static Key KeyOf(this TestCluster cluster, params int[] owners) =>
         cluster.KeyWhere(found => found[0] == owners[0] && found.Order().SequenceEqual(owners.Order()));
 
+    /// <summary>Returns the node that leads a key's slot, as the last node finds it.</summary>
+    public static async Task<int> LeaderOfAsync(this TestCluster cluster, Key key)
+    {
+        var leader = await cluster.Nodes[^1].Engine.Commands.FindLeaderAsync(Slot.Of(key));
+        return cluster.Nodes.FindIndex(node => node.Id == leader!.Node);
+    }
+
     /// <summary>Loses a node's requests of a kind to some others.</summary>
     public static void Lose(this TestCluster cluster, int from, VoteKind kind, params IEnumerable<int> to)
     {

@@ -62,6 +62,11 @@ internal sealed class FaultyStore(MemoryStore kept) : IStore
         : Problem is { } problem ? kept.State with { Problem = problem }
         : kept.State;
 
+    /// <summary>The function behind <see cref="WriteTime"/>.</summary>
+    public Func<TimeSpan> MeasureWrites { get; set; } = static () => TimeSpan.Zero;
+
+    public TimeSpan WriteTime => MeasureWrites();
+
     /// <summary>From now on writes wait.</summary>
     public void HoldWrites() => _holdsWrites = true;
 
