@@ -56,6 +56,14 @@ groups:
           summary: "{{ $labels.service_instance_id }} refuses writes: its disk is full, read-only or broken. `toystore status` says which, and what to do."
           runbook: docs/operations/troubleshooting.md#disks-and-stores
 
+      - alert: ToystoreDiskIsSlow
+        expr: toystore_store_slow > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of {{ $labels.service_instance_id }} hangs or crawls. Check its latency and its I/O limits."
+          runbook: docs/operations/troubleshooting.md#disks-and-stores
+
       - alert: ToystoreDiskFillsUp
         expr: predict_linear(toystore_store_free_bytes[6h], 86400) < 268435456
         for: 1h

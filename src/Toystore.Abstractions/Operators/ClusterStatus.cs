@@ -256,9 +256,9 @@ public sealed record NodeStatus(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsComingBack { get; init; }
 
-    /// <summary>True while a broken link keeps the node from leading some slots.</summary>
+    /// <summary>True while a broken link, or copies that are far behind, keep the node from leading some slots.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool IsCutOff { get; init; }
+    public bool CannotLead { get; init; }
 
     /// <summary>The address of the node's Redis Sentinel; null if it has none, or does not report it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

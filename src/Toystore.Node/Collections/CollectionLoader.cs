@@ -40,7 +40,10 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         cached.WholeUnder = null;
         try
         {
-            var unstored = hasQuorum ? null : parts.Replica.BeingWritten(cached.Records.Prefix);
+            var unstored =
+                hasQuorum || !head.IsAlive(UnixTime.From(parts.Time.GetUtcNow()))
+                    ? null
+                    : parts.Replica.BeingWritten(cached.Records.Prefix);
             if (!cached.IsLoaded)
             {
                 await ReadOwnAsync(cluster, cached);

@@ -264,10 +264,20 @@ internal sealed partial class Router
             {
                 return OutcomeOf(reply, leader, options.W ?? snapshot.Ring.QuorumsOf(slot).Writes);
             }
+
+            // The owners have left the slot to each other, until their next survey.
+            if (choice.IsLastResort && IsResignation(reply) && deadline.Remaining(parts.Time) > 2 * UntilNextLeader)
+            {
+                await Task.Delay(UntilNextLeader, parts.Time);
+                return WriteAttempt.StartAgain;
+            }
         }
 
         return search.Refusal;
     }
+
+    private static bool IsResignation(PeerReply reply) =>
+        reply is PeerReply.Written(WriteOutcome.NotDone refusal) && refusal.Detail == LeaderFitness.Resigned.Detail;
 
     // WasReached: true if the node was sent the request.
     private async ValueTask<(WriteAttempt Attempt, bool WasReached)> AskToWriteAsync(NodeId node, RoutedWrite write)

@@ -52,7 +52,8 @@ internal sealed class JobChanges(
 
     private bool _isAtomic;
     private bool _onlyRepairsHeads;
-    private bool? _needsRoom; // as the round's first job does; null unless disks are full
+    private bool? _changes; // as the first job does; null unless reads are kept apart from writes
+    private bool? _needsRoom; // as the first job that has changed anything does; null unless disks are full
     private (long Records, long Bytes)? _indivisible; // the size of all changes; null unless an all-or-nothing transaction made some
     private FootprintWrites? _footprints;
     private List<OrderNeededException>? _unsorted;
@@ -78,8 +79,16 @@ internal sealed class JobChanges(
     /// </summary>
     public bool TryAdd(JobRequest request, Job job, Reply reply, int before)
     {
-        var isDiskFull = Keys.Journal.Count > before && IsStoppedByOwnDisk(request);
-        if (isDiskFull || Parts.Coordinator.HasMetFullDisks)
+        var hasChanged = Keys.Journal.Count > before;
+        if (Parts.RefusedReads.AreRecent && !IsLikeFirst(ref _changes, hasChanged))
+        {
+            Keys.UndoTo(before);
+            return false;
+        }
+
+        // A job that needs space would fail the commit of the removals beside it, if this disk is full or those of other owners are.
+        var isDiskFull = hasChanged && IsStoppedByOwnDisk(request);
+        if (isDiskFull || (hasChanged && Parts.Coordinator.HasMetFullDisks))
         {
             var needsRoom = !Keys.Journal.Skip(before).All(static change => change.NeedsNoRoom);
             if (needsRoom && isDiskFull)
@@ -92,7 +101,7 @@ internal sealed class JobChanges(
 
                 reply = Errors.Of(Parts.Coordinator.Unwritable());
             }
-            else if (!TryJoinAlike(needsRoom))
+            else if (!IsLikeFirst(ref _needsRoom, needsRoom))
             {
                 Keys.UndoTo(before);
                 return false;
@@ -195,15 +204,14 @@ internal sealed class JobChanges(
 
     private static bool IsChangedOnWeakRead(OpenKey key) => key is StoredKey { Changes: > 0, Certainty: < Certainty.Strict };
 
+    private static bool IsLikeFirst(ref bool? first, bool value)
+    {
+        first ??= value;
+        return value == first;
+    }
+
     private bool IsStoppedByOwnDisk(JobRequest request) =>
         Parts.Coordination.Store.Writable == StoreWrite.Full && !Parts.Coordination.Fitness.LeadsWhileFull(request.Role, request.Slot);
-
-    // While disks are full, a job that needs space would fail the commit of the reads and removals beside it.
-    private bool TryJoinAlike(bool needsRoom)
-    {
-        _needsRoom ??= needsRoom;
-        return needsRoom == _needsRoom;
-    }
 
     // An all-or-nothing transaction shares a round only with changes that fit into its write set. The plan has the exact check.
     private bool TryKeepInOneSet(Job job, int before)
@@ -386,6 +394,7 @@ internal sealed class JobChanges(
             else
             {
                 request.Replies[index] = mayBeStored && request == withLaterWrite ? Undone : Reply.SendAgain.Instance;
+                Parts.RefusedReads.Note();
             }
         }
     }

@@ -34,6 +34,9 @@ internal sealed record LeaderParts(
     /// <summary>The snapshots that backups read.</summary>
     public SlotSnapshots Snapshots { get; } = new(Limits.CollectionBytesMax, Coordination.Random, Coordination.Time);
 
+    /// <inheritdoc cref="Rounds.RefusedReads"/>
+    public RefusedReads RefusedReads { get; } = new(Coordination.Time);
+
     /// <inheritdoc cref="WatchedVersions"/>
     public WatchedVersions Watched { get; } = new();
 

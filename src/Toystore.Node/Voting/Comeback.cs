@@ -14,17 +14,25 @@ internal sealed class Comeback(TimeProvider time)
     private static readonly TimeSpan Spread = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan SlowDiskRememberedFor = TimeSpan.FromMinutes(10);
 
-    private TimeSpan _wait = WaitAfterStart;
-    private long _waitsSince = time.GetTimestamp();
+    private TimeSpan _wait;
+    private long _waitsSince;
 
     /// <summary>The reason why the node is coming back.</summary>
-    public ComebackCause Cause { get; private set; } = ComebackCause.Start;
+    public ComebackCause Cause { get; private set; }
 
     /// <summary>The number of slots that are not back yet.</summary>
     public int SlotsLeft =>
         Cause == ComebackCause.None ? 0 : (int)(Slot.Count * Math.Clamp(1 - ((time.GetElapsedTime(_waitsSince) - _wait) / Spread), 0, 1));
 
     private bool IsWaiting => Cause != ComebackCause.None && time.GetElapsedTime(_waitsSince) < _wait;
+
+    /// <summary>Gives all slots up after a start.</summary>
+    public void BeginAfterStart()
+    {
+        Cause = ComebackCause.Start;
+        _wait = WaitAfterStart;
+        _waitsSince = time.GetTimestamp();
+    }
 
     /// <summary>Gives all slots up for a slow disk. Returns false if they were given up for it already.</summary>
     public bool NoteSlowDisk()

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Toystore.Core;
+using Toystore.Core.Placement;
 using Toystore.Node.Copies;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
@@ -17,6 +18,7 @@ namespace Toystore.Node.Voting;
 internal sealed class FitnessSurvey(CoordinationParts parts, KnownSlots known, ILogger logger) : BackgroundLoop
 {
     private const int FasterBy = 3;
+    private const int SurveysAloneMax = 5; // without any member that is fit to lead
     private const double WarmSeconds = 10;
     private static readonly TimeSpan BetweenSurveys = TimeSpan.FromSeconds(1);
 
@@ -26,13 +28,14 @@ internal sealed class FitnessSurvey(CoordinationParts parts, KnownSlots known, I
     private readonly TaskCompletionSource _surveyed = new();
     private NodeId[] _successors = [];
     private Deadline _nextSurvey;
-    private volatile bool _hasSlowDisk;
+    private int _surveysAlone;
+    private volatile ComebackCause _cause = ComebackCause.Start; // for other threads
 
     /// <summary>Completes when the node knows whether it leads after its start.</summary>
     public Task Surveyed => _surveyed.Task;
 
     /// <inheritdoc cref="NodeStatus.HasSlowDisk"/>
-    public bool HasSlowDisk => _hasSlowDisk;
+    public bool HasSlowDisk => _disk.IsSlow || _cause == ComebackCause.SlowDisk;
 
     private LeaderFitness Fitness => parts.Fitness;
 
@@ -45,15 +48,19 @@ internal sealed class FitnessSurvey(CoordinationParts parts, KnownSlots known, I
             SlowWriteSeconds = _disk.SlowestWrite.TotalSeconds,
             HasSlowDisk = HasSlowDisk,
             HasFullDisk = IsDiskFull,
-            IsComingBack = Fitness.IsStarting || Fitness.Deferral is not null || Fitness.CatchUp.IsBehind,
-            IsCutOff = parts.Leaders.Detours is not null,
+            IsComingBack = _cause != ComebackCause.None,
+            CannotLead = parts.Leaders.Detours is not null || Fitness.CatchUp.IsBehind,
         };
 
     /// <inheritdoc/>
     protected override async Task WorkAsync()
     {
         await SurveyAsync(parts.Limits.Timeout);
-        _comeback.Postpone();
+        if (_successors.Length > 0)
+        {
+            _comeback.BeginAfterStart();
+        }
+
         Publish();
         Fitness.IsStarting = false;
         _surveyed.SetResult();
@@ -76,26 +83,32 @@ internal sealed class FitnessSurvey(CoordinationParts parts, KnownSlots known, I
     }
 
     private static bool IsAbleToLead(NodeStatus status) =>
-        status is { Problem: null, CannotWrite: false, IsCutOff: false, Clock: not { IsCorrected: true } };
+        status is { Problem: null, CannotWrite: false, CannotLead: false, Clock: not { IsCorrected: true } };
+
+    // Two nodes that are both coming back must not leave a slot to each other.
+    private static bool IsReady(NodeStatus status) => status is { IsComingBack: false, UptimeSeconds: >= WarmSeconds };
 
     private async Task SurveyAsync(TimeSpan timeout)
     {
         var slowest = _disk.SlowestWrite;
         var reports = await _reports.AskAsync(timeout).WaitAsync(Stopping);
         _nextSurvey = Deadline.After(BetweenSurveys, parts.Time);
-        var cutOff = reports.Where(static report => report.Status is { IsCutOff: true, Problem: null });
-        Fitness.CutOffMembers = [.. cutOff.Select(static report => report.Member)];
+        var resigned = reports.Where(static report => report.Status is { CannotLead: true, Problem: null });
+        Fitness.ResignedMembers = [.. resigned.Select(static report => report.Member)];
 
-        var candidates = reports.FindAll(report => IsAbleToLead(report.Status) && !IsInLaterRegion(report.Member));
-        var faster = candidates.FindAll(report => _disk.IsSlow && FasterBy * report.Status.SlowWriteSeconds < slowest.TotalSeconds);
-        if (faster.Count > 0 && _comeback.NoteSlowDisk())
+        var able = reports.FindAll(report => IsAbleToLead(report.Status) && MayLeadInstead(report.Member));
+        var isSlow = _disk.IsSlow;
+        _successors =
+        [
+            .. able.Where(report => isSlow ? IsFaster(report.Status) : IsReady(report.Status)).Select(static report => report.Member),
+        ];
+        _surveysAlone = _successors.Length > 0 ? 0 : _surveysAlone + 1;
+        if (isSlow && _successors.Length > 0 && _comeback.NoteSlowDisk())
         {
             logger.LeavesForSlowDisk(slowest.TotalSeconds);
         }
 
-        // Two nodes that are both coming back must not leave a slot to each other.
-        var ready = candidates.Where(static report => report.Status is { IsComingBack: false, UptimeSeconds: >= WarmSeconds });
-        _successors = [.. faster.Union(ready).Select(static report => report.Member)];
+        bool IsFaster(NodeStatus status) => FasterBy * status.SlowWriteSeconds < slowest.TotalSeconds;
     }
 
     private bool MustWaitLonger() =>
@@ -106,32 +119,29 @@ internal sealed class FitnessSurvey(CoordinationParts parts, KnownSlots known, I
             _ => known.LacksAny || known.Missing.Lost.Count > 0 || Fitness.CatchUp.IsBehind,
         };
 
-    // A leader in a region that votes later would cost every command more than a cold node does.
-    private bool IsInLaterRegion(NodeId member)
+    // A leader in a region that votes later costs every command more than a cold node does, but less than a slow disk.
+    private bool MayLeadInstead(NodeId member)
     {
         var cluster = parts.Cluster.Now;
-        return Leadership.RankOfRegion(cluster, member) > Leadership.RankOfRegion(cluster, cluster.Self);
+        var rank = Leadership.RankOfRegion(cluster, member);
+        var isForDisk = _disk.IsSlow || _comeback.Cause == ComebackCause.SlowDisk;
+        return isForDisk ? rank < RegionLayout.RegionsMax : rank <= Leadership.RankOfRegion(cluster, cluster.Self);
     }
 
     private void Publish()
     {
-        var slotsLeft = _successors.Length > 0 ? _comeback.SlotsLeft : 0;
-        if (slotsLeft == 0)
+        var slotsLeft = _comeback.SlotsLeft;
+        if (_comeback.Cause != ComebackCause.None && (slotsLeft == 0 || _surveysAlone >= SurveysAloneMax))
         {
-            if (Fitness.Deferral is not null)
-            {
-                logger.LeadsAgain();
-            }
-
             _comeback.End();
+            logger.LeadsAgain();
         }
 
-        Fitness.Deferral = slotsLeft > 0 ? new Deferral(_successors, slotsLeft) : null;
+        _cause = _comeback.Cause;
+        Fitness.Deferral = _cause != ComebackCause.None && _successors.Length > 0 ? new Deferral(_successors, slotsLeft) : null;
         if (!IsDiskFull)
         {
-            Fitness.CutOffMembers = [];
+            Fitness.ResignedMembers = [];
         }
-
-        _hasSlowDisk = _disk.IsSlow || _comeback.Cause == ComebackCause.SlowDisk;
     }
 }

@@ -15,8 +15,7 @@ internal sealed partial class Leads
     {
         var cluster = parts.Coordination.Cluster.Now;
         var isLoan = request.Kind == VoteKind.Lend;
-        var fitness = parts.Coordination.Fitness;
-        if (isLoan && Array.Exists(request.Each, question => fitness.IsCutOff(question.Slot) || fitness.Defers(question.Slot)))
+        if (isLoan && Array.Exists(request.Each, question => parts.Coordination.Fitness.IsCutOff(question.Slot)))
         {
             return PeerReply.Overloaded.Instance; // the hub asks the next owners
         }

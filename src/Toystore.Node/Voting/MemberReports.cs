@@ -19,12 +19,13 @@ internal sealed class MemberReports(CoordinationParts parts)
     /// <summary>Returns the latest reports, once all members have answered or the timeout has passed.</summary>
     public async Task<List<MemberReport>> AskAsync(TimeSpan timeout)
     {
+        var began = parts.Time.GetTimestamp();
         var members = parts.Leaders.Others().FindAll(parts.Leaders.CanReach);
         await Alarm.EndsBeforeAsync(Task.WhenAll(members.Select(AskAsync)), Deadline.After(timeout, parts.Time), parts.Wheel);
         var reports = new List<MemberReport>();
         foreach (var member in members)
         {
-            if (_latest.TryGetValue(member, out var latest) && parts.Time.GetElapsedTime(latest.At) < AgeMax)
+            if (_latest.TryGetValue(member, out var latest) && parts.Time.GetElapsedTime(latest.At, began) < AgeMax)
             {
                 reports.Add(new MemberReport(member, latest.Status));
             }

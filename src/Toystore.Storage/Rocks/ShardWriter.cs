@@ -80,8 +80,9 @@ internal sealed partial class ShardWriter
     /// <summary>The time that the current write or sync has taken so far; zero if there is none.</summary>
     public TimeSpan UnderWay => new(Math.Max(_tally.UnderWay.Ticks, _syncsAhead.UnderWay.Ticks));
 
-    /// <inheritdoc cref="WriteTally.WriteTime"/>
-    public TimeSpan WriteTime => _tally.WriteTime;
+    /// <summary>The time of the slowest recent write (<see cref="WriteTally.WriteTime"/>), or of a sync that holds writes up.</summary>
+    public TimeSpan WriteTime =>
+        new(Math.Max(_tally.WriteTime.Ticks, Volatile.Read(ref _syncsWaiting) > 0 ? _syncsAhead.UnderWay.Ticks : 0));
 
     // True if the next group may take long, so that no caller should write it. Requires the lock.
     private bool NeedsThread => _syncsWaiting > 0 || _visitsWaiting.Count > 0 || _lookAgain || _shard.Trouble is not null;

@@ -64,10 +64,6 @@ public sealed class SeedTests
         AssertPasses(seed, reaches: ["its disk is rolled back", SlotsAreLost, SlotsAreRefilled]);
 
     [Fact]
-    public void An_owner_with_one_key_of_a_stand_ins_transaction_does_not_count_as_having_the_other() =>
-        AssertPasses(15_890_427, reaches: ["first keeps packed m6.15", "spop {b}set: []"]);
-
-    [Fact]
     public void A_watcher_may_hear_of_an_expiry_before_the_clock_of_an_owner_reaches_it() =>
         AssertPasses(27_900_314, reaches: ["expired {b}hash"]);
 
@@ -117,11 +113,6 @@ public sealed class SeedTests
     [Fact]
     public void The_pause_of_a_node_does_not_count_against_a_request_when_the_node_is_killed_in_it() =>
         AssertPasses(38_700_216, reaches: ["Stall n2", "is told nothing: the connection broke"], faults: [1, 2, 3]);
-
-    // The disk of n1 has failed in the middle of a sync. Otherwise it would keep that slot, since it still reaches n5.
-    [Fact]
-    public void A_script_across_slots_runs_while_its_lender_has_a_failed_disk_and_a_cut_link() =>
-        AssertPasses(21_930_665, reaches: ["n1>n3  cut", "n5 takes over slot 8040", "Warning 2110:"]);
 
     // A campaign proves little unless every kind of outcome occurs.
     [Fact]

@@ -51,8 +51,8 @@ internal sealed class LeaderFitness(IStore store, LeaderCalls leaders, CurrentCl
         set => Volatile.Write(ref field, value);
     }
 
-    /// <summary>The members that this node reaches, and that have sound disks but are cut off. Known only while this disk is full.</summary>
-    public NodeId[] CutOffMembers
+    /// <summary>The reachable members that have sound disks, but cannot lead. Known only while this disk is full.</summary>
+    public NodeId[] ResignedMembers
     {
         get => Volatile.Read(ref field);
         set => Volatile.Write(ref field, value);
@@ -87,20 +87,16 @@ internal sealed class LeaderFitness(IStore store, LeaderCalls leaders, CurrentCl
     /// <summary>True if this node reaches too few owners of a slot, although enough of them are up.</summary>
     public bool IsCutOff(Slot slot) => leaders.Detours?.CutOff.Contains(slot) == true;
 
-    /// <summary>True if this node has not taken a slot back yet, and reaches another owner that is fit to lead it.</summary>
-    public bool Defers(Slot slot) =>
-        Deferral is { } deferral && deferral.Covers(slot) && ReachableOwnersAmong(deferral.Successors, slot).Count > 0;
-
-    /// <summary>True if this node's disk is full, but it has to lead a slot: the owners that have room cannot reach each other.</summary>
+    /// <summary>True if this node's disk is full, but it has to lead a slot, since the owners that have room cannot.</summary>
     public bool IsOnlyWayTo(Slot slot) =>
-        CutOffMembers is [_, ..] members
+        ResignedMembers is [_, ..] members
         && store.Writable == StoreWrite.Full
         && Reach.CanVote(cluster.Now, slot, ReachableOwnersAmong(members, slot));
 
-    /// <summary>True if this node takes work in a role although its disk is full. As the hub it does so if all others are cut off.</summary>
+    /// <summary>True if this node takes work although its disk is full. As the hub it does so only if no other member can.</summary>
     public bool LeadsWhileFull(LeaderRole role, Slot slot) =>
         role == LeaderRole.Borrower
-            ? CutOffMembers.Length == cluster.Now.Topology.Members.Length - 1 && IsOnlyWayTo(slot)
+            ? ResignedMembers.Length == cluster.Now.Topology.Members.Length - 1 && IsOnlyWayTo(slot)
             : IsOnlyWayTo(slot);
 
     /// <summary>True if a plain write has to go to the leader, since a cut link and a full owner leave this node too few disks.</summary>
@@ -152,6 +148,10 @@ internal sealed class LeaderFitness(IStore store, LeaderCalls leaders, CurrentCl
         Volatile.Write(ref _probationEnd, Deadline.After(Probation, time).Timestamp);
         return true;
     }
+
+    // True if this node has not taken a slot back yet, and reaches another owner that is fit to lead it.
+    private bool Defers(Slot slot) =>
+        Deferral is { } deferral && deferral.Covers(slot) && ReachableOwnersAmong(deferral.Successors, slot).Count > 0;
 
     private OwnerSet ReachableOwnersAmong(NodeId[] members, Slot slot)
     {

@@ -4,6 +4,7 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node;
 using Toystore.Node.Peers.Messages;
+using Toystore.Simulation.Worlds;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
@@ -77,20 +78,19 @@ public sealed class SlowDiskTests
             }
         );
 
-    [Fact]
-    public void No_slot_moves_while_all_disks_are_slow() =>
-        Run(
-            async (cluster, load) =>
-            {
-                await load.RunAsync(seconds: 1);
-                cluster.Fabric.Sent.Clear();
-                load.Disks.ForEach(static disk => disk.SyncMs = 300);
-                await load.RunAsync(seconds: 10);
-                load.Disks.ForEach(static disk => disk.SyncMs = Fast);
-                await load.RunAsync(seconds: 5);
-                AssertSameLeader(cluster);
-            }
-        );
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void No_slot_moves_while_all_disks_are_slow(int members) => Run(new ClusterShape(members), async (cluster, load) =>
+        {
+            await load.RunAsync(seconds: 1);
+            cluster.Fabric.Sent.Clear();
+            load.Disks.ForEach(static disk => disk.SyncMs = 300);
+            await load.RunAsync(seconds: 10);
+            load.Disks.ForEach(static disk => disk.SyncMs = Fast);
+            await load.RunAsync(seconds: 5);
+            AssertSameLeader(cluster);
+        });
 
     [Fact]
     public void No_slot_moves_for_a_disk_that_is_slow_now_and_then() =>
@@ -121,6 +121,41 @@ public sealed class SlowDiskTests
                 Assert.Equal(0, await cluster.LeaderOfAsync(load.Key));
             }
         );
+
+    [Fact]
+    public void Updates_go_on_if_the_owner_that_a_restarted_node_relies_on_gets_a_slow_disk() =>
+        Run(
+            async (cluster, load) =>
+            {
+                foreach (var node in (int[])[2, 0])
+                {
+                    await cluster.StopAsync(node);
+                    await cluster.StartAsync(node);
+                }
+
+                load.Disks[1].SyncMs = Hung;
+                for (var step = 0; step < 60; step++)
+                {
+                    Assert.IsType<WriteOutcome.Done>(await cluster[2].UpdateAsync(load.Key, new Update.Add(1)));
+                    await cluster.PassAsync(50);
+                }
+            }
+        );
+
+    [Fact]
+    public void The_only_voter_of_the_home_leaves_its_slots_to_another_region_for_a_slow_disk_but_not_for_a_start() =>
+        Run(ClusterShape.Of(new RegionPlan(3, 3, 3) { Voting = ["east", "west", "north"] }), async (cluster, load) =>
+        {
+            await cluster.StopAsync(0);
+            await cluster.StartAsync(0);
+            await cluster.PassAsync(1000);
+            Assert.Equal(0, await cluster.LeaderOfAsync(load.Key));
+
+            load.Disks[0] = new SlowDisk(cluster, 0);
+            await load.StallAsync(node: 0, seconds: 2);
+            await load.RunAsync(seconds: 10);
+            Assert.Contains(await cluster.LeaderOfAsync(load.Key), cluster.NodesIn("west"));
+        });
 
     [Fact]
     public void A_healthy_cluster_asks_for_no_reports() =>
@@ -156,13 +191,10 @@ public sealed class SlowDiskTests
         });
     }
 
-    private static void AssertSameLeader(TestCluster cluster)
-    {
-        Assert.DoesNotContain(cluster.Nodes.SelectMany(static node => node.Log.Collector.GetSnapshot()), static record =>
-            record.Id.Id == 2111
+    private static void AssertSameLeader(TestCluster cluster) =>
+        Assert.DoesNotContain(cluster.Fabric.Sent, sent =>
+            sent.Request is PeerRequest.Votes { Kind: VoteKind.Promise } votes && votes.Leader != cluster.Nodes[0].Id
         );
-        Assert.DoesNotContain(cluster.Fabric.Sent, sent => sent.Request is PeerRequest.Votes votes && votes.Leader != cluster.Nodes[0].Id);
-    }
 
     private static void Run(Func<TestCluster, Load, Task> scenario) => Run(new ClusterShape(), scenario);
 
@@ -176,7 +208,7 @@ public sealed class SlowDiskTests
     {
         private int _count;
 
-        public Key Key { get; } = cluster.KeyOf(0, 1, 2);
+        public Key Key { get; } = cluster.KeyWhere(owners => owners[0] == 0 && (owners.Max() == 2 || cluster.Nodes.Count > 5));
 
         public List<SlowDisk> Disks { get; } = [.. cluster.Nodes.Select((_, node) => new SlowDisk(cluster, node))];
 

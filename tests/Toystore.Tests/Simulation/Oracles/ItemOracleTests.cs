@@ -45,4 +45,41 @@ public sealed class ItemOracleTests
         );
         Assert.Equal(isAccepted, pop.MayHaveWritten(recovered));
     }
+
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(3, 3)]
+    public void An_owner_with_one_key_of_a_stand_ins_transaction_does_not_count_as_having_the_other(int withBoth, int holders)
+    {
+        Key[] keys = ["{k}first", "{k}second"];
+        var script = new Script
+        {
+            Collections = OneList with { Keys = [.. keys.Select(static key => new SharedCollection(key, KeyType.List))] },
+        };
+        var transaction = new CommandOp(1, 0, keys[0], CommandKind.AddTogether, "exec");
+        transaction.Items.AddRange(keys.Select(static key => new Item(key, "item", "item")));
+        script.History.Commands.Begin(transaction);
+
+        // Each key is stored in a batch of its own, with two versions.
+        var dots = 0UL;
+        foreach (var (item, owners) in transaction.Items.Zip([script.Nodes, withBoth]))
+        {
+            var record = Container.Empty.Put(NextVersion(), default).Put(NextVersion(), default);
+            for (var node = 0; node < owners; node++)
+            {
+                script.Hold(node, item.Key, record);
+            }
+
+            item.Versions.Add(script.History.Commands.VersionsOf(item.Key)[0]);
+        }
+
+        script.History.Commands.End(transaction, Reply.One);
+        Assert.Equal(holders, transaction.Holders);
+
+        Sibling NextVersion()
+        {
+            dots++;
+            return new Sibling(new Dot(new ActorId(new NodeId(1), dots), new HybridTime(dots << 16)), "value"u8.ToArray());
+        }
+    }
 }

@@ -1,0 +1,56 @@
+using Toystore.Commands;
+using Toystore.Core.Placement;
+using Toystore.Node.Peers.Messages;
+using Toystore.Storage;
+using Toystore.Tests.Node.Collections;
+using Toystore.Tests.Node.Voting;
+using Toystore.Tests.Node.Worlds;
+
+namespace Toystore.Tests.Node.Requests;
+
+/// <summary>Errors give counts and causes only where these explain the failure.</summary>
+public sealed class ErrorTextTests
+{
+    [Theory]
+    [InlineData(2, 1, "1 of 2 owners answered. Cause.")]
+    [InlineData(2, 2, "Cause.")]
+    [InlineData(2, 3, "Cause.")]
+    [InlineData(0, 0, "Cause.")]
+    public void A_failed_read_counts_its_answers_only_if_they_were_too_few(int needed, int got, string explanation) =>
+        Assert.Equal(explanation, new ReadOutcome.Unavailable(needed, got, "Cause.").Explanation);
+
+    [Fact]
+    public void A_write_that_W_owners_hold_is_not_called_unknown_for_lack_of_copies() =>
+        TestCluster.Run(async cluster =>
+        {
+            var key = cluster.KeyOf(0, 1, 2);
+            await cluster.AskAsync(0, $"incr {key}");
+            cluster.Delay(1, static request => request is PeerRequest.Store or PeerRequest.StorePlain, 700, 0, 2);
+            var lastWrite = new WriteOptions { Policy = ConflictPolicy.LastWriteWins };
+            var writing = cluster[1].PutAsync(key, TestCluster.Value("100"), lastWrite).AsTask();
+            cluster.Cut(0, 1);
+            cluster.Link(1, 0).Rule = static _ => Passage.Deliver;
+            await cluster.PassAsync(5);
+            await cluster.AskAsync(0, $"incr {key}");
+            var unknown = Assert.IsType<WriteOutcome.Unknown>(await writing);
+            Assert.StartsWith("The write is stored, but later requests may miss it", unknown.Detail, StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public void One_full_disk_is_not_reported_as_those_of_all_owners() =>
+        TestCluster.Run(async cluster =>
+        {
+            var key = cluster.KeyOf(0, 1, 2);
+            await cluster.AskAsync(0, $"incr {key}");
+            cluster.Part(1);
+            cluster.Nodes[2].Store.Writable = StoreWrite.Full;
+            cluster.Nodes[2].Store.Rule = static batch => batch.MakesRoom ? StoreWrite.Done : StoreWrite.Full;
+            await cluster.AskAsync(0, $"incr {key}"); // only the next one checks for space first
+            var reply = await cluster.Nodes[0].Engine.Commands.RunAsync(Asking.WordsOf($"incr {key}"));
+            Assert.StartsWith(
+                "OOM At least one owner of the key has a full disk",
+                Assert.IsType<Reply.Error>(reply).Text,
+                StringComparison.Ordinal
+            );
+        });
+}
