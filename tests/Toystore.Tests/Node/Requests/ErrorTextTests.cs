@@ -1,5 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core.Placement;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
@@ -28,10 +29,16 @@ public sealed class ErrorTextTests
             cluster.Delay(1, static request => request is PeerRequest.Store or PeerRequest.StorePlain, 700, 0, 2);
             var lastWrite = new WriteOptions { Policy = ConflictPolicy.LastWriteWins };
             var writing = cluster[1].PutAsync(key, TestCluster.Value("100"), lastWrite).AsTask();
-            cluster.Cut(0, 1);
-            cluster.Link(1, 0).Rule = static _ => Passage.Deliver;
             await cluster.PassAsync(5);
-            await cluster.AskAsync(0, $"incr {key}");
+
+            // The leader cannot reach the write's coordinator, so it cancels the notices before the write arrives.
+            foreach (var other in (int[])[0, 2])
+            {
+                cluster.Link(other, 1).Rule = static _ => Passage.Refuse;
+                cluster.Link(other, 1).Believed = PeerState.Refusing;
+            }
+
+            Assert.Equal("2", await cluster.AskAsync(0, $"incr {key}"));
             var unknown = Assert.IsType<WriteOutcome.Unknown>(await writing);
             Assert.StartsWith("The write is stored, but later requests may miss it", unknown.Detail, StringComparison.Ordinal);
         });
