@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Time.Testing;
 using Toystore.Storage.Rocks;
 
 namespace Toystore.Tests.Storage;
