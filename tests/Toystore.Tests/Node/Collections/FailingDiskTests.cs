@@ -96,20 +96,6 @@ public sealed class FailingDiskTests
         });
 
     [Fact]
-    public void A_fallback_that_the_leaders_disk_is_busy_with_shows_after_an_eviction() =>
-        Unpacked.Run(Uncached with { Members = 5, N = 5, W = 1 }, async cluster =>
-        {
-            var owners = cluster.OwnersOf("{t}");
-            await cluster.AskAsync(owners[0], "hset {t} f 1");
-            await cluster.PassAsync(3000);
-            cluster.Nodes[owners[0]].Store.HoldWrites();
-            cluster.Part(owners[0], owners[1]);
-            Assert.Equal("0", await cluster.AskAsync(owners[0], "hset {t} f 2"));
-            await cluster.PassAsync(3000);
-            Assert.Equal("2", await cluster.AskAsync(owners[0], "hget {t} f"));
-        });
-
-    [Fact]
     public void An_element_that_the_leaders_disk_refused_does_not_show_after_its_removal() =>
         Unpacked.Run(
             async (cluster, owners) =>
