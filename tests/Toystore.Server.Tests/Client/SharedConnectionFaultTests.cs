@@ -132,7 +132,10 @@ public sealed class SharedConnectionFaultTests : IAsyncLifetime
     public async Task An_idle_connection_is_closed()
     {
         await SharedConnectionTests.ShareAsync(_client);
-        _time.Advance(TimeSpan.FromSeconds(60));
+
+        // The first check may find that calls have used the connection.
+        _time.Advance(TimeSpan.FromSeconds(30));
+        _time.Advance(TimeSpan.FromSeconds(30));
         await _closed.Task.WaitAsync(TimeSpan.FromMinutes(1), Cancel);
     }
 
