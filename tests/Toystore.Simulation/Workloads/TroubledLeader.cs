@@ -94,6 +94,10 @@ internal sealed class TroubledLeader(World world, BankPlan plan)
         var usual = node.Conditions.Sync;
         var hangs = _chance.Hits(0.5);
         world.BeginTrouble();
+
+        // The next leader has to load the accounts. With the slow reads of some seeds that takes a second, whatever has made it lead.
+        var reads = world.Nodes.Select(static each => (each.Conditions, each.Conditions.Read)).ToList();
+        reads.ForEach(static disk => disk.Conditions.Read = new DiskConditions().Read);
         node.Conditions.WritesHang = hangs;
         node.Conditions.Sync = hangs ? usual : new Latency(TimeSpan.FromMilliseconds(700), TimeSpan.Zero);
 
@@ -102,6 +106,7 @@ internal sealed class TroubledLeader(World world, BankPlan plan)
         await Task.WhenAll(world.Nodes.Where(each => each != node).Select(each => RequirePromptServiceAsync(each, until, situation)));
         node.Conditions.WritesHang = false;
         node.Conditions.Sync = usual;
+        reads.ForEach(static disk => disk.Conditions.Read = disk.Read);
         world.EndTrouble();
         await world.Loop.PassAsync(StallMax);
         await RequireServiceAsync($"the disk of {node.Id} is fast again");
