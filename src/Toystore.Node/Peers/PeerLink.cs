@@ -22,6 +22,7 @@ internal sealed class PeerLink : IAsyncDisposable
     private int _timeoutsInARow;
     private int _backgroundTimeoutsInARow; // these make no suspect, or a full lane would make requests fall back
     private long _lastAnswer;
+    private long _firstAsked; // since the peer was last heard, unless it has been heard since
     private bool _hasBroken;
     private bool _hasLostDisk; // by the last answer to a request for clients
     private long _answered;
@@ -73,6 +74,7 @@ internal sealed class PeerLink : IAsyncDisposable
             var connection = _data.Answering;
             var failure = _data.Failure;
             var lastHeard = LastHeard;
+            var firstAsked = Volatile.Read(ref _firstAsked);
             var ignoresPings = _silence?.HasLasted(lastHeard) == true;
             lock (_gate)
             {
@@ -90,6 +92,7 @@ internal sealed class PeerLink : IAsyncDisposable
                 {
                     LastAnswer = _lastAnswer,
                     LastHeard = lastHeard,
+                    UnansweredSince = firstAsked > lastHeard ? firstAsked : null,
                     IgnoresPings = ignoresPings,
                     HasLostDisk = _hasLostDisk,
                     IsOutdated = failure is { IsOutdated: true },
@@ -160,6 +163,11 @@ internal sealed class PeerLink : IAsyncDisposable
         if (call is null)
         {
             return new(PeerReply.Overloaded.Instance);
+        }
+
+        if (Volatile.Read(ref _firstAsked) <= LastHeard)
+        {
+            Volatile.Write(ref _firstAsked, call.StartTimestamp);
         }
 
         var (id, task) = (call.Id, call.Task);

@@ -159,6 +159,11 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
                 await RefuseWithoutRoomAsync();
             }
 
+            if (AnyMustCheckBallots())
+            {
+                await RestartStaleAsync();
+            }
+
             var (calls, due) = (AskToVote(), BeginStep(_open));
             for (calls.Send(due); _open.Count > 0; )
             {
@@ -184,33 +189,6 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
         catch (Exception problem)
         {
             Fail(_open, problem);
-        }
-    }
-
-    // A proposal that some owners vote for and full ones refuse would be recovered into their reserve (rule 12).
-    private async Task RefuseWithoutRoomAsync()
-    {
-        var growing = _open.FindAll(static proposal => proposal.NeedsRoom);
-        var table = TableFor(growing);
-        foreach (var (row, part) in growing.SelectMany(static proposal => proposal.Parts).Index())
-        {
-            table[row] = new SlotQuestion(part.Slot, new SlotVote(part.Lead.Ballot, 0, null), VoteOptions.NeedsRoom);
-        }
-
-        var calls = CallsFor(VoteKind.Propose, [], table);
-        var due = Deadline.After(growing.Min(proposal => proposal.Deadline.Remaining(parts.Time)) / 4, parts.Time);
-        calls.Send(due);
-        await calls.UntilAsync(due, () => !growing.SelectMany(proposal => TalliesOf(calls, proposal)).Any(static tally => tally.IsPending));
-        foreach (
-            var proposal in growing.Where(proposal =>
-                TalliesOf(calls, proposal).Any(static tally => !tally.HasQuorum && tally.Has(VoteVerdict.Full))
-            )
-        )
-        {
-            parts.Coordinator.NoteFullDisks();
-            proposal.Parts.ForEach(static part => part.Lead.Withdraw());
-            _open.Remove(proposal);
-            End(proposal, VotingParts.RefusalOf(VoteVerdict.Full));
         }
     }
 

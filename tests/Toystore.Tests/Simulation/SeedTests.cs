@@ -114,6 +114,10 @@ public sealed class SeedTests
     public void The_pause_of_a_node_does_not_count_against_a_request_when_the_node_is_killed_in_it() =>
         AssertPasses(38_700_216, reaches: ["Stall n2", "is told nothing: the connection broke"], faults: [1, 2, 3]);
 
+    [Fact]
+    public void A_write_is_not_unknown_under_a_ballot_that_the_other_end_of_a_cut_link_has_never_seen() =>
+        AssertPasses(38_610_091, reaches: ["n1>n2  cut", "takes over slot"], faults: [1]);
+
     // A campaign proves little unless every kind of outcome occurs.
     [Fact]
     [FullCheck]

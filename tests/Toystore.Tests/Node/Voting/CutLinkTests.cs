@@ -34,6 +34,20 @@ public sealed class CutLinkTests
             Assert.Equal("a", await WithinAsync(cluster, seconds: 0.5, node: 0, $"lpop {queue}"));
         });
 
+    // Node 2 has never seen a ballot of the slot, so it asks nobody to yield.
+    [Fact]
+    public void A_pop_is_not_unknown_if_the_link_was_cut_before_the_slot_had_a_leader() =>
+        TestCluster.Run(static async cluster =>
+        {
+            var queue = cluster.KeyWhere(static owners => owners is [0, 2, 1]);
+            cluster.Cut(0, 2, Passage.LoseRequest);
+            await cluster.AskAsync(0, $"rpush {queue} a");
+            await cluster.PassAsync(1000);
+            Assert.Equal("2", await WithinAsync(cluster, seconds: 2, node: 2, $"rpush {queue} b"));
+            await cluster.PassAsync(1000);
+            Assert.Equal("a", await WithinAsync(cluster, seconds: 0.5, node: 0, $"lpop {queue}"));
+        });
+
     [Fact]
     public void A_leader_that_was_deposed_across_the_link_learns_the_outcome_of_its_own_clients_command() =>
         TestCluster.Run(static async cluster =>

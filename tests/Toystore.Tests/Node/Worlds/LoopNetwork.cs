@@ -86,6 +86,7 @@ internal sealed class LoopNetwork(LoopFabric fabric, NodeId self) : IPeerNetwork
         {
             IsSilent = link.IsSilent,
             IgnoresPings = link.IsSilent || link.HasRefused,
+            UnansweredSince = link.UnansweredSince,
             Version = link.Version,
         };
     }
@@ -117,6 +118,7 @@ internal sealed class LoopNetwork(LoopFabric fabric, NodeId self) : IPeerNetwork
             return PeerReply.Overloaded.Instance;
         }
 
+        link.UnansweredSince ??= fabric.Time.GetTimestamp();
         try
         {
             return await PassAsync(link, passage, to, new PeerCall(self, epoch, deadline, request), cancellationToken)
@@ -168,6 +170,7 @@ internal sealed class LoopNetwork(LoopFabric fabric, NodeId self) : IPeerNetwork
             await Task.Delay(back(), fabric.Time, CancellationToken.None);
         }
 
+        link.UnansweredSince = null;
         link.HasRefused |= ReferenceEquals(reply, PeerReply.Unreachable.LostDisk);
         return passage == Passage.BreakAfter ? new PeerReply.Lost("connection reset") : reply;
     }

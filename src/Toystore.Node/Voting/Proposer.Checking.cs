@@ -1,0 +1,95 @@
+using Toystore.Core;
+using Toystore.Core.Voting;
+using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
+
+namespace Toystore.Node.Voting;
+
+/// <content>
+/// Asks the owners a question without records first, where a failed vote would do harm. A healthy cluster never takes this round trip.
+/// </content>
+internal sealed partial class Proposer
+{
+    // A proposal that some owners vote for and full ones refuse would be recovered into their reserve (rule 12).
+    private async Task RefuseWithoutRoomAsync()
+    {
+        foreach (
+            var proposal in await FindRefusedAsync(_open.FindAll(static each => each.NeedsRoom), VoteOptions.NeedsRoom, VoteVerdict.Full)
+        )
+        {
+            parts.Coordinator.NoteFullDisks();
+            proposal.Parts.ForEach(static part => part.Lead.Withdraw());
+            _open.Remove(proposal);
+            End(proposal, VotingParts.RefusalOf(VoteVerdict.Full));
+        }
+    }
+
+    // Under a stale ballot, a silent owner would be the only one that has not refused. The outcome would then be unknown.
+    private async Task RestartStaleAsync()
+    {
+        foreach (var proposal in await FindRefusedAsync(_open.FindAll(MustCheckBallots), VoteOptions.None, VoteVerdict.Outvoted))
+        {
+            proposal.Parts.ForEach(static part => part.Lead.End());
+            _open.Remove(proposal);
+            End(proposal, WriteAttempt.StartAgain);
+        }
+    }
+
+    private bool AnyMustCheckBallots()
+    {
+        foreach (var proposal in _open)
+        {
+            if (MustCheckBallots(proposal))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private bool MustCheckBallots(Proposal proposal)
+    {
+        if (proposal is not { HasRecords: true, IsRecovery: false } || !MayHaveStaleBallot(proposal))
+        {
+            return false;
+        }
+
+        foreach (var part in proposal.Parts)
+        {
+            foreach (var owner in cluster.Ring.AllOwners(part.Slot))
+            {
+                if (IsOverdue(owner))
+                {
+                    return true;
+                }
+            }
+        }
+
+        return false;
+    }
+
+    private bool IsOverdue(NodeId owner) =>
+        owner != cluster.Self
+        && parts.Coordination.Peers.Health(owner) is { IsConnected: true, UnansweredSince: { } since }
+        && parts.Time.GetElapsedTime(since) >= Voter.HeardLately;
+
+    // Returns the proposals that have a slot without a quorum, in which some owner has answered with the refusal.
+    private async Task<List<Proposal>> FindRefusedAsync(List<Proposal> proposals, VoteOptions options, VoteVerdict refusal)
+    {
+        var table = TableFor(proposals);
+        foreach (var (row, part) in proposals.SelectMany(static proposal => proposal.Parts).Index())
+        {
+            table[row] = new SlotQuestion(part.Slot, new SlotVote(part.Lead.Ballot, 0, null), options);
+        }
+
+        var calls = CallsFor(VoteKind.Propose, [], table);
+        var due = Deadline.After(proposals.Min(proposal => proposal.Deadline.Remaining(parts.Time)) / 4, parts.Time);
+        calls.Send(due);
+        await calls.UntilAsync(due, () => proposals.SelectMany(proposal => TalliesOf(calls, proposal)).All(IsSettled));
+        return proposals.FindAll(proposal => TalliesOf(calls, proposal).Any(tally => !tally.HasQuorum && tally.Has(refusal)));
+
+        // One owner is enough to show a later ballot.
+        bool IsSettled(SlotTally tally) => !tally.IsPending || (refusal == VoteVerdict.Outvoted && tally.Has(refusal));
+    }
+}
