@@ -226,6 +226,15 @@ internal sealed class BenchCluster : IAsyncDisposable
         answer.EnsureSuccessStatusCode();
     }
 
+    /// <summary>Marks a prefix as a cache of 1 GiB.</summary>
+    public async Task MarkCacheAsync(string prefix)
+    {
+        var change = $$"""{"changes":[{"what":"cache","database":0,"prefix":"{{prefix}}","bytesMax":{{1 << 30}}}]}""";
+        using var content = new StringContent(change, System.Text.Encoding.UTF8, "application/json");
+        using var answer = await _http.PostAsync(new Uri($"http://127.0.0.1:{_firstPort + 1}/v1/cluster/changes"), content);
+        answer.EnsureSuccessStatusCode();
+    }
+
     /// <summary>Runs <c>toystore bench</c> against these nodes.</summary>
     public Task<JsonElement> BenchAsync(IEnumerable<int> nodes, params string[] words) => BenchAsync([.. DoorsOf(nodes), .. words]);
 

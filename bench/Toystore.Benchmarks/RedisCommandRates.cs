@@ -24,6 +24,7 @@ internal static class RedisCommandRates
         "local n = redis.call('INCR', KEYS[1]) if n == 1 then redis.call('PEXPIRE', KEYS[1], ARGV[1]) end return n";
 
     private static readonly string Value = new('x', 100);
+    private static readonly string ChangingValue = Any + Value[Any.Length..]; // Kvrocks does not write a field that keeps its value
 
     public static Task<int> RunAsync(TextWriter output, string[] args)
     {
@@ -32,7 +33,7 @@ internal static class RedisCommandRates
             300_000,
             $"The requests of one run; {TimesForPlain} times as many for GET and SET."
         );
-        var rounds = BenchOptions.Count("--rounds", 3, "The runs of each load at each server, after one to warm up.");
+        var rounds = BenchOptions.Count("--rounds", 3, "The runs of each load at each server, once its rate is level.");
         var builds = BenchOptions.Builds();
         var sizes = BenchOptions.Sizes(1, 3);
         var only = BenchOptions.Only([.. Loads(requests: 0, isSynced: false).Select(static load => load.Name)]);
@@ -102,7 +103,7 @@ internal static class RedisCommandRates
             Read("GET", TimesForPlain * requests, "GET", $"key:{Any}"),
             Write("INCR", requests, "INCR", $"counter:{Any}"),
             Write("SET NX PX", requests, "SET", $"lock:{Any}", Value, "NX", "PX", "30000"),
-            Write("HSET", requests, "HSET", $"hash:{Any}", "absexp", "-1", "sldexp", "-1", "data", Value),
+            Write("HSET", requests, "HSET", $"hash:{Any}", "absexp", "-1", "sldexp", "-1", "data", ChangingValue),
             Read("HMGET", requests, "HMGET", $"hash:{Any}", "absexp", "sldexp", "data"),
             Write("EVAL", requests, "EVAL", RateLimiter, "1", $"rate:{Any}", "60000"),
             Write("LPUSH", requests / 3, "LPUSH", $"list:{Any}", "item"),

@@ -1,4 +1,5 @@
 using System.Globalization;
+using static System.FormattableString;
 
 namespace Toystore.Benchmarks;
 
@@ -10,6 +11,10 @@ internal static class RedisComparison
 {
     private const int FirstPort = 20_700;
     private const int RivalPort = FirstPort - 10;
+
+    private const int WarmUpsMax = 12;
+    private const int LevelRuns = 2;
+    private const double Gain = 1.05;
 
     private static readonly Setting[] Settings =
     [
@@ -30,7 +35,7 @@ internal static class RedisComparison
             await cluster.StartAsync();
             await using var rivals = new RedisRivals(RivalPort, setting.Redis, setting.WithGarnet);
             await rivals.StartAsync(output);
-            Contender[] contenders = [new("Toystore", cluster.RedisPortOf(1), () => cluster.Processor), .. rivals.Contenders];
+            Contender[] contenders = [cluster.AsContender("Toystore"), .. rivals.Contenders];
             foreach (var contender in contenders)
             {
                 await RedisLoads.FillAsync(contender.Port, keys);
@@ -39,31 +44,27 @@ internal static class RedisComparison
             await cluster.RestAsync();
             foreach (var load in RedisLoads.All)
             {
-                var before = await cluster.AllocatedAsync();
-                var line = await CompareAsync(rounds, load, contenders, keys);
-                var allocated = (await cluster.AllocatedAsync() - before) / (rounds + 1) / load.Requests;
-                await output.WriteLineAsync($"{line} | Toystore allocates {allocated} B");
+                await output.WriteLineAsync(await CompareAsync(rounds, load, contenders, keys));
             }
         }
 
         return 0;
     }
 
-    /// <summary>Runs a load on all contenders in turn, and returns the figures of each, round by round.</summary>
+    /// <summary>Warms the contenders up, runs a load on them in turn, and returns the figures of each, round by round.</summary>
     public static async Task<List<List<RunFigures>>> MeasureAsync(int rounds, RedisLoad load, IReadOnlyList<Contender> contenders, int keys)
     {
+        foreach (var contender in contenders)
+        {
+            await WarmUpAsync(load, contender, keys);
+        }
+
         var found = contenders.Select(static _ => new List<RunFigures>()).ToList();
-        for (var round = -1; round < rounds; round++) // in the first one they still compile their code
+        for (var round = 0; round < rounds; round++)
         {
             foreach (var (contender, figures) in contenders.Zip(found))
             {
-                await load.PrepareAsync(contender.Port);
-                var allocatedAsync = contender.AllocatedAsync ?? (static () => Task.FromResult(0L));
-                var (allocated, before) = (await allocatedAsync(), contender.Processor());
-                var rate = await load.RunAsync(contender.Port, keys);
-                var microseconds = (contender.Processor() - before).TotalMicroseconds / load.Requests;
-                var run = new RunFigures(rate, microseconds, (double)(await allocatedAsync() - allocated) / load.Requests);
-                figures.AddRange(round < 0 ? [] : [run]);
+                figures.Add(await RunOnceAsync(load, contender, keys));
             }
         }
 
@@ -88,11 +89,39 @@ internal static class RedisComparison
         return line;
     }
 
-    private static string Describe(Contender contender, List<RunFigures> figures) =>
-        string.Create(
-            CultureInfo.InvariantCulture,
-            $"{contender.Name} {BenchCluster.Median(figures.Select(static figure => figure.Rate)):N0}/s, {BenchCluster.Median(figures.Select(static figure => figure.Microseconds)):0.0} µs"
+    // A server that still compiles its code gets faster with each run. Its rate is level once two runs in a row set no record.
+    private static async Task WarmUpAsync(RedisLoad load, Contender contender, int keys)
+    {
+        var best = 0.0;
+        var level = 0;
+        for (var run = 0; run < WarmUpsMax && level < LevelRuns; run++)
+        {
+            var rate = (await RunOnceAsync(load, contender, keys)).Rate;
+            level = rate > Gain * best ? 0 : level + 1;
+            best = Math.Max(best, rate);
+        }
+    }
+
+    private static async Task<RunFigures> RunOnceAsync(RedisLoad load, Contender contender, int keys)
+    {
+        await load.PrepareAsync(contender.Port);
+        var allocatedAsync = contender.AllocatedAsync ?? (static () => Task.FromResult(0L));
+        var allocated = await allocatedAsync();
+        var processor = contender.Processor();
+        var rate = await load.RunAsync(contender.Port, keys);
+        var microseconds = (contender.Processor() - processor).TotalMicroseconds / load.Requests;
+        return new RunFigures(rate, microseconds, (double)(await allocatedAsync() - allocated) / load.Requests);
+    }
+
+    private static string Describe(Contender contender, List<RunFigures> figures)
+    {
+        var allocated = contender.AllocatedAsync is null ? "" : Invariant($", {Median(static run => run.AllocatedBytes):N0} B allocated");
+        return Invariant(
+            $"{contender.Name} {Median(static run => run.Rate):N0}/s, {Median(static run => run.Microseconds):0.0} µs{allocated}"
         );
+
+        double Median(Func<RunFigures, double> figure) => BenchCluster.Median(figures.Select(figure));
+    }
 
     private sealed record Setting(string Name, int Nodes, string Durability, string Redis, bool WithGarnet);
 }

@@ -29,6 +29,29 @@ internal static class BullMqLoad
             double.Parse(await RunAsync("node", "bullmq.js", $"{port}", $"{jobs}", $"{callers}", prefix), CultureInfo.InvariantCulture)
         );
 
+    /// <summary>Runs jobs until it is cancelled, with at most <paramref name="waitingMax"/> of them in the queue.</summary>
+    public static async Task SustainAsync(int port, int callers, int waitingMax, Action<int> count, CancellationToken cancellationToken)
+    {
+        using var process = Process.Start(
+            new ProcessStartInfo("node", ["bullmq-sustained.js", $"{port}", $"{callers}", $"{waitingMax}"])
+            {
+                WorkingDirectory = Folder,
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+            }
+        )!;
+        await using var stopping = cancellationToken.Register(process.StandardInput.Close);
+        while (await process.StandardOutput.ReadLineAsync(CancellationToken.None) is { } line)
+        {
+            count(int.Parse(line, CultureInfo.InvariantCulture));
+        }
+
+        if (!cancellationToken.IsCancellationRequested)
+        {
+            throw new InvalidOperationException("BullMQ has failed. Its error is above.");
+        }
+    }
+
     private static async Task<string> RunAsync(string program, params string[] words)
     {
         using var process = Process.Start(

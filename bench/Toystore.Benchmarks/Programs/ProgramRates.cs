@@ -17,10 +17,18 @@ internal static class ProgramRates
     public static Task<int> RunAsync(TextWriter output, string[] args)
     {
         var jobs = BenchOptions.Count("--jobs", 3000, $"The jobs of one run; the cache gets {CacheCallsPerJob} times as many calls.");
-        var rounds = BenchOptions.Count("--rounds", 3, "The runs of each program at each server, after one to warm up.");
+        var rounds = BenchOptions.Count("--rounds", 3, "The runs of each program at each server, once its rate is level.");
         var builds = BenchOptions.Builds();
         var sizes = BenchOptions.Sizes(3, 5);
-        var only = BenchOptions.Only(CacheLoad.RedisName, CacheLoad.OwnName, WorkQueueLoad.Name, "Hangfire", "BullMQ, hash tag", "BullMQ");
+        var only = BenchOptions.Only(
+            CacheLoad.RedisName,
+            CacheLoad.MarkedName,
+            CacheLoad.OwnName,
+            WorkQueueLoad.Name,
+            "Hangfire",
+            "BullMQ, hash tag",
+            "BullMQ"
+        );
         var command = new RootCommand("Compares the rates of the work queue, Hangfire, BullMQ and two caches.")
         {
             jobs,
@@ -50,6 +58,7 @@ internal static class ProgramRates
         RedisLoad[] loads =
         [
             CacheLoad.Of(CacheLoad.RedisName, CacheCallsPerJob * jobs, CacheKeys, static _ => null),
+            CacheLoad.Of(CacheLoad.MarkedName, CacheCallsPerJob * jobs, CacheKeys, static _ => null),
             CacheLoad.Of(CacheLoad.OwnName, CacheCallsPerJob * jobs, CacheKeys, port => ClusterAt(port)?.Client),
             WorkQueueLoad.Of(jobs, Callers, ClusterAt),
             HangfireLoad.Of(jobs, Callers),
@@ -93,6 +102,11 @@ internal static class ProgramRates
                     };
                     clusters.Add(cluster);
                     await cluster.StartAsync();
+                    if (Array.Exists(loads, static load => load.Name == CacheLoad.MarkedName))
+                    {
+                        await cluster.MarkCacheAsync(CacheLoad.MarkedPrefix);
+                    }
+
                     await cluster.RestAsync();
                     contenders.Add(cluster.AsContender($"{build.Name}, {nodes} nodes"));
                 }

@@ -22,15 +22,40 @@ internal static class WorkQueueLoad
             clusterAt(port) is { } cluster ? RunAsync(cluster.Client, jobs, callers) : HangfireLoad.RunAsync(port, jobs, callers)
         );
 
+    /// <summary>Runs jobs until it is cancelled, with at most <paramref name="waitingMax"/> of them in the queue.</summary>
+    public static async Task SustainAsync(
+        IToystore store,
+        int callers,
+        int waitingMax,
+        Action<int> count,
+        CancellationToken cancellationToken
+    )
+    {
+        using var places = new SemaphoreSlim(waitingMax);
+        using var host = await StartWorkerAsync(store, whenHandled: () =>
+        {
+            places.Release();
+            count(1);
+        });
+        var queue = store.GetWorkQueue<Mail>("mail");
+        await Task.WhenAll(Enumerable.Range(0, callers).Select(_ => ProduceAsync()));
+        await host.StopAsync(CancellationToken.None);
+
+        async Task ProduceAsync()
+        {
+            while (!cancellationToken.IsCancellationRequested)
+            {
+                if (await places.WaitAsync(HangfireLoad.PollInterval, CancellationToken.None))
+                {
+                    await queue.EnqueueAsync(new Mail("ann@example.com"), cancellationToken: CancellationToken.None);
+                }
+            }
+        }
+    }
+
     private static async Task<double> RunAsync(ToystoreHttpClient store, int jobs, int callers)
     {
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddSingleton<IToystore>(store);
-        builder.Services.AddToystoreWorker<Mail, Sender>("mail", options =>
-            options.Concurrency = new BackgroundJobServerOptions().WorkerCount
-        );
-        using var host = builder.Build();
-        await host.StartAsync();
+        using var host = await StartWorkerAsync(store, whenHandled: static () => { });
         var queue = store.GetWorkQueue<Mail>("mail");
 
         var clock = Stopwatch.StartNew();
@@ -52,13 +77,27 @@ internal static class WorkQueueLoad
         return rate;
     }
 
+    private static async Task<IHost> StartWorkerAsync(IToystore store, Action whenHandled)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSingleton(store);
+        builder.Services.AddSingleton(whenHandled);
+        builder.Services.AddToystoreWorker<Mail, Sender>("mail", options =>
+            options.Concurrency = new BackgroundJobServerOptions().WorkerCount
+        );
+        var host = builder.Build();
+        await host.StartAsync();
+        return host;
+    }
+
     private sealed record Mail(string Address);
 
-    private sealed class Sender : IJobHandler<Mail>
+    private sealed class Sender(Action whenHandled) : IJobHandler<Mail>
     {
         public Task HandleAsync(Job<Mail> job, CancellationToken cancellationToken)
         {
             HangfireLoad.Send(job.Value.Address);
+            whenHandled();
             return Task.CompletedTask;
         }
     }
