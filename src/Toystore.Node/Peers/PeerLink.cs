@@ -22,7 +22,7 @@ internal sealed class PeerLink : IAsyncDisposable
     private int _timeoutsInARow;
     private int _backgroundTimeoutsInARow; // these make no suspect, or a full lane would make requests fall back
     private long _lastAnswer;
-    private long _firstAsked; // since the peer was last heard, unless it has been heard since
+    private long _firstAsked; // for votes; stale once the peer has been heard after it
     private bool _hasBroken;
     private bool _hasLostDisk; // by the last answer to a request for clients
     private long _answered;
@@ -165,7 +165,7 @@ internal sealed class PeerLink : IAsyncDisposable
             return new(PeerReply.Overloaded.Instance);
         }
 
-        if (Volatile.Read(ref _firstAsked) <= LastHeard)
+        if (request is PeerRequest.Votes && Volatile.Read(ref _firstAsked) <= LastHeard)
         {
             Volatile.Write(ref _firstAsked, call.StartTimestamp);
         }

@@ -77,6 +77,11 @@ internal sealed partial class Proposer
     // Returns the proposals that have a slot without a quorum, in which some owner has answered with the refusal.
     private async Task<List<Proposal>> FindRefusedAsync(List<Proposal> proposals, VoteOptions options, VoteVerdict refusal)
     {
+        if (proposals.Count == 0)
+        {
+            return proposals; // the overdue owner has just answered
+        }
+
         var table = TableFor(proposals);
         foreach (var (row, part) in proposals.SelectMany(static proposal => proposal.Parts).Index())
         {

@@ -118,7 +118,11 @@ internal sealed class LoopNetwork(LoopFabric fabric, NodeId self) : IPeerNetwork
             return PeerReply.Overloaded.Instance;
         }
 
-        link.UnansweredSince ??= fabric.Time.GetTimestamp();
+        if (request is PeerRequest.Votes)
+        {
+            link.UnansweredSince ??= fabric.Time.GetTimestamp();
+        }
+
         try
         {
             return await PassAsync(link, passage, to, new PeerCall(self, epoch, deadline, request), cancellationToken)
