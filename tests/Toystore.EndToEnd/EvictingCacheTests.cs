@@ -39,6 +39,31 @@ public sealed partial class EvictingCacheTests : RealProcessTests
         Assert.DoesNotContain("page:", (await ToystoreAsync("cluster", "cache", "list", "--node", node)).Output, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_small_refresh_keeps_the_expiry_only_inside_a_cache_and_is_no_miss()
+    {
+        var cluster = NewCluster(new ClusterShape(3) { Durability = "os" });
+        await cluster.StartAsync(Cancel);
+        var node = $"127.0.0.1:{cluster[1].HttpPort}";
+        (await ToystoreAsync("cluster", "cache", "set", "--prefix", "page:", "1MiB", "--node", node)).Expect(0);
+        using var client = await RawRedis.ConnectAsync(cluster[1].RedisPort, Cancel);
+        await Patience.UntilAsync("a refresh in the cache is skipped", () => KeepsExpiry("page:1", seconds: 100_500), Cancel);
+        Assert.False(KeepsExpiry("page:2", seconds: 102_000));
+        Assert.False(KeepsExpiry("order:1", seconds: 100_500));
+        Assert.Equal(":0\r\n", client.Ask(["EXPIRE", "page:missing", "100"]));
+        Assert.Contains("keyspace_misses:0\r\n", client.Ask(["INFO", "stats"]), StringComparison.Ordinal);
+
+        bool KeepsExpiry(string key, int seconds)
+        {
+            client.Ask(["HSET", key, "data", "value"]);
+            client.Ask(["PERSIST", key]);
+            client.Ask(["EXPIRE", key, "100000"]);
+            var before = client.Ask(["PEXPIRETIME", key]);
+            Assert.Equal(":1\r\n", client.Ask(["EXPIRE", key, $"{seconds}"]));
+            return client.Ask(["PEXPIRETIME", key]) == before;
+        }
+    }
+
     private static int EvictedKeys(RawRedis client) =>
         int.Parse(EvictedField().Match(client.Ask(["INFO", "stats"])).Groups[1].Value, CultureInfo.InvariantCulture);
 

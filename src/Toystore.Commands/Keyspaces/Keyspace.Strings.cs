@@ -73,7 +73,7 @@ internal sealed partial class Keyspace : IKeys
             Now
         );
         HasTurnedAtomic |= (content.Type == KeyType.String || this[key].IsUnread) && this[key].Changes == 0;
-        if (result!.IsChanged)
+        if (result!.IsChanged && !(SkipsSmallRefresh && IsSmallRefresh(content.ExpiresAt, after?.ExpiresAt)))
         {
             Set(
                 key,
@@ -160,4 +160,7 @@ internal sealed partial class Keyspace : IKeys
 
         return (result, null);
     }
+
+    private bool IsSmallRefresh(DateTimeOffset? before, DateTimeOffset? after) =>
+        before is { } old && after is { } wanted && wanted >= old && wanted - old < (wanted - Now) / 100;
 }

@@ -66,6 +66,9 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     /// <summary>True if the journal gets a <see cref="Change.Event"/> for each keyspace notification.</summary>
     public bool NotesEvents { get; set; }
 
+    /// <summary>True if an <c>EXPIRE</c> of the present job that adds under 1% to its key's time changes nothing.</summary>
+    public bool SkipsSmallRefresh { get; set; }
+
     /// <summary>The open keys.</summary>
     public Dictionary<Key, OpenKey>.ValueCollection Keys => _open.Values;
 
@@ -116,8 +119,16 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     /// <param name="seed">The seed of <see cref="Draws"/>. A script that is run again for its keys gets the same one: otherwise one that
     /// makes keys of what it draws would never have them all.</param>
     /// <param name="isBrief">See <see cref="IsBrief"/>.</param>
-    public void BeginJob(ulong seed, bool isBrief = false) =>
-        (_seed, _draws, HasTurnedAtomic, IsBrief, BriefScriptSteps, Lookups) = (seed, null, false, isBrief, BriefScriptStepsMax, default);
+    public void BeginJob(ulong seed, bool isBrief = false)
+    {
+        _seed = seed;
+        _draws = null;
+        HasTurnedAtomic = false;
+        IsBrief = isBrief;
+        BriefScriptSteps = BriefScriptStepsMax;
+        Lookups = default;
+        SkipsSmallRefresh = false;
+    }
 
     /// <summary>Gives the next run the results of its job's earlier runs; null if there are none, or the run has ended.</summary>
     public void UseResults(QueryResults? results)

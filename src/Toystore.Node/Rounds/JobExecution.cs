@@ -129,6 +129,8 @@ internal readonly struct JobExecution(Authority authority, Keyspace keys, JobCha
                 return JobOutcome.Replied(new Reply.Error("ERR The key is in no cache; nothing was done."));
             }
 
+            keys.SkipsSmallRefresh = CacheRefresh.Is(Job.CommandOf(request), request, authority.Cluster.Topology.Settings.Caches);
+
             // A key that has changed gets its next version only from the commit.
             var lacksVersion = job.Keys is [var only] && NodeCommands.AsksVersion(request) && keys[only].Changes > 0;
             return lacksVersion ? JobOutcome.NextRound : JobOutcome.Replied(keys.Run(request));

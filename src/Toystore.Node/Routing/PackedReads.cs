@@ -31,7 +31,10 @@ internal sealed class PackedReads(OpenBatches batches, NodeCounters counters)
         && command.Takes(request.Count)
         && !command.IsAtomic(request);
 
-    /// <summary>Begins a request that <see cref="Suits"/>, as <see cref="RequestBatch.TryRun"/> does.</summary>
+    /// <summary>
+    /// Begins a request that <see cref="Suits"/> or is a <see cref="CacheRefresh"/>, as <see cref="RequestBatch.TryRun"/> does. A refresh
+    /// that has to be written is not taken.
+    /// </summary>
     public static Reply? TryBegin(RequestBatch batch, Words request, out bool isFound) => batch.TryRun(request, Run, out isFound);
 
     /// <summary>Answers a request that has arrived alone, over HTTP or <see cref="IToystore"/>. Returns null if it needs a job.</summary>
@@ -79,9 +82,10 @@ internal sealed class PackedReads(OpenBatches batches, NodeCounters counters)
         try
         {
             keys.BeginJob(keys.Random.Next(), isBrief: true);
+            keys.SkipsSmallRefresh = true;
             keys.Open(new OpenKey(key, content));
             var reply = keys.Run(request);
-            return reply is Reply.Error || JobCodec.SizeBound(reply) > RequestBatch.ReplyBytesMax ? null : reply;
+            return keys.Journal.Count > 0 || reply is Reply.Error || JobCodec.SizeBound(reply) > RequestBatch.ReplyBytesMax ? null : reply;
         }
         catch (LongJobException)
         {

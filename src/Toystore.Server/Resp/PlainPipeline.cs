@@ -53,7 +53,9 @@ internal sealed class PlainPipeline(
 
         _joining = _open.CommandOf(request);
         _joiningAs = RunKind.Batched;
-        var read = _joining is null && order.Runs.OrderOfCluster != JobOrder.None && MayJoinBatch ? _open.PackedReadOf(request) : null;
+        var mayBeRead = _joining is null && order.Runs.OrderOfCluster != JobOrder.None && MayJoinBatch;
+        var caches = session.Jobs == 0 ? batches.Caches?.Now?.Marks : null; // behind jobs, a refresh is quicker as a job too
+        var read = mayBeRead ? _open.PackedReadOf(request, caches) : null;
         if (_readChoice.Next(isRead: read is not null, IsPipelined))
         {
             _joining = read;

@@ -22,7 +22,7 @@ internal sealed partial class PlainRequests
             {
                 isConfirmed = areDone || (entry.IsFirst ? AreConfirmed(index) : isConfirmed);
                 reads += isConfirmed && !entry.IsPacked ? 1 : 0;
-                if (isConfirmed)
+                if (isConfirmed && !entry.Command.Writes) // a refresh is no lookup
                 {
                     (lookups, hits) = (lookups + 1, hits + (entry.HasValue ? 1 : 0));
                 }

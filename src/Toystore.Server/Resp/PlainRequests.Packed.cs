@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Toystore.Commands;
+using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
 using Toystore.Node.Requests;
 using Toystore.Node.Routing;
@@ -15,10 +16,12 @@ internal sealed partial class PlainRequests
     private long _keptBytes; // of large replies
 
     /// <summary>Returns the command of a request that could be added as a packed read; null for all others.</summary>
-    public Command? PackedReadOf(RespRequest request) =>
+    /// <param name="request">The request.</param>
+    /// <param name="caches">The caches whose refreshes count as reads; null for none.</param>
+    public Command? PackedReadOf(RespRequest request, CacheMarks? caches) =>
         request is { Problem: null, Length: <= BytesMax }
         && commands.Find(request.Word(0)) is { Store: { } store } command
-        && PackedReads.Suits(store, request)
+        && (PackedReads.Suits(store, request) || CacheRefresh.Is(store, request, caches))
             ? command
             : null;
 
