@@ -113,6 +113,9 @@ public sealed class MemoryStore : IStore
     }
 
     /// <inheritdoc/>
+    public bool IsAtomicAcrossSlots => true;
+
+    /// <inheritdoc/>
     public ValueTask<StoreWrite> WriteAsync(StoreBatch batch, Durability durability, CancellationToken cancellationToken)
     {
         if (cancellationToken.IsCancellationRequested)

@@ -6,7 +6,7 @@ using Toystore.Tasks;
 
 namespace Toystore.Node.Copies;
 
-/// <content>Atomic changes to several copies in one slot.</content>
+/// <content>Changes to several copies in one batch, which is atomic at least within each slot.</content>
 internal abstract partial class CopyWriter<THeld, TTrace>
 {
     /// <summary>
@@ -90,7 +90,8 @@ internal abstract partial class CopyWriter<THeld, TTrace>
             if (entering is null)
             {
                 Array.ForEach(order[..taken], index => Turns.Leave(parts[index].Turn, null));
-                taken = -1; // a bar is over the whole slot, so the first turn waits for its end
+                Turns.Leave(await Turns.EnterAsync(places[order[taken]]), null); // waits until the bar is lifted
+                taken = -1;
                 continue;
             }
 

@@ -122,8 +122,8 @@ internal sealed partial class Replica(
         ChangeAsync(StoreKey.Data(key), write with { Permit = permit }, durability);
 
     /// <summary>
-    /// Applies writes of different keys in one slot, all or none. <paramref name="isKnown"/>: says, once an element can be read, whether
-    /// its collection in memory has it (<see cref="ChangeOrigin.Round"/>).
+    /// Applies writes of different keys as one batch. <paramref name="isKnown"/>: says, once an element can be read, whether its collection
+    /// in memory has it (<see cref="ChangeOrigin.Round"/>).
     /// </summary>
     public ValueTask<LocalWrites> ApplyTogetherAsync(
         StoreKey[] places,

@@ -77,7 +77,7 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     /// <summary>The result of the round's attempt to lead <see cref="Home"/>.</summary>
     protected Claim Claim => claim;
 
-    /// <summary>True if this node is the slot's only owner.</summary>
+    /// <summary>True if this node is the only owner of the work's slots, and stores its changes whole or not at all.</summary>
     protected virtual bool IsAtomicWithoutVote => false;
 
     /// <summary>True if the owners vote on the work's atomic operations.</summary>
@@ -131,7 +131,7 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     public virtual SlotLead? LeadOf(Slot slot) => claim.Lead;
 
     /// <summary>True if the work has the ballot of one of its slots, or needs none.</summary>
-    public bool IsExclusiveIn(Slot slot) => IsAtomicWithoutVote || LeadOf(slot) is not null;
+    public virtual bool IsExclusiveIn(Slot slot) => IsAtomicWithoutVote || LeadOf(slot) is not null;
 
     /// <summary>True if a key is in a slot that the work has or can get.</summary>
     public bool Covers(Key key) => SpansSlots || Slot.Of(key) == home;
@@ -208,6 +208,9 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
 
     /// <summary>Notes that an atomic operation has run, so that the owners have to vote on it or confirm the ballot (rule 5).</summary>
     public void NoteAtomic() => NeedsOwners |= CanVote;
+
+    /// <summary>Notes that a head has to be repaired. That takes a vote, even where other changes need none.</summary>
+    public void NoteHeadRepair() => NeedsOwners |= IsAtomicWithoutVote && SpansSlots;
 
     /// <summary>Has a proposal chosen even without records, if the work has the ballot of a slot (rule 9).</summary>
     public void RequireVoteIn(Slot slot)

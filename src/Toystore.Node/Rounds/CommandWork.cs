@@ -38,6 +38,13 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
     public override bool IsShared => _requests is [{ IsShared: true }, ..];
 
     /// <inheritdoc/>
+    public override bool HasIndependentJobs =>
+        IsShared
+        && _requests.TrueForAll(static request =>
+            Array.TrueForAll(request.Jobs, static job => job is { OnlySlot: not null, MayUseOtherKeys: false, Purpose: SlotPurpose.None })
+        );
+
+    /// <inheritdoc/>
     public override bool IsFallback => _requests is [var first, ..] && Fallbacks.IsFallback(first);
 
     /// <inheritdoc/>

@@ -118,6 +118,11 @@ internal sealed class KeyOpener(
             return null;
         }
 
+        if (repairsHead)
+        {
+            authority.NoteHeadRepair();
+        }
+
         cached.ShowPacked(record.Packed, head);
         cached.Collection.HideExpired(moment);
         return OpenCollection(key, new Reading(record, certainty, transient), head, new Loaded(cached, isNew, repairsHead), moment);

@@ -2,13 +2,15 @@ using System.Runtime.InteropServices;
 using Toystore.Core.Placement;
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
+using Toystore.Node.Requests;
 using Toystore.Node.Voting;
 
 namespace Toystore.Node.Rounds;
 
 /// <summary>
 /// The authority of work that has the ballots of several slots: its leader's own (<see cref="SharedBallots"/>), or those that the hub has
-/// <see cref="Borrowed"/>. All its changes are voted on, as one proposal (docs/protocols/atomic.md, rule 8).
+/// <see cref="Borrowed"/>. All its changes are voted on, as one proposal (docs/protocols/atomic.md, rule 8). A cluster's only member may
+/// store them as one write instead (docs/protocols/rounds.md, "Shared batches").
 /// </summary>
 internal abstract class ManyBallots : Authority
 {
@@ -21,6 +23,7 @@ internal abstract class ManyBallots : Authority
         : base(parts, cluster, work.Slot, claim)
     {
         Work = work;
+        IsAtomicWithoutVote = IsOnlyMember(cluster, work.Slot) && parts.Coordination.Store.IsAtomicAcrossSlots && work.HasIndependentJobs;
         _slots = new(work.Lines.Count);
         _entered = new(work.Lines.Count);
         if (claim != default)
@@ -37,10 +40,13 @@ internal abstract class ManyBallots : Authority
     }
 
     /// <inheritdoc/>
-    public override bool IsVoted => _slots.Count > 0;
+    public override bool IsVoted => IsAtomicWithoutVote ? NeedsOwners : _slots.Count > 0;
 
     /// <inheritdoc/>
     public override bool SpansSlots => true;
+
+    /// <inheritdoc/>
+    protected sealed override bool IsAtomicWithoutVote { get; }
 
     /// <summary>The work.</summary>
     protected RoundWork Work { get; }
@@ -50,6 +56,9 @@ internal abstract class ManyBallots : Authority
 
     /// <inheritdoc/>
     public override SlotLead? LeadOf(Slot slot) => ClaimOf(slot).Lead;
+
+    /// <inheritdoc/>
+    public override bool IsExclusiveIn(Slot slot) => LeadOf(slot) is not null;
 
     /// <inheritdoc/>
     public override bool TryEnter(Slot slot)
@@ -69,7 +78,7 @@ internal abstract class ManyBallots : Authority
     }
 
     /// <inheritdoc/>
-    /// <remarks>Nothing runs here without a vote. The work gives up a slot that lacks a quorum, and goes on with the others.</remarks>
+    /// <remarks>Nothing runs here without a ballot. The work gives up a slot that lacks a quorum, and goes on with the others.</remarks>
     public override bool TryAccept(StoredKey key)
     {
         ref var use = ref UseOf(Slot.Of(key.Key));
@@ -144,6 +153,9 @@ internal abstract class ManyBallots : Authority
 
         return _maySaveRead;
     }
+
+    private static bool IsOnlyMember(ClusterSnapshot cluster, Slot slot) =>
+        cluster.Topology.Members.Length == 1 && !Followers.MayExist(cluster) && Leads.IsSoleOwner(cluster, slot);
 
     private ref SlotUse UseOf(Slot slot) => ref CollectionsMarshal.GetValueRefOrNullRef(_slots, slot);
 

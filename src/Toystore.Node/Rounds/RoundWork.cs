@@ -52,6 +52,9 @@ internal abstract class RoundWork(Slot slot) : WheelEntry, ICommitListener
     /// <summary>The authority under which it runs, from <see cref="Open"/> to its end.</summary>
     public Authority Authority { get; set; } = null!;
 
+    /// <summary>True if its batches are shared, and each of their jobs stays in one slot.</summary>
+    public virtual bool HasIndependentJobs => false;
+
     /// <summary>True if it has requests, and none of them has asked this node to borrow slots.</summary>
     public virtual bool MayGoToOwners => false;
 

@@ -74,9 +74,10 @@ internal sealed partial class Commit(CoordinationParts parts, Coordinator coordi
             }
 
             // The last write has the permit, so that it is taken only when nothing can refuse the set any more.
-            var (since, permit) = (cluster.Topology.SinceOf(set.Slot), new WritePermit(parts.Time, set.BeginBy));
+            var permit = new WritePermit(parts.Time, set.BeginBy);
             for (var index = 0; index < set.Writes.Length; index++)
             {
+                var since = cluster.Topology.SinceOf(set.Places[index].Slot);
                 set.Writes[index] = set.Writes[index] with { Since = since, Permit = index == set.Writes.Length - 1 ? permit : null };
             }
 

@@ -74,7 +74,7 @@ internal sealed partial class Coordinator
         var request = new CoordinatedWrite(
             cluster,
             set.Places[index].Key,
-            set.Slot,
+            set.Places[index].Slot,
             write.Value,
             set.Options,
             needed,

@@ -7,7 +7,10 @@ using Toystore.Storage;
 
 namespace Toystore.Node.Requests;
 
-/// <summary>Writes of different records, in one slot unless they are voted on. Each owner stores all of a slot or none.</summary>
+/// <summary>
+/// Writes of different records, in one slot unless they are voted on or the cluster has one member. Each owner stores all of a slot or
+/// none.
+/// </summary>
 /// <param name="places">The places of the records.</param>
 /// <param name="writeOf">Returns the write of each, by its index.</param>
 /// <param name="options">The W and the durability, and whether the outcome has a context.</param>
@@ -22,7 +25,7 @@ internal sealed class WriteSet(StoreKey[] places, Func<int, ClientWrite> writeOf
     /// <summary>The W and the durability, and whether the outcome has a context.</summary>
     public WriteOptions Options => options;
 
-    /// <summary>The slot of the records.</summary>
+    /// <summary>The slot of the first record.</summary>
     public Slot Slot => places[0].Slot;
 
     /// <summary>True if the writes depend on what was read, so that only owners count, and a strict quorum of them.</summary>
