@@ -119,7 +119,8 @@ internal sealed class TestCluster
 
         shape.Set?.Invoke(_options);
         var policies = string.Join(',', _options.Policies.Select(static each => $"{each.Prefix}={each.Policy}"));
-        var name = $"{shape.Members} {shape.N} {shape.R} {shape.W} {shape.Settings} {policies} {shape.Regions} {shape.IsLaidOut}";
+        var caches = string.Join(',', shape.Settings?.Caches.All.Select(static mark => $"{mark}={mark.BytesMax}") ?? []);
+        var name = $"{shape.Members} {shape.N} {shape.R} {shape.W} {shape.Settings} {caches} {policies} {shape.Regions} {shape.IsLaidOut}";
         _topology = Topologies.GetOrAdd(name, _ =>
         {
             var setup = OptionsReader.Read(_options, out var problems);
