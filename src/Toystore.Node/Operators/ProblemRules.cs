@@ -1,6 +1,7 @@
 using Toystore.Core.Placement;
 using Toystore.Node.Changes;
 using Toystore.Node.Collections;
+using Toystore.Node.Voting;
 using static System.FormattableString;
 
 namespace Toystore.Node.Operators;
@@ -96,10 +97,11 @@ internal static class ProblemRules
         from member in status.Members
         where member.Node is { HasSlowDisk: true }
         let seconds = member.Node!.SlowWriteSeconds
+        let isStillSlow = seconds >= DiskSpeed.Slow.TotalSeconds
         select new ClusterProblem(
             ClusterProblem.SlowDisk,
             [member.Id],
-            (seconds > 0 ? $"The disk of {member.Id} is slow: a write takes {Duration(seconds)}." : $"The disk of {member.Id} was slow.")
+            (isStillSlow ? $"The disk of {member.Id} is slow: a write takes {Duration(seconds)}." : $"The disk of {member.Id} was slow.")
                 + (member.Node!.IsComingBack ? " Other nodes lead its slots until it has been fast for a while." : ""),
             "Check the disk's latency and its I/O limits, or replace it. The node recovers without a restart."
         );

@@ -11,10 +11,12 @@ internal sealed class DiskSpeed(IStore store, TimeProvider time)
     /// <summary>The time between two samples.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>The time from which on a write is slow.</summary>
+    public static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(250);
+
     private const int Samples = 6;
     private const int SamplesAfterPause = 3;
     private static readonly TimeSpan Noticeable = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan Hung = TimeSpan.FromMilliseconds(800);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(600);
 

@@ -118,6 +118,10 @@ public sealed class SeedTests
     public void A_write_is_not_unknown_under_a_ballot_that_the_other_end_of_a_cut_link_has_never_seen() =>
         AssertPasses(38_610_091, reaches: ["n1>n2  cut", "takes over slot"], faults: [1]);
 
+    [Fact]
+    public void A_write_back_does_not_wait_for_a_hung_disk_after_slow_answers_have_raised_the_patience() =>
+        AssertPasses(21_630_009, reaches: ["A write to this node's disk has taken"], faults: []);
+
     // A campaign proves little unless every kind of outcome occurs.
     [Fact]
     [FullCheck]

@@ -65,7 +65,8 @@ internal sealed class QuorumReader(CoordinationParts parts)
     /// <summary>The result of a read that has to go to the leader.</summary>
     public static readonly QuorumReading Held = new(null, 0, 0, "") { Transient = Refusals.Held };
 
-    private const int RepairsInTimeout = 32;
+    private const int RepairsInTimeoutMin = 8;
+    private const int RepairsInTimeoutMax = 32;
 
     private readonly RecordHealing _healing = new(parts);
     private readonly ReadGatherings _gatherings = new(parts);
@@ -354,9 +355,10 @@ internal sealed class QuorumReader(CoordinationParts parts)
         {
             if (!read.HoldsMerged(owner) && !read.IsStale(owner) && parts.IsUp(cluster, owners[owner], Up.Connected))
             {
-                return new TimeSpan(
-                    Math.Max(parts.HedgingIn(cluster).PatienceOfBatch.Ticks, parts.Limits.Timeout.Ticks / RepairsInTimeout)
-                );
+                // The patience grows with slow answers, which a bad disk causes too.
+                var timeout = parts.Limits.Timeout.Ticks;
+                var patience = parts.HedgingIn(cluster).PatienceOfBatch.Ticks;
+                return new TimeSpan(Math.Clamp(patience, timeout / RepairsInTimeoutMax, timeout / RepairsInTimeoutMin));
             }
         }
 

@@ -183,6 +183,11 @@ public sealed class SlowDiskTests
             Assert.Single(cluster.Nodes[0].Log.Collector.GetSnapshot(), static record => record.Id.Id == 2111);
             slow.RecordObservableInstruments();
 
+            load.Disks[0].SyncMs = 80;
+            await load.RunAsync(seconds: 3);
+            problem = Assert.Single((await cluster.Nodes[1].Engine.View.StatusAsync()).Problems!);
+            Assert.StartsWith("The disk of n1 was slow. Other nodes lead", problem.Summary, StringComparison.Ordinal);
+
             load.Disks[0].SyncMs = Fast;
             await cluster.PassAsync(55_000);
             Assert.Empty((await cluster.Nodes[1].Engine.View.StatusAsync()).Problems ?? []);
