@@ -408,7 +408,7 @@ internal sealed class NodeEngine : IAsyncDisposable
     {
         var (setup, options) = (_basis.Setup, _basis.Options);
         return new MembershipLoop(
-            new MembershipSetup(setup.Self, setup.Topology, setup.Swim, setup.Keys, ThisRelease.Version, options.ClockSkewMax)
+            new MembershipSetup(setup.Self, setup.Topology, setup.Swim, setup.Keys, _seams.Version, options.ClockSkewMax)
             {
                 FillNonce = _seams.FillNonce,
                 Meter = _seams.Meter,

@@ -37,6 +37,9 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     /// </summary>
     public IGossipTransport? Gossip { get; init; }
 
+    /// <summary>The version that the node reports. The simulator fixes it, since its length decides what a seed does.</summary>
+    public string Version { get; init; } = ThisRelease.Version;
+
     /// <summary>Fills bytes with random values that nobody can guess.</summary>
     public Action<Span<byte>> FillNonce { get; init; } = RandomNumberGenerator.Fill;
 

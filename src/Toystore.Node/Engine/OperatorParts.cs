@@ -90,7 +90,7 @@ internal sealed class OperatorParts
     {
         var (state, process) = (seams.Store.State, seams.Process());
         return new NodeStatus(
-            ThisRelease.Version,
+            seams.Version,
             process.Id,
             seams.Time.GetElapsedTime(start).TotalSeconds,
             process.CpuSeconds,

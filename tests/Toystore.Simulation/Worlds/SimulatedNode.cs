@@ -134,6 +134,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                         new NodeSeams(store, network, clock, chance.Fork("engine"), _log)
                         {
                             Gossip = new SimulatedGossip(world.Network, Id, setup.Member.PeerEndpoint, life),
+                            Version = "0.8.0+" + new string('0', 40), // as long as one with a commit
                             FillNonce = chance.Fork("nonces").NextBytes,
                             Healing = world.Shape.Healing,
                             Moves = world.Shape.Moves,
