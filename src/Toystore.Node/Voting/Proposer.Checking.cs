@@ -1,4 +1,5 @@
 using Toystore.Core;
+using Toystore.Core.Placement;
 using Toystore.Core.Voting;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
@@ -55,14 +56,27 @@ internal sealed partial class Proposer
             return false;
         }
 
+        // Each question about an owner takes a lock, and the slots of a proposal mostly have the same owners.
+        var first = proposal.Parts[0].Slot;
         foreach (var part in proposal.Parts)
         {
-            foreach (var owner in cluster.Ring.AllOwners(part.Slot))
+            var isCovered = part.Slot != first && Leads.HaveSameOwners(cluster, first, part.Slot);
+            if (!isCovered && HasOverdueOwner(part.Slot))
             {
-                if (IsOverdue(owner))
-                {
-                    return true;
-                }
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private bool HasOverdueOwner(Slot slot)
+    {
+        foreach (var owner in cluster.Ring.AllOwners(slot))
+        {
+            if (IsOverdue(owner))
+            {
+                return true;
             }
         }
 
