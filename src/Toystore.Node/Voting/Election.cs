@@ -173,7 +173,12 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
         // A busy rival may have used up the time. Owners that miss the rest are not even slow.
         var isHurried = deadline.Remaining(parts.Time) < parts.Coordination.Limits.Timeout / 2;
         calls.Send(deadline);
-        await calls.UntilAsync(deadline, () => slots.TrueForAll(each => IsDecided(calls, each)));
+
+        // After a refusal, the other owners may still give a majority. But one may have a slow disk, and the next try does not need it.
+        var briefly = Deadline.After(parts.Coordination.Limits.Timeout / 16, parts.Time);
+        var soon = new Deadline(Math.Min(deadline.Timestamp, briefly.Timestamp));
+        await calls.UntilAsync(soon, () => slots.TrueForAll(each => IsDecided(calls, each) || IsRefusedAndNobodyElseIsUp(calls, each)));
+        await calls.UntilAsync(deadline, () => slots.TrueForAll(each => IsDecided(calls, each) || IsRefused(calls, each)));
         slots.ForEach(each => Conclude(calls, each));
         if (isHurried && deadline.HasPassed(parts.Time))
         {
@@ -187,20 +192,26 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
         var owners = cluster.Ring.Owners(slot.Slot);
         var needed = OwnersNeeded.Promises(cluster, slot.Slot).Most;
         var (agreed, awaited) = calls.Positions(slot.Row, owners.Length);
-        for (var position = 0; position < owners.Length; position++)
-        {
-            // The next try is quicker than the answer of an owner that may be down.
-            if (calls[slot.Row, position]?.Verdict is VoteVerdict.Outvoted or VoteVerdict.Led && !AwaitsReachable(owners, awaited))
-            {
-                return true;
-            }
-        }
-
         return agreed.Count >= needed || agreed.Count + awaited.Count < needed;
     }
 
-    private bool AwaitsReachable(ReadOnlySpan<NodeId> owners, OwnerSet awaited) =>
-        owners.ToArray().Where((_, position) => awaited.Has(position)).Any(parts.Coordination.Leaders.CanReach);
+    // True if an owner knows of a later ballot, or of a leader.
+    private bool IsRefused(SlotCalls calls, Candidate slot) =>
+        Enumerable
+            .Range(0, cluster.Ring.Owners(slot.Slot).Length)
+            .Any(position => calls[slot.Row, position]?.Verdict is VoteVerdict.Outvoted or VoteVerdict.Led);
+
+    private bool IsRefusedAndNobodyElseIsUp(SlotCalls calls, Candidate slot)
+    {
+        if (!IsRefused(calls, slot))
+        {
+            return false;
+        }
+
+        var owners = cluster.Ring.Owners(slot.Slot).ToArray();
+        var awaited = calls.Positions(slot.Row, owners.Length).Awaited;
+        return !owners.Where((_, position) => awaited.Has(position)).Any(parts.Coordination.Leaders.CanReach);
+    }
 
     private void Conclude(SlotCalls calls, Candidate slot)
     {

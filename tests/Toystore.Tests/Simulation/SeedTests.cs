@@ -122,6 +122,14 @@ public sealed class SeedTests
     public void A_write_back_does_not_wait_for_a_hung_disk_after_slow_answers_have_raised_the_patience() =>
         AssertPasses(21_630_009, reaches: ["A write to this node's disk has taken"], faults: []);
 
+    [Fact]
+    public void An_election_that_one_owner_has_refused_does_not_wait_for_another_with_a_slow_disk() =>
+        AssertPasses(21_640_001, reaches: ["A write to this node's disk has taken"]);
+
+    [Fact]
+    public void An_election_that_one_owner_has_refused_does_not_wait_for_another_behind_a_cut_link() =>
+        AssertPasses(38_630_189, reaches: ["n1>n3  cut"], faults: [1]);
+
     // A campaign proves little unless every kind of outcome occurs.
     [Fact]
     [FullCheck]
