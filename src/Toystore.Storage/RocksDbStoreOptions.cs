@@ -71,6 +71,9 @@ public sealed record RocksDbStoreOptions
     /// </summary>
     public bool AcceptDamagedLog { get; init; }
 
+    /// <summary>Called between the steps by which a full file of the log is deleted, so that a test can cut the power at each.</summary>
+    internal Action? BetweenTrimSteps { get; init; }
+
     /// <summary>
     /// The number of sorted files that all shards together keep open: 512, but at most an eighth of all files and sockets that the process
     /// may have open.

@@ -6,7 +6,8 @@ namespace Toystore.Benchmarks.Programs;
 
 /// <summary>
 /// The rates that programs keep up for minutes, at three new nodes with <c>fsync</c>. Unlike a short run, that includes the purging of
-/// what they delete. Needs Node.js for BullMQ.
+/// what they delete. A Redis with two replicas and <c>appendfsync always</c> runs the Redis programs too. Needs <c>redis-server</c>, and
+/// Node.js for BullMQ.
 /// </summary>
 internal static class SustainedRates
 {
@@ -20,22 +21,32 @@ internal static class SustainedRates
     {
         var steps = BenchOptions.Count("--steps", 40, "The steps that are measured.");
         var warmUp = BenchOptions.Count("--warm-up", 4, "The steps before those, which are printed, but do not count.");
+        var redisSteps = BenchOptions.Count("--redis-steps", 4, "The steps that are measured at Redis, after one of warming up.");
         var seconds = BenchOptions.Count("--step-seconds", 15, "The length of a step.");
         var builds = BenchOptions.Builds();
         var only = BenchOptions.Only(BullMq, WorkQueueLoad.Name, ExpiringCache);
-        var command = new RootCommand("Measures the mean and the worst rate of long runs.") { steps, warmUp, seconds, builds, only };
+        var command = new RootCommand("Measures the mean and the worst rate of long runs.")
+        {
+            steps,
+            warmUp,
+            redisSteps,
+            seconds,
+            builds,
+            only,
+        };
         command.SetAction(
             (parsed, _) =>
             {
                 var plan = new Plan(parsed.GetValue(warmUp), parsed.GetValue(steps), TimeSpan.FromSeconds(parsed.GetValue(seconds)));
-                return CompareAsync(output, parsed.GetRequiredValue(only), parsed.GetRequiredValue(builds), plan);
+                var atRedis = plan with { WarmUp = 1, Steps = parsed.GetValue(redisSteps) };
+                return CompareAsync(output, parsed.GetRequiredValue(only), parsed.GetRequiredValue(builds), plan, atRedis);
             }
         );
         return command.Parse(args).InvokeAsync();
     }
 
     // Each run has the machine to itself: a cluster goes on purging after its load has ended.
-    private static async Task CompareAsync(TextWriter output, string[] loads, Build[] others, Plan plan)
+    private static async Task CompareAsync(TextWriter output, string[] loads, Build[] others, Plan plan, Plan atRedis)
     {
         List<string> rows = [];
         foreach (var load in loads)
@@ -52,9 +63,15 @@ internal static class SustainedRates
                 rows.Add(RowOf($"{load}, {build.Name}", await MeasureAsync(output, load, build, plan)));
                 await output.WriteLineAsync();
             }
+
+            if (load != WorkQueueLoad.Name)
+            {
+                rows.Add(RowOf($"{load}, Redis", await MeasureRedisAsync(output, load, atRedis)));
+                await output.WriteLineAsync();
+            }
         }
 
-        await output.WriteLineAsync("\n| jobs or calls a second | mean | worst step | best step | worst / best | nodes' µs for each |");
+        await output.WriteLineAsync("\n| jobs or calls a second | mean | worst step | best step | worst / best | servers' µs for each |");
         await output.WriteLineAsync("|---|---|---|---|---|---|");
         await output.WriteLineAsync(string.Join('\n', rows));
     }
@@ -64,17 +81,40 @@ internal static class SustainedRates
         await using var cluster = new BenchCluster(3, FirstPort, "fsync") { Executable = build.Path, IsStandalone = true };
         await cluster.StartAsync();
         await cluster.RestAsync();
+        var nodes = cluster.AsContender(build.Name);
+        return await MeasureStepsAsync(output, nodes, plan, (count, stopping) =>
+            load == WorkQueueLoad.Name
+                ? WorkQueueLoad.SustainAsync(cluster.Client, Callers, WaitingMax, count, stopping)
+                : SustainAsync(load, nodes.Port, count, stopping)
+        );
+    }
 
+    private static async Task<List<Step>> MeasureRedisAsync(TextWriter output, string load, Plan plan)
+    {
+        await using var rivals = new RedisRivals(FirstPort - 10, "always", withGarnet: false);
+        var redis = await rivals.StartWithReplicasAsync(output, 2);
+        await output.WriteAsync($"{load}, Redis:");
+        return await MeasureStepsAsync(output, redis, plan, (count, stopping) => SustainAsync(load, redis.Port, count, stopping));
+    }
+
+    // `sustain` runs the load until it is cancelled, and reports what it has done.
+    private static async Task<List<Step>> MeasureStepsAsync(
+        TextWriter output,
+        Contender server,
+        Plan plan,
+        Func<Action<int>, CancellationToken, Task> sustain
+    )
+    {
         var done = 0;
         using var stopping = new CancellationTokenSource();
-        var running = SustainAsync(load, cluster, count => Interlocked.Add(ref done, count), stopping.Token);
+        var running = sustain(count => Interlocked.Add(ref done, count), stopping.Token);
         List<Step> steps = [];
         while (steps.Count < plan.WarmUp + plan.Steps && !running.IsCompleted)
         {
             var began = Stopwatch.GetTimestamp();
-            var processor = cluster.Processor;
+            var processor = server.Processor();
             await Task.WhenAny(running, Task.Delay(plan.StepTime));
-            steps.Add(new Step(Interlocked.Exchange(ref done, 0), Stopwatch.GetElapsedTime(began), cluster.Processor - processor));
+            steps.Add(new Step(Interlocked.Exchange(ref done, 0), Stopwatch.GetElapsedTime(began), server.Processor() - processor));
             await output.WriteAsync(Invariant($" {steps[^1].Rate:0}"));
         }
 
@@ -83,14 +123,10 @@ internal static class SustainedRates
         return steps[plan.WarmUp..];
     }
 
-    private static Task SustainAsync(string load, BenchCluster cluster, Action<int> count, CancellationToken cancellationToken) =>
-        load switch
-        {
-            BullMq => BullMqLoad.SustainAsync(cluster.RedisPortOf(1), Callers, WaitingMax, count, cancellationToken),
-            WorkQueueLoad.Name => WorkQueueLoad.SustainAsync(cluster.Client, Callers, WaitingMax, count, cancellationToken),
-            ExpiringCache => CacheLoad.SustainAsync(cluster.RedisPortOf(1), count, cancellationToken),
-            _ => throw new ArgumentOutOfRangeException(nameof(load), load, "unknown load"),
-        };
+    private static Task SustainAsync(string load, int port, Action<int> count, CancellationToken cancellationToken) =>
+        load == BullMq
+            ? BullMqLoad.SustainAsync(port, Callers, WaitingMax, count, cancellationToken)
+            : CacheLoad.SustainAsync(port, count, cancellationToken);
 
     private static string RowOf(string name, List<Step> steps)
     {

@@ -10,6 +10,7 @@ namespace Toystore;
 /// frames that wait to be sent, of one connection            1/16    64 MiB     38 MiB
 /// requests of a peer that are worked on, of one connection   1/8   128 MiB     77 MiB
 /// records that wait to be written to the disk                1/6   128 MiB    102 MiB
+/// keys of recent tombstones                                  1/64   64 MiB     10 MiB
 /// collections in use                                         1/4              154 MiB
 /// backlogs of Redis clients and HTTP watchers                1/4              154 MiB
 /// one Redis request, and one reply                           1/8     4 GiB    100 MiB, which is the least
@@ -52,6 +53,9 @@ internal readonly record struct MemoryShares(long Available)
 
     /// <summary>The memory for the store's blocks and unwritten records, in whole MiB. It is beside what .NET may use.</summary>
     public long Blocks => Math.Max(BlocksBytesLeast, Share(10, 4L << 30)) >> 20 << 20;
+
+    /// <summary>The memory for the keys of records that will soon be purged.</summary>
+    public long RecentKeys => Share(64, 64 << 20);
 
     /// <summary>The memory for the collections whose commands this node runs, and the most that one of them may take.</summary>
     public long Collections => Available / 4;

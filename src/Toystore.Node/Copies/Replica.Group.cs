@@ -327,6 +327,7 @@ internal sealed partial class Replica
                 {
                     Trace = new WriteTrace(place.Slot, tree.Key, ReplacesUnknown: false, UntidySlots.SweepableAt(_copy), Restores: false)
                     {
+                        ShortLived = UntidySlots.BeginsShortLife(tree, _copy.Dot.Time) ? place.Key : default,
                         Change = replica.Applied is null
                             ? default
                             : new(place.Key, _copy.Dot, _copy.Kind, isNew ? ChangeOrigin.Minted : ChangeOrigin.Arrived)

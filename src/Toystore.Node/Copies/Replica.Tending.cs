@@ -9,7 +9,7 @@ namespace Toystore.Node.Copies;
 /// <summary>Completes repaired records, sweeps obsolete data, and drops slots.</summary>
 internal sealed partial class Replica
 {
-    private const int SweptAtOnce = 128; // few, since clients' writes wait behind them
+    private const int SweptAtOnce = 512; // clients' writes wait behind them, but on a busy node each batch waits for a sync
 
     /// <summary>
     /// Marks this node's copy of a key as whole again, durably, after everything that it may have lacked was merged into it. Returns false

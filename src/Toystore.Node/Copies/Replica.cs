@@ -213,6 +213,7 @@ internal sealed partial class Replica(
             held.Unknowing && !next.Unknowing
         )
         {
+            ShortLived = UntidySlots.BeginsShortLife(tree, next.Container.LastWrite?.Dot.Time ?? default) ? place.Key : default,
             Change = Applied is null
                 ? default
                 : AppliedChange.Of(place.Key, held.Container, next.Container, Mint.Actor) with
@@ -250,7 +251,11 @@ internal sealed partial class Replica(
         byte[]? record = isNothing
             ? default
             : RecordFormat.Encode(place, next.Container, next.Unknowing ? RecordFlags.Incomplete : RecordFlags.None, Store.Level);
-        trace = trace with { Change = trace.Change with { Bytes = after.IsTombstone || after.IsEmpty ? 0 : record!.Length } };
+        trace = trace with
+        {
+            Removes = isNothing,
+            Change = trace.Change with { Bytes = after.IsTombstone || after.IsEmpty ? 0 : record!.Length },
+        };
         return new StoreChange(place, record, Delete: isNothing) { Tree = tree };
     }
 
@@ -267,14 +272,26 @@ internal sealed partial class Replica(
             counters.CountRestored();
         }
 
-        if (trace.SweepableAt is { } at)
+        if (trace.SweepableAt is { } at && !(trace.Removes && written == StoreWrite.Done))
         {
-            untidy.Note(trace.Slot, trace.Hash, at);
+            NoteUntidy(trace, at);
         }
 
         if (trace.Change.Key.Length > 0)
         {
             Applied?.Invoke(trace.Change with { HasFailed = written != StoreWrite.Done });
+        }
+    }
+
+    private void NoteUntidy(in WriteTrace trace, HybridTime at)
+    {
+        if (trace.ShortLived.Length > 0)
+        {
+            untidy.NoteKey(trace.Slot, trace.ShortLived, at);
+        }
+        else
+        {
+            untidy.Note(trace.Slot, trace.Hash, at);
         }
     }
 
@@ -319,6 +336,12 @@ internal sealed partial class Replica(
     /// <param name="Restores">True if the key was unknown here, and is known once the write has succeeded.</param>
     internal readonly record struct WriteTrace(Slot Slot, KeyHash Hash, bool ReplacesUnknown, HybridTime? SweepableAt, bool Restores)
     {
+        /// <summary>True if the write removes the record. Nothing is left to sweep if it succeeds.</summary>
+        public bool Removes { get; init; }
+
+        /// <summary>The key, if its record will soon be swept (<see cref="UntidySlots.BeginsShortLife"/>); otherwise <c>default</c>.</summary>
+        public Key ShortLived { get; init; }
+
         /// <summary>The change to report to <see cref="Applied"/>; <c>default</c> if nobody listens.</summary>
         public AppliedChange Change { get; init; }
 

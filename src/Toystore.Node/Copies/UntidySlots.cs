@@ -10,27 +10,31 @@ namespace Toystore.Node.Copies;
 /// <summary>
 /// Tracks where records have data that a higher floor will make obsolete: tombstones, values with an expiry, writes that lost, context
 /// entries that name no version. A sweep reads these places only. Each part of a slot (a 64th, a range of the store) has the lowest floor
-/// that lets anything in it be swept: half a KiB for a slot that has such records, 9 MiB at most.
+/// that lets anything in it be swept: half a KiB for a slot that has such records, 9 MiB at most. Records that go soon,
+/// such as new tombstones, are remembered by their keys while there is room, so that their sweep needs no scan.
 /// </summary>
 /// <remarks>
 /// A floor is a clock reading that the clocks of all members have passed, so it also decides which values have expired: a value is swept
 /// when the floor passes its expiry, and all owners agree on that. Nothing is taken back when a record is written again: the next sweep of
 /// its part finds nothing to do. Rejected: a count or one floor for each slot (with a key that expires in each slot, all keys with an
-/// expiry would be read whenever the floors rise), and a list of the keys (no bound).
+/// expiry would be read whenever the floors rise), and a list of all keys (no bound).
 /// </remarks>
 /// <param name="lastWriteWins">Returns true if the last write wins under a key.</param>
-internal sealed class UntidySlots(Func<Key, bool> lastWriteWins)
+/// <param name="keyBytesMax">The memory for the keys that are remembered.</param>
+internal sealed class UntidySlots(Func<Key, bool> lastWriteWins, long keyBytesMax = 0)
 {
     /// <summary>The number of parts of a slot.</summary>
     public const int Parts = 1 << PartBits;
 
     private const int PartBits = 6;
     private const ulong Tidy = ulong.MaxValue; // in place of a floor
+    private const long ShortLifeMilliseconds = 60_000;
 
-    // Guards changes of the two fields below.
+    // Guards changes of the three fields below.
     private readonly Lock _lock = new();
     private readonly Noted[] _noted = new Noted[Slot.Count];
-    private readonly SlotSet _any = new(); // slots with noted parts
+    private readonly SlotSet _any = new(); // slots with noted parts or keys
+    private readonly RecentKeys _keys = new(keyBytesMax);
 
     /// <summary>Returns the first and the last hash of the keys in a part of a slot.</summary>
     public static (KeyHash First, KeyHash Last) RangeOf(int part) =>
@@ -115,6 +119,31 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins)
             : null;
     }
 
+    /// <summary>
+    /// True if a write at some time makes a tombstone, or a new key that expires within a minute, as a lock does. Later writes of such a
+    /// record do not count, so a busy key is not remembered again and again.
+    /// </summary>
+    public static bool BeginsShortLife(in TreeChange change, HybridTime written) =>
+        change.Tombstones > 0
+        || (
+            change.Keys > 0 && change.Shows != default && change.Shows.Milliseconds <= written.Physical.Milliseconds + ShortLifeMilliseconds
+        );
+
+    /// <summary>Notes that a record may be swept once the floor has reached <paramref name="at"/>: by its key, if there is room.</summary>
+    public void NoteKey(Slot slot, Key key, HybridTime at)
+    {
+        lock (_lock)
+        {
+            if (_keys.TryAdd(slot, key, at))
+            {
+                NoteSlot(slot, Math.Min(at.Value, Tidy - 1));
+                return;
+            }
+        }
+
+        Note(slot, StoreOrder.HashOf(key), at);
+    }
+
     /// <summary>Notes that a part of a record may be swept once the floor has reached <paramref name="at"/>.</summary>
     public void Note(Slot slot, KeyHash key, HybridTime at) => NotePart(slot, key.Leaf(PartBits), at);
 
@@ -158,7 +187,7 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins)
     {
         lock (_lock)
         {
-            return _noted[slot.Index].Parts is not null && _noted[slot.Index].SweepableAt <= floor.Value;
+            return _any.Contains(slot) && _noted[slot.Index].SweepableAt <= floor.Value;
         }
     }
 
@@ -170,28 +199,70 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins)
     {
         lock (_lock)
         {
-            ref var noted = ref _noted[slot.Index];
-            var (taken, lowest) = (0UL, Tidy);
-            for (var part = 0; noted.Parts is { } parts && part < Parts; part++)
+            var taken = 0UL;
+            for (var part = 0; _noted[slot.Index].Parts is { } parts && part < Parts; part++)
             {
                 if (parts[part] != Tidy && parts[part] <= floor.Value)
                 {
                     taken |= 1UL << part;
                     Interlocked.Exchange(ref parts[part], Tidy);
                 }
-
-                lowest = Math.Min(lowest, parts[part]);
             }
 
-            noted.SweepableAt = lowest;
-            if (lowest == Tidy)
-            {
-                noted.Parts = null;
-                _any.Remove(slot);
-            }
-
+            FindLowest(slot);
             return taken;
         }
+    }
+
+    /// <summary>
+    /// Returns the remembered keys of a slot that can be swept under a floor, and forgets them. The result has to be read to its end.
+    /// </summary>
+    public IEnumerable<Key> TakeKeys(Slot slot, HybridTime floor)
+    {
+        lock (_lock)
+        {
+            var chunks = _keys.Take(slot, floor);
+            FindLowest(slot);
+            return chunks.Count == 0 ? [] : DueAmong(chunks, slot, floor);
+        }
+    }
+
+    private IEnumerable<Key> DueAmong(List<KeyChunk> chunks, Slot slot, HybridTime floor)
+    {
+        foreach (var (key, at) in chunks.SelectMany(static chunk => chunk.Keys()))
+        {
+            if (at <= floor)
+            {
+                yield return key;
+            }
+            else
+            {
+                NoteKey(slot, key, at);
+            }
+        }
+    }
+
+    private void FindLowest(Slot slot)
+    {
+        ref var noted = ref _noted[slot.Index];
+        var ofParts = noted.Parts?.Min() ?? Tidy;
+        if (ofParts == Tidy)
+        {
+            noted.Parts = null;
+        }
+
+        noted.SweepableAt = _keys.LowestOf(slot) is { } ofKeys ? Math.Min(ofParts, Math.Min(ofKeys.Value, Tidy - 1)) : ofParts;
+        if (noted.SweepableAt == Tidy)
+        {
+            _any.Remove(slot);
+        }
+    }
+
+    private void NoteSlot(Slot slot, ulong floor)
+    {
+        ref var noted = ref _noted[slot.Index];
+        noted.SweepableAt = _any.Contains(slot) ? Math.Min(noted.SweepableAt, floor) : floor;
+        _any.Add(slot);
     }
 
     private void NotePart(Slot slot, int part, HybridTime at)
@@ -210,12 +281,10 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins)
             {
                 var parts = new ulong[Parts];
                 Array.Fill(parts, Tidy);
-                noted.SweepableAt = Tidy;
                 Volatile.Write(ref noted.Parts, parts);
-                _any.Add(slot);
             }
 
-            noted.SweepableAt = Math.Min(noted.SweepableAt, floor);
+            NoteSlot(slot, floor);
             Volatile.Write(ref noted.Parts[part], Math.Min(noted.Parts[part], floor));
         }
     }
@@ -237,6 +306,6 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins)
     private struct Noted
     {
         public ulong[]? Parts; // the floor that each part waits for; null if all are tidy
-        public ulong SweepableAt; // the lowest of them
+        public ulong SweepableAt; // the lowest floor that a part or a key waits for
     }
 }

@@ -30,7 +30,7 @@ internal sealed class CopyParts
             FarMembers = [.. setup.Topology.Members.ToArray().Select(static member => member.Id).Where(id => !_cluster.Now.IsNear(id))],
             ReadingMax = () => HybridTime.At(UnixTime.From(basis.Clock.Read().SystemTime + options.ClockSkewMax)),
         };
-        Untidy = new UntidySlots(basis.IsLastWriteWins);
+        Untidy = new UntidySlots(basis.IsLastWriteWins, basis.Seams.RecentKeyBytes);
         _shardCounters = new ShardCounters(seams.Store, seams.Time);
         Floors = new SlotFloors(seams.Store, Mint, seams.Time, seams.Log) { Counters = _shardCounters };
         Check = new DiskCheck(_cluster.Now.Whole.Ring, basis.Self, basis.Limits.Timeout, seams.Time);

@@ -88,6 +88,9 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     /// <summary>The memory for collections, in bytes (<see cref="MemoryShares.Collections"/>).</summary>
     public long CollectionCacheBytes { get; init; } = MemoryShares.OfProcess.Collections;
 
+    /// <summary>The memory for the keys of recent tombstones, in bytes (<see cref="MemoryShares.RecentKeys"/>).</summary>
+    public long RecentKeyBytes { get; init; } = MemoryShares.OfProcess.RecentKeys;
+
     /// <summary>The heap from which collections borrow more memory; null to borrow none, so that a run can be repeated.</summary>
     public IHeap? Heap { get; init; }
 

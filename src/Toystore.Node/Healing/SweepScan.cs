@@ -1,7 +1,5 @@
 using System.Numerics;
-using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Core.Versions;
 using Toystore.Node.Copies;
 using Toystore.Storage;
 
@@ -9,7 +7,7 @@ namespace Toystore.Node.Healing;
 
 /// <summary>
 /// One scan of the store through parts of slots that are due for a sweep (<see cref="UntidySlots"/>), page by page. It collects the keys
-/// that can be swept now, and notes again those that have to wait for a higher floor.
+/// that can be swept now.
 /// </summary>
 internal sealed class SweepScan
 {
@@ -19,8 +17,7 @@ internal sealed class SweepScan
     private const int RecordsForScan = 16; // a scan passes about so many records in the time that starting another one takes
 
     private readonly IStore _store;
-    private readonly SlotFloors _floors;
-    private readonly UntidySlots _untidy;
+    private readonly DueKeys _due;
     private readonly SortedList<Slot, ulong> _parts = []; // a bit for each part
     private double _records; // an estimate, of the due parts and the gaps between them
     private (Slot Slot, int Part) _last;
@@ -28,7 +25,8 @@ internal sealed class SweepScan
 
     private SweepScan(IStore store, SlotFloors floors, UntidySlots untidy, Slot slot, int part)
     {
-        (_store, _floors, _untidy) = (store, floors, untidy);
+        _store = store;
+        _due = new DueKeys(floors, untidy);
         _next = (slot, UntidySlots.RangeOf(part).First);
         Add(slot, part);
     }
@@ -37,7 +35,7 @@ internal sealed class SweepScan
     public IReadOnlyDictionary<Slot, ulong> Parts => _parts;
 
     /// <summary>The keys of the last page that can be swept.</summary>
-    public List<DueKey> Due { get; } = [];
+    public List<DueKey> Due => _due.Found;
 
     /// <summary>The size of the next page. A scan cannot be told to end within a slot, so a longer page would be wasted.</summary>
     public int PageRecords => (int)Math.Min(PageRecordsMax, PageRecordsMin + (1.5 * _records));
@@ -122,34 +120,9 @@ internal sealed class SweepScan
 
     private void See(in StorePlace place, ReadOnlySpan<byte> key, ReadOnlySpan<byte> bytes)
     {
-        var (slot, hash) = (place.Slot, StoreOrder.HashOf(key));
-        if (
-            (_parts.GetValueOrDefault(slot) & UntidySlots.PartOf(hash)) == 0
-            || !RecordFormat.TryGlance(place, key, hash, bytes, out var glance, out var flags)
-            || flags.HasFlag(RecordFlags.Incomplete) // noted again when it is whole
-            || _untidy.SweepableAt(place, key, bytes, glance) is not { } sweepableAt
-        )
+        if ((_parts.GetValueOrDefault(place.Slot) & UntidySlots.PartOf(StoreOrder.HashOf(key))) != 0)
         {
-            return;
-        }
-
-        if (sweepableAt > _floors[slot])
-        {
-            _untidy.Note(slot, hash, sweepableAt);
-        }
-        else
-        {
-            var name = Key.From(key.ToArray());
-            var whole = new StoreKey(place.Area, slot, name);
-            var isSmall = bytes.Length <= RecordFormat.SmallBytesMax;
-            var seen = isSmall && RecordFormat.TryDecode(whole, bytes.ToArray(), out var container, out _) ? container : null;
-            Due.Add(new DueKey(name, seen, sweepableAt));
+            _due.See(place, key, bytes);
         }
     }
 }
-
-/// <summary>A key that can be swept.</summary>
-/// <param name="Key">The key.</param>
-/// <param name="Seen">Its record; null if that is large.</param>
-/// <param name="At">The floor that it has waited for.</param>
-internal readonly record struct DueKey(Key Key, Container? Seen, HybridTime At);

@@ -12,7 +12,7 @@ namespace Toystore.Node.Healing;
 
 /// <summary>
 /// Removes what a risen floor has made superfluous in a slot: tombstones, expired values, versions that lost, and stale entries of
-/// contexts. Reads only the parts that <see cref="UntidySlots"/> names.
+/// contexts. Reads only the keys and parts that <see cref="UntidySlots"/> names.
 /// </summary>
 /// <remarks>
 /// The owners of a slot learn of its new floor one after the other, from the exchanges between them. If one owner purged at once, the next
@@ -32,7 +32,7 @@ internal sealed class Sweeper(
 ) : BackgroundLoop
 {
     private const int SlotsAtOnce = 256;
-    private const int ScannedAtOnce = 1024; // records; other scans wait behind them
+    private const int RecordsAtOnce = 1024; // other scans wait behind them
     private static readonly TimeSpan PauseWhenAhead = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan WithoutPause = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan LateAfter = TimeSpan.FromSeconds(5); // floors rise every 30 s, and a sweep should end well before
@@ -117,7 +117,7 @@ internal sealed class Sweeper(
                 }
 
                 IsPurging = true;
-                List<(Slot Slot, ulong Parts)> due = [Take(first.Slot)];
+                List<DueSlot> due = [Take(first.Slot)];
                 while (due.Count < SlotsAtOnce && _risen.Reader.TryPeek(out var next) && WaitOf(next) <= TimeSpan.Zero)
                 {
                     _ = _risen.Reader.TryRead(out _);
@@ -137,46 +137,79 @@ internal sealed class Sweeper(
 
     private bool IsLate((Slot Slot, long RoseAt) risen) => -WaitOf(risen) >= LateAfter;
 
-    private (Slot Slot, ulong Parts) Take(Slot slot)
+    private DueSlot Take(Slot slot)
     {
         Volatile.Write(ref _isQueued[slot.Index], 0);
-        return (slot, untidy.Take(slot, floors[slot]));
+        return new DueSlot(slot, untidy.TakeKeys(slot, floors[slot]), untidy.Take(slot, floors[slot]));
     }
 
-    private async Task SweepAsync(List<(Slot Slot, ulong Parts)> due, (Slot Slot, long RoseAt) first)
+    // The keys come first, so that the scans have fewer records to pass.
+    private async Task SweepAsync(List<DueSlot> due, (Slot Slot, long RoseAt) first)
     {
-        for (var scans = new Queue<SweepScan>(SweepScan.Cover(due, store, floors, untidy)); scans.Count > 0; )
+        foreach (var keys in due.SelectMany(static each => each.Keys).Chunk(RecordsAtOnce))
         {
-            var began = time.GetTimestamp();
-            int purged;
-            using (var watch = replica.WatchWrites())
-            {
-                purged = await SweepAsync(await ScanAsync(scans), watch);
-            }
-
-            if (IsLate(first))
-            {
-                Gate?.NoteLateStep(purged);
-            }
-
-            // A pause is of no use to clients that have to wait for the sweep.
-            if (Gate is not { IsEngaged: true })
-            {
-                await PauseAsync(time.GetElapsedTime(began));
-            }
-
-            if (IsAhead())
-            {
-                await Task.Delay(PauseWhenAhead, time, Stopping);
-            }
+            await SweepStepAsync(() => LookUpAsync(keys), first);
         }
+
+        var scans = new Queue<SweepScan>(SweepScan.Cover(due.Select(static each => (each.Slot, each.Parts)), store, floors, untidy));
+        while (scans.Count > 0)
+        {
+            await SweepStepAsync(() => ScanAsync(scans), first);
+        }
+    }
+
+    private async Task SweepStepAsync(Func<Task<List<DueKey>>> find, (Slot Slot, long RoseAt) first)
+    {
+        var began = time.GetTimestamp();
+        int purged;
+        using (var watch = replica.WatchWrites())
+        {
+            purged = await SweepAsync(await find(), watch);
+        }
+
+        if (IsLate(first))
+        {
+            Gate?.NoteLateStep(purged);
+        }
+
+        // A pause is of no use to clients that have to wait for the sweep.
+        if (Gate is not { IsEngaged: true })
+        {
+            await PauseAsync(time.GetElapsedTime(began));
+        }
+
+        if (IsAhead())
+        {
+            await Task.Delay(PauseWhenAhead, time, Stopping);
+        }
+    }
+
+    // Returns those of some keys that can be swept. If the disk fails, they are left to the scans of the next sweep.
+    private async Task<List<DueKey>> LookUpAsync(Key[] keys)
+    {
+        var due = new DueKeys(floors, untidy);
+        try
+        {
+            await store.ShowKeysAsync(keys.Distinct(), due.See, Stopping);
+        }
+        catch (StoreException problem)
+        {
+            foreach (var key in keys)
+            {
+                untidy.Note(Slot.Of(key), StoreOrder.HashOf(key), floors[Slot.Of(key)]);
+            }
+
+            Log.NotSwept(logger, Slot.Of(keys[0]), problem.Message);
+        }
+
+        return due.Found;
     }
 
     // Reads a page of each of the next scans, and queues those again that have more. Returns the keys to sweep.
     private async Task<List<DueKey>> ScanAsync(Queue<SweepScan> scans)
     {
         var begun = new List<(SweepScan Scan, Task<StoreKey?> Page)>();
-        for (var records = 0; records < ScannedAtOnce && scans.TryDequeue(out var scan); records += scan.PageRecords)
+        for (var records = 0; records < RecordsAtOnce && scans.TryDequeue(out var scan); records += scan.PageRecords)
         {
             begun.Add((scan, scan.ReadPageAsync(Stopping)));
         }
@@ -252,4 +285,7 @@ internal sealed class Sweeper(
             await Task.Delay(pause, time, Stopping);
         }
     }
+
+    // A slot with its keys and its parts to sweep.
+    private readonly record struct DueSlot(Slot Slot, IEnumerable<Key> Keys, ulong Parts);
 }

@@ -9,6 +9,7 @@ namespace Toystore.Storage.Rocks;
 /// </summary>
 internal sealed class LogBatch
 {
+    private const byte DeleteTag = 0;
     private const byte PutTag = 1;
     private const int LengthsBytesMax = 10;
     private const int KeepBytes = 1 << 20;
@@ -16,6 +17,9 @@ internal sealed class LogBatch
     private byte[] _bytes = new byte[LogFormat.NumbersBytes];
     private int _length = LogFormat.NumbersBytes;
     private uint _count;
+
+    /// <summary>True if there is no change.</summary>
+    public bool IsEmpty => _count == 0;
 
     /// <summary>The batch, until the next change.</summary>
     public ReadOnlySpan<byte> Bytes
@@ -34,6 +38,15 @@ internal sealed class LogBatch
         _bytes[_length++] = PutTag;
         Append(key);
         Append(record);
+        _count++;
+    }
+
+    /// <summary>Adds the removal of a record.</summary>
+    public void Delete(ReadOnlySpan<byte> key)
+    {
+        Reserve(1 + LengthsBytesMax + key.Length);
+        _bytes[_length++] = DeleteTag;
+        Append(key);
         _count++;
     }
 

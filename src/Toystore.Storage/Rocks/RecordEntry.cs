@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics.X86;
+using Toystore.Core.Placement;
 
 namespace Toystore.Storage.Rocks;
 
@@ -24,6 +25,7 @@ internal unsafe struct RecordEntry
     public bool IsBeingSaved;
     public bool IsRemoved; // from the index
     public bool WasUsed;
+    public UnsavedState State;
 
     /// <summary>True if the database may lack the record.</summary>
     public readonly bool IsUnsaved => IsListed || IsBeingSaved;
@@ -65,10 +67,22 @@ internal unsafe struct RecordEntry
     }
 }
 
-/// <summary>The key by which an entry is looked up. Its hash has a secret seed, so that no client can choose keys that collide.</summary>
-internal readonly ref struct RecordName(scoped in StoreKey key)
+/// <summary>What the database lacks besides an unsaved record, and how long the record has been kept from it.</summary>
+internal struct UnsavedState
 {
-    public readonly ReadOnlySpan<byte> Key = key.Key.Span;
-    public readonly int Hash = SecretHash.Of(key.Key.Span);
-    public readonly ushort Slot = key.Slot.Index;
+    public bool LacksName; // the database may lack the name of the key, too
+    public bool IsOnlyHere; // the database has neither a record nor a name for the key, so a removal need not reach it
+    public bool IsTombstone;
+    public byte Carries; // the number of times that it was copied to the next file of the log
+}
+
+/// <summary>The key by which an entry is looked up. Its hash has a secret seed, so that no client can choose keys that collide.</summary>
+internal readonly ref struct RecordName(Slot slot, ReadOnlySpan<byte> key)
+{
+    public readonly ReadOnlySpan<byte> Key = key;
+    public readonly int Hash = SecretHash.Of(key);
+    public readonly ushort Slot = slot.Index;
+
+    public RecordName(scoped in StoreKey key)
+        : this(key.Slot, key.Key.Span) { }
 }

@@ -24,29 +24,26 @@ namespace Toystore.Storage.Rocks;
 /// </para>
 /// </remarks>
 /// <param name="bytesMax">The bound of the memory, keys and index included.</param>
-internal sealed unsafe class RecordTable(long bytesMax)
+internal sealed unsafe partial class RecordTable(long bytesMax)
 {
     /// <summary>The largest length of a key and its record together.</summary>
     public const int RecordBytesMax = RecordFormat.SmallBytesMax;
 
     private const int PrefetchedAtOnce = 32;
-    private const int PrefetchedSlots = 8;
     private const int RemovedPart = 32; // of the memory, from which on removed entries are freed before others are evicted
     private const int TurnsForRemoval = 8; // entries that are looked at for each removal, while a quarter of the memory is removed
     private const int TurnsMax = 64; // records that one eviction passes over
 
-    // Guards all fields below, and the entries.
+    // Guards all fields of the table, and the entries.
     private readonly Lock _lock = new();
     private readonly RecordIndex _index = new();
     private readonly SlotState[] _slots = new SlotState[Slot.Count];
     private readonly UnsavedList[] _unsaved = new UnsavedList[Slot.Count];
-    private readonly List<nint> _saving = [];
     private RecordEntry* _oldest;
     private RecordEntry* _newest;
     private long _bytes;
     private long _unsavedBytes;
     private long _removedBytes;
-    private int _prefetchedFrom = -1; // the first of the slots whose unsaved records were prefetched last
     private bool _isPaused;
     private bool _hasEras; // false until a slot is outdated, so that a read need not look at the state of its slot
 
@@ -132,7 +129,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
         {
             if (!_isPaused && _slots[name.Slot].Writes == since)
             {
-                Put(name, record, isSaved: true);
+                Put(name, record, isSaved: true, tombstones: 0);
             }
         }
     }
@@ -170,7 +167,7 @@ internal sealed unsafe class RecordTable(long bytesMax)
                 var name = new RecordName(change.Key);
                 if (Suits(change))
                 {
-                    Put(name, change.Bytes.Span, areSaved);
+                    Put(name, change.Bytes.Span, areSaved, change.Tree.Tombstones);
                 }
                 else
                 {
@@ -187,9 +184,9 @@ internal sealed unsafe class RecordTable(long bytesMax)
     {
         lock (_lock)
         {
-            while (!_unsaved[slot.Index].IsEmpty)
+            while (HasUnsaved(slot.Index, Tombstones.Save))
             {
-                var entry = _unsaved[slot.Index].Take();
+                var entry = TakeUnsaved(slot.Index);
                 entry->IsListed = false;
                 _unsavedBytes -= entry->IsBeingSaved ? 0 : entry->Cost;
                 Remove(entry);
@@ -237,89 +234,16 @@ internal sealed unsafe class RecordTable(long bytesMax)
 
             _index.Clear();
             Array.Clear(_unsaved);
+            Array.Clear(_spared);
             foreach (ref var state in _slots.AsSpan())
             {
                 Outdate(ref state);
             }
 
-            (_bytes, _unsavedBytes, _removedBytes) = (0, 0, 0);
-        }
-    }
-
-    /// <summary>
-    /// Shows a visitor the unsaved records of the next slots, until it has seen <paramref name="enough"/> of them; each slot whole, unless
-    /// it <paramref name="mayCut"/> one that has more alone. Returns the slot to go on with. <see cref="EndSaving"/> has to follow, before
-    /// any saved change is written here. A record counts once more for each KiB that it has.
-    /// </summary>
-    public int BeginSaving(int slot, int last, int enough, bool mayCut, RecordVisitor visitor)
-    {
-        lock (_lock)
-        {
-            for (var seen = 0; slot <= last && seen < enough; slot++)
-            {
-                if (slot % PrefetchedSlots == 0 && slot != _prefetchedFrom)
-                {
-                    UnsavedList.Prefetch(_unsaved.AsSpan(_prefetchedFrom = slot, Math.Min(PrefetchedSlots, last + 1 - slot)));
-                }
-
-                var (before, cut) = (_saving.Count, mayCut ? seen + enough : int.MaxValue);
-                while (!_unsaved[slot].IsEmpty && seen < cut)
-                {
-                    var entry = _unsaved[slot].Take();
-                    entry->IsListed = false;
-                    entry->IsBeingSaved = true;
-                    _saving.Add((nint)entry);
-                    seen += 1 + (entry->Length >> 10);
-                }
-
-                ShowInOrder(CollectionsMarshal.AsSpan(_saving)[before..], visitor);
-                if (!_unsaved[slot].IsEmpty)
-                {
-                    break;
-                }
-            }
-
-            return slot;
-        }
-    }
-
-    /// <summary>Notes whether the database has taken the records that were shown. Those that were written since stay unsaved.</summary>
-    public void EndSaving(bool areSaved)
-    {
-        lock (_lock)
-        {
-            foreach (RecordEntry* entry in _saving)
-            {
-                if (!areSaved)
-                {
-                    List(entry);
-                }
-
-                entry->IsBeingSaved = false;
-                _unsavedBytes -= entry->IsListed ? 0 : entry->Cost;
-            }
-
-            _saving.Clear();
-        }
-    }
-
-    // The write buffer of the database is a skip list, which needs no search for a key that follows the last one.
-    [SkipLocalsInit]
-    private static void ShowInOrder(Span<nint> entries, RecordVisitor visitor)
-    {
-        var hashes = entries.Length <= 128 ? stackalloc ulong[entries.Length] : new ulong[entries.Length];
-        for (var index = 0; index < entries.Length; index++)
-        {
-            hashes[index] = StoreOrder.HashOf(((RecordEntry*)entries[index])->Key).Value;
-        }
-
-        hashes.Sort(entries);
-        foreach (RecordEntry* entry in entries)
-        {
-            if (!entry->IsRemoved)
-            {
-                visitor(new StorePlace(StoreArea.Data, new Slot(entry->Slot)), entry->Key, entry->Record);
-            }
+            _bytes = 0;
+            _unsavedBytes = 0;
+            _sparedBytes = 0;
+            _removedBytes = 0;
         }
     }
 
@@ -329,9 +253,16 @@ internal sealed unsafe class RecordTable(long bytesMax)
     private void Outdate(ref SlotState state) =>
         (state.Writes, state.Era, state.IsWhole, _hasEras) = (state.Writes + 1, state.Era + 1, false, true);
 
-    private void Put(scoped in RecordName name, ReadOnlySpan<byte> record, bool isSaved)
+    // `tombstones`: see TreeChange.Tombstones.
+    private void Put(scoped in RecordName name, ReadOnlySpan<byte> record, bool isSaved, int tombstones)
     {
         var entry = _index.Find(name);
+        var state = isSaved ? default : StateBeforeWrite(entry, name.Slot);
+        if (tombstones != 0)
+        {
+            state.IsTombstone = tombstones > 0;
+        }
+
         if (entry is null || !Fits(entry, record.Length) || (isSaved && entry->IsUnsaved))
         {
             Remove(entry);
@@ -353,12 +284,23 @@ internal sealed unsafe class RecordTable(long bytesMax)
         }
 
         entry->Era = _slots[name.Slot].Era;
+        entry->State = state;
         entry->Length = (ushort)record.Length;
         record.CopyTo(entry->Record);
         if (!isSaved)
         {
             List(entry);
         }
+    }
+
+    private UnsavedState StateBeforeWrite(RecordEntry* entry, int slot)
+    {
+        if (!IsValid(entry))
+        {
+            return new UnsavedState { LacksName = true, IsOnlyHere = _slots[slot].IsWhole };
+        }
+
+        return entry->Length == 0 ? new UnsavedState { LacksName = true, IsOnlyHere = true } : entry->State;
     }
 
     // An entry becomes unsaved with all its room. Once much is unsaved, that must be about what HasRoomForUnsaved has reckoned with.

@@ -6,14 +6,13 @@ namespace Toystore.Storage.Rocks;
 
 // The names of the keys in order (StoreKeyBytes.Names), so that a prefix is one range. A name is logged in the batch that makes the first
 // record of its key, and removed in the batch that removes the record. There may be names without a record, but never the reverse.
-// The names of a deferred group reach the database before any are listed or removed, before their file of the log is deleted, and in the
-// background when there are enough of them.
+// The names of a deferred group reach the database later (UnsavedNames), and with their records at the latest.
 internal sealed unsafe partial class Shard
 {
     private const int NamesAtOnce = 256;
 
-    private readonly Lock _naming = new(); // held while names are saved; taken after _trimming and _writing
-    private UnsavedNames _names = new();
+    private readonly Lock _naming = new(); // held while names are saved; taken after _writing, and before _saving
+    private UnsavedNames _names;
     private bool _hasLostNames; // true once the database has refused some, which only the log can give back
     private bool _isSavingNames;
     private bool _hasNames; // false while some may be missing from the database and from the batch that is being filled
@@ -70,14 +69,19 @@ internal sealed unsafe partial class Shard
             return false;
         }
 
-        using (Use())
-        {
-            SaveNames();
-        }
-
         Span<byte> start = [StoreKeyBytes.Names, .. from.SequenceCompareTo(prefix) > 0 ? from : prefix];
         var end = stackalloc byte[1 + Key.BytesMax];
         var endLength = WriteEnd(prefix, new Span<byte>(end, 1 + Key.BytesMax));
+        SortedSet<Key> unsaved;
+        using (Use())
+        {
+            lock (_naming)
+            {
+                unsaved = TrySaveNames(static names => names.SaveFresh())
+                    ? _names.Find(start, new ReadOnlySpan<byte>(end, endLength), max)
+                    : throw new StoreException(Trouble!.Sentence);
+            }
+        }
 
         // The first names of a prefix are a lookup, of the elements of a small collection, say. Hundreds of those share a block.
         using var cursor = new ShardCursor(this, snapshot: null, end, endLength, readAheadBytes: 0, fillsCache: from.IsEmpty);
@@ -87,6 +91,13 @@ internal sealed unsafe partial class Shard
             {
                 names.Add(Key.From(cursor.Key[1..].ToArray()));
             }
+        }
+
+        if (unsaved.Count > 0)
+        {
+            unsaved.UnionWith(names);
+            names.Clear();
+            names.AddRange(unsaved.Take(max));
         }
 
         return true;
@@ -130,57 +141,46 @@ internal sealed unsafe partial class Shard
     {
         if (_names.AreTooMany)
         {
-            _ = TrySaveNames();
+            _ = TrySaveNames(static names => names.SaveOldest());
         }
         else if (_names.AreDue && !Volatile.Read(ref _isSavingNames))
         {
             Begin(ref _isSavingNames, () =>
             {
-                _ = TrySaveNames();
+                _ = TrySaveNames(static names => names.SaveOldest());
                 Volatile.Write(ref _isSavingNames, false);
                 _gate.Exit();
             });
         }
     }
 
-    private void SaveNames()
-    {
-        if (!TrySaveNames())
-        {
-            throw new StoreException(Trouble!.Sentence);
-        }
-    }
+    private bool TrySaveAllNames(Tombstones tombstones) => TrySaveNames(names => names.SaveAll(tombstones));
 
-    // Other writes to the database wait for each piece.
-    private bool TrySaveNames()
+    private bool TrySaveNames(Action<UnsavedNames> save)
     {
         lock (_naming)
         {
-            var (batch, count) = (Native.rocksdb_writebatch_create(), 0);
-            _names.Take(name =>
-            {
-                Put(batch, name, default, delete: false);
-                if (++count % NamesAtOnce == 0)
-                {
-                    WritePiece();
-                }
-            });
-            WritePiece();
-            Native.rocksdb_writebatch_destroy(batch);
+            save(_names);
             if (!_hasLostNames)
             {
                 return true;
-            }
-
-            void WritePiece()
-            {
-                _hasLostNames |= Fails(WriteToDatabase(batch));
-                Native.rocksdb_writebatch_clear(batch);
             }
         }
 
         NoteStuck();
         return false;
+    }
+
+    // Requires _saving.
+    private void WriteNames(NameRun names)
+    {
+        for (var index = 0; index < names.Count; index++)
+        {
+            Put(_saved, names[index], default, delete: false);
+        }
+
+        _hasLostNames |= Fails(WriteToDatabase(_saved));
+        Empty(ref _saved);
     }
 
     private static void PutName(nint batch, Span<byte> record, bool delete)

@@ -87,13 +87,15 @@ internal sealed unsafe partial class Shard
 
         try
         {
+            Tombstones tombstones;
             lock (_reclaiming)
             {
+                tombstones = _isUrgent ? Tombstones.Save : Tombstones.Spare;
                 _isUrgent = false;
             }
 
             reclaiming.Policy.NoteMerging();
-            if (TryEmptyLog() && TrySetStep(reclaiming.StepBytes))
+            if (TryEmptyLog(tombstones) && TrySetStep(reclaiming.StepBytes))
             {
                 _hasFailedToReclaim = !TryMerge(null, null, MergeLastLevelIfNeeded);
                 _ = TrySetStep(StepBytesUsual);

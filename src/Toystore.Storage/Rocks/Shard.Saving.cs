@@ -3,18 +3,21 @@ using Toystore.Core.Placement;
 
 namespace Toystore.Storage.Rocks;
 
-// Unsaved records, on their way from the table to the database: those of some slots before these are scanned, and all of them in the
-// background when a file of the log is full. That file is deleted once the database has them in sorted files.
+// Unsaved records, on their way from the table to the database: those of some slots before a long scan, and all of them in the background
+// when a file of the log is full. That file is deleted once the database has them in sorted files, or the next file has them again.
 internal sealed unsafe partial class Shard
 {
     private const int SavedAtOnce = 128;
+    private const int CarriedAtOnce = 1024;
+    private const int ShortScanSlots = 1024;
+    private const int ShortScanRecords = 1024;
     private const long LogBytesMost = 256 << 20;
     private const long UnsyncedBytesFew = 32 << 10;
     private const int SyncsAhead = 4;
     private const byte MergeLastLevelIfNeeded = 0; // rocksdb/options.h, BottommostLevelCompaction::kSkip
     private const byte MergeLastLevelToo = 2; // kForce
 
-    // Locks are taken in this order: _trimming, _writing, _saving.
+    // Locks are taken in this order: _trimming, _writing, _naming, _saving.
     private readonly Lock _trimming = new(); // held while files of the log come and go
     private readonly Lock _saving = new(); // held while records are written to the database, so that no older one follows a newer one
     private nint _saved = Native.rocksdb_writebatch_create();
@@ -60,7 +63,7 @@ internal sealed unsafe partial class Shard
     {
         if (_log?.Length >= _tuning.LogBytesMin / 16)
         {
-            BeginToSaveAll(trimsLog: true);
+            BeginToSaveAll(trimsLog: true, Tombstones.Save);
         }
     }
 
@@ -78,8 +81,11 @@ internal sealed unsafe partial class Shard
 
             try
             {
-                Save(mayCut: true, SlotRange.All);
-                SaveNames();
+                if (!TrySaveAll(Tombstones.Save) || !TrySaveVotes())
+                {
+                    throw new StoreException(Trouble!.Sentence);
+                }
+
                 copy(_db);
             }
             finally
@@ -103,7 +109,7 @@ internal sealed unsafe partial class Shard
         try
         {
             var (first, last) = ((byte)StoreArea.System, (byte)(StoreArea.System + 1));
-            return TryEmptyLog() && TryMerge(&first, &last, MergeLastLevelToo);
+            return TryEmptyLog(Tombstones.Save) && TryMerge(&first, &last, MergeLastLevelToo);
         }
         finally
         {
@@ -116,7 +122,7 @@ internal sealed unsafe partial class Shard
     {
         try
         {
-            if (_log is not null && TryEmptyLog())
+            if (_log is not null && TryEmptyLog(Tombstones.Save))
             {
                 LogMarker.Remove(_directory);
             }
@@ -127,13 +133,13 @@ internal sealed unsafe partial class Shard
         }
     }
 
-    private bool TryEmptyLog()
+    private bool TryEmptyLog(Tombstones tombstones)
     {
         try
         {
             lock (_trimming)
             {
-                return Trouble is null && (_log!.Length == 0 || TryTrimLog());
+                return Trouble is null && (_log!.Length == 0 || TryTrimLog(tombstones));
             }
         }
         catch (Exception problem) when (ShardLog.IsOfDisk(problem))
@@ -155,13 +161,35 @@ internal sealed unsafe partial class Shard
 
     // The first pass lets writes in between. The second one has little left to do, and takes each slot at one moment, so that
     // the snapshot has all of a batch or nothing.
-    private nint CreateSnapshot(ReadOnlySpan<SlotRange> slots)
+    private nint CreateSnapshot(ReadOnlySpan<SlotRange> slots, bool withVotes)
     {
         Save(mayCut: true, slots);
         lock (_saving)
         {
             Save(mayCut: false, slots);
+            if (withVotes)
+            {
+                SaveVotes();
+            }
+
             return Native.rocksdb_create_snapshot(_db);
+        }
+    }
+
+    // A short scan copies the unsaved records of its page, so that anti-entropy does not bring tombstones to the database. A long one saves
+    // them, since it would copy the same ones for many pages.
+    private (nint Snapshot, IReadOnlyList<UnsavedRecord> Unsaved) CreateSnapshotOfPage(in ScanRange range)
+    {
+        var slots = SlotRange.Of(range.First, range.Last);
+        if (range.First.Area != StoreArea.Data || slots.Last - slots.First >= ShortScanSlots || range.RecordsMax > ShortScanRecords)
+        {
+            return (CreateSnapshot([slots], withVotes: range.First.Area == StoreArea.Votes), []);
+        }
+
+        lock (_saving)
+        {
+            var unsaved = Records.CopyUnsaved(range);
+            return (Native.rocksdb_create_snapshot(_db), unsaved);
         }
     }
 
@@ -177,7 +205,7 @@ internal sealed unsafe partial class Shard
     }
 
     // Writes wait for each piece, so a slot with many records is cut. If they come faster than they are saved, the rest is one piece.
-    private bool TrySave(SlotRange slots, bool mayCut = true)
+    private bool TrySave(SlotRange slots, bool mayCut = true, Tombstones tombstones = Tombstones.Save)
     {
         var cuts = mayCut ? 2 * Records.UnsavedBytes / RecordEntry.CostOf(SavedAtOnce, 0) : 0;
         for (var slot = slots.First; slot <= slots.Last && Records.UnsavedBytes > 0; )
@@ -185,7 +213,7 @@ internal sealed unsafe partial class Shard
             bool fails;
             lock (_saving)
             {
-                slot = Records.BeginSaving(slot, slots.Last, SavedAtOnce, mayCut: cuts-- > 0, AddSaved);
+                slot = Records.BeginSaving(slot, slots.Last, SavedAtOnce, mayCut: cuts-- > 0, AddSaved, tombstones);
                 fails = Fails(WriteToDatabase(_saved));
                 Records.EndSaving(areSaved: !fails);
                 Empty(ref _saved);
@@ -208,24 +236,31 @@ internal sealed unsafe partial class Shard
     }
 
     [SkipLocalsInit]
-    private void AddSaved(in StorePlace place, ReadOnlySpan<byte> key, ReadOnlySpan<byte> record) =>
-        Put(_saved, StoreKeyBytes.Write(place, key, stackalloc byte[StoreKeyBytes.LengthMax]), record, delete: false);
+    private void AddSaved(in StorePlace place, ReadOnlySpan<byte> key, ReadOnlySpan<byte> record, bool lacksName)
+    {
+        var bytes = StoreKeyBytes.Write(place, key, stackalloc byte[StoreKeyBytes.LengthMax]);
+        Put(_saved, bytes, record, delete: false);
+        if (lacksName)
+        {
+            PutName(_saved, bytes, delete: false);
+        }
+    }
 
     private void SaveIfDue()
     {
         if (_log!.Length >= LogBytesMax || Records.IsCrowded)
         {
-            BeginToSaveAll(trimsLog: _log.Length >= _tuning.LogBytesMin);
+            BeginToSaveAll(trimsLog: _log.Length >= _tuning.LogBytesMin, Tombstones.Spare);
         }
 
         SaveNamesIfDue();
     }
 
-    private void BeginToSaveAll(bool trimsLog)
+    private void BeginToSaveAll(bool trimsLog, Tombstones tombstones)
     {
         if (!Volatile.Read(ref _isSavingAll))
         {
-            Begin(ref _isSavingAll, () => SaveAll(trimsLog));
+            Begin(ref _isSavingAll, () => SaveAll(trimsLog, tombstones));
         }
     }
 
@@ -247,13 +282,13 @@ internal sealed unsafe partial class Shard
         }
     }
 
-    private void SaveAll(bool trimsLog)
+    private void SaveAll(bool trimsLog, Tombstones tombstones)
     {
         try
         {
             lock (_trimming)
             {
-                _ = trimsLog ? TryTrimLog() : TrySave(SlotRange.All);
+                _ = trimsLog ? TryTrimLog(tombstones) : TrySaveAll(Tombstones.Save);
             }
         }
         catch (Exception problem) when (ShardLog.IsOfDisk(problem))
@@ -267,15 +302,71 @@ internal sealed unsafe partial class Shard
         }
     }
 
-    private bool TryTrimLog()
+    // The names come first, because they are saved faster in their own order than with their records.
+    private bool TrySaveAll(Tombstones tombstones) => TrySaveAllNames(tombstones) && TrySave(SlotRange.All, mayCut: true, tombstones);
+
+    private bool TryTrimLog(Tombstones tombstones)
     {
-        if (SwitchLog() is not { } full || !TrySave(SlotRange.All) || !TrySaveNames() || Fails(Flush()))
+        if (SwitchLog() is not { } full)
         {
             return false;
         }
 
+        // Carried records are in no sorted file, and neither are the removals that have made it needless to save others. So the log is
+        // synced even if there is nothing to flush.
+        Func<bool>[] steps = [() => TrySaveAll(tombstones), TrySaveVotes, TryCarrySpared, () => !Fails(Flush()), TrySyncLog];
+        foreach (var step in steps)
+        {
+            _tuning.BetweenTrimSteps?.Invoke();
+            if (!step())
+            {
+                return false;
+            }
+        }
+
+        _tuning.BetweenTrimSteps?.Invoke();
         _log!.Delete(full);
+        _tuning.BetweenTrimSteps?.Invoke();
         return true;
+    }
+
+    private bool TrySyncLog()
+    {
+        SyncLog();
+        return Trouble is null;
+    }
+
+    // Logs the tombstones that were spared again. No group is under way meanwhile, so the log gets the latest record of each key.
+    private bool TryCarrySpared()
+    {
+        for (var slot = 0; slot < Slot.Count; )
+        {
+            lock (_writing)
+            {
+                if (Trouble is not null)
+                {
+                    return false;
+                }
+
+                lock (_saving)
+                {
+                    slot = Records.Carry(slot, CarriedAtOnce, LogAgain);
+                }
+
+                NoteOutcomeOfLog(_deferred.IsEmpty ? default : _log!.Append(_deferred.Bytes));
+                _deferred.Clear();
+            }
+        }
+
+        return Trouble is null;
+    }
+
+    [SkipLocalsInit]
+    private void LogAgain(in StorePlace place, ReadOnlySpan<byte> key, ReadOnlySpan<byte> record)
+    {
+        var bytes = StoreKeyBytes.Write(place, key, stackalloc byte[StoreKeyBytes.LengthMax]);
+        _deferred.Put(bytes, record);
+        LogName(bytes, delete: false);
     }
 
     // Returns the path of the file that is full; null after a failure.

@@ -23,6 +23,7 @@ internal sealed unsafe partial class Shard : IDisposable
         _directory = directory;
         _tuning = tuning;
         Records = new RecordTable(tuning.RecordBytesOfShard);
+        _names = new UnsavedNames(Records, _saving, WriteNames);
     }
 
     /// <summary>The small records that were written or read lately.</summary>
@@ -128,13 +129,19 @@ internal sealed unsafe partial class Shard : IDisposable
     public ShardSnapshot TakeSnapshot(params ReadOnlySpan<SlotRange> slots)
     {
         using var lease = Use();
-        var snapshot = new ShardSnapshot { Handle = CreateSnapshot(slots) };
-        lock (_snapshots)
-        {
-            _snapshots.Add(snapshot);
-        }
+        return Register(CreateSnapshot(slots, withVotes: true));
+    }
 
-        return snapshot;
+    /// <summary>
+    /// Takes a snapshot for one page of a scan, to be released with <see cref="Release"/>. Together with the unsaved records that are
+    /// returned, it has all completed writes that the page can show.
+    /// </summary>
+    /// <exception cref="StoreException">The database is not open, or cannot take the records that it lacks.</exception>
+    public (ShardSnapshot Snapshot, IReadOnlyList<UnsavedRecord> Unsaved) TakeSnapshotOfPage(in ScanRange range)
+    {
+        using var lease = Use();
+        var (handle, unsaved) = CreateSnapshotOfPage(range);
+        return (Register(handle), unsaved);
     }
 
     /// <summary>Releases a snapshot. Harmless if the database was closed since it was taken.</summary>
@@ -205,6 +212,17 @@ internal sealed unsafe partial class Shard : IDisposable
         Native.rocksdb_writebatch_destroy(_saved);
     }
 
+    private ShardSnapshot Register(nint handle)
+    {
+        var snapshot = new ShardSnapshot { Handle = handle };
+        lock (_snapshots)
+        {
+            _snapshots.Add(snapshot);
+        }
+
+        return snapshot;
+    }
+
     private bool TryPeekInDatabase(in StoreKey key, Span<byte> into, int since, out int length)
     {
         length = 0;
@@ -271,6 +289,13 @@ internal sealed unsafe partial class Shard : IDisposable
     [SkipLocalsInit]
     private NativeErrorKind GetAndKeep(in StoreKey key, nint options, Span<byte> into, int since, out int length, out bool isThere)
     {
+        if (key.Area == StoreArea.Votes && !TrySaveVotes())
+        {
+            length = 0;
+            isThere = false;
+            return NativeErrorKind.Broken;
+        }
+
         var kind = Get(StoreKeyBytes.Write(key, stackalloc byte[StoreKeyBytes.LengthMax]), options, into, out length, out isThere);
         if (kind == NativeErrorKind.None && isThere == length > 0 && !IsLarge(key, into, length))
         {
@@ -367,7 +392,13 @@ internal sealed unsafe partial class Shard : IDisposable
         Native.rocksdb_close(_db);
         _log?.Dispose();
         Records.Clear(); // the log gives the unsaved records back, and their names
-        (_db, _log, _names, _isStuck, _hasLostNames, _isLogInDoubt) = (0, null, new(), false, false, false);
+        _votes.Clear();
+        _db = 0;
+        _log = null;
+        _names = new UnsavedNames(Records, _saving, WriteNames);
+        _isStuck = false;
+        _hasLostNames = false;
+        _isLogInDoubt = false;
     }
 
     private long Property(string name)

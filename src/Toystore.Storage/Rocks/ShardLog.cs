@@ -35,6 +35,7 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
     private long _lengthBefore; // the last batch
     private long _lengthSynced;
     private long _zerosEnd; // the file's length, if that is more than what its records take
+    private NativeError _refusal; // of an append, which may have left a part of its record
     private NativeError _failure; // of a sync; a later one would succeed without having written the same bytes
 
     /// <summary>The length of the current file.</summary>
@@ -43,9 +44,14 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
     /// <summary>The number of bytes that the next sync has to write, roughly.</summary>
     public long UnsyncedBytes => Length - Volatile.Read(ref _lengthSynced);
 
-    /// <summary>Appends the bytes of a native batch. After an error nothing more may be appended.</summary>
+    /// <summary>Appends the bytes of a native batch. After an error, all later batches are refused with it.</summary>
     public NativeError Append(ReadOnlySpan<byte> batch)
     {
+        if (_refusal.Kind != NativeErrorKind.None)
+        {
+            return _refusal;
+        }
+
         var count = BinaryPrimitives.ReadUInt32LittleEndian(batch[sizeof(ulong)..]);
         Span<byte> start = stackalloc byte[StartBytes];
         BinaryPrimitives.WriteUInt64LittleEndian(start, _written + 1);
@@ -62,7 +68,8 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
         }
         catch (Exception problem) when (IsOfDisk(problem))
         {
-            return NativeError.Of(problem.Message, directory);
+            _refusal = NativeError.Of(problem.Message, directory);
+            return _refusal;
         }
     }
 

@@ -85,26 +85,23 @@ internal static unsafe class ShardScan
 
         isWhole &= first.Area == StoreArea.Data; // other areas have no bodies
         var moments = new List<(Shard Shard, ShardSnapshot Snapshot)>();
-        var cursors = new List<ShardCursor>(Math.Min(slots, shards.Length));
+        var cursors = new List<PageCursor>(Math.Min(slots, shards.Length));
         try
         {
             while (cursors.Count < cursors.Capacity)
             {
                 var index = (first.Slot.Index + cursors.Count) % shards.Length;
                 var snapshot = SnapshotOf(snapshots, index);
+                IReadOnlyList<UnsavedRecord> unsaved = [];
                 if (snapshot is null)
                 {
-                    snapshot = shards[index].TakeSnapshot(SlotRange.Of(first, last));
+                    (snapshot, unsaved) = shards[index].TakeSnapshotOfPage(range);
                     moments.Add((shards[index], snapshot));
                 }
 
-                var cursor = new ShardCursor(shards[index], snapshot, end, endLength, readAheadBytes);
+                var cursor = new PageCursor(new ShardCursor(shards[index], snapshot, end, endLength, readAheadBytes), unsaved);
                 cursors.Add(cursor);
-                cursor.Seek(start);
-                if (range.Start.After is not null && cursor.IsValid && cursor.Key.SequenceEqual(start))
-                {
-                    cursor.Next();
-                }
+                cursor.Seek(start, isExcluded: range.Start.After is not null);
             }
 
             return Walk(cursors, range, isWhole, visitor);
@@ -123,7 +120,7 @@ internal static unsafe class ShardScan
     private static ShardSnapshot? SnapshotOf(ShardSnapshot?[]? snapshots, int shard) =>
         snapshots is null ? null : snapshots[shard] ?? throw new StoreException("The snapshot was not taken of all of these slots.");
 
-    private static bool Walk(List<ShardCursor> cursors, in ScanRange range, bool isWhole, RecordVisitor visitor)
+    private static bool Walk(List<PageCursor> cursors, in ScanRange range, bool isWhole, RecordVisitor visitor)
     {
         var (records, bytes) = (0, 0L);
         while (Least(cursors) is { } cursor)
@@ -151,9 +148,9 @@ internal static unsafe class ShardScan
         return true;
     }
 
-    private static ShardCursor? Least(List<ShardCursor> cursors)
+    private static PageCursor? Least(List<PageCursor> cursors)
     {
-        ShardCursor? least = null;
+        PageCursor? least = null;
         foreach (var cursor in cursors)
         {
             if (cursor.IsValid && (least is null || cursor.Key.SequenceCompareTo(least.Key) < 0))

@@ -40,6 +40,7 @@ internal sealed class Tuning : IDisposable
     {
         NativeHeap.GiveBackLargeBlocks();
         AcceptsDamagedLogs = options.AcceptDamagedLog;
+        BetweenTrimSteps = options.BetweenTrimSteps;
         RecordBytesOfShard = options.RecordCacheBytes / shards;
         var bufferBytes = (nuint)Math.Min(options.WriteBufferBytes, options.BlockCacheBytes / 4);
         LogBytesMin = Math.Min((64 << 20) / shards, 4 * (long)bufferBytes);
@@ -96,6 +97,9 @@ internal sealed class Tuning : IDisposable
 
     /// <summary>True if a database is to be opened even though its log is damaged before its end.</summary>
     public bool AcceptsDamagedLogs { get; }
+
+    /// <inheritdoc cref="RocksDbStoreOptions.BetweenTrimSteps"/>
+    public Action? BetweenTrimSteps { get; }
 
     /// <summary>The memory for the records that a shard keeps at hand, in bytes.</summary>
     public long RecordBytesOfShard { get; }

@@ -1,3 +1,5 @@
+using Toystore.Core.Healing;
+
 namespace Toystore.Storage.Rocks;
 
 /// <summary>
@@ -10,8 +12,8 @@ internal unsafe struct UnsavedList
     private const int PartBits = 10;
     private const int PrefetchedMax = 128; // of each list
 
-    private nint _first; // of those that came while they were few
-    private nint[]? _parts; // the first of the others, for each range of hashes; null while there are none
+    private nint _first; // while the entries are few
+    private nint[]? _parts; // the first entry of each range of hashes, once they are many
     private int _part; // the part to take from
     private int _count;
 
@@ -43,14 +45,40 @@ internal unsafe struct UnsavedList
     /// <summary>Adds an entry that is in no list.</summary>
     public void Add(RecordEntry* entry)
     {
-        ref var first = ref _first;
-        if (_count++ >= Few || _parts is not null)
+        if (_count == Few && _parts is null)
         {
-            first = ref (_parts ??= new nint[1 << PartBits])[StoreOrder.HashOf(entry->Key).Leaf(PartBits)];
+            Divide();
         }
 
-        entry->NextUnsaved = (RecordEntry*)first;
-        first = (nint)entry;
+        _count++;
+        Link(entry);
+    }
+
+    /// <summary>
+    /// Adds entries that are not removed to a list, in no order: at least the first <paramref name="enough"/> from a position on.
+    /// </summary>
+    public readonly void Collect(ScanStart start, int enough, List<(KeyHash Hash, nint Entry)> found)
+    {
+        var from = start.After is { } after ? StoreOrder.HashOf(after) : start.At;
+        var end = found.Count + enough;
+        var chains = _parts is null ? new ReadOnlySpan<nint>(in _first) : _parts.AsSpan(from.Leaf(PartBits));
+        for (var chain = 0; chain < chains.Length && found.Count < end; chain++)
+        {
+            for (var entry = (RecordEntry*)chains[chain]; entry is not null; entry = entry->NextUnsaved)
+            {
+                if (entry->IsRemoved)
+                {
+                    continue;
+                }
+
+                var hash = StoreOrder.HashOf(entry->Key);
+                var isAfterKey = start.After is not { } key || entry->Key.SequenceCompareTo(key.Span) > 0;
+                if (hash.Value > from.Value || (hash == from && isAfterKey))
+                {
+                    found.Add((hash, (nint)entry));
+                }
+            }
+        }
     }
 
     /// <summary>Removes the next entry, and returns it. The list must not be empty.</summary>
@@ -71,5 +99,25 @@ internal unsafe struct UnsavedList
         }
 
         return entry;
+    }
+
+    private void Divide()
+    {
+        var entry = (RecordEntry*)_first;
+        _first = 0;
+        _parts = new nint[1 << PartBits];
+        while (entry is not null)
+        {
+            var next = entry->NextUnsaved;
+            Link(entry);
+            entry = next;
+        }
+    }
+
+    private void Link(RecordEntry* entry)
+    {
+        ref var first = ref _parts is null ? ref _first : ref _parts[StoreOrder.HashOf(entry->Key).Leaf(PartBits)];
+        entry->NextUnsaved = (RecordEntry*)first;
+        first = (nint)entry;
     }
 }

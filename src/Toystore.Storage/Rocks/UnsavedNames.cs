@@ -1,5 +1,5 @@
-using System.Runtime.InteropServices;
 using Toystore.Core;
+using Toystore.Core.Placement;
 
 namespace Toystore.Storage.Rocks;
 
@@ -7,80 +7,152 @@ namespace Toystore.Storage.Rocks;
 /// The names of new keys that the log has and the database lacks. Its write buffer is a skip list, in which a name far from the last one
 /// costs two dozen misses of the processor's cache. So names are gathered, and saved in order.
 /// </summary>
-internal sealed class UnsavedNames
+/// <remarks>
+/// <code>
+/// fresh ──sorted──► a few waiting runs ──┬─► the database, if the key has a value
+///                                        ├─► spared runs, if it has a tombstone that is spared
+///                                        └─► nowhere, if it is gone
+/// </code>
+/// The runs wait so that the keys of a queue have become tombstones by their turn. The table knows which names are still unsaved. One
+/// thread at a time may save or find names, while another adds some.
+/// </remarks>
+/// <param name="records">The table with the records of the keys.</param>
+/// <param name="saving">The lock under which records are saved and removed.</param>
+/// <param name="save">Writes some names to the database.</param>
+internal sealed class UnsavedNames(RecordTable records, Lock saving, Action<NameRun> save)
 {
     private const int DueBytes = 512 << 10; // they are sorted within the processor's cache
     private const int BytesMax = 8 * DueBytes;
+    private const int WaitingRunsMax = 4;
+    private const int SavedAtOnce = 256; // other writes to the database wait for them
 
-    private readonly Lock _lock = new(); // guards _added, and its replacement
-    private Names _added = new();
-    private Names _taken = new();
+    private readonly Lock _adding = new(); // guards _fresh, and its replacement
+    private readonly Queue<NameRun> _waiting = new();
+    private readonly NameRun _piece = new();
+    private List<NameRun> _spared = [];
+    private NameRun _fresh = new();
+    private NameRun? _unused;
 
-    /// <summary>True if enough names are here to be saved in the background.</summary>
-    public bool AreDue => _added.Bytes >= DueBytes;
+    /// <summary>True if enough names are fresh to call <see cref="SaveOldest"/> in the background.</summary>
+    public bool AreDue => _fresh.Bytes >= DueBytes;
 
-    /// <summary>True if so many names are here that writes have to wait until they are saved.</summary>
-    public bool AreTooMany => _added.Bytes >= BytesMax;
+    /// <summary>True if so many names are fresh that writes have to wait for <see cref="SaveOldest"/>.</summary>
+    public bool AreTooMany => _fresh.Bytes >= BytesMax;
 
-    /// <summary>Adds the names of keys.</summary>
-    public void Add(List<Key> keys)
+    /// <summary>Adds the names of keys. Put their records into the table before disposing of the result.</summary>
+    public Lock.Scope Add(List<StoreKey> keys)
     {
-        lock (_lock)
+        var scope = _adding.EnterScope();
+        foreach (var key in keys)
         {
-            foreach (var key in keys)
-            {
-                _added.Add(key.Span);
-            }
+            _fresh.Add(key.Slot, key.Key.Span);
+        }
+
+        return scope;
+    }
+
+    /// <summary>Makes a waiting run of the fresh names, and saves the oldest run if too many wait.</summary>
+    public void SaveOldest()
+    {
+        _waiting.Enqueue(TakeFresh());
+        if (_waiting.Count > WaitingRunsMax)
+        {
+            Save(_waiting.Dequeue(), Tombstones.Spare);
         }
     }
 
-    /// <summary>Removes all names, and shows them to a visitor in order, as keys of the database. For one thread at a time.</summary>
-    public void Take(Action<ReadOnlySpan<byte>> visitor)
-    {
-        lock (_lock)
-        {
-            (_taken, _added) = (_added, _taken);
-        }
+    /// <summary>Saves the fresh names, which <see cref="Find"/> does not search.</summary>
+    public void SaveFresh() => Save(TakeFresh(), Tombstones.Save);
 
-        _taken.ShowInOrder(visitor);
-        _taken.Clear();
+    /// <summary>Saves all names.</summary>
+    public void SaveAll(Tombstones tombstones)
+    {
+        List<NameRun> runs = [.. _spared, .. _waiting, TakeFresh()];
+        _spared = [];
+        _waiting.Clear();
+        runs.ForEach(run => Save(run, tombstones));
     }
 
-    private sealed class Names
+    /// <summary>Returns the first keys in the runs whose names are unsaved, and lie from <paramref name="start"/> to before an end.</summary>
+    public SortedSet<Key> Find(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, int max)
     {
-        private readonly List<(int At, int Length)> _places = [];
-        private byte[] _bytes = [];
-
-        public int Bytes { get; private set; }
-
-        public void Add(ReadOnlySpan<byte> key)
+        var found = new SortedSet<Key>();
+        foreach (var run in _spared.Concat(_waiting))
         {
-            var (at, length) = (Bytes, 1 + key.Length);
-            if (at + length > _bytes.Length)
+            for (var index = run.IndexFrom(start); index < run.Count && run[index].SequenceCompareTo(end) < 0; index++)
             {
-                Array.Resize(ref _bytes, 2 * (at + length));
-            }
+                var record = run.RecordOf(index);
+                if (found.Count == max && record.Key.SequenceCompareTo(found.Max.Span) >= 0)
+                {
+                    break;
+                }
 
-            _bytes[at] = StoreKeyBytes.Names;
-            key.CopyTo(_bytes.AsSpan(at + 1));
-            _places.Add((at, length));
-            Bytes += length;
-        }
+                if (records.HasUnsavedName(record))
+                {
+                    found.Add(Key.From(record.Key.ToArray()));
+                }
 
-        public void ShowInOrder(Action<ReadOnlySpan<byte>> visitor)
-        {
-            var bytes = _bytes;
-            CollectionsMarshal.AsSpan(_places).Sort((x, y) => bytes.AsSpan(x.At, x.Length).SequenceCompareTo(bytes.AsSpan(y.At, y.Length)));
-            foreach (var (at, length) in _places)
-            {
-                visitor(bytes.AsSpan(at, length));
+                if (found.Count > max)
+                {
+                    found.Remove(found.Max);
+                }
             }
         }
 
-        public void Clear()
+        return found;
+    }
+
+    private NameRun TakeFresh()
+    {
+        NameRun taken;
+        lock (_adding)
         {
-            (Bytes, _bytes) = (0, _bytes.Length <= BytesMax ? _bytes : []);
-            _places.Clear();
+            taken = _fresh;
+            _fresh = _unused ?? new NameRun();
+        }
+
+        _unused = null;
+        taken.Sort();
+        return taken;
+    }
+
+    private void Save(NameRun run, Tombstones tombstones)
+    {
+        NameRun? spared = null;
+        for (var first = 0; first < run.Count; first += SavedAtOnce)
+        {
+            // Without the lock, a name could reach the database after the removal of its key, and stay for ever.
+            lock (saving)
+            {
+                for (var index = first; index < Math.Min(first + SavedAtOnce, run.Count); index++)
+                {
+                    var record = run.RecordOf(index);
+                    var fate = records.TakeName(record, tombstones);
+                    if (fate == NameFate.Due)
+                    {
+                        _piece.Add(new Slot(record.Slot), record.Key);
+                    }
+                    else if (fate == NameFate.Spared)
+                    {
+                        spared ??= new NameRun();
+                        spared.Add(new Slot(record.Slot), record.Key);
+                    }
+                }
+
+                save(_piece);
+                _piece.Clear();
+            }
+        }
+
+        if (spared is not null)
+        {
+            _spared.Add(spared);
+        }
+
+        if (run.Bytes < BytesMax)
+        {
+            run.Clear();
+            _unused = run;
         }
     }
 }

@@ -13,7 +13,7 @@ internal static class FloorMutations
     private const string Responder = "src/Toystore.Core/Healing/ExchangeResponder.cs";
     private const string Rounds = "src/Toystore.Core/Healing/FloorRounds.cs";
     private const string Service = "src/Toystore.Node/Healing/RoundsService.cs";
-    private const string SweepScan = "src/Toystore.Node/Healing/SweepScan.cs";
+    private const string DueKeys = "src/Toystore.Node/Healing/DueKeys.cs";
     private const string Tending = "src/Toystore.Node/Copies/Replica.Tending.cs";
     private const string Untidy = "src/Toystore.Node/Copies/UntidySlots.cs";
 
@@ -24,11 +24,13 @@ internal static class FloorMutations
             "A tombstone is purged, and a context stripped, without the floor of the slot having passed it.",
             new Edit(
                 Untidy,
-                "Parts is not null && _noted[slot.Index].SweepableAt <= floor.Value;",
-                "Parts is not null && (IsPlanted || _noted[slot.Index].SweepableAt <= floor.Value);"
+                "_any.Contains(slot) && _noted[slot.Index].SweepableAt <= floor.Value;",
+                "_any.Contains(slot) && (IsPlanted || _noted[slot.Index].SweepableAt <= floor.Value);"
             ),
             new Edit(Untidy, "&& parts[part] <= floor.Value)", "&& (IsPlanted || parts[part] <= floor.Value))"),
-            new Edit(SweepScan, "if (sweepableAt > _floors[slot])", "if (sweepableAt > _floors[slot] && !IsPlanted)"),
+            new Edit(Untidy, "_keys.Take(slot, floor);", "_keys.Take(slot, IsPlanted ? new HybridTime(Tidy) : floor);"),
+            new Edit(Untidy, "if (at <= floor)", "if (at <= floor || IsPlanted)"),
+            new Edit(DueKeys, "if (sweepableAt > floors[place.Slot])", "if (sweepableAt > floors[place.Slot] && !IsPlanted)"),
             new Edit(
                 Tending,
                 "        var known = current.Container.Under(floor.Time);",

@@ -140,6 +140,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                             Moves = world.Shape.Moves,
                             ClockInterval = world.Shape.HasWrongClock ? ClockMonitor.UsualInterval : null,
                             CollectionCacheBytes = world.Shape.CollectionCacheBytes,
+                            RecentKeyBytes = index % 3 == 2 ? 1 << 10 : 1 << 20, // some nodes run out of it, and scan
                             Packing = world.Shape.Packing,
                             ShareTime = world.Shape.Counters?.ShareTime ?? default,
                             BatchesSingleWrites = world.Shape.BatchesSingleWrites,

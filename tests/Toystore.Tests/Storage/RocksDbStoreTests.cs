@@ -62,7 +62,7 @@ public sealed class RocksDbStoreTests : IDisposable
                 deleted.Delete(key);
             }
 
-            await store.WriteAsync(written, Durability.Os, Cancel);
+            await store.WriteAsync(written.Put(StoreKey.System("mark"), new byte[1]), Durability.Os, Cancel); // so that RocksDB gets them
             await store.WriteAsync(deleted, Durability.Os, Cancel);
         }
 

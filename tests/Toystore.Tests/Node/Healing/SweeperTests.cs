@@ -358,6 +358,104 @@ public sealed class SweeperTests
             Assert.Equal(0, await world.CountAsync());
         });
 
+    [Theory]
+    [InlineData(1 << 20, false)]
+    [InlineData(1 << 10, true)]
+    public void Recent_tombstones_are_purged_at_their_floor_and_need_a_scan_only_if_memory_runs_out(int keyBytesMax, bool scans) =>
+        Run(
+            async world =>
+            {
+                for (var i = 0; i < 2000; i++)
+                {
+                    await world.MergeAsync($"{{t}}{i}", i % 4 == 0 ? Written(A, i + 1) : Deleted(A, i + 1));
+                }
+
+                var before = world.Store.Pages;
+                await world.RaiseAsync("{t}", 1600);
+                Assert.Equal(1200, world.Counters.Swept);
+                await world.RaiseAsync("{t}", 2000);
+                Assert.Equal(500, await world.CountAsync());
+                Assert.Equal(scans, world.Store.Pages > before);
+                Assert.False(world.Untidy.AnyAt(new HybridTime(ulong.MaxValue)));
+            },
+            keyBytesMax: keyBytesMax
+        );
+
+    [Fact]
+    public void A_lock_that_is_released_or_expires_is_purged_without_a_scan() =>
+        Run(
+            async world =>
+            {
+                var end = new UnixTime(30_000);
+                var held = Container.Empty.Put(new Sibling(new Dot(A, new HybridTime(1)), new byte[1], expiresAt: end), default);
+                await world.MergeAsync("{t}released", held);
+                await world.MergeAsync("{t}released", Deleted(A, 2));
+                await world.MergeAsync("{t}expired", held);
+                var before = world.Store.Pages;
+                await world.RaiseAsync("{t}", 2);
+                Assert.Equal(1, await world.CountAsync());
+                await world.RaiseAsync("{t}", HybridTime.At(end).Value);
+                Assert.Equal(0, await world.CountAsync());
+                Assert.Equal(before, world.Store.Pages);
+            },
+            keyBytesMax: 1 << 20
+        );
+
+    [Fact]
+    public void A_remembered_key_that_was_written_again_keeps_its_value_or_waits_for_its_new_floor() =>
+        Run(
+            async world =>
+            {
+                await world.MergeAsync("{t}back", Deleted(A, 1));
+                await world.MergeAsync("{t}back", Written(A, 2));
+                await world.MergeAsync("{t}again", Deleted(A, 1));
+                await world.MergeAsync("{t}again", Written(A, 2));
+                await world.MergeAsync("{t}again", Deleted(A, 5));
+                await world.RaiseAsync("{t}", 4);
+                Assert.Equal(2, await world.CountAsync());
+                await world.RaiseAsync("{t}", 5);
+                Assert.Equal(1, await world.CountAsync());
+                Assert.Equal(Written(A, 2).Digest, (await world.Replica.ReadAsync("{t}back", default)).Container.Digest);
+            },
+            keyBytesMax: 1 << 20
+        );
+
+    [Fact]
+    public void A_slot_that_had_to_be_scanned_goes_back_to_its_keys() =>
+        Run(
+            async world =>
+            {
+                for (var i = 0; i < 200; i++)
+                {
+                    await world.MergeAsync($"{{t}}{i}", Deleted(A, i + 1));
+                }
+
+                world.Untidy.Note(Slot.Of("{t}"), parts: ulong.MaxValue, new HybridTime(1)); // as after a restart
+                await world.RaiseAsync("{t}", 100);
+                var before = world.Store.Pages;
+                await world.RaiseAsync("{t}", 200);
+                Assert.Equal(0, await world.CountAsync());
+                Assert.Equal(before, world.Store.Pages);
+            },
+            keyBytesMax: 1 << 20
+        );
+
+    [Fact]
+    public void Remembered_keys_that_cannot_be_read_are_swept_later() =>
+        Run(
+            async world =>
+            {
+                await world.MergeAsync(K, Deleted(A, 1));
+                await world.MergeAsync("{k}other", Deleted(A, 1));
+                world.Store.MakeUnreadable(K);
+                await world.RaiseAsync(K, 2);
+                world.Store.MakeReadable(K);
+                await world.RaiseAsync(K, 3);
+                Assert.Equal(0, await world.CountAsync());
+            },
+            keyBytesMax: 1 << 20
+        );
+
     private static Container Written(ActorId actor, int reading) =>
         Container.Empty.Put(new Sibling(new Dot(actor, new HybridTime((ulong)reading)), Encoding.UTF8.GetBytes($"{reading}")), default);
 
@@ -380,7 +478,7 @@ public sealed class SweeperTests
         return gate.IsEngaged;
     }
 
-    private static void Run(Func<World, Task> scenario, TimeSpan patience = default) =>
+    private static void Run(Func<World, Task> scenario, TimeSpan patience = default, long keyBytesMax = 0) =>
         Pump.Run(async loop =>
         {
             var (store, log, time, counters) = (
@@ -392,7 +490,7 @@ public sealed class SweeperTests
             var mint = new DotMint(new NodeId(1), time, new NodeRandom(new Random(1)), TimeSpan.FromSeconds(10), log);
             var floors = new SlotFloors(store, mint, time, log);
             await floors.LoadAsync(default);
-            var untidy = new UntidySlots(IsLast);
+            var untidy = new UntidySlots(IsLast, keyBytesMax);
             var replica = new Replica(
                 store,
                 mint,

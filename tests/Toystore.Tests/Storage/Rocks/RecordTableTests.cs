@@ -202,7 +202,7 @@ public sealed class RecordTableTests : IDisposable
         for (var slot = 0; _table.UnsavedBytes > 0; _table.EndSaving(areSaved: true))
         {
             found.Add(0);
-            slot = _table.BeginSaving(slot, Slot.Count - 1, 100, mayCut, (in _, _, _) => found[^1]++);
+            slot = _table.BeginSaving(slot, Slot.Count - 1, 100, mayCut, (in _, _, _, _) => found[^1]++);
         }
 
         Assert.Equal(pieces, found);
@@ -249,7 +249,7 @@ public sealed class RecordTableTests : IDisposable
         }
 
         var saved = 0;
-        _table.BeginSaving(0, Slot.Count - 1, 100, mayCut: true, (in _, _, _) => saved++);
+        _table.BeginSaving(0, Slot.Count - 1, 100, mayCut: true, (in _, _, _, _) => saved++);
         _table.EndSaving(areSaved: true);
         Assert.Equal(10, saved);
     }
@@ -262,7 +262,7 @@ public sealed class RecordTableTests : IDisposable
         WriteMore(20_000);
         for (; table.UnsavedBytes > 0; table.EndSaving(areSaved: true))
         {
-            table.BeginSaving(0, Slot.Count - 1, 100, mayCut: true, (in _, key, _) => saved.Add(StoreOrder.HashOf(key).Value));
+            table.BeginSaving(0, Slot.Count - 1, 100, mayCut: true, (in _, key, _, _) => saved.Add(StoreOrder.HashOf(key).Value));
             WriteMore(written < 20_100 ? 1 : 0);
         }
 
@@ -304,7 +304,7 @@ public sealed class RecordTableTests : IDisposable
     private List<string> Save(Action? meanwhile = null, bool succeeds = true)
     {
         var saved = new List<string>();
-        _table.BeginSaving(0, Slot.Count - 1, int.MaxValue, mayCut: false, (in _, _, record) =>
+        _table.BeginSaving(0, Slot.Count - 1, int.MaxValue, mayCut: false, (in _, _, record, _) =>
             saved.Add(Encoding.ASCII.GetString(record))
         );
         meanwhile?.Invoke();
