@@ -12,7 +12,7 @@ namespace Toystore.Storage.Rocks;
 internal sealed unsafe partial class RecordTable
 {
     private const int PrefetchedSlots = 8;
-    private const long SparedBytesMost = 64 << 20;
+    private const long SparedBytesMost = 128 << 20; // half of the largest file of the log
     private const int CarriesMax = 3; // floors may stand still for hours
 
     private readonly UnsavedList[] _spared = new UnsavedList[Slot.Count]; // the unsaved records that wait for Carry
@@ -195,6 +195,9 @@ internal sealed unsafe partial class RecordTable
             ? ((RecordEntry*)one.Entry)->Key.SequenceCompareTo(((RecordEntry*)other.Entry)->Key)
             : one.Hash.CompareTo(other.Hash);
 
+    // At least what the entry takes in memory, and in the log, which has its name too.
+    private static int CostOfSparing(RecordEntry* entry) => entry->Cost + entry->KeyLength;
+
     private static bool IsWorthSparing(RecordEntry* entry) =>
         !entry->IsRemoved && entry->State is { IsOnlyHere: true, IsTombstone: true, Carries: < CarriesMax };
 
@@ -237,19 +240,19 @@ internal sealed unsafe partial class RecordTable
     private RecordEntry* TakeSpared(int slot)
     {
         var entry = _spared[slot].Take();
-        _sparedBytes -= entry->Cost;
+        _sparedBytes -= CostOfSparing(entry);
         return entry;
     }
 
     // Spared records take half of the memory at which the table is crowded, at most.
     private bool TrySpare(RecordEntry* entry)
     {
-        if (!IsWorthSparing(entry) || _sparedBytes + entry->Cost > Math.Min(SparedBytesMost, bytesMax / 8))
+        if (!IsWorthSparing(entry) || _sparedBytes + CostOfSparing(entry) > Math.Min(SparedBytesMost, bytesMax / 8))
         {
             return false;
         }
 
-        _sparedBytes += entry->Cost;
+        _sparedBytes += CostOfSparing(entry);
         _spared[entry->Slot].Add(entry);
         return true;
     }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Reflection;
 
 namespace Toystore.Simulation.Mutations;
 
@@ -31,10 +30,6 @@ internal sealed class MutatedTree : IDisposable
         return Toystore.Simulation.Mutations.SeedHunt.Run(System.Console.In, Planted.Choose, seed => Toystore.Simulation.Worlds.SimulationRun.Run(seed), System.Console.Out);
 
         """;
-
-    // Nodes exchange their version, so it affects the trace. The copy has no repository to read it from.
-    private static string OwnVersion =>
-        typeof(MutatedTree).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "";
 
     private MutatedTree(string directory) => Directory = directory;
 
@@ -156,8 +151,6 @@ internal sealed class MutatedTree : IDisposable
                     "-p:GenerateDocumentationFile=false",
                     "-p:DebugType=none",
                     "-p:UseAppHost=false",
-                    $"-p:InformationalVersion={OwnVersion}",
-                    "-p:IncludeSourceRevisionInInformationalVersion=false",
                 ]
         )
         {
