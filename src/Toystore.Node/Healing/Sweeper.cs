@@ -33,6 +33,8 @@ internal sealed class Sweeper(
 {
     private const int SlotsAtOnce = 256;
     private const int RecordsAtOnce = 1024; // other scans wait behind them
+    private const int PauseAfterScans = 1; // times the work
+    private const int PauseAfterKeys = 3; // a queue's tombstones of a minute are due together, and would take a third of its rate
     private static readonly TimeSpan PauseWhenAhead = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan WithoutPause = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan LateAfter = TimeSpan.FromSeconds(5); // floors rise every 30 s, and a sweep should end well before
@@ -148,17 +150,17 @@ internal sealed class Sweeper(
     {
         foreach (var keys in due.SelectMany(static each => each.Keys).Chunk(RecordsAtOnce))
         {
-            await SweepStepAsync(() => LookUpAsync(keys), first);
+            await SweepStepAsync(() => LookUpAsync(keys), first, PauseAfterKeys);
         }
 
         var scans = new Queue<SweepScan>(SweepScan.Cover(due.Select(static each => (each.Slot, each.Parts)), store, floors, untidy));
         while (scans.Count > 0)
         {
-            await SweepStepAsync(() => ScanAsync(scans), first);
+            await SweepStepAsync(() => ScanAsync(scans), first, PauseAfterScans);
         }
     }
 
-    private async Task SweepStepAsync(Func<Task<List<DueKey>>> find, (Slot Slot, long RoseAt) first)
+    private async Task SweepStepAsync(Func<Task<List<DueKey>>> find, (Slot Slot, long RoseAt) first, int pauseFactor)
     {
         var began = time.GetTimestamp();
         int purged;
@@ -175,7 +177,7 @@ internal sealed class Sweeper(
         // A pause is of no use to clients that have to wait for the sweep.
         if (Gate is not { IsEngaged: true })
         {
-            await PauseAsync(time.GetElapsedTime(began));
+            await PauseAsync(time.GetElapsedTime(began), pauseFactor);
         }
 
         if (IsAhead())
@@ -274,13 +276,13 @@ internal sealed class Sweeper(
         return removed;
     }
 
-    // Pauses for as long as it has worked, so that at least half of a processor is left to clients.
-    private async ValueTask PauseAsync(TimeSpan worked)
+    // Pauses for a multiple of the time that it has worked, which is left to clients.
+    private async ValueTask PauseAsync(TimeSpan worked, int factor)
     {
         _worked += worked;
         if (_worked >= WithoutPause)
         {
-            var pause = _worked;
+            var pause = factor * _worked;
             _worked = default;
             await Task.Delay(pause, time, Stopping);
         }
