@@ -114,12 +114,32 @@ internal sealed partial class Replica
         try
         {
             await isClear;
-            return await Task.WhenAll(slots.ToArray().Select(begin).OfType<Task<StoreWrite>>().ToList());
+            var dropping = new List<Task<StoreWrite>>();
+            foreach (var slot in slots.ToArray())
+            {
+                if (begin(slot) is { } drop)
+                {
+                    dropping.Add(ForgetAfterAsync(slot, drop));
+                }
+            }
+
+            return await Task.WhenAll(dropping);
         }
         finally
         {
             Turns.Lift();
         }
+    }
+
+    private async Task<StoreWrite> ForgetAfterAsync(Slot slot, Task<StoreWrite> drop)
+    {
+        var outcome = await drop;
+        if (outcome == StoreWrite.Done)
+        {
+            untidy.Forget(slot);
+        }
+
+        return outcome;
     }
 
     // Only the first key waits for its turn and for the disk. The next ones join it while they need neither, so no turn is held for long.

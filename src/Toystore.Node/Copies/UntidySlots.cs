@@ -227,6 +227,16 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins, long keyBytesMa
         }
     }
 
+    /// <summary>Forgets the notes of a slot whose records have been dropped. No floor will rise here that would take them.</summary>
+    public void Forget(Slot slot)
+    {
+        lock (_lock)
+        {
+            _ = _keys.Take(slot, new HybridTime(Tidy));
+            _ = Take(slot, new HybridTime(Tidy));
+        }
+    }
+
     private IEnumerable<Key> DueAmong(List<KeyChunk> chunks, Slot slot, HybridTime floor)
     {
         foreach (var (key, at) in chunks.SelectMany(static chunk => chunk.Keys()))

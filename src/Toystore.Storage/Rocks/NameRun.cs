@@ -63,6 +63,12 @@ internal sealed class NameRun
         return low;
     }
 
+    /// <summary>Puts a name in the place of an earlier one.</summary>
+    public void Move(int from, int to) => _places[to] = _places[from];
+
+    /// <summary>Removes some names. Their bytes stay in use.</summary>
+    public void RemoveRange(int index, int count) => _places.RemoveRange(index, count);
+
     /// <summary>Removes all names, and keeps the memory.</summary>
     public void Clear()
     {

@@ -39,6 +39,9 @@ internal sealed class UnsavedNames(RecordTable records, Lock saving, Action<Name
     /// <summary>True if so many names are fresh that writes have to wait for <see cref="SaveOldest"/>.</summary>
     public bool AreTooMany => _fresh.Bytes >= BytesMax;
 
+    /// <summary>The number of names that <see cref="Find"/> may have to look at.</summary>
+    public int Searched => _spared.Concat(_waiting).Sum(static run => run.Count);
+
     /// <summary>Adds the names of keys. Put their records into the table before disposing of the result.</summary>
     public Lock.Scope Add(List<StoreKey> keys)
     {
@@ -79,27 +82,40 @@ internal sealed class UnsavedNames(RecordTable records, Lock saving, Action<Name
         var found = new SortedSet<Key>();
         foreach (var run in _spared.Concat(_waiting))
         {
-            for (var index = run.IndexFrom(start); index < run.Count && run[index].SequenceCompareTo(end) < 0; index++)
+            FindIn(run, start, end, max, found);
+        }
+
+        _spared.RemoveAll(static run => run.Count == 0);
+        return found;
+    }
+
+    // Removes the names that are saved or gone on its way, or each page of a listing would walk over them again.
+    private void FindIn(NameRun run, ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, int max, SortedSet<Key> found)
+    {
+        var index = run.IndexFrom(start);
+        var kept = index;
+        for (; index < run.Count && run[index].SequenceCompareTo(end) < 0; index++)
+        {
+            var record = run.RecordOf(index);
+            if (found.Count == max && record.Key.SequenceCompareTo(found.Max.Span) >= 0)
             {
-                var record = run.RecordOf(index);
-                if (found.Count == max && record.Key.SequenceCompareTo(found.Max.Span) >= 0)
-                {
-                    break;
-                }
+                break;
+            }
 
-                if (records.HasUnsavedName(record))
-                {
-                    found.Add(Key.From(record.Key.ToArray()));
-                }
+            if (records.HasUnsavedName(record))
+            {
+                found.Add(Key.From(record.Key.ToArray()));
+                run.Move(index, kept);
+                kept++;
+            }
 
-                if (found.Count > max)
-                {
-                    found.Remove(found.Max);
-                }
+            if (found.Count > max)
+            {
+                found.Remove(found.Max);
             }
         }
 
-        return found;
+        run.RemoveRange(kept, index - kept);
     }
 
     private NameRun TakeFresh()

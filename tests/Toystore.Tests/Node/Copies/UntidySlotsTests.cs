@@ -42,6 +42,16 @@ public sealed class UntidySlotsTests
         AssertSweepable(0b10, 20);
     }
 
+    [Fact]
+    public void A_dropped_slot_leaves_no_notes()
+    {
+        _untidy.Note(Noted, 0b01, new HybridTime(10));
+        _untidy.NoteKey(Noted, "k", new HybridTime(20));
+        _untidy.Forget(Noted);
+        Assert.False(_untidy.AnyAt(new HybridTime(30)));
+        Assert.Empty(_untidy.TakeKeys(Noted, new HybridTime(30)));
+    }
+
     private void AssertSweepable(ulong parts, ulong lowest)
     {
         Assert.False(_untidy.Has(Noted, new HybridTime(lowest - 1)));

@@ -79,6 +79,24 @@ public sealed class UnsavedNamesTests : IDisposable
         Assert.Equal<Key>(["g", "h"], Find("g", max: 3));
     }
 
+    [Fact]
+    public void A_search_walks_over_the_name_of_a_purged_key_only_once()
+    {
+        foreach (var letter in "abcde")
+        {
+            Create($"{letter}");
+        }
+
+        _names.SaveOldest();
+        Remove("b");
+        Remove("d");
+        Assert.Equal<Key>(["a", "c", "e"], Find("a", max: 10));
+        Assert.Equal(3, _names.Searched);
+        Create("d");
+        _names.SaveOldest();
+        Assert.Equal<Key>(["a", "c", "d", "e"], Find("a", max: 10));
+    }
+
     private SortedSet<Key> Find(string from, int max) =>
         _names.Find([StoreKeyBytes.Names, .. ((Key)from).Span], [StoreKeyBytes.Names, (byte)'z'], max);
 
