@@ -1,6 +1,5 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Core.Quorum;
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers;

@@ -103,7 +103,8 @@ internal sealed partial class Leads
         }
     }
 
-    // A ballot that was given up between two rounds is lent as it is. The other slots get new ones.
+    // A ballot that was given up between two rounds is lent as it is. The other slots get new ones, and so do all of a node that has given
+    // up leading: the next owner may be taking them at this moment, and only an election tells it of the hub.
     private async Task<SlotAnswer[]> LendAsync(
         ClusterSnapshot cluster,
         PeerRequest.Votes request,
@@ -113,10 +114,15 @@ internal sealed partial class Leads
     )
     {
         var election = new Election(parts, cluster, request.Leader, isForHub: true, deadline);
+        var isSound = parts.Coordination.Fitness.IsSound;
         foreach (var (index, question) in request.Each.Index())
         {
             parts.Log.Observe(question.Vote.Ballot.Number);
-            answers[index] ??= given[index].Lead is { } lead && lead.Ballot > question.Vote.Ballot && lead.IsIdle ? LoanOf(lead) : null;
+            if (answers[index] is null && isSound && given[index].Lead is { IsIdle: true } lead && lead.Ballot > question.Vote.Ballot)
+            {
+                answers[index] = LoanOf(lead);
+            }
+
             if (answers[index] is null)
             {
                 election.Add(question.Slot, given[index].Leader);

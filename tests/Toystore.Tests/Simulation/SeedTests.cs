@@ -130,6 +130,10 @@ public sealed class SeedTests
     public void An_election_that_one_owner_has_refused_does_not_wait_for_another_behind_a_cut_link() =>
         AssertPasses(38_630_189, reaches: ["n1>n3  cut"], faults: [1]);
 
+    [Fact]
+    public void A_ballot_that_a_slow_leader_lends_is_not_taken_by_the_next_owner_unasked() =>
+        AssertPasses(21_660_121, reaches: ["A write to this node's disk has taken"], faults: []);
+
     // A campaign proves little unless every kind of outcome occurs.
     [Fact]
     [FullCheck]
