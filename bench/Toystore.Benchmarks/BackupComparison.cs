@@ -98,9 +98,11 @@ internal static class BackupComparison
 
     private static async Task<long> BackUpAsync(TextWriter output, string what, DirectoryInfo place)
     {
-        var (before, began) = (BytesOf(place), Stopwatch.GetTimestamp());
+        var before = BytesOf(place);
+        var began = Stopwatch.GetTimestamp();
         await RunAsync("backup", place.FullName);
-        var (took, bytes) = (Stopwatch.GetElapsedTime(began), BytesOf(place) - before);
+        var took = Stopwatch.GetElapsedTime(began);
+        var bytes = BytesOf(place) - before;
         await output.WriteLineAsync(FormattableString.Invariant($"{what}: {took.TotalSeconds:0.0} s, {bytes:N0} bytes"));
         return bytes;
 

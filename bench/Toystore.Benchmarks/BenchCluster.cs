@@ -27,7 +27,9 @@ internal sealed class BenchCluster : IAsyncDisposable
     /// <summary>So many nodes, not started yet, with HTTP doors at <paramref name="firstPort"/> + 1 and so on.</summary>
     public BenchCluster(int nodes, int firstPort, string durability)
     {
-        (_nodes, _founders, _firstPort) = ([.. new Process?[nodes]], nodes, firstPort);
+        _nodes = [.. new Process?[nodes]];
+        _founders = nodes;
+        _firstPort = firstPort;
         Client = new ToystoreHttpClient(
             new ToystoreHttpOptions { Nodes = [new Uri($"http://127.0.0.1:{firstPort + 1}")], Timeout = TimeSpan.FromMinutes(1) }
         );
@@ -105,11 +107,8 @@ internal sealed class BenchCluster : IAsyncDisposable
     /// <summary>Waits until the nodes have hardly anything left to do: after many writes their stores sort for a while.</summary>
     public async Task RestAsync()
     {
-        for (
-            var (before, now) = (TimeSpan.Zero, Processor);
-            now - before > TimeSpan.FromMilliseconds(100);
-            (before, now) = (now, Processor)
-        )
+        var now = Processor;
+        for (var before = TimeSpan.Zero; now - before > TimeSpan.FromMilliseconds(100); before = now, now = Processor)
         {
             await Task.Delay(TimeSpan.FromSeconds(1));
         }

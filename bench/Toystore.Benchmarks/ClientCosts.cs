@@ -29,7 +29,8 @@ internal static class ClientCosts
         await cluster.StartAsync();
         await cluster.RestAsync();
         await using var connection = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{cluster.RedisPortOf(1)},asyncTimeout=60000");
-        var (store, redis) = (cluster.Client, connection.GetDatabase());
+        var store = cluster.Client;
+        var redis = connection.GetDatabase();
         (string Name, string Prefix, Func<string, Task> Own, Func<string, Task> Other)[] commands =
         [
             ("SET", "key:", key => store.SetAsync(key, Text).AsTask(), key => redis.StringSetAsync(key, Text)),

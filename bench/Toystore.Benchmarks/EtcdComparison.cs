@@ -30,7 +30,8 @@ internal static class EtcdComparison
             await cluster.StartAsync();
             using var etcd = await LeaderAsync();
             await using var redis = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{cluster.RedisPortOf(1)}");
-            var (store, lease) = (redis.GetDatabase(), (await etcd.LeaseGrantAsync(new LeaseGrantRequest { TTL = 3600 })).ID);
+            var store = redis.GetDatabase();
+            var lease = (await etcd.LeaseGrantAsync(new LeaseGrantRequest { TTL = 3600 })).ID;
             await CompareAsync(
                 "compare-and-set",
                 async (key, number) =>
@@ -127,7 +128,8 @@ internal static class EtcdComparison
 
     private static Process StartEtcd(int member, string directory, string durability)
     {
-        var (clients, peers) = (AddressOf(member, isForPeers: false), AddressOf(member, isForPeers: true));
+        var clients = AddressOf(member, isForPeers: false);
+        var peers = AddressOf(member, isForPeers: true);
         string[] words =
         [
             $"--name=e{member}",

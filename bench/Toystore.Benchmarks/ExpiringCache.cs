@@ -20,7 +20,8 @@ internal static class ExpiringCache
     /// <summary>Compares the processor time of writing entries with that of removing them once they have expired.</summary>
     public static Task<int> RemoveAsync(TextWriter output, string[] args)
     {
-        var (entries, builds) = (BenchOptions.Count("--entries", 50_000, "The number of entries."), BenchOptions.Builds());
+        var entries = BenchOptions.Count("--entries", 50_000, "The number of entries.");
+        var builds = BenchOptions.Builds();
         var command = new RootCommand("Measures what the removal of expired cache entries costs.") { entries, builds };
         command.SetAction(
             async (parsed, _) =>
@@ -62,16 +63,19 @@ internal static class ExpiringCache
         await cluster.StartAsync();
         using var connection = await ConnectAsync(cluster);
         await cluster.RestAsync();
-        var (began, before) = (Stopwatch.GetTimestamp(), cluster.Processor);
+        var began = Stopwatch.GetTimestamp();
+        var before = cluster.Processor;
         await WriteAsync(connection.GetDatabase(), 0, entries, TimeSpan.FromSeconds(5));
-        var (written, full) = (cluster.Processor, cluster.DiskBytes);
+        var written = cluster.Processor;
+        var full = cluster.DiskBytes;
         while (cluster.DiskBytes > full / 10 && Stopwatch.GetElapsedTime(began) < RemovalMax)
         {
             await Task.Delay(TimeSpan.FromSeconds(1));
         }
 
         await cluster.RestAsync();
-        var (writing, removing) = ((written - before) / entries, (cluster.Processor - written) / entries);
+        var writing = (written - before) / entries;
+        var removing = (cluster.Processor - written) / entries;
         await output.WriteLineAsync(
             string.Create(
                 CultureInfo.InvariantCulture,
@@ -86,7 +90,9 @@ internal static class ExpiringCache
         await cluster.StartAsync();
         using var connection = await ConnectAsync(cluster);
         await output.WriteLineAsync("| seconds | entries written | memory, MiB | disk, MiB | processor time, s |\n|---|---|---|---|---|");
-        var (began, before, written) = (Stopwatch.GetTimestamp(), cluster.Processor, 0L);
+        var began = Stopwatch.GetTimestamp();
+        var before = cluster.Processor;
+        var written = 0L;
         for (var line = BetweenLines; line < duration + BetweenLines; line += BetweenLines)
         {
             while (Stopwatch.GetElapsedTime(began) < line)
@@ -113,7 +119,8 @@ internal static class ExpiringCache
             var writes = new List<Task>();
             foreach (var number in some)
             {
-                var (key, value) = ($"cache:{first + number}", new byte[ValueBytes]);
+                var key = $"cache:{first + number}";
+                var value = new byte[ValueBytes];
                 Random.Shared.NextBytes(value);
                 writes.Add(database.HashSetAsync(key, [new("absexp", -1), new("sldexp", life.Ticks), new("data", value)]));
                 writes.Add(database.KeyExpireAsync(key, life));

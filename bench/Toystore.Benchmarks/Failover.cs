@@ -37,14 +37,22 @@ internal static class Failover
 
         async Task ObserveAsync(string name, Func<Task> fault)
         {
-            var (watch, happening) = (Stopwatch.StartNew(), fault());
-            var (last, longest, errors) = (TimeSpan.Zero, TimeSpan.Zero, 0);
+            var watch = Stopwatch.StartNew();
+            var happening = fault();
+            var last = TimeSpan.Zero;
+            var longest = TimeSpan.Zero;
+            var errors = 0;
             while (watch.Elapsed < Observed || !happening.IsCompleted)
             {
                 try
                 {
                     await redis.GetDatabase().StringIncrementAsync($"{key}");
-                    (longest, last) = (watch.Elapsed - last > longest ? watch.Elapsed - last : longest, watch.Elapsed);
+                    if (watch.Elapsed - last > longest)
+                    {
+                        longest = watch.Elapsed - last;
+                    }
+
+                    last = watch.Elapsed;
                 }
                 catch (RedisServerException)
                 {
@@ -53,7 +61,11 @@ internal static class Failover
             }
 
             await happening;
-            longest = watch.Elapsed - last > longest ? watch.Elapsed - last : longest;
+            if (watch.Elapsed - last > longest)
+            {
+                longest = watch.Elapsed - last;
+            }
+
             await output.WriteLineAsync(FormattableString.Invariant($"{name}: {longest.TotalSeconds:0.00} s, {errors} errors"));
         }
     }

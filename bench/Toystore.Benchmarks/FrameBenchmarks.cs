@@ -52,10 +52,8 @@ public class FrameBenchmarks : IPeerHandler, IAsyncDisposable
         var cluster = new ClusterId(new Guid(1, 2, 3, new byte[8]));
         var members = new Dictionary<NodeId, EndPoint> { [new NodeId(1)] = new IPEndPoint(IPAddress.Loopback, 1) };
         var directory = new PeerDirectory(Epoch, 1, members);
-        var (asker, answerer) = (
-            new PeerOptions { Cluster = cluster, Self = new NodeId(1) },
-            new PeerOptions { Cluster = cluster, Self = new NodeId(2) }
-        );
+        var asker = new PeerOptions { Cluster = cluster, Self = new NodeId(1) };
+        var answerer = new PeerOptions { Cluster = cluster, Self = new NodeId(2) };
         var transport = new TcpTransport(NullLoggerFactory.Instance);
         _server = new PeerServer(answerer, () => directory, this, TimeProvider.System, NullLogger.Instance);
         _listener = await transport.ListenAsync(_server, new IPEndPoint(IPAddress.Loopback, 0), CancellationToken.None);

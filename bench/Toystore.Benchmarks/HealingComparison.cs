@@ -62,7 +62,8 @@ internal static class HealingComparison
             }
 
             // A process that starts compiles what it runs, and so do those that have never met it: its first seconds are told apart.
-            var (first, later) = (new List<(double Reads, double Writes)>(), new List<(double Reads, double Writes)>());
+            var first = new List<(double Reads, double Writes)>();
+            var later = new List<(double Reads, double Writes)>();
             for (var pair = 1; pair <= pairs; pair++)
             {
                 await HealedAsync();
@@ -77,8 +78,10 @@ internal static class HealingComparison
                     began = cluster.Processor;
                     var healing = await cluster.BenchAsync(Doors, open);
                     var processor = cluster.Processor - began;
-                    var (reads, writes) = (P99(idle, "reads"), P99(idle, "writes"));
-                    var (readsThen, writesThen) = (P99(healing, "reads"), P99(healing, "writes"));
+                    var reads = P99(idle, "reads");
+                    var writes = P99(idle, "writes");
+                    var readsThen = P99(healing, "reads");
+                    var writesThen = P99(healing, "writes");
                     ratios.Add((readsThen / reads, writesThen / writes));
                     await output.WriteLineAsync(
                         FormattableString.Invariant(

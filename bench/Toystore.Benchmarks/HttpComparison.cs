@@ -46,13 +46,11 @@ internal static class HttpComparison
         await MeasureAsync(cluster, reads: 0, warm: 15, preload: true);
         await MeasureAsync(cluster, reads: 100, warm: 15);
         await MeasureAsync(cluster, reads: 100, warm: 10, bare: true);
-        var (gets, puts, getMicros, putMicros, bareMicros) = (
-            new List<double>(),
-            new List<double>(),
-            new List<double>(),
-            new List<double>(),
-            new List<double>()
-        );
+        var gets = new List<double>();
+        var puts = new List<double>();
+        var getMicros = new List<double>();
+        var putMicros = new List<double>();
+        var bareMicros = new List<double>();
         for (var round = 1; round <= rounds; round++)
         {
             var bare = await MeasureAsync(cluster, reads: 100, warm: 1, bare: true);

@@ -136,7 +136,9 @@ internal static class PipelinedLoad
                 _parsed += length;
             }
 
-            (_received, _parsed, _replies) = (0, 0, 0);
+            _received = 0;
+            _parsed = 0;
+            _replies = 0;
             return true;
         }
 

@@ -24,7 +24,8 @@ internal static class ReadsOfManyKeys
             await using var store = RocksDbStore.Open(options, TimeProvider.System);
             var random = new Random(1);
             await ReadAsync(store, random, keys); // fills the cache
-            var (bytes, processor) = (BytesRead(), Environment.CpuUsage.TotalTime);
+            var bytes = BytesRead();
+            var processor = Environment.CpuUsage.TotalTime;
             await ReadAsync(store, random, keys);
             await output.WriteLineAsync(
                 FormattableString.Invariant(

@@ -68,10 +68,13 @@ internal static class RebuildComparison
                 store.Trees.Suspect(new Core.Placement.Slot((ushort)slot));
             }
 
-            var (began, cpu, bytes) = (Stopwatch.GetTimestamp(), Environment.CpuUsage.TotalTime, GC.GetTotalAllocatedBytes());
+            var began = Stopwatch.GetTimestamp();
+            var cpu = Environment.CpuUsage.TotalTime;
+            var bytes = GC.GetTotalAllocatedBytes();
             keeper.Start();
             await keeper.Built;
-            var (wall, used) = (Stopwatch.GetElapsedTime(began).TotalSeconds, (Environment.CpuUsage.TotalTime - cpu).TotalSeconds);
+            var wall = Stopwatch.GetElapsedTime(began).TotalSeconds;
+            var used = (Environment.CpuUsage.TotalTime - cpu).TotalSeconds;
             await output.WriteLineAsync(
                 FormattableString.Invariant(
                     $"{name, -5}  {keys} keys: {wall:0.00} s, {keys / wall / 1e6:0.00} M keys/s; {used:0.00} s of processor time, {keys / used / 1e6:0.00} M keys/s a core; {(GC.GetTotalAllocatedBytes() - bytes) / (double)keys:0.0} bytes of garbage a key"

@@ -19,7 +19,8 @@ internal static class RedisCollections
     /// <summary>Compares commands with <c>SET</c> and <c>GET</c>, in turn.</summary>
     public static async Task<int> CompareAsync(TextWriter output, string[] args)
     {
-        var (rounds, nodes) = (Number(args, 0, 3), Number(args, 1, 1));
+        var rounds = Number(args, 0, 3);
+        var nodes = Number(args, 1, 1);
         await using var cluster = new BenchCluster(nodes, FirstPort, "os");
         await cluster.StartAsync();
         using var connection = await ConnectAsync(cluster);
@@ -76,10 +77,8 @@ internal static class RedisCollections
 
         await using var cluster = new BenchCluster(1, FirstPort, "os");
         await cluster.StartAsync();
-        var (write, read) = (
-            new Load("HSET", SmallHashes, $"HSET h:{Any} a 1 b 2 data {Value}"),
-            new Load("HGETALL", SmallHashes, $"HGETALL h:{Any}")
-        );
+        var write = new Load("HSET", SmallHashes, $"HSET h:{Any} a 1 b 2 data {Value}");
+        var read = new Load("HGETALL", SmallHashes, $"HGETALL h:{Any}");
         await CostAsync(cluster, write, 1, 5 * SmallHashes);
         var costs = $"{await CostsAsync(cluster, write, read)}, {MemoryOf(cluster)}";
         await RestartAsync(cluster);

@@ -41,11 +41,9 @@ internal static class RedisCommandRates
         {
             Description = "Use fsync, and compare only with Redis 7.2 or later with two replicas and WAITAOF 1 1 0. Has no mixed load.",
         };
-        var (redis, valkey, kvrocks) = (
-            Server("--redis", "redis-server"),
-            Server("--valkey", "valkey-server"),
-            Server("--kvrocks", "kvrocks")
-        );
+        var redis = Server("--redis", "redis-server");
+        var valkey = Server("--valkey", "valkey-server");
+        var kvrocks = Server("--kvrocks", "kvrocks");
         var command = new RootCommand("Compares the rates of Redis commands.")
         {
             requests,
@@ -141,7 +139,8 @@ internal static class RedisCommandRates
     )
     {
         var (durability, suffix, nodesLikeRivals) = isSynced ? ("fsync", ", fsync", 3) : ("os", "", 1);
-        var (contenders, clusters) = (new List<Contender>(rivals), new List<BenchCluster>());
+        var contenders = new List<Contender>(rivals);
+        var clusters = new List<BenchCluster>();
         var ratios = new List<(Contender Own, Contender Other)>();
         try
         {

@@ -41,7 +41,8 @@ internal static class RedisLatencies
         foreach (var (name, _, found) in contenders)
         {
             var rate = BenchCluster.Median(found.Select(static result => result.Rate));
-            var (reads, writes) = (found.ConvertAll(static result => result.Reads), found.ConvertAll(static result => result.Writes));
+            var reads = found.ConvertAll(static result => result.Reads);
+            var writes = found.ConvertAll(static result => result.Writes);
             await output.WriteLineAsync(
                 string.Create(CultureInfo.InvariantCulture, $"{name, -28} {rate:N0}/s: GET {Describe(reads)}; SET {Describe(writes)}")
             );
@@ -52,7 +53,8 @@ internal static class RedisLatencies
 
     private static string Describe(List<double[]> rounds)
     {
-        var (tails, invariant) = (Percentile(99), CultureInfo.InvariantCulture);
+        var tails = Percentile(99);
+        var invariant = CultureInfo.InvariantCulture;
         var usual = string.Create(
             invariant,
             $"p50 {BenchCluster.Median(Percentile(50)):0.00} ms, p90 {BenchCluster.Median(Percentile(90)):0.00} ms"

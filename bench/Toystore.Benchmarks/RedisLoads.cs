@@ -71,7 +71,8 @@ internal static partial class RedisLoads
     private static async Task FillAsync(int port, int first, int count)
     {
         using var client = new TcpClient("127.0.0.1", port);
-        var (stream, value) = (client.GetStream(), new string('x', ValueBytes));
+        var stream = client.GetStream();
+        var value = new string('x', ValueBytes);
         using var replies = new StreamReader(stream);
         foreach (var some in Enumerable.Range(first, count).Chunk(100))
         {
@@ -79,7 +80,8 @@ internal static partial class RedisLoads
             await stream.WriteAsync(Encoding.ASCII.GetBytes(string.Concat(requests)));
             foreach (var key in some)
             {
-                if (await replies.ReadLineAsync() is var reply && reply != "+OK")
+                var reply = await replies.ReadLineAsync();
+                if (reply != "+OK")
                 {
                     throw new InvalidOperationException($"Key {key} was not written: {reply}");
                 }

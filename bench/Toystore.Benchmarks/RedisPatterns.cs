@@ -93,7 +93,8 @@ internal static class RedisPatterns
         new(name, calls, async (port, keys) =>
         {
             using var connection = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{port}");
-            var (database, began) = (connection.GetDatabase(), Stopwatch.GetTimestamp());
+            var database = connection.GetDatabase();
+            var began = Stopwatch.GetTimestamp();
             await Parallel.ForAsync(0, calls, new ParallelOptions { MaxDegreeOfParallelism = callers }, async (number, _) =>
                 await call(database, number % keys)
             );

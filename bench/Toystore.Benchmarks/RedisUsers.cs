@@ -52,7 +52,8 @@ internal static class RedisUsers
 
     private static async Task<double> CostAsync(BenchCluster cluster, string[] load, int pipeline)
     {
-        var (before, requests) = (cluster.Processor, pipeline == 1 ? 60_000 : 600_000);
+        var before = cluster.Processor;
+        var requests = pipeline == 1 ? 60_000 : 600_000;
         await RedisLoads.BenchmarkAsync(cluster.RedisPortOf(1), Keys, ["-d", "100", .. load], pipeline, requests);
         return (cluster.Processor - before).TotalMicroseconds / requests;
     }

@@ -53,7 +53,8 @@ internal static class RegionLatencies
             Print($"| global `{name}` | {ms[0]:0.000} ms | {ms[1]:0.000} ms | {ms[2]:0} ms |");
         }
 
-        var (fromEast, fromWest) = (UntilVisible(east, west, "carts/east", 3 * rounds), UntilVisible(west, east, "carts/west", 3 * rounds));
+        var fromEast = UntilVisible(east, west, "carts/east", 3 * rounds);
+        var fromWest = UntilVisible(west, east, "carts/west", 3 * rounds);
         Print($"| a local write is visible in the other region | | {fromEast:0} ms | {fromWest:0} ms |");
         var (hints, rate) = await DeliverHintsAsync(regions, east, writes);
         Print($"| delivery of {hints:N0} hints after a cut | | {rate:N0}/s | |");
@@ -135,7 +136,10 @@ internal static class RegionLatencies
             await Task.Delay(50);
             var asked = watch.Elapsed;
             left = await CountAsync();
-            begun = left >= hints ? asked : begun;
+            if (left >= hints)
+            {
+                begun = asked;
+            }
         }
 
         return (hints, hints / (watch.Elapsed - begun).TotalSeconds);

@@ -36,11 +36,9 @@ internal static class ScaleOut
         var requests = BenchOptions.Count("--requests", 20_000, "The requests that each node gets in one run.");
         var rounds = BenchOptions.Count("--rounds", 3, $"The runs of each load at each cluster, after {WarmUps} to warm up.");
         var order = new Option<string>("--order") { Description = "The clusters' setting.", DefaultValueFactory = static _ => "slot" };
-        var (builds, sizes, only) = (
-            BenchOptions.Builds(),
-            BenchOptions.Sizes(3, 9),
-            BenchOptions.Only([.. Loads.Select(static load => load.Name)])
-        );
+        var builds = BenchOptions.Builds();
+        var sizes = BenchOptions.Sizes(3, 9);
+        var only = BenchOptions.Only([.. Loads.Select(static load => load.Name)]);
         var command = new RootCommand("Compares the CPU time of the busiest node for a pipelined request.")
         {
             requests,

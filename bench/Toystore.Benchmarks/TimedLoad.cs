@@ -31,7 +31,8 @@ internal sealed class TimedLoad : IDisposable
     public TimedLoad(int port, int keys, bool waitsForReplica)
     {
         _set = [.. Request("SET", KeyName, new string('x', 100)), .. waitsForReplica ? Request("WAIT", "1", "0") : []];
-        (_keys, _linesOfSet) = (keys, waitsForReplica ? 2 : 1);
+        _keys = keys;
+        _linesOfSet = waitsForReplica ? 2 : 1;
         _connections = [.. Enumerable.Range(0, Connections).Select(_ => new Connection(port))];
     }
 
@@ -43,14 +44,17 @@ internal sealed class TimedLoad : IDisposable
     public Result Run(double? rate, TimeSpan length)
     {
         PreciseSleep.Prepare();
-        var (idle, busy) = (new Stack<Connection>(_connections), new List<Connection>(Connections));
-        var (reads, writes) = (new List<double>(1 << 18), new List<double>(1 << 18));
-        var (clock, sent) = (Stopwatch.StartNew(), 0);
+        var idle = new Stack<Connection>(_connections);
+        var busy = new List<Connection>(Connections);
+        var reads = new List<double>(1 << 18);
+        var writes = new List<double>(1 << 18);
+        var clock = Stopwatch.StartNew();
+        var sent = 0;
         while (Due() < length || busy.Count > 0)
         {
-            while (idle.Count > 0 && Due() is var due && due < length && due <= clock.Elapsed)
+            while (idle.Count > 0 && Due() < length && Due() <= clock.Elapsed)
             {
-                busy.Add(Send(idle.Pop(), due));
+                busy.Add(Send(idle.Pop(), Due()));
                 sent++;
             }
 
@@ -101,7 +105,8 @@ internal sealed class TimedLoad : IDisposable
 
     private Connection Send(Connection connection, TimeSpan due)
     {
-        (connection.IsRead, connection.Due) = (_random.Next(2) == 0, due);
+        connection.IsRead = _random.Next(2) == 0;
+        connection.Due = due;
         (var request, connection.LinesLeft) = connection.IsRead ? (_get, 2) : (_set, _linesOfSet);
         var digits = request.AsSpan(request.AsSpan().IndexOf((byte)':') + 1);
         Utf8Formatter.TryFormat(_random.Next(_keys), digits, out _, new('D', 12));

@@ -21,7 +21,8 @@ builder.WebHost.UseUrls($"http://127.0.0.1:{port + instance}");
 
 builder.Services.AddToystore(options =>
 {
-    (options.ClusterId, options.NodeId) = ("1b0e4e0c-9c1f-4a55-8f0e-5a0d3b1c7f21", $"n{instance}");
+    options.ClusterId = "1b0e4e0c-9c1f-4a55-8f0e-5a0d3b1c7f21";
+    options.NodeId = $"n{instance}";
     options.DataDirectory = Path.Combine(builder.Configuration["data"] ?? ".data/shop", options.NodeId);
     for (var i = 1; i <= 3; i++)
     {

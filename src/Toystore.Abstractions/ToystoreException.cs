@@ -34,7 +34,13 @@ public sealed class ToystoreException : Exception
     internal bool IsTransient
     {
         get => Reason == ToystoreError.Unavailable;
-        init => Reason = value ? ToystoreError.Unavailable : Reason;
+        init
+        {
+            if (value)
+            {
+                Reason = ToystoreError.Unavailable;
+            }
+        }
     }
 
     // The detail of a refusal comes from the code that knows the cause, and includes any advice. So none is added here.

@@ -24,7 +24,8 @@ internal static class ClusterModel
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(nodes, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(nodes, NodesMax);
-        var (cluster, check) = (new ToystoreResource(name, token), $"{name}_majority");
+        var cluster = new ToystoreResource(name, token);
+        var check = $"{name}_majority";
         builder
             .Services.AddHealthChecks()
             .Add(
@@ -74,7 +75,11 @@ internal static class ClusterModel
             .WithEnvironment("TOYSTORE_STALE_READS", "on")
             .WithEnvironment("TOYSTORE_POLICIES", "=replace;cache:=lww")
             .WithHttpHealthCheck("/health/ready", endpointName: ToystoreResource.Http)
-            .WithUrlForEndpoint(ToystoreResource.Http, static url => (url.Url, url.DisplayText) = ("/console/", "Console"))
+            .WithUrlForEndpoint(ToystoreResource.Http, static url =>
+            {
+                url.Url = "/console/";
+                url.DisplayText = "Console";
+            })
             .WithUrlForEndpoint(ToystoreResource.Peer, static url => url.DisplayLocation = UrlDisplayLocation.DetailsOnly)
             .WithOtlpExporter();
     }
@@ -85,7 +90,8 @@ internal static class ClusterModel
         CancellationToken cancellationToken
     )
     {
-        var (notifications, eventing) = (initializing.Notifications, initializing.Eventing);
+        var notifications = initializing.Notifications;
+        var eventing = initializing.Eventing;
         await Task.WhenAll(
             cluster.Nodes.Select(node =>
                 notifications.WaitForResourceAsync(

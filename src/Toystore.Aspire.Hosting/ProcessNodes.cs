@@ -51,7 +51,8 @@ internal static class ProcessNodes
     /// </summary>
     public static IResourceBuilder<ToystoreResource> KeepData(IResourceBuilder<ToystoreResource> cluster, string directory)
     {
-        var (file, endpoints) = (Path.Combine(Directory.CreateDirectory(directory).FullName, "ports"), EndpointsOf(cluster.Resource));
+        var file = Path.Combine(Directory.CreateDirectory(directory).FullName, "ports");
+        var endpoints = EndpointsOf(cluster.Resource);
         if (!File.Exists(file))
         {
             File.WriteAllText(file + ".tmp", string.Join(' ', endpoints.Select(static endpoint => endpoint.Port)));
@@ -110,7 +111,9 @@ internal static class ProcessNodes
     {
         foreach (var (endpoint, port) in EndpointsOf(cluster).Zip(ports))
         {
-            (endpoint.TargetHost, endpoint.Port, endpoint.TargetPort) = ("127.0.0.1", port, port);
+            endpoint.TargetHost = "127.0.0.1";
+            endpoint.Port = port;
+            endpoint.TargetPort = port;
         }
     }
 

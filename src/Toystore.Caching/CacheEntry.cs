@@ -40,8 +40,16 @@ internal readonly record struct CacheEntry(TimeSpan Sliding, DateTimeOffset? Abs
     }
 
     /// <summary>Returns the time at which the store deletes the entry if it is used now; null for never.</summary>
-    public DateTimeOffset? ExpiresAt(DateTimeOffset now) =>
-        Sliding == TimeSpan.Zero || now + (Sliding * 1.1) is var end && end >= Absolute ? Absolute : end;
+    public DateTimeOffset? ExpiresAt(DateTimeOffset now)
+    {
+        if (Sliding == TimeSpan.Zero)
+        {
+            return Absolute;
+        }
+
+        var end = now + (Sliding * 1.1);
+        return end >= Absolute ? Absolute : end;
+    }
 
     /// <summary>
     /// Returns the later time at which the store deletes the entry because it is used now; null if the present time is late enough.
@@ -63,16 +71,15 @@ internal readonly record struct CacheEntry(TimeSpan Sliding, DateTimeOffset? Abs
     /// <summary>Reads an entry and its bytes; false if the stored value is no cache entry.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> stored, out CacheEntry entry, out ReadOnlyMemory<byte> bytes)
     {
-        (entry, bytes) = (default, default);
+        entry = default;
+        bytes = default;
         if (stored.Length < HeaderBytes || stored.Span[0] != Format)
         {
             return false;
         }
 
-        var (sliding, absolute) = (
-            BinaryPrimitives.ReadInt64LittleEndian(stored.Span[1..]),
-            BinaryPrimitives.ReadInt64LittleEndian(stored.Span[(1 + sizeof(long))..])
-        );
+        var sliding = BinaryPrimitives.ReadInt64LittleEndian(stored.Span[1..]);
+        var absolute = BinaryPrimitives.ReadInt64LittleEndian(stored.Span[(1 + sizeof(long))..]);
         if (sliding < 0 || absolute < 0 || absolute > DateTimeOffset.MaxValue.UtcTicks)
         {
             return false;

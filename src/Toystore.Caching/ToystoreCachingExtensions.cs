@@ -71,7 +71,8 @@ public static class ToystoreCachingExtensions
         services.Replace(ServiceDescriptor.Singleton<HybridCache>(static provider => provider.GetRequiredService<ToystoreHybridCache>()));
         services.AddSingleton(provider =>
         {
-            var (options, time) = (provider.GetRequiredService<IOptions<ToystoreCacheOptions>>().Value, ClockOf(provider));
+            var options = provider.GetRequiredService<IOptions<ToystoreCacheOptions>>().Value;
+            var time = ClockOf(provider);
 
             // The cache begins to read as it is created, which is no part of the request that first needs it.
             var inner = (HybridCache)

@@ -45,7 +45,8 @@ internal sealed class ClientAccess(Func<string, string?> environment)
         var certificate = parsed.GetValue(_certificate) ?? NotEmpty(environment(CertificateVariable));
         var tls = authority is null && certificate is null ? null : Tls(authority, certificate);
         var token = new EnvironmentSettings(environment).Find(SettingNames.Token) is [var first, ..] ? first : null;
-        var (user, secret) = (NotEmpty(environment(UserVariable)), NotEmpty(environment(SecretVariable)));
+        var user = NotEmpty(environment(UserVariable));
+        var secret = NotEmpty(environment(SecretVariable));
         if (user is null && secret is not null)
         {
             throw new UsageException($"{SecretVariable} is set, but {UserVariable} is not. Set it to the user that the secret belongs to.");

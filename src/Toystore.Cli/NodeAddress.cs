@@ -14,10 +14,11 @@ internal sealed record NodeAddress(string Host, int Port)
         address = new NodeAddress("", 0);
         var rest = text ?? "";
         var isSecure = rest.StartsWith("https://", StringComparison.OrdinalIgnoreCase);
-        rest =
-            isSecure || rest.StartsWith("http://", StringComparison.OrdinalIgnoreCase)
-                ? rest[(rest.IndexOf(':') + 3)..].TrimEnd('/')
-                : rest;
+        if (isSecure || rest.StartsWith("http://", StringComparison.OrdinalIgnoreCase))
+        {
+            rest = rest[(rest.IndexOf(':') + 3)..].TrimEnd('/');
+        }
+
         var colon = rest.LastIndexOf(':');
         if (
             colon <= 0
@@ -29,7 +30,11 @@ internal sealed record NodeAddress(string Host, int Port)
         }
 
         var host = rest[..colon];
-        host = host.StartsWith('[') && host.EndsWith(']') ? host[1..^1] : host;
+        if (host.StartsWith('[') && host.EndsWith(']'))
+        {
+            host = host[1..^1];
+        }
+
         if (Uri.CheckHostName(host) == UriHostNameType.Unknown)
         {
             return false;

@@ -35,7 +35,8 @@ internal static class SafeText
 
     private static string Escape(string text, bool keepsLayout)
     {
-        var (safe, copied) = (default(StringBuilder), 0);
+        StringBuilder? safe = null;
+        var copied = 0;
         for (var at = 0; at < text.Length; at++)
         {
             var isControl = char.IsControl(text[at]) || Printable.Reorders(text[at]);

@@ -137,7 +137,10 @@ internal sealed class ClientContext : IDisposable
         Untraced.Begin();
         try
         {
-            await (IsDisposed ? Task.CompletedTask : work());
+            if (!IsDisposed)
+            {
+                await work();
+            }
         }
         catch (Exception problem)
         {

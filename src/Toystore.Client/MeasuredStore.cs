@@ -102,7 +102,8 @@ internal sealed class MeasuredStore(IToystore inner, ToystoreClientSettings sett
 
     private async ValueTask<T> MeasureAsync<T>(string operation, Func<ValueTask<T>> call)
     {
-        var (time, error) = (IHasClock.Of(this), default(string));
+        var time = IHasClock.Of(this);
+        string? error = null;
         var began = time.GetTimestamp();
         var tags = new TagList { { "db.system.name", "toystore" }, { "db.operation.name", operation } };
         using var span =

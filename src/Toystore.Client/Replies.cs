@@ -48,7 +48,8 @@ internal static class Replies
 
     private static ReadOutcome WithMarks(ReadOutcome outcome, Answer answer)
     {
-        var (isStale, isLocal) = (IsStale(answer), answer.Header("Toystore-Local") == "true");
+        var isStale = IsStale(answer);
+        var isLocal = answer.Header("Toystore-Local") == "true";
         return isStale || isLocal ? outcome with { MayBeStale = isStale, IsLocal = new(isLocal) } : outcome;
     }
 

@@ -129,7 +129,10 @@ internal sealed class RequestPool : IAttemptCarrier
         while (TakeLargeRead() is { } attempt)
         {
             Activity.Current = attempt.Span is { IsStopped: false } span ? span : null;
-            await (attempt.Result is null ? SendAsync(attempt) : Task.CompletedTask);
+            if (attempt.Result is null)
+            {
+                await SendAsync(attempt);
+            }
         }
     }
 

@@ -54,7 +54,8 @@ public static class ToystoreClientBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(connection);
-        var (services, settings) = (builder.Services, new ToystoreClientSettings());
+        var services = builder.Services;
+        var settings = new ToystoreClientSettings();
         configureSettings?.Invoke(settings);
         if (services.Any(service => service.ServiceType == typeof(ToystoreHttpClient) && Equals(service.ServiceKey, key)))
         {

@@ -19,7 +19,10 @@ internal static class CommandCosts
         var size = 0L;
         for (var index = 3; index < request.Count; index++)
         {
-            size = request.TryInteger(index, out var number) ? Math.Max(size, number) : size;
+            if (request.TryInteger(index, out var number))
+            {
+                size = Math.Max(size, number);
+            }
         }
 
         return ElementSteps * Math.Min(size, ContentsOf(keys, request).Sum(CountOf));

@@ -46,7 +46,8 @@ internal static class KeyEvents
         {
             var key = group.Key!;
             var changed = new ChangedKey(command.Name, request, key.Content, IsFirst: key.Key == first, group);
-            var (name, isGone) = (rule.NameOf(changed), key.Content.Type == KeyType.None);
+            var name = rule.NameOf(changed);
+            var isGone = key.Content.Type == KeyType.None;
             if (rule.IsTargetFirst && changed.IsFirst && request.Key(2) == first)
             {
                 Add(rule.NameOf(changed with { IsFirst = false }));
@@ -86,7 +87,8 @@ internal static class KeyEvents
     /// </summary>
     public static List<Change.Event> OfExpiredFields(Keyspace keys)
     {
-        var (events, now) = (new List<Change.Event>(), UnixTime.From(keys.Now));
+        var events = new List<Change.Event>();
+        var now = UnixTime.From(keys.Now);
         var written = keys.Journal.OfType<Change.OfElement>().Where(change => change.Before?.ExpiresAt <= now);
         var replaced = keys.Keys.Where(static key => key.Found.Collection is { ExpiredCount: > 0 } hash && hash != key.Content.Collection);
         foreach (var key in written.Select(static change => change.Key).Union(replaced))

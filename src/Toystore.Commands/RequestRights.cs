@@ -33,7 +33,10 @@ internal static class RequestRights
                 return default;
             }
 
-            denial = its.Kind > denial.Kind || (its.Kind == denial.Kind && its.Word > denial.Word) ? its : denial;
+            if (its.Kind > denial.Kind || (its.Kind == denial.Kind && its.Word > denial.Word))
+            {
+                denial = its;
+            }
         }
 
         return denial;

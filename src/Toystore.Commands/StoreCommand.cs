@@ -228,11 +228,11 @@ internal sealed record StoreCommand(string Name, int Arity, Func<Keyspace, Words
         FindKeys is { } find ? KeyPlaces.Of([.. find(request)]) : KeyPlaces.Of(KeyFirst, KeyLast, KeyStep, request.Count);
 
     // A keyspace answers at once, so its commands have ended when they return.
-    private static Reply Whole(ValueTask<Reply> running) =>
-        (running.IsCompletedSuccessfully ? running.Result : running.AsTask().GetAwaiter().GetResult()) is var reply
-        && reply is Reply.Long many
-            ? Whole(many.Others.WholeAsync(many.First))
-            : reply;
+    private static Reply Whole(ValueTask<Reply> running)
+    {
+        var reply = running.IsCompletedSuccessfully ? running.Result : running.AsTask().GetAwaiter().GetResult();
+        return reply is Reply.Long many ? Whole(many.Others.WholeAsync(many.First)) : reply;
+    }
 }
 
 /// <summary>The callers that may send a command.</summary>

@@ -43,7 +43,8 @@ public static class Crc32C
         for (; BitConverter.IsLittleEndian && bytes.Length >= 3 * 8 * StripeWords; bytes = bytes[(3 * 8 * StripeWords)..])
         {
             var words = MemoryMarshal.Cast<byte, ulong>(bytes)[..(3 * StripeWords)];
-            var (second, third) = (0U, 0U);
+            var second = 0U;
+            var third = 0U;
             for (var at = 0; at < StripeWords; at++)
             {
                 crc = BitOperations.Crc32C(crc, words[at]);

@@ -51,11 +51,13 @@ internal static class ElementKeys
     public static bool TryGetCollection(Key element, out Key collection)
     {
         collection = default;
-        return Has(element.Span)
-            && element.Length > KeyAt
-            && BinaryPrimitives.ReadUInt16BigEndian(element.Span[LengthAt..]) is var length
-            && length < element.Length - KeyAt
-            && Key.TryCreate(element.Memory.Slice(KeyAt, length), out collection);
+        if (!Has(element.Span) || element.Length <= KeyAt)
+        {
+            return false;
+        }
+
+        var length = BinaryPrimitives.ReadUInt16BigEndian(element.Span[LengthAt..]);
+        return length < element.Length - KeyAt && Key.TryCreate(element.Memory.Slice(KeyAt, length), out collection);
     }
 
     // A class of its own, so that the table is made only where there are collections.
@@ -69,7 +71,8 @@ internal static class ElementKeys
             var tags = new ushort[Slot.Count];
             for (var tag = (int)ushort.MaxValue; tag >= 0; tag--)
             {
-                var (high, low) = ((byte)(tag >> 8), (byte)tag);
+                var high = (byte)(tag >> 8);
+                var low = (byte)tag;
                 if (high != '}' && low != '}')
                 {
                     tags[Crc16.Xmodem([high, low]) % Slot.Count] = (ushort)tag;

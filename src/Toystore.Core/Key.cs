@@ -58,7 +58,8 @@ public readonly struct Key : IEquatable<Key>, IComparable<Key>
             == OperationStatus.InvalidData
         )
         {
-            (int half, at) = (rest[read], at + written);
+            int half = rest[read];
+            at = at + written;
             bytes[at++] = (byte)(0xE0 | (half >> 12));
             bytes[at++] = (byte)(0x80 | ((half >> 6) & 0x3F));
             bytes[at++] = (byte)(0x80 | (half & 0x3F));

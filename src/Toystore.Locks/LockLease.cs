@@ -20,7 +20,9 @@ internal sealed class LockLease : IAsyncDisposable
     public LockLease(ToystoreLockHandle handle, LockCommands commands, string id, long renewedAt)
     {
         _handle = new WeakReference(handle);
-        (_commands, _id, _renewedAt) = (commands, id, renewedAt);
+        _commands = commands;
+        _id = id;
+        _renewedAt = renewedAt;
         _renewal = commands.Time.CreateTimer(state => _ = RenewAsync(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _deadline = commands.Time.CreateTimer(_ => Lose(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         Renewed(renewedAt);

@@ -13,7 +13,11 @@ public sealed class ToystoreLock : IDistributedLock
 
     private readonly LockCommands _commands;
 
-    internal ToystoreLock(string name, LockCommands commands) => (Name, _commands) = (name, commands);
+    internal ToystoreLock(string name, LockCommands commands)
+    {
+        Name = name;
+        _commands = commands;
+    }
 
     /// <inheritdoc/>
     public string Name { get; }
@@ -67,7 +71,8 @@ public sealed class ToystoreLock : IDistributedLock
 
     private async ValueTask<ToystoreLockHandle?> WaitAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var (claim, time) = (new LockClaim(_commands), _commands.Time);
+        var claim = new LockClaim(_commands);
+        var time = _commands.Time;
         var began = time.GetTimestamp();
         try
         {

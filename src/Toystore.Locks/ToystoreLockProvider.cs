@@ -25,7 +25,9 @@ public sealed class ToystoreLockProvider : IDistributedLockProvider
             throw new ArgumentException($"The lease of a lock must be 1 s to 1 day; it is {options.Lease}.", nameof(options));
         }
 
-        (_store, _lease, _prefix) = (store, options.Lease, options.Prefix);
+        _store = store;
+        _lease = options.Lease;
+        _prefix = options.Prefix;
     }
 
     /// <summary>Returns the lock with a name. This makes no request.</summary>

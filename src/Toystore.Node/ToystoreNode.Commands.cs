@@ -67,7 +67,8 @@ public sealed partial class ToystoreNode
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        var (name, listener) = (ChannelInbox.NameToSubscribe(channel), new InboxListener());
+        var name = ChannelInbox.NameToSubscribe(channel);
+        var listener = new InboxListener();
         RequirePublisher();
         await using var checking = _time.CreateTimer(_ => EndIfStopped(listener.Inbox), null, BetweenChecks, BetweenChecks);
         Listeners.Add(ChannelKind.Channel, name, listener);

@@ -338,7 +338,10 @@ public sealed partial class ToystoreNode
         {
             await node.StartAsync(cancellationToken);
             _network = network;
-            (_store, _node, _meter, _standstill) = (store, node, meter, new Standstill(_time, _options.Timeout));
+            _store = store;
+            _node = node;
+            _meter = meter;
+            _standstill = new Standstill(_time, _options.Timeout);
             var saying = SayAsync(node, hasPort, () =>
                 Backup.Start(_options.Backup, secrets.BackupKey, meter, _loggers.CreateLogger<BackupOptions>())
             );
@@ -346,7 +349,11 @@ public sealed partial class ToystoreNode
             await Task.WhenAny(saying, Task.Delay(patience, _time, cancellationToken));
             if (saying.IsCompleted)
             {
-                await (node.Departure is null ? node.Up : Task.CompletedTask); // a node that was removed stays up, and says so
+                if (node.Departure is null)
+                {
+                    await node.Up;
+                }
+                // a node that was removed stays up, and says so
                 await Task.Yield(); // the caller may dispose of the node, which waits for its own tasks: so the caller must not continue within one of them
             }
             else if (node.Problem is { } problem)

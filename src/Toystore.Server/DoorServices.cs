@@ -35,7 +35,8 @@ internal static class DoorServices
     /// <summary>Returns the store for doors, with a limit of its own on the large values that are under way at a time.</summary>
     public static SpacedValues SpacedStore(this IServiceProvider services)
     {
-        var (node, time) = (services.GetService<ToystoreNode>(), services.GetService<TimeProvider>() ?? TimeProvider.System);
+        var node = services.GetService<ToystoreNode>();
+        var time = services.GetService<TimeProvider>() ?? TimeProvider.System;
         return node is null
             ? new SpacedValues(services.GetRequiredService<IToystore>(), time)
             : new SpacedValues(node, time, node.BytesOf) { IsLocal = services.TestForLocalKeys() };

@@ -35,8 +35,13 @@ internal static class Doors
     /// <exception cref="SettingsException">The message lists everything that is wrong.</exception>
     public static async Task CheckAsync(this ToystoreServerOptions doors, ToystoreNode node, ToystoreOptions options, ILogger logger)
     {
-        var (access, isUnguarded) = (node.Access, doors.Unguarded().Any());
-        await (isUnguarded ? node.Loaded : Task.CompletedTask);
+        var access = node.Access;
+        var isUnguarded = doors.Unguarded().Any();
+        if (isUnguarded)
+        {
+            await node.Loaded;
+        }
+
         var now = access.Now;
         doors.Check(now.IsKnown ? HasUsers(now) : options.HasOthers());
         if (isUnguarded && !now.IsKnown)
@@ -160,7 +165,8 @@ internal static class Doors
     {
         try
         {
-            var (time, logger) = (TimeProvider.System, services.GetRequiredService<ILoggerFactory>().CreateLogger<WatchedCertificate>());
+            var time = TimeProvider.System;
+            var logger = services.GetRequiredService<ILoggerFactory>().CreateLogger<WatchedCertificate>();
             var watched = new WatchedCertificate(file, doors.CertificateKey, doors.ClientAuthority, time, logger);
             services.GetService<ToystoreNode>()?.EndpointCertificate = watched;
             return new DoorCertificate(watched, doors.Names.ClientAuthority, time, logger);

@@ -9,6 +9,9 @@ internal static class TimeLeft
     /// <param name="time">The clock.</param>
     /// <param name="all">The timeout of the whole request.</param>
     /// <param name="began">The time at which the request began (<see cref="TimeProvider.GetTimestamp"/>).</param>
-    public static TimeSpan Left(this TimeProvider time, TimeSpan all, long began) =>
-        all - time.GetElapsedTime(began) is var left && left > Least ? left : Least;
+    public static TimeSpan Left(this TimeProvider time, TimeSpan all, long began)
+    {
+        var left = all - time.GetElapsedTime(began);
+        return left > Least ? left : Least;
+    }
 }

@@ -23,16 +23,15 @@ public sealed class ToystoreTestNode : IAsyncDisposable
     {
         var (http, redis, peer) = FreeEndpoints();
         var cluster = new Guid(RandomNumberGenerator.GetBytes(16));
-        (ConnectionString, RedisConnectionString) = ($"{http}", $"{redis}");
+        ConnectionString = $"{http}";
+        RedisConnectionString = $"{redis}";
         _app = ToystoreServer.Build(
             options =>
             {
-                (options.ClusterId, options.NodeId, options.Store, options.RedisMode) = (
-                    $"{cluster}",
-                    "n1",
-                    StoreKind.Memory,
-                    RedisMode.Standalone
-                );
+                options.ClusterId = $"{cluster}";
+                options.NodeId = "n1";
+                options.Store = StoreKind.Memory;
+                options.RedisMode = RedisMode.Standalone;
                 options.InitialOrder = CommandOrder.All;
                 options.Members.Add(
                     new MemberOptions

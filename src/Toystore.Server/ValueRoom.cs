@@ -85,7 +85,11 @@ internal sealed class ValueRoom(long bytesMax, TimeProvider time)
         }
 
         var taking = TakeAsync(bytes, options?.Timeout is { } whole ? time.Left(whole, began) / 2 : null, cancellationToken);
-        outcome = taking.IsCompleted ? outcome : null;
+        if (!taking.IsCompleted)
+        {
+            outcome = null;
+        }
+
         var place = await taking;
         if (place.IsThere && outcome is not null)
         {

@@ -31,8 +31,11 @@ internal sealed class RedisLink : IAsyncDisposable
 
     private RedisLink(ConnectionMultiplexer connection, string address, RedisStoreOptions options)
     {
-        (_connection, _database, Address) = (connection, connection.GetDatabase(), address);
-        (_names, _acceptPowerLoss) = (new PlaceNames(options.Prefix), options.AcceptPowerLoss);
+        _connection = connection;
+        _database = connection.GetDatabase();
+        Address = address;
+        _names = new PlaceNames(options.Prefix);
+        _acceptPowerLoss = options.AcceptPowerLoss;
     }
 
     /// <summary>The address of the server, <c>host:port</c>.</summary>
@@ -93,11 +96,8 @@ internal sealed class RedisLink : IAsyncDisposable
 
             var maximum = long.Parse(await SettingAsync("maxmemory"), CultureInfo.InvariantCulture);
             MemoryMax = maximum == 0 ? long.MaxValue : maximum;
-            if (
-                maximum != 0
-                && await SettingAsync("maxmemory-policy") is var policy
-                && policy.StartsWith("allkeys", StringComparison.Ordinal)
-            )
+            var policy = maximum == 0 ? "" : await SettingAsync("maxmemory-policy");
+            if (policy.StartsWith("allkeys", StringComparison.Ordinal))
             {
                 return $"The redis-server at {Address} evicts records when its memory is full (maxmemory-policy {policy}): set `maxmemory-policy noeviction` in its redis.conf and restart it.";
             }
@@ -110,7 +110,8 @@ internal sealed class RedisLink : IAsyncDisposable
 
             foreach (var (name, wanted) in Synced)
             {
-                if (await SettingAsync(name) is var value && value != wanted)
+                var value = await SettingAsync(name);
+                if (value != wanted)
                 {
                     return $"The redis-server at {Address} may lose acknowledged writes ({name} {value}): set `{name} {wanted}` in its redis.conf and restart it, or accept that with {nameof(RedisStoreOptions.AcceptPowerLoss)}.";
                 }
@@ -201,7 +202,8 @@ internal sealed class RedisLink : IAsyncDisposable
 
     private async Task LoadAsync(StorePlace place, MemoryStore into, CancellationToken cancellationToken)
     {
-        var (cursor, count) = ("0", RecordsOfFirstPage);
+        var cursor = "0";
+        var count = RecordsOfFirstPage;
         do
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -223,7 +225,11 @@ internal sealed class RedisLink : IAsyncDisposable
             await into.WriteAsync(batch, Durability.Os, cancellationToken);
 
             // The next page has as many records as should make up the wanted length, if they are like the last ones.
-            count = batch.Bytes == 0 ? count : (int)Math.Clamp(records.Length / 2 * PageBytes / batch.Bytes, 1, RecordsPerPageMax);
+            if (batch.Bytes != 0)
+            {
+                count = (int)Math.Clamp(records.Length / 2 * PageBytes / batch.Bytes, 1, RecordsPerPageMax);
+            }
+
             cursor = (string)page[0]!;
         } while (cursor != "0");
     }

@@ -26,7 +26,12 @@ public sealed class RedisStore : IStore
     private readonly TaskCompletionSource _disposed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _disposing;
 
-    private RedisStore(RedisLink link, MemoryStore memory, RedisWriter writer) => (_link, _memory, _writer) = (link, memory, writer);
+    private RedisStore(RedisLink link, MemoryStore memory, RedisWriter writer)
+    {
+        _link = link;
+        _memory = memory;
+        _writer = writer;
+    }
 
     /// <inheritdoc/>
     public SlotTrees Trees => _memory.Trees;

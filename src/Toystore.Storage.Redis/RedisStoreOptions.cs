@@ -71,9 +71,12 @@ public sealed record RedisStoreOptions
         connection.ConnectRetry = 1; // each try takes the whole timeout, even if nothing listens there
         connection.BacklogPolicy = BacklogPolicy.FailFast; // writes wait in this store's own queue
         connection.ReconnectRetryPolicy = new LinearRetry(1000);
-        (connection.ConnectTimeout, connection.AsyncTimeout, connection.SyncTimeout) = (milliseconds, milliseconds, milliseconds);
+        connection.ConnectTimeout = milliseconds;
+        connection.AsyncTimeout = milliseconds;
+        connection.SyncTimeout = milliseconds;
         connection.IncludeDetailInExceptions = false; // the messages are for people
-        (connection.TieBreaker, connection.ConfigurationChannel) = ("", "");
+        connection.TieBreaker = "";
+        connection.ConfigurationChannel = "";
         return connection;
     }
 

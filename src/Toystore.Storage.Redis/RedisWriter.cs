@@ -45,7 +45,9 @@ internal sealed class RedisWriter : IAsyncDisposable
 
     public RedisWriter(RedisLink link, MemoryStore memory, RedisStoreOptions options, TimeProvider time)
     {
-        (_link, _memory, _room) = (link, memory, new WriteRoom(options.QueueBytesMax, options.QueueBatchesMax));
+        _link = link;
+        _memory = memory;
+        _room = new WriteRoom(options.QueueBytesMax, options.QueueBatchesMax);
         _level = memory.Level;
         _last = FirstStep;
         _lookAgain = time.CreateTimer(static self => ((RedisWriter)self!).Look(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -140,7 +142,11 @@ internal sealed class RedisWriter : IAsyncDisposable
             // Requests that make room may use the reserve, so they are tried again on their own. The others are refused; nothing of them
             // was written.
             Refuse(static request => request.MayUseReserve ? null : StoreWrite.Full);
-            _ = _group.Count == 0 ? StoreWrite.Done : await WriteGroupAsync();
+            if (_group.Count > 0)
+            {
+                await WriteGroupAsync();
+            }
+
             Refuse(static _ => StoreWrite.Full);
         }
     }
@@ -235,9 +241,14 @@ internal sealed class RedisWriter : IAsyncDisposable
     private async ValueTask ApplyAsync(WriteRequest request)
     {
         await _memory.RaiseAsync(request.Level, CancellationToken.None);
-        _ = request.Batch is { } batch
-            ? await _memory.WriteAsync(batch, Durability.Fsync, CancellationToken.None)
-            : await _memory.DropSlotAsync(request.Place, CancellationToken.None);
+        if (request.Batch is { } batch)
+        {
+            await _memory.WriteAsync(batch, Durability.Fsync, CancellationToken.None);
+        }
+        else
+        {
+            await _memory.DropSlotAsync(request.Place, CancellationToken.None);
+        }
     }
 
     private async Task<StoreWrite> RunAsync(WriteScript script, long step)
@@ -265,7 +276,8 @@ internal sealed class RedisWriter : IAsyncDisposable
         };
         if (outcome == StoreWrite.Done)
         {
-            (_steps, _last) = (step, script.Step);
+            _steps = step;
+            _last = script.Step;
         }
         else if (answer.Kind == AnswerKind.Overtaken && IsOwn(answer.Detail))
         {
@@ -326,7 +338,8 @@ internal sealed class RedisWriter : IAsyncDisposable
         if (await RunAsync(script, _steps + 2) == StoreWrite.Done)
         {
             _inDoubt.Clear();
-            (_slotsInDoubt, _trouble) = (null, null);
+            _slotsInDoubt = null;
+            _trouble = null;
         }
     }
 

@@ -9,7 +9,8 @@ internal sealed class WriteRequest
     /// <summary>Creates a request to write a batch.</summary>
     public WriteRequest(StoreBatch batch)
     {
-        (Batch, MayUseReserve) = (batch, true);
+        Batch = batch;
+        MayUseReserve = true;
         foreach (ref readonly var change in batch.Changes)
         {
             MayUseReserve &= change.Delete || change.Key.Area == StoreArea.System;
@@ -19,10 +20,19 @@ internal sealed class WriteRequest
     }
 
     /// <summary>Creates a request to drop the records of a place.</summary>
-    public WriteRequest(StorePlace place) => (Place, MayUseReserve) = (place, true);
+    public WriteRequest(StorePlace place)
+    {
+        Place = place;
+        MayUseReserve = true;
+    }
 
     /// <summary>Creates a request to raise the store to a level.</summary>
-    public WriteRequest(int level) => (Batch, Level, MayUseReserve) = (new StoreBatch(), level, true);
+    public WriteRequest(int level)
+    {
+        Batch = new StoreBatch();
+        Level = level;
+        MayUseReserve = true;
+    }
 
     /// <summary>The changes to write; null to drop a place.</summary>
     public StoreBatch? Batch { get; }

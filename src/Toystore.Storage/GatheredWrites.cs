@@ -32,14 +32,16 @@ internal static class GatheredWrites
     public static Stretch Begin()
     {
         var outer = _current;
-        _current = (_spares ??= []).TryPop(out var spare) ? spare : [];
+        _spares ??= [];
+        _current = _spares.TryPop(out var spare) ? spare : [];
         return new Stretch(_current, outer);
     }
 
     /// <summary>Holds back no writes of this thread, until the result is disposed of.</summary>
     public static Stretch Pause()
     {
-        (var outer, _current) = (_current, null);
+        var outer = _current;
+        _current = null;
         return new Stretch(null, outer);
     }
 

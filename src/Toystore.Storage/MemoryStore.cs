@@ -159,7 +159,11 @@ public sealed class MemoryStore : IStore
     )
     {
         cancellationToken.ThrowIfCancellationRequested();
-        from = from.Span.SequenceCompareTo(prefix.Span) > 0 ? from : prefix;
+        if (from.Span.SequenceCompareTo(prefix.Span) <= 0)
+        {
+            from = prefix;
+        }
+
         var first = Key.TryCreate(from[..Math.Min(from.Length, Key.BytesMax)], out var key) ? key : default;
         lock (_lock)
         {
@@ -234,7 +238,8 @@ public sealed class MemoryStore : IStore
         int level;
         lock (_lock)
         {
-            (view, level) = (_records.TakeView(), _level);
+            view = _records.TakeView();
+            level = _level;
         }
 
         var votes = view.Range(MemoryRecord.AfterNames, MemoryRecord.After(StoreArea.Votes));

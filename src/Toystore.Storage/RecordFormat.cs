@@ -100,7 +100,8 @@ public static class RecordFormat
             return true;
         }
 
-        (container, flags) = (Container.Empty, RecordFlags.None);
+        container = Container.Empty;
+        flags = RecordFlags.None;
         return false;
     }
 
@@ -119,7 +120,8 @@ public static class RecordFormat
             return true;
         }
 
-        (container, flags) = (Container.Empty, RecordFlags.None);
+        container = Container.Empty;
+        flags = RecordFlags.None;
         return false;
     }
 
@@ -144,7 +146,8 @@ public static class RecordFormat
         out RecordFlags flags
     )
     {
-        (value, digest) = (null, 0);
+        value = null;
+        digest = 0;
         if (
             !TryOpen(key.Place, key.Key.Span, record, out var payload, out flags)
             || record[0] != Kind

@@ -49,7 +49,11 @@ public sealed class RocksDbStore : IStore
     )
     {
         Trees = new SlotTrees(isNew);
-        (_directory, _level, _tuning, _shards, _reserve) = (directory, level, tuning, shards, options.FreeBytesReserve);
+        _directory = directory;
+        _level = level;
+        _tuning = tuning;
+        _shards = shards;
+        _reserve = options.FreeBytesReserve;
         _queue = new WriteQueue(options.QueueBytesMax, options.QueueBatchesMax);
         _room = new DiskRoom(directory, time);
         _reads = new DiskThreads("toystore-read", options.ReadThreads, time);
@@ -97,7 +101,9 @@ public sealed class RocksDbStore : IStore
             }
 
             var free = _room.Free;
-            var (used, blocks, records) = (0L, 0L, 0L);
+            var used = 0L;
+            var blocks = 0L;
+            var records = 0L;
             var work = default(StoreWork);
             var (outcome, problem) =
                 free < _reserve
@@ -118,7 +124,8 @@ public sealed class RocksDbStore : IStore
                 work += _writers[i].Written;
                 if (_shards[i].Trouble is { } trouble)
                 {
-                    (outcome, problem) = (trouble.Outcome, trouble.Sentence);
+                    outcome = trouble.Outcome;
+                    problem = trouble.Sentence;
                     _writers[i].LookAgain();
                 }
             }
@@ -140,7 +147,8 @@ public sealed class RocksDbStore : IStore
     {
         get
         {
-            var (writing, reading) = (_writers.Max(writer => writer.UnderWay), _reads.UnderWay);
+            var writing = _writers.Max(writer => writer.UnderWay);
+            var reading = _reads.UnderWay;
             return writing < Hanging && reading < Hanging
                 ? null
                 : _last with

@@ -19,7 +19,11 @@ public static class StoreOrder
     public static int Compare(Key left, Key right)
     {
         var order = Slot.Of(left).CompareTo(Slot.Of(right));
-        order = order != 0 ? order : HashOf(left).CompareTo(HashOf(right));
+        if (order == 0)
+        {
+            order = HashOf(left).CompareTo(HashOf(right));
+        }
+
         return order != 0 ? order : left.CompareTo(right);
     }
 }
@@ -115,10 +119,13 @@ internal static class StoreKeyBytes
 
         var area = (StoreArea)bytes[0];
         var header = HeaderLength(area);
-        if (
-            bytes.Length <= header
-            || BinaryPrimitives.ReadUInt16BigEndian(bytes[(header - HashLength - 2)..]) is var index && index >= Slot.Count
-        )
+        if (bytes.Length <= header)
+        {
+            return false;
+        }
+
+        var index = BinaryPrimitives.ReadUInt16BigEndian(bytes[(header - HashLength - 2)..]);
+        if (index >= Slot.Count)
         {
             return false;
         }

@@ -247,7 +247,9 @@ public sealed class StoreBatch
     internal void Clear()
     {
         _changes?.AsSpan(0, _count).Clear();
-        (_only, _count, Bytes) = (default, 0, 0);
+        _only = default;
+        _count = 0;
+        Bytes = 0;
     }
 }
 

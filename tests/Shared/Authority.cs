@@ -17,7 +17,8 @@ internal sealed class Authority : IDisposable
 
     private Authority(string directory, string name, Authority? issuer, DateTimeOffset until, bool isAuthority)
     {
-        (_directory, CertificateFile) = (directory, Path.Combine(directory, name + ".pem"));
+        _directory = directory;
+        CertificateFile = Path.Combine(directory, name + ".pem");
         var request = new CertificateRequest("CN=" + name, _key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(isAuthority, false, 0, true));
         _own = issuer?.Sign(request, until) ?? request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), until);

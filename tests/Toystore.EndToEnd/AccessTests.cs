@@ -164,10 +164,8 @@ public sealed class AccessTests : RealProcessTests
     public async Task All_endpoints_speak_TLS_and_a_client_certificate_replaces_the_token()
     {
         using var authority = new Authority(Root);
-        var (server, client) = (
-            authority.Issue("server", DateTimeOffset.UtcNow.AddDays(2)),
-            authority.Issue("client", DateTimeOffset.UtcNow.AddDays(2))
-        );
+        var server = authority.Issue("server", DateTimeOffset.UtcNow.AddDays(2));
+        var client = authority.Issue("client", DateTimeOffset.UtcNow.AddDays(2));
         var ports = FreePorts.Take(3);
         var link = File.CreateSymbolicLink(Path.Combine(Root, "live.pem"), server).FullName; // as certbot and Kubernetes leave them
         string[] words =

@@ -38,7 +38,8 @@ public sealed class AspireTests : RealProcessTests
         (await StartHost("--operation", "publish", "--publisher", "manifest", "--output-path", file).EndAsync(Cancel)).Expect(0);
 
         var resources = JsonElement.Parse(await File.ReadAllTextAsync(file, Cancel)).GetProperty("resources");
-        var (node, client) = (resources.GetProperty("store-n2"), resources.GetProperty("game").GetProperty("env"));
+        var node = resources.GetProperty("store-n2");
+        var client = resources.GetProperty("game").GetProperty("env");
         string? Variable(string name) => node.GetProperty("env").GetProperty(name).GetString();
         Assert.Equal(
             ("toystore:latest", "/home/app"),

@@ -85,10 +85,8 @@ internal sealed class BankLoad(string? token, CancellationToken cancellationToke
         );
         foreach (var transfer in _history.Where(static each => each.From is not null))
         {
-            var (paid, got) = (
-                ledgers[transfer.From!].GetValueOrDefault(transfer.Name),
-                ledgers[transfer.To!].GetValueOrDefault(transfer.Name)
-            );
+            var paid = ledgers[transfer.From!].GetValueOrDefault(transfer.Name);
+            var got = ledgers[transfer.To!].GetValueOrDefault(transfer.Name);
             var isPossible = paid is null ? transfer.Number == 0 : paid == "1" && (transfer.Number > 0 || transfer.IsUnknown);
             Assert.True(
                 paid == got && isPossible,
@@ -132,7 +130,9 @@ internal sealed class BankLoad(string? token, CancellationToken cancellationToke
     // Returns false if the connection has ended.
     private bool Ask(RawRedis redis, string name, Random random)
     {
-        var (kind, from, begin) = (random.Next(4), random.Next(Accounts), TimeProvider.System.GetTimestamp());
+        var kind = random.Next(4);
+        var from = random.Next(Accounts);
+        var begin = TimeProvider.System.GetTimestamp();
         var (one, other) = kind < 2 ? (Keys[from], Keys[(from + random.Next(1, Accounts)) % Accounts]) : (null, null);
         string reply;
         try

@@ -67,7 +67,8 @@ public sealed class CachingTests : RealProcessTests
         var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os" });
         await using var first = Application(cluster);
         await using var second = Application(cluster);
-        var (one, other) = (first.GetRequiredService<HybridCache>(), second.GetRequiredService<HybridCache>());
+        var one = first.GetRequiredService<HybridCache>();
+        var other = second.GetRequiredService<HybridCache>();
         Assert.All(await ReadAllAsync(one), (value, i) => Assert.Equal($"made {i}", value));
 
         // HybridCache stores what it has made after it has answered, and that write could come after those below.

@@ -19,7 +19,8 @@ public sealed class ClientBudgetTests : RealProcessTests
     {
         var cluster = await StartClusterAsync(new ClusterShape(3) { IsStandalone = true, Durability = "os" });
         using var client = new ToystoreHttpClient(ToystoreHttpOptions.Parse($"{cluster[2].HttpAddress},timeout=00:01:00"));
-        var (keys, text) = (Enumerable.Range(0, Calls).Select(static number => $"key:{number}").ToArray(), new string('x', 100));
+        var keys = Enumerable.Range(0, Calls).Select(static number => $"key:{number}").ToArray();
+        var text = new string('x', 100);
         await CheckAsync(keys, async key => await client.IncrementAsync(key, cancellationToken: Cancel));
         await CheckAsync(keys, async key => await client.SetAsync(key, text, cancellationToken: Cancel));
         await CheckAsync(keys, async key => Assert.True(await client.GetStringAsync(key, Cancel) == text));

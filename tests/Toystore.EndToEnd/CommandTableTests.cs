@@ -13,7 +13,8 @@ public sealed class CommandTableTests : RealProcessTests
     public async Task Arities_flags_key_positions_and_categories_are_those_of_redis()
     {
         var cluster = await SharedClusterAsync(1);
-        var (theirs, ours) = (await TableAsync(await StartRedisAsync()), await TableAsync(cluster[1].RedisPort));
+        var theirs = await TableAsync(await StartRedisAsync());
+        var ours = await TableAsync(cluster[1].RedisPort);
         var shared = ours.Keys.Intersect(theirs.Keys).Except(Parents).ToList();
         Assert.InRange(shared.Count, 200, 270);
         Assert.All(shared, name => Assert.Equal(theirs[name], ours[name]));

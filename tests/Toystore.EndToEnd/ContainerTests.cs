@@ -15,7 +15,8 @@ public sealed class ContainerTests(ContainerTests.Built built) : RealProcessTest
         var image = built.Require();
         (await ToystoreAsync("init", Root, "--for", "compose")).Expect(0);
         var compose = Yaml("compose.yaml").Single();
-        var (common, services) = (compose["x-node"], (YamlMappingNode)compose["services"]);
+        var common = compose["x-node"];
+        var services = (YamlMappingNode)compose["services"];
         Assert.Equal(("true", "/tmp", "toystore.env"), (Text(common["read_only"]), Text(common["tmpfs"][0]), Text(common["env_file"][0])));
         var names = services.Children.Keys.Select(Text).ToList();
         var host = KeepLongest(await ContainerHost.CreateAsync(image, names, Cancel));
@@ -44,7 +45,8 @@ public sealed class ContainerTests(ContainerTests.Built built) : RealProcessTest
         var image = built.Require();
         (await ToystoreAsync("init", Root, "--for", "kubernetes")).Expect(0);
         var set = Yaml("toystore.yaml").Single(manifest => Text(manifest["kind"]) == "StatefulSet")["spec"];
-        var (pod, container) = (set["template"]["spec"], set["template"]["spec"]["containers"][0]);
+        var pod = set["template"]["spec"];
+        var container = set["template"]["spec"]["containers"][0];
         Assert.Equal(
             (User, User, "true"),
             (

@@ -26,7 +26,8 @@ internal static class Copies
             new ParallelOptions { MaxDegreeOfParallelism = Together, CancellationToken = Cancel },
             async (i, cancellationToken) =>
             {
-                var (key, value) = ($"before/{i}", $"{i}:{new string('x', i % longest)}");
+                var key = $"before/{i}";
+                var value = $"{i}:{new string('x', i % longest)}";
                 history.Begin(key, value, []);
                 var written = Expect.Done(await client.PutAsync(key, new Value(Encoding.UTF8.GetBytes(value)), Patient, cancellationToken));
                 history.Acknowledge(key, value);
@@ -46,7 +47,7 @@ internal static class Copies
         using var client = node.Connect();
         await Patience.UntilAsync(
             $"no hints are kept for {target ?? "anybody"}",
-            async () => await client.HintsAsync(Cancel) is var report && !report.Kept.Any(kept => target is null || kept.Target == target),
+            async () => !(await client.HintsAsync(Cancel)).Kept.Any(kept => target is null || kept.Target == target),
             Cancel,
             Limit
         );

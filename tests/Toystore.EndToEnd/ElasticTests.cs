@@ -28,11 +28,9 @@ public sealed class ElasticTests : RealProcessTests
         Use(cluster[1]);
         Took("until three nodes run and have something");
 
-        var (n4, n5, n6) = (
-            cluster.NewNode(cluster[1], isNamed: true),
-            cluster.NewNode(cluster[2], isNamed: true),
-            cluster.NewNode(cluster[3], isNamed: true)
-        );
+        var n4 = cluster.NewNode(cluster[1], isNamed: true);
+        var n5 = cluster.NewNode(cluster[2], isNamed: true);
+        var n6 = cluster.NewNode(cluster[3], isNamed: true);
         foreach (var joining in (RealNode[])[n4, n5, n6])
         {
             joining.Start();

@@ -152,7 +152,8 @@ internal sealed class ElementContract(IToystore store, Key key)
 
     private async Task<List<CollectionElement>> AllAsync(int limit)
     {
-        var (all, after) = (new List<CollectionElement>(), default(string));
+        var all = new List<CollectionElement>();
+        string? after = null;
         do
         {
             var page = await PageAsync(new() { Limit = limit, After = after });

@@ -44,7 +44,8 @@ public sealed class FolderTests : RealProcessTests
         var listed = (await cluster[5].RunAsync("list", "sdk/")).Expect(0).Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(files.Select(file => "sdk/" + file), listed.Order(StringComparer.Ordinal));
 
-        var (missedSome, exported) = (cluster[3], Path.Combine(Root, "exported"));
+        var missedSome = cluster[3];
+        var exported = Path.Combine(Root, "exported");
         (await missedSome.RunAsync("export", exported, "--prefix", "sdk/", "--timeout", "60s", "--retry-for", "10m")).Expect(0);
         AssertSame(folder, exported);
     }

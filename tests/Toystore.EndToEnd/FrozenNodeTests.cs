@@ -19,7 +19,9 @@ public sealed class FrozenNodeTests : RealProcessTests
     public async Task Requests_queued_at_a_frozen_node_do_not_overwrite_later_writes()
     {
         var cluster = await StartClusterAsync(new ClusterShape(5));
-        var (frozen, other, third) = (cluster[3], cluster[1], cluster[2]);
+        var frozen = cluster[3];
+        var other = cluster[1];
+        var third = cluster[2];
         using var clients = new Clients(frozen.Connect(), other.Connect(), third.Connect());
         for (var i = 0; i < Keys; i++)
         {

@@ -29,7 +29,9 @@ public sealed class HealingTests : RealProcessTests
                 PlaceOf = node => node == 5 ? network.There : new NodePlace(network.Here, []),
             }
         );
-        var (killed, wiped, cut) = (cluster[2], cluster[3], cluster[5]);
+        var killed = cluster[2];
+        var wiped = cluster[3];
+        var cut = cluster[5];
         var history = new WriteHistory();
         await Copies.WriteAsync(cluster[1], history, KeysBefore, longest: 500);
         using var load = new Load(history) { Timeout = TimeSpan.FromSeconds(5), DeleteEvery = 7 };

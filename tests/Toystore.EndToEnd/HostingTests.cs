@@ -118,7 +118,8 @@ public sealed class HostingTests : RealProcessTests
             options.Store = StoreKind.Memory;
             options.Members.Add(new MemberOptions { Id = "n1", Peer = $"127.0.0.1:{FreePorts.Take(1)[0]}" });
         });
-        var (members, ended) = (0, 0);
+        var members = 0;
+        var ended = 0;
         using var listener = new MeterListener
         {
             InstrumentPublished = (instrument, listener) =>

@@ -36,7 +36,8 @@ public sealed class InterruptedReleaseTests : RealProcessTests
     {
         var history = new WriteHistory();
         var cluster = await StartEarlierAsync(release, new ClusterShape(4));
-        var (stopped, wiped) = (cluster[3], cluster[4]);
+        var stopped = cluster[3];
+        var wiped = cluster[4];
         await Copies.WriteAsync(cluster[1], history, KeysBefore, longest: 500);
         var steps = new StepLoad([wiped], level);
         await steps.UntilBusyAsync();
@@ -73,7 +74,8 @@ public sealed class InterruptedReleaseTests : RealProcessTests
     {
         var history = new WriteHistory();
         var cluster = await StartEarlierAsync(release, new ClusterShape(4));
-        var (leaving, stopped) = (cluster[3], cluster[4]);
+        var leaving = cluster[3];
+        var stopped = cluster[4];
         using var client = cluster[1].Connect();
         await stopped.StopAsync(Cancel);
         await Copies.WriteAsync(cluster[1], history, KeysBefore, longest: 500);

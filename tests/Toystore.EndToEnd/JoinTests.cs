@@ -62,7 +62,8 @@ public sealed class JoinTests : RealProcessTests
     {
         var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os" });
         (await cluster[1].RunAsync("put", "key", "value")).Expect(0);
-        var (member, second) = (cluster[3], cluster.NewNode(by: cluster[1]));
+        var member = cluster[3];
+        var second = cluster.NewNode(by: cluster[1]);
         second.Flags = ["--id", member.Id];
         if (hasCopy)
         {

@@ -11,12 +11,14 @@ public sealed class KeyRotationTests : RealProcessTests
     public async Task A_cluster_gets_its_first_key_and_another_one_under_load_with_a_node_killed_between_the_steps()
     {
         var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os" });
-        var (first, second) = (await KeyAsync("first"), await KeyAsync("second"));
+        var first = await KeyAsync("first");
+        var second = await KeyAsync("second");
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
         var written = new int[2];
         var work = Task.WhenAll(WorkAsync(0), WorkAsync(1));
 
-        var (firstPrint, secondPrint) = ("", "");
+        var firstPrint = "";
+        var secondPrint = "";
         foreach (
             var step in (Func<Task>[])
                 [

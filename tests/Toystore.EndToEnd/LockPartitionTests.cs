@@ -14,7 +14,8 @@ public sealed class LockPartitionTests : LocalClusterTests
         var dev = await StartAsync();
         using var alone = Connect(0);
         using var others = Connect(4);
-        var (here, there) = (LockAt(alone), LockAt(others));
+        var here = LockAt(alone);
+        var there = LockAt(others);
         await using var first = await here.AcquireAsync(Patience.Limit, Cancel);
         Assert.Null(await there.TryAcquireAsync(TimeSpan.FromSeconds(1), Cancel));
 

@@ -62,9 +62,11 @@ public sealed class MovingTests : RealProcessTests
         redis.Ask("HSET", "h", "b", "2");
         redis.Ask("HSETEX", "h", "PXAT", "4102444800123", "FIELDS", "1", "a", "1");
         redis.Ask("SAVE");
-        var (expected, node) = (ContentsOf(redis), (await starting)[1]);
+        var expected = ContentsOf(redis);
+        var node = (await starting)[1];
         using var store = await RawRedis.ConnectAsync(node.RedisPort, Cancel);
-        var (file, backups) = (Path.Combine(Root, "out.rdb"), Path.Combine(Root, "backups"));
+        var file = Path.Combine(Root, "out.rdb");
+        var backups = Path.Combine(Root, "backups");
 
         await FillsAsync(store, "import", Path.Combine(Root, "dump.rdb"));
         await FillsAsync(store, "import", $"redis://127.0.0.1:{port}");
@@ -124,7 +126,8 @@ public sealed class MovingTests : RealProcessTests
         var starting = StartClusterAsync(new ClusterShape(1) { Durability = "os" });
         var (port, redis) = await RedisAsync("--maxmemory", "3mb", "--maxmemory-policy", "allkeys-lru", "--replica-read-only", "no");
         using var other = redis;
-        var (node, address) = ((await starting)[1], $"redis://127.0.0.1:{port}");
+        var node = (await starting)[1];
+        var address = $"redis://127.0.0.1:{port}";
         using var store = await RawRedis.ConnectAsync(node.RedisPort, Cancel);
         for (var number = 0; number < 200; number++)
         {

@@ -18,7 +18,8 @@ public sealed class OldPeerTests : RealProcessTests
     public async Task Nodes_that_meet_an_older_release_say_what_to_do_and_can_go_back(string release, int level)
     {
         var cluster = await StartEarlierAsync(release, new ClusterShape(3));
-        var (earlier, old) = (cluster[1].Program, cluster[3]);
+        var earlier = cluster[1].Program;
+        var old = cluster[3];
         RealNode[] upgraded = [cluster[1], cluster[2]];
         await Copies.WriteAsync(old, _history, KeysBefore, longest: 500);
 
@@ -47,7 +48,8 @@ public sealed class OldPeerTests : RealProcessTests
     public async Task One_command_opens_the_data_without_a_member_and_then_only_the_old_release_is_refused(string release, int level)
     {
         var cluster = await StartEarlierAsync(release, new ClusterShape(3));
-        var (earlier, gone) = (cluster[1].Program, cluster[3]);
+        var earlier = cluster[1].Program;
+        var gone = cluster[3];
         RealNode[] upgraded = [cluster[1], cluster[2]];
         await Copies.WriteAsync(gone, _history, KeysBefore, longest: 500);
         var steps = new StepLoad([gone], level);

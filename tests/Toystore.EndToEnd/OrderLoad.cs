@@ -34,7 +34,9 @@ internal sealed class OrderLoad : IDisposable
     /// <summary>Starts the clients. Their keys have the name in them. Each history uses one or two of the hash tags.</summary>
     public OrderLoad(RealCluster cluster, string name, RequestMix mix)
     {
-        (_cluster, _name, _mix) = (cluster, name, mix);
+        _cluster = cluster;
+        _name = name;
+        _mix = mix;
         _clients =
         [
             .. Enumerable

@@ -11,7 +11,8 @@ public sealed class PackTests : RealProcessTests
     [FullCheck]
     public async Task A_clone_makes_packages_and_a_tool_with_one_platform_on_which_the_game_runs()
     {
-        var (clone, game) = (Path.Combine(Root, "clone"), Path.Combine(Root, "game"));
+        var clone = Path.Combine(Root, "clone");
+        var game = Path.Combine(Root, "game");
         var feed = Path.Combine(clone, "artifacts", "packages");
         await RunAsync("git", "clone", "--quiet", "--depth", "1", $"file://{Dotnet.Repository}", clone);
         await RunAsync(Path.Combine(clone, "pack"));

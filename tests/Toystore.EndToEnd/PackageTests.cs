@@ -174,7 +174,8 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
         Assert.StartsWith(PackageFeed.Release, (await RunAsync("--version")).Expect(0).Output, StringComparison.Ordinal);
 
         var ports = FreePorts.Take(2);
-        var (http, peer) = ($"127.0.0.1:{ports[0]}", $"127.0.0.1:{ports[1]}");
+        var http = $"127.0.0.1:{ports[0]}";
+        var peer = $"127.0.0.1:{ports[1]}";
         Keep(
             RunningProcess.Start(
                 Path.Combine(Root, "toystore"),

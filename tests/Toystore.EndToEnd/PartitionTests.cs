@@ -67,7 +67,11 @@ public sealed class PartitionTests : LocalClusterTests
         foreach (var number in Numbers)
         {
             var (text, hash) = KeysOf(number);
-            await (number % 2 == 0 ? AddAsync(store, number, "bread") : Task.CompletedTask);
+            if (number % 2 == 0)
+            {
+                await AddAsync(store, number, "bread");
+            }
+
             Assert.IsType<WriteOutcome.Done>(
                 await store.PutAsync(text, new Value("value"u8.ToArray()), LongWrite with { W = 3, Sloppy = false }, Cancel)
             );

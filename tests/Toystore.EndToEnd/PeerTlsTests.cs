@@ -100,7 +100,8 @@ public sealed class PeerTlsTests : RealProcessTests
         {
             for (var round = 0; !_hasEnded; round++)
             {
-                var (key, value) = ($"{client}/{round}", BitConverter.GetBytes(round));
+                var key = $"{client}/{round}";
+                var value = BitConverter.GetBytes(round);
                 var options = new WriteOptions { Timeout = Timeout, RequestId = Guid.NewGuid() };
                 await SendAsync(
                     client + round,
@@ -131,10 +132,12 @@ public sealed class PeerTlsTests : RealProcessTests
         private async Task SendAsync<T>(int turn, Func<IToystore, ValueTask<T>> send, Predicate<T> isDone)
         {
             Interlocked.Increment(ref _requests);
-            if (await send(NodeFor(turn)) is var first && !isDone(first))
+            var first = await send(NodeFor(turn));
+            if (!isDone(first))
             {
                 Interlocked.Increment(ref _again);
-                if (await send(NodeFor(turn + 2)) is var second && !isDone(second))
+                var second = await send(NodeFor(turn + 2));
+                if (!isDone(second))
                 {
                     Failures.Enqueue($"{first}, then {second}");
                 }

@@ -72,7 +72,11 @@ public abstract class RealProcessTests : IAsyncDisposable
     /// <summary>A cluster that is not started yet.</summary>
     internal RealCluster NewCluster(ClusterShape shape)
     {
-        shape = HasManyProcessors ? shape with { HasManyProcessors = true } : shape;
+        if (HasManyProcessors)
+        {
+            shape = shape with { HasManyProcessors = true };
+        }
+
         var cluster = RealCluster.New(Path.Combine(Root, $"cluster{_clusters.Count + 1}"), shape);
         _clusters.Add(cluster);
         return cluster;

@@ -39,7 +39,8 @@ public sealed class Redis8Tests : RealProcessTests
     [InlineData(3, 2)]
     public async Task Replies_are_those_of_redis(int version, int seed)
     {
-        var (cluster, random) = (await SharedClusterAsync(3), new Random(seed));
+        var cluster = await SharedClusterAsync(3);
+        var random = new Random(seed);
         var requests = Enumerable.Range(0, 4000).Select(_ => RedisComparison.Draw(random, Patterns[random.Next(Patterns.Length)], Kinds));
         await RedisComparison.RunAsync(
             (await StartRedisAsync(), cluster[version].RedisPort),
@@ -64,7 +65,8 @@ public sealed class Redis8Tests : RealProcessTests
         using var redis = await RawRedis.ConnectAsync(await StartRedisAsync(), Cancel);
         RedisContents.Fill(redis);
         redis.Ask("HPEXPIREAT", "hash:large", "4102444800123", "FIELDS", "1", FirstOf(redis.Ask("HRANDFIELD", "hash:large")));
-        var (keys, expected) = (RedisContents.Keys(redis).ToList(), RedisContents.Of(redis));
+        var keys = RedisContents.Keys(redis).ToList();
+        var expected = RedisContents.Of(redis);
         keys.ForEach(key => Copy(key, redis, store));
         Assert.Equal(expected, RedisContents.Of(store));
         Array.ForEach([store, redis], static each => each.Ask("XDEL", "stream", $"{ulong.MaxValue}-1")); // its length: docs/redis/moving.md

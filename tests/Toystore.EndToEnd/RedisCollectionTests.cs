@@ -67,12 +67,13 @@ public sealed class RedisCollectionTests : RealProcessTests
                     yield return request;
                 }
             }
-            else if (
-                RedisComparison.Draw(random, Pick(random, random.Next(8) == 0 ? Unordered : Ordered), kinds) is var request
-                && MayAsk(request, random)
-            )
+            else
             {
-                yield return request;
+                var request = RedisComparison.Draw(random, Pick(random, random.Next(8) == 0 ? Unordered : Ordered), kinds);
+                if (MayAsk(request, random))
+                {
+                    yield return request;
+                }
             }
         }
     }

@@ -22,7 +22,8 @@ public sealed class RedisFuzzTests : RealProcessTests
         var requests = int.TryParse(Environment.GetEnvironmentVariable("TOYSTORE_FUZZ"), out var wanted) ? wanted : 100_000;
         var cluster = await StartClusterAsync(new ClusterShape(1) { N = 1, Durability = "os" });
         using var witness = await RawRedis.ConnectAsync(cluster[1].RedisPort, Cancel);
-        var (next, closedEarly) = (-1, 0);
+        var next = -1;
+        var closedEarly = 0;
         await Task.WhenAll(
             Enumerable
                 .Range(0, AtOnce)
@@ -57,7 +58,8 @@ public sealed class RedisFuzzTests : RealProcessTests
 
     private static byte[] Mutated(Random random)
     {
-        var (all, requests) = (new List<byte>(), new RedisRequests(random));
+        var all = new List<byte>();
+        var requests = new RedisRequests(random);
         for (var i = 0; i < RequestsOfEach; i++)
         {
             var words = requests.Next();
@@ -108,7 +110,8 @@ public sealed class RedisFuzzTests : RealProcessTests
         await socket.ConnectAsync(IPAddress.Loopback, port, Cancel);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
         limit.CancelAfter(Limit);
-        var (buffer, last) = (new byte[64 * 1024], "");
+        var buffer = new byte[64 * 1024];
+        var last = "";
         try
         {
             for (var sent = 0; sent < bytes.Length; )

@@ -27,7 +27,8 @@ public sealed class RedisMessageTests : RealProcessTests
         var random = new Random(seed);
         for (var step = 0; step < 1000; step++)
         {
-            var (who, request) = (random.Next(3), Next(random));
+            var who = random.Next(3);
+            var request = Next(random);
             var told = doors.ConvertAll(connections => Tell(connections, who, request, $"step{step}"));
             Assert.True(
                 told[0] == told[1],

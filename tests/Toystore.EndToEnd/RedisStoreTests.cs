@@ -93,7 +93,8 @@ public sealed class RedisStoreTests : RealProcessTests
         builder.Logging.ClearProviders();
         builder.Services.AddToystore(options =>
         {
-            (options.ClusterId, options.NodeId) = (_cluster, "n1");
+            options.ClusterId = _cluster;
+            options.NodeId = "n1";
             options.Members.Add(new MemberOptions { Id = "n1", Peer = $"127.0.0.1:{_ports[0]}" });
             var redis = new RedisStoreOptions { Server = $"127.0.0.1:{_ports[1]}", Prefix = "toystore:n1:" };
             options.OpenStore = async cancel => await RedisStore.OpenAsync(redis, TimeProvider.System, cancel);

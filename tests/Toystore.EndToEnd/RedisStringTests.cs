@@ -22,15 +22,18 @@ public sealed class RedisStringTests : RealProcessTests
             connection.Ask("HELLO", $"{version}");
         }
 
-        var (requests, before) = (new RedisRequests(new Random(seed)), new List<string>());
+        var requests = new RedisRequests(new Random(seed));
+        var before = new List<string>();
         for (var i = 0; i < Requests; i++)
         {
             var request = requests.Next();
             before.Add(string.Join(' ', request));
-            var (wanted, found) = (redis.Ask(request), toystore.Ask(request));
+            var wanted = redis.Ask(request);
+            var found = toystore.Ask(request);
             if (wanted != found && AreNear(request[0], wanted, found))
             {
-                (wanted, found) = (redis.Ask("DEL", request[1]), toystore.Ask("DEL", request[1]));
+                wanted = redis.Ask("DEL", request[1]);
+                found = toystore.Ask("DEL", request[1]);
             }
 
             Assert.True(

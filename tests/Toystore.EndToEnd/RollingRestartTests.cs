@@ -81,7 +81,15 @@ public sealed class RollingRestartTests : RealProcessTests
             var node = cluster.Nodes[random.Next(cluster.Nodes.Count)];
             var until = load.Requests + random.Next(10, 120);
             await Patience.UntilAsync("some work is done", () => load.Requests > until || clients.IsCompleted, Cancel);
-            await (random.Next(3) == 0 ? node.StopAsync(Cancel) : node.KillAsync());
+            if (random.Next(3) == 0)
+            {
+                await node.StopAsync(Cancel);
+            }
+            else
+            {
+                await node.KillAsync();
+            }
+
             await node.StartAsync(Cancel);
         }
 

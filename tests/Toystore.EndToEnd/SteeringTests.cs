@@ -19,7 +19,8 @@ public sealed class SteeringTests : RealProcessTests
     public async Task A_node_killed_under_load_costs_each_request_one_wait_at_most_and_none_once_it_is_declared_dead()
     {
         var cluster = await StartClusterAsync(new ClusterShape(5));
-        var (killed, others) = (cluster[3], cluster.Nodes.Where((_, i) => i != 2).ToList());
+        var killed = cluster[3];
+        var others = cluster.Nodes.Where((_, i) => i != 2).ToList();
         using var load = new Load(new WriteHistory());
         var clients = Task.WhenAll(
             others.SelectMany(node => Enumerable.Range(0, ClientsPerNode).Select(i => load.RunAsync(node, $"{node.Id}.{i}")))
@@ -65,7 +66,8 @@ public sealed class SteeringTests : RealProcessTests
     public async Task A_node_that_stands_still_for_20_s_under_load_is_suspected_and_refutes_and_nothing_is_lost()
     {
         var cluster = await StartClusterAsync(new ClusterShape(5));
-        var (paused, others) = (cluster[3], cluster.Nodes.Where((_, i) => i != 2).ToList());
+        var paused = cluster[3];
+        var others = cluster.Nodes.Where((_, i) => i != 2).ToList();
         var history = new WriteHistory();
         using var load = new Load(history);
         var clients = Task.WhenAll(

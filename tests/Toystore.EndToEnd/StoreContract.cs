@@ -107,7 +107,8 @@ internal static class StoreContract
         {
             var wanted = Enumerable.Range(0, 25).Select(i => $"{key}:{i}").Order(StringComparer.Ordinal).ToList();
             await Task.WhenAll(wanted.Select(async name => Done(await store.PutAsync(name, new Value(Bytes("v")), LastWrite))));
-            var (found, next) = (new List<string>(), default(Key?));
+            var found = new List<string>();
+            Key? next = null;
             do
             {
                 var page = Assert.IsType<ListOutcome.Page>(

@@ -72,7 +72,8 @@ public sealed class UpgradeTests : RealProcessTests
             }
 
             keys.AddRange(page.Keys);
-            if ((after = page.Next) is null)
+            after = page.Next;
+            if (after is null)
             {
                 return keys;
             }

@@ -53,7 +53,8 @@ public sealed class WatchTests : RealProcessTests
             new ToystoreHttpOptions { Nodes = [cluster[1].Http, cluster[2].Http], RingInterval = null }
         );
         using var writer = cluster[5].Connect();
-        var (copy, written) = (new Dictionary<string, string>(), new Dictionary<string, string>());
+        var copy = new Dictionary<string, string>();
+        var written = new Dictionary<string, string>();
         await using var events = client
             .WatchAsync("cart:", new() { IncludesPresentKeys = true, IncludesValues = true }, Cancel)
             .GetAsyncEnumerator(Cancel);
@@ -64,7 +65,8 @@ public sealed class WatchTests : RealProcessTests
             await (victim?.KillAsync() ?? Task.CompletedTask);
             for (var number = 0; number < 60; number++)
             {
-                var (key, deletes) = ($"cart:{number}", (number + round) % 3 == 0);
+                var key = $"cart:{number}";
+                var deletes = (number + round) % 3 == 0;
                 await Patience.UntilAsync(
                     "the write is done",
                     async () =>
@@ -75,7 +77,14 @@ public sealed class WatchTests : RealProcessTests
                         ) is WriteOutcome.Done,
                     Cancel
                 );
-                _ = deletes ? written.Remove(key) : (written[key] = $"{round}") is not null;
+                if (deletes)
+                {
+                    written.Remove(key);
+                }
+                else
+                {
+                    written[key] = $"{round}";
+                }
             }
 
             while (copy.Count != written.Count || copy.Except(written).Any())

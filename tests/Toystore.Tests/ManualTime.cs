@@ -80,7 +80,11 @@ internal sealed class ManualTime : TimeProvider
                 return false;
             }
 
-            _now = next.Due > _now ? next.Due : _now;
+            if (next.Due > _now)
+            {
+                _now = next.Due;
+            }
+
             _timers.Remove(next);
         }
 
@@ -95,10 +99,15 @@ internal sealed class ManualTime : TimeProvider
         {
             var end = _now + left;
             var due = _timers.Where(timer => timer.Due <= end).MinBy(timer => timer.Due);
-            _now =
-                due is null ? end
-                : due.Due > _now ? due.Due
-                : _now;
+            if (due is null)
+            {
+                _now = end;
+            }
+            else if (due.Due > _now)
+            {
+                _now = due.Due;
+            }
+
             left = end - _now;
             if (due is not null)
             {

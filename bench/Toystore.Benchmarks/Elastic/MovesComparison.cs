@@ -31,7 +31,9 @@ internal static class MovesComparison
                 $"{Doors.Length} nodes, N=3, R=W=2, os, {Keys} keys of {ValueBytes} bytes, half reads; an open loop of {rate:0}/s"
             )
         );
-        var (reads, writes, failed) = (new List<double>(), new List<double>(), 0L);
+        var reads = new List<double>();
+        var writes = new List<double>();
+        var failed = 0L;
         for (var pair = 1; pair <= pairs; pair++)
         {
             await moves.SettleAsync();

@@ -36,9 +36,11 @@ internal static class TransferComparison
         await moves.BeginAsync();
         await moves.ChangeAsync(new ClusterChange("replace", "n3") { By = "n4", Peer = cluster.PeerOf(4) });
         await cluster.ReadyAsync(cluster.Join());
-        var (watch, processor) = (Stopwatch.StartNew(), cluster.Processor);
+        var watch = Stopwatch.StartNew();
+        var processor = cluster.Processor;
         await moves.SettleAsync();
-        (var took, processor) = (watch.Elapsed, cluster.Processor - processor);
+        var took = watch.Elapsed;
+        processor = cluster.Processor - processor;
         var moved = moves.Bytes / (double)(1 << 20);
         var after = await CopyAsync(cluster, mebibytes);
         var copied = mebibytes * 2 / (before + after).TotalSeconds;
@@ -52,7 +54,8 @@ internal static class TransferComparison
 
     private static async Task<TimeSpan> CopyAsync(BenchCluster cluster, int mebibytes)
     {
-        var (from, to) = (cluster.PathOf("from"), cluster.PathOf("to"));
+        var from = cluster.PathOf("from");
+        var to = cluster.PathOf("to");
         await ShellAsync($"head -c {mebibytes}M /dev/urandom > {from} && sync {from}");
         var watch = Stopwatch.StartNew();
         await ShellAsync($"cp {from} {to} && sync {to}");

@@ -54,7 +54,11 @@ internal sealed class CountedWire(PeerWire inner, Func<bool> isSilent, Traffic t
         public override bool TryRead(out ReadResult result)
         {
             var hasRead = inner.TryRead(out result);
-            _read = hasRead ? result.Buffer : _read;
+            if (hasRead)
+            {
+                _read = result.Buffer;
+            }
+
             return hasRead;
         }
     }

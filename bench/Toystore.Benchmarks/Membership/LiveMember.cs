@@ -17,7 +17,8 @@ internal sealed class LiveMember : IPeerHandler, IAsyncDisposable
 
     public LiveMember(Member member, Topology topology, KeyRing keys, Traffic traffic)
     {
-        (Id, Port) = (member.Id, member.PeerEndpoint.Port);
+        Id = member.Id;
+        Port = member.PeerEndpoint.Port;
         var loggers = NullLoggerFactory.Instance;
         var transport = new CountedTransport(new TcpTransport(loggers), Port, traffic);
         _network = new PeerNetwork(

@@ -17,7 +17,11 @@ internal static class MembershipComparison
 
     public static async Task<int> RunAsync(TextWriter output, string[] args)
     {
-        var (members, kills, rest, settle, isSealed) = (10, 2, 30, 10, false);
+        var members = 10;
+        var kills = 2;
+        var rest = 30;
+        var settle = 10;
+        var isSealed = false;
         for (var i = 0; i < args.Length; i++)
         {
             switch (args[i])

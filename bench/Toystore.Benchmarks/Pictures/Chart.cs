@@ -104,7 +104,7 @@ internal sealed record Chart(string Title, string XLabel, string YLabel, double 
         foreach (var point in series.Points)
         {
             // A value stands below its dot if something else is drawn where it would stand above.
-            var isBelow = all.Any(other => other != series && other.At(point.X) - point.Y is var above && above >= 0 && above < YMax / 8);
+            var isBelow = all.Any(other => other != series && other.At(point.X) >= point.Y && other.At(point.X) - point.Y < YMax / 8);
             Mark(svg, series.Look, X(point.X), Y(point.Y));
             Add(
                 svg,
@@ -134,7 +134,8 @@ internal sealed record Chart(string Title, string XLabel, string YLabel, double 
 
     private double X(double x)
     {
-        var (first, last) = (Math.Log(XMarks[0]), Math.Log(XMarks[^1]));
+        var first = Math.Log(XMarks[0]);
+        var last = Math.Log(XMarks[^1]);
         return Left + 24 + ((Math.Log(x) - first) / (last - first) * (Width - Left - Right - 48));
     }
 

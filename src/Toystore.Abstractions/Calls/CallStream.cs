@@ -54,13 +54,15 @@ internal sealed class CallStream(Stream stream, Action abort) : IThreadPoolWorkI
     public async Task ReceiveAsync(int bytesMax, Func<uint, byte[], ValueTask> receive)
     {
         var buffer = new byte[ReadBytes];
-        var (start, end) = (0, 0);
+        var start = 0;
+        var end = 0;
         while (true)
         {
             if (end - start < HeaderBytes)
             {
                 buffer.AsSpan(start..end).CopyTo(buffer);
-                (start, end) = (0, end - start);
+                end = end - start;
+                start = 0;
                 var read = await stream.ReadAsync(buffer.AsMemory(end));
                 if (read == 0)
                 {

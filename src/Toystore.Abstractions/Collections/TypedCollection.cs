@@ -14,8 +14,13 @@ public abstract class TypedCollection<T>
     private readonly ObjectFormat<T> _format;
     private readonly CollectionType _type;
 
-    private protected TypedCollection(IToystore store, Key key, ObjectFormat<T> format, CollectionType type) =>
-        (_store, Key, _format, _type) = (store ?? throw new ArgumentNullException(nameof(store)), key, format, type);
+    private protected TypedCollection(IToystore store, Key key, ObjectFormat<T> format, CollectionType type)
+    {
+        _store = store ?? throw new ArgumentNullException(nameof(store));
+        Key = key;
+        _format = format;
+        _type = type;
+    }
 
     /// <summary>The key of the collection.</summary>
     public Key Key { get; }
@@ -100,7 +105,8 @@ public abstract class TypedCollection<T>
                 yield return element;
             }
 
-            if ((options = options with { After = page.Next }).After is null)
+            options = options with { After = page.Next };
+            if (options.After is null)
             {
                 yield break;
             }

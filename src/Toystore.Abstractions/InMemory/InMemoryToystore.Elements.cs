@@ -146,7 +146,8 @@ public sealed partial class InMemoryToystore
             return new(held.Type, held.Ordered.Count, held.Find(name) is { } one ? [one] : [], null);
         }
 
-        var (page, bytes) = (new List<CollectionElement>(), 0L);
+        var page = new List<CollectionElement>();
+        var bytes = 0L;
         foreach (var element in held.Ordered.SkipWhile(element => after is not null && InOrder.Compare(element, after) <= 0))
         {
             bytes += element.Name.Length + element.Value.Length;
@@ -169,7 +170,8 @@ public sealed partial class InMemoryToystore
 
     internal (HeldCollection? Held, UnixTime? ExpiresAt, bool IsValue) CollectionOf(Key key)
     {
-        var (container, now) = (Held(key), Now);
+        var container = Held(key);
+        var now = Now;
         if (Presentation.HeadOf(container, now) is null)
         {
             return (null, null, Presentation.OneValue(container, now) is not null);
@@ -193,12 +195,17 @@ public sealed partial class InMemoryToystore
 
     internal void WriteHead(Key key, HeldCollection held, UnixTime? expiresAt)
     {
-        var (container, dot) = (Held(key), _clock.Mint(Now));
+        var container = Held(key);
+        var dot = _clock.Mint(Now);
         var fieldsEndAt = held.Ordered.All(static field => field.ExpiresAt is not null)
             ? held.Ordered.Max(static field => field.ExpiresAt)
             : null;
         held.ExpiresAt = expiresAt;
-        expiresAt = fieldsEndAt is { } end && !(expiresAt < UnixTime.From(end)) ? UnixTime.From(end) : expiresAt;
+        if (fieldsEndAt is { } end && !(expiresAt < UnixTime.From(end)))
+        {
+            expiresAt = UnixTime.From(end);
+        }
+
         var head =
             held.Ordered.Count > 0
                 ? new Sibling(dot, default, null, expiresAt, kind: ValueKind.Collection)
@@ -226,7 +233,11 @@ public sealed partial class InMemoryToystore
         // Returns true if the name is new.
         public bool Put(CollectionElement element, ulong serial)
         {
-            element = type == CollectionType.List && element.Name.IsEmpty ? element with { Name = PositionAtEnd(serial) } : element;
+            if (type == CollectionType.List && element.Name.IsEmpty)
+            {
+                element = element with { Name = PositionAtEnd(serial) };
+            }
+
             var isNew = !Remove(element.Name);
             _named.Add(Encoding.Latin1.GetString(element.Name.Span), element);
             Ordered.Add(element);

@@ -79,7 +79,8 @@ public sealed partial class InMemoryToystore
     {
         lock (_lock)
         {
-            var (events, now) = (new List<WatchEvent>(), Now);
+            var events = new List<WatchEvent>();
+            var now = Now;
             foreach (
                 var key in watcher
                     .Changed.Union(watcher.Expiries.Where(each => UnixTime.From(each.Value) <= now).Select(static each => each.Key))

@@ -241,10 +241,11 @@ internal static class ElementJson
         json.WriteString("expiresAt", moment?.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture));
 
     // Twice the limit, since entries of a stream that share an ID stay on one page. Whoever writes the elements checks the limit itself.
-    private static JsonElement.ArrayEnumerator Bounded(JsonElement array) =>
-        array.GetArrayLength() is var count && count > 2 * ElementReadOptions.LimitMax
-            ? throw new FormatException(ElementRules.Check(count))
-            : array.EnumerateArray();
+    private static JsonElement.ArrayEnumerator Bounded(JsonElement array)
+    {
+        var count = array.GetArrayLength();
+        return count > 2 * ElementReadOptions.LimitMax ? throw new FormatException(ElementRules.Check(count)) : array.EnumerateArray();
+    }
 
     private static List<CollectionElement> ReadAll(JsonElement array, CollectionType type, bool isRaw) =>
         [.. Bounded(array).Select(element => ReadElement(element, type, isRaw))];

@@ -173,14 +173,18 @@ internal static class EntryCodec
 
     private static Value ReadValue(ref ByteReader from)
     {
-        var (bytes, type, encoding) = (ReadBytes(ref from), ReadText(ref from), ReadText(ref from));
+        var bytes = ReadBytes(ref from);
+        var type = ReadText(ref from);
+        var encoding = ReadText(ref from);
         return new Value(bytes, type, ReadExpiry(ref from)) { ContentEncoding = encoding };
     }
 
     private static CollectionPart ReadPart(ref ByteReader from, int code)
     {
         var type = code == ExpiringHash ? CollectionType.Hash : (CollectionType)(code - 1);
-        var (isFirst, isLast, expiry) = (from.Bool(), from.Bool(), ReadExpiry(ref from));
+        var isFirst = from.Bool();
+        var isLast = from.Bool();
+        var expiry = ReadExpiry(ref from);
         var elements = new CollectionElement[from.Count(2, max: ElementReadOptions.LimitMax)];
         for (var index = 0; index < elements.Length; index++)
         {

@@ -32,11 +32,15 @@ internal sealed class JobAttempts(JobHandler handler, IServiceProvider services,
         var began = Time.GetTimestamp();
         try
         {
-            await (
-                handler.Options.Timeout is { } timeout
-                    ? HandleAsync(job, timeout, cancellation)
-                    : HandleAsync(job, returned: null, cancellation.Token)
-            );
+            if (handler.Options.Timeout is { } timeout)
+            {
+                await HandleAsync(job, timeout, cancellation);
+            }
+            else
+            {
+                await HandleAsync(job, returned: null, cancellation.Token);
+            }
+
             metrics?.Handled(Time.GetElapsedTime(began), problem: null);
             return new(SettleAction.Complete);
         }

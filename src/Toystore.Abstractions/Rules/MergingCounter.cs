@@ -36,7 +36,8 @@ internal sealed record MergingCounter(HybridTime At, Value? Base, IReadOnlyList<
             .GroupBy(static share => share.Id)
             .Select(static copies =>
             {
-                var (latest, taken) = (copies.MaxBy(static share => share.Count), copies.MaxBy(static share => share.TakenCount));
+                var latest = copies.MaxBy(static share => share.Count);
+                var taken = copies.MaxBy(static share => share.TakenCount);
                 return taken with { Count = latest.Count, Total = latest.Total };
             });
         var last = versions.OrderBy(static version => version.At).LastOrDefault(new MergingCounter(default, null, []));
@@ -114,7 +115,9 @@ internal sealed record MergingCounter(HybridTime At, Value? Base, IReadOnlyList<
     {
         var from = new ByteReader(value.Bytes);
         from.Require(from.U8() == Format);
-        var (at, hasBase, shares) = (new HybridTime(from.U64()), from.Bool(), new CounterShare[from.Count(bytesEach: 48)]);
+        var at = new HybridTime(from.U64());
+        var hasBase = from.Bool();
+        var shares = new CounterShare[from.Count(bytesEach: 48)];
         for (var index = 0; index < shares.Length; index++)
         {
             shares[index] = new CounterShare(from.U64(), new UnixTime((long)from.Number()), from.Number(), ReadDecimal(ref from))

@@ -53,7 +53,8 @@ internal static class Presentation
     /// </summary>
     public static Value?[] Versions(Container container, UnixTime now)
     {
-        var (siblings, versions) = (container.Siblings.ToArray(), new List<Value?>());
+        var siblings = container.Siblings.ToArray();
+        var versions = new List<Value?>();
         for (var index = 0; index < siblings.Length; index++)
         {
             if (Shows(siblings, index, now))
@@ -115,7 +116,10 @@ internal static class Presentation
         }
 
         // With last-write-wins, readers see the last write alone: a value beside a later delete does not exist for them.
-        visible = isLastWrite ? OneValue(container, now) is not null : visible;
+        if (isLastWrite)
+        {
+            visible = OneValue(container, now) is not null;
+        }
 
         return precondition switch
         {

@@ -71,13 +71,18 @@ internal static class WatchRules
             return new WatchEvent.Written(key) { IsCollection = true, ExpiresAt = head.ExpiresAt?.ToDateTimeOffset() };
         }
 
-        var (isShown, end) = (false, (UnixTime?)default(UnixTime));
+        var isShown = false;
+        var end = (UnixTime?)default(UnixTime);
         foreach (var version in container.Siblings)
         {
             var counts = policy != ConflictPolicy.LastWriteWins || version == container.LastWrite;
             if (version.IsVisible(now) && (version.Kind == ValueKind.Counter || (version.Kind == ValueKind.Bytes && counts)))
             {
-                (isShown, end) = (true, end is null || version.ExpiresAt < end ? end : version.ExpiresAt);
+                isShown = true;
+                if (end is not null && !(version.ExpiresAt < end))
+                {
+                    end = version.ExpiresAt;
+                }
             }
         }
 

@@ -31,7 +31,9 @@ internal static class Spelling
             for (var j = 1; j <= other.Length; j++)
             {
                 var isSame = one.AsSpan(i - 1, 1).Equals(other.AsSpan(j - 1, 1), comparison);
-                (diagonal, row[j]) = (row[j], Math.Min(Math.Min(row[j], row[j - 1]) + 1, diagonal + (isSame ? 0 : 1)));
+                var above = row[j];
+                row[j] = Math.Min(Math.Min(above, row[j - 1]) + 1, diagonal + (isSame ? 0 : 1));
+                diagonal = above;
             }
         }
 

@@ -75,7 +75,10 @@ internal static class HappyEyeballs
                     }
                     catch (SocketException problem)
                     {
-                        failure = failure is null or { SocketErrorCode: SocketError.ConnectionRefused } ? problem : failure;
+                        if (failure is null or { SocketErrorCode: SocketError.ConnectionRefused })
+                        {
+                            failure = problem;
+                        }
                     }
                     catch (OperationCanceledException)
                     {

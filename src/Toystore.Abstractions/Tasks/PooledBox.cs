@@ -81,11 +81,13 @@ internal sealed class PooledBox<TMachine, TResult> : PooledBox<TResult>
     /// <inheritdoc/>
     public override void Return()
     {
-        (_machine, _context) = (default!, null);
+        _machine = default!;
+        _context = null;
         ref var top = ref _ofThread;
         if (top is not { _height: OfThreadMax })
         {
-            (_below, _height) = (top, (top?._height ?? 0) + 1);
+            _below = top;
+            _height = (top?._height ?? 0) + 1;
             top = this;
         }
         else if (Interlocked.Increment(ref _sharedCount) <= SharedMax)
@@ -103,7 +105,8 @@ internal sealed class PooledBox<TMachine, TResult> : PooledBox<TResult>
         ref var top = ref _ofThread;
         if (top is { } own)
         {
-            (top, own._below) = (own._below, null);
+            top = own._below;
+            own._below = null;
             return own;
         }
 

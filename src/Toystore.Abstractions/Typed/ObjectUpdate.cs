@@ -82,7 +82,8 @@ internal sealed class ObjectUpdate<T>(
 
             var value = changed.Deletes ? default(Value?) : _format.ToValue(changed.Value!) with { ExpiresAt = ExpiryOf(changed, values) };
             var options = _write with { Context = context, RequestId = Guid.CreateVersion7(time.GetUtcNow()) };
-            var (outcome, mayBeDone) = (default(WriteOutcome), false);
+            WriteOutcome? outcome = null;
+            var mayBeDone = false;
             if ((hasQuorum && !isLocal) || merge is null)
             {
                 Precondition unchanged = values.Count == 0 ? new Precondition.Absent() : new Precondition.Unchanged(context!.Value);

@@ -72,8 +72,12 @@ public sealed class Subscription<T> : IAsyncEnumerable<T>, IAsyncDisposable
     private Task<bool>? _moving; // outlasts a reader that is cancelled, so that the next one gets its message
     private bool _isEnded;
 
-    internal Subscription(IToystore store, string channel, ObjectFormat<T> format) =>
-        (_events, _channel, _format) = (store.ListenAsync(channel, _ending.Token).GetAsyncEnumerator(_ending.Token), channel, format);
+    internal Subscription(IToystore store, string channel, ObjectFormat<T> format)
+    {
+        _events = store.ListenAsync(channel, _ending.Token).GetAsyncEnumerator(_ending.Token);
+        _channel = channel;
+        _format = format;
+    }
 
     /// <inheritdoc/>
     /// <exception cref="ToystoreException">The store has ended the subscription, or a message is not such an object. After such a
@@ -95,7 +99,8 @@ public sealed class Subscription<T> : IAsyncEnumerable<T>, IAsyncDisposable
         Task? moving;
         lock (_lock)
         {
-            (_isEnded, moving) = (true, _moving);
+            _isEnded = true;
+            moving = _moving;
         }
 
         _ending.Cancel();

@@ -31,7 +31,8 @@ public static partial class ToystoreExtensions
         CancellationToken cancellationToken = default
     )
     {
-        var (found, format) = (new Dictionary<string, T>(StringComparer.Ordinal), new ObjectFormat<T>(store, type, store.StringsAsJson));
+        var found = new Dictionary<string, T>(StringComparer.Ordinal);
+        var format = new ObjectFormat<T>(store, type, store.StringsAsJson);
         foreach (var some in keys.Distinct().Chunk(KeysAtOnce))
         {
             var reads = some.Select(key => ReadValuesAsync(store, key, merge is null ? LastRead : AllValues, cancellationToken).AsTask());
@@ -65,7 +66,8 @@ public static partial class ToystoreExtensions
     )
     {
         // Bad input fails before anything is written. Of two objects for one key the later one counts.
-        var (all, format) = (new Dictionary<Key, Value>(), new ObjectFormat<T>(store, type, store.StringsAsJson));
+        var all = new Dictionary<Key, Value>();
+        var format = new ObjectFormat<T>(store, type, store.StringsAsJson);
         foreach (var (key, value) in values)
         {
             all[key] = format.ToValue(value);

@@ -169,7 +169,8 @@ public static partial class ToystoreExtensions
                 yield return key;
             }
 
-            if ((next = page.Next) is null)
+            next = page.Next;
+            if (next is null)
             {
                 yield break;
             }

@@ -21,7 +21,11 @@ public sealed class ToystoreJsonOptions
     {
         IHasOrigin.Of(store)?.LogTo(services);
         var options = services.GetService<IOptions<ToystoreJsonOptions>>()?.Value;
-        store = options?.SerializerOptions is { } serializer ? store.WithJsonOptions(serializer) : store;
+        if (options?.SerializerOptions is { } serializer)
+        {
+            store = store.WithJsonOptions(serializer);
+        }
+
         return options is { StringsAsJson: true } ? store.WithStringsAsJson() : store;
     }
 }

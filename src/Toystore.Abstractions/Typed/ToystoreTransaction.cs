@@ -186,7 +186,8 @@ public sealed class ToystoreTransaction
     /// <summary>Throws unless a collection's store uses the same database as this transaction. Its cluster is checked later.</summary>
     internal void RequireStoreOf(IToystore store)
     {
-        var (own, other) = (IHasDatabase.Of(_store), IHasDatabase.Of(store));
+        var own = IHasDatabase.Of(_store);
+        var other = IHasDatabase.Of(store);
         if (own != other)
         {
             throw new ArgumentException(

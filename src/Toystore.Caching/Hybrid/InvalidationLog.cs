@@ -158,7 +158,11 @@ internal sealed class InvalidationLog(IToystore store, string prefix, TimeProvid
             );
         }
 
-        _fullPage = outcome is WriteOutcome.Done done && (done.Update?.Length ?? written.Length) > BytesMax ? page : _fullPage;
+        if (outcome is WriteOutcome.Done done && (done.Update?.Length ?? written.Length) > BytesMax)
+        {
+            _fullPage = page;
+        }
+
         return outcome;
     }
 

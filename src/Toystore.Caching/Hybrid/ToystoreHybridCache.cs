@@ -26,7 +26,11 @@ internal sealed class ToystoreHybridCache : HybridCache, IDisposable, IAsyncDisp
 
     public ToystoreHybridCache(HybridCache inner, InvalidationLog log, TimeSpan interval, TimeProvider time, ILogger logger)
     {
-        (_inner, _log, _interval, _time, _logger) = (inner, log, interval < IntervalMax ? interval : IntervalMax, time, logger);
+        _inner = inner;
+        _log = log;
+        _interval = interval < IntervalMax ? interval : IntervalMax;
+        _time = time;
+        _logger = logger;
         _listening = ListenAsync();
     }
 

@@ -35,7 +35,8 @@ internal static class BackupProgressBar
                 {
                     for (var bar = context.AddTask(doing, maxValue: Slot.Count); !work.IsCompleted; )
                     {
-                        (bar.Value, bar.Description) = (look().Slots, Text());
+                        bar.Value = look().Slots;
+                        bar.Description = Text();
                         await Task.WhenAny(work, Task.Delay(BetweenPictures, TimeProvider.System));
                     }
                 });

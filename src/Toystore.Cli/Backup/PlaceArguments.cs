@@ -45,7 +45,8 @@ internal sealed class PlaceArguments(Terminal terminal)
     /// <summary>Returns the backups of each cluster that is meant.</summary>
     public async Task<List<Archive>> ArchivesAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
-        var (all, wanted) = (await Archive.ClustersAsync(PlaceOf(parsed), cancellationToken), parsed.GetValue(Cluster) ?? "");
+        var all = await Archive.ClustersAsync(PlaceOf(parsed), cancellationToken);
+        var wanted = parsed.GetValue(Cluster) ?? "";
         return all.FindAll(id => id.StartsWith(wanted, StringComparison.OrdinalIgnoreCase)) is { Count: > 0 } found
             ? found.ConvertAll(cluster => ArchiveOf(parsed, cluster))
             : throw new NotFoundException(
@@ -56,12 +57,15 @@ internal sealed class PlaceArguments(Terminal terminal)
     }
 
     /// <summary>Returns the backups of the one cluster that is meant.</summary>
-    public async Task<Archive> ArchiveAsync(ParseResult parsed, CancellationToken cancellationToken) =>
-        await ArchivesAsync(parsed, cancellationToken) is var all && all is [var only]
+    public async Task<Archive> ArchiveAsync(ParseResult parsed, CancellationToken cancellationToken)
+    {
+        var all = await ArchivesAsync(parsed, cancellationToken);
+        return all is [var only]
             ? only
             : throw new UsageException(
                 $"{all[0]} has backups of several clusters: {string.Join(", ", all.Select(static archive => archive.Cluster))}. `toystore backup list` shows them; choose one with --cluster."
             );
+    }
 
     /// <summary>
     /// Returns the backup that is meant, among those that have all keys with a prefix. Without a prefix, and without a whole backup, any
@@ -69,7 +73,8 @@ internal sealed class PlaceArguments(Terminal terminal)
     /// </summary>
     public async Task<BackupManifest> BackupAsync(ParseResult parsed, Archive archive, string? prefix, CancellationToken cancellationToken)
     {
-        var (ids, at) = (await archive.BackupsAsync(cancellationToken), parsed.GetValue(At));
+        var ids = await archive.BackupsAsync(cancellationToken);
+        var at = parsed.GetValue(At);
         var until = at is null || ids.Contains(at) ? DateTimeOffset.MaxValue : TimeOf(at);
         var any = default(BackupManifest);
         foreach (var id in ids.Contains(at!) ? [at!] : Enumerable.Reverse(ids).Where(id => BegunOf(id) <= until))

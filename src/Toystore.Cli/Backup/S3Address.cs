@@ -32,7 +32,8 @@ internal sealed record S3Address(
         }
 
         var query = HttpUtility.ParseQueryString(uri.Query);
-        var (endpoint, credentials) = (query["endpoint"], query["credentials"]);
+        var endpoint = query["endpoint"];
+        var credentials = query["credentials"];
         if (
             query.AllKeys.Any(static name => name is not ("endpoint" or "region" or "credentials"))
             || (endpoint is not null && !IsHttp(endpoint))

@@ -22,8 +22,11 @@ internal sealed class S3Place : IBackupPlace
     /// <param name="address">The address.</param>
     /// <param name="time">The clock for timeouts.</param>
     /// <param name="credentials">The credentials; null for those that the address chooses.</param>
-    public S3Place(S3Address address, TimeProvider time, AWSCredentials? credentials = null) =>
-        (_address, _client) = (address, new(() => CreateClient(address, time, credentials), LazyThreadSafetyMode.PublicationOnly));
+    public S3Place(S3Address address, TimeProvider time, AWSCredentials? credentials = null)
+    {
+        _address = address;
+        _client = new(() => CreateClient(address, time, credentials), LazyThreadSafetyMode.PublicationOnly);
+    }
 
     /// <inheritdoc/>
     public Task PutAsync(string name, ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken) =>
@@ -102,7 +105,8 @@ internal sealed class S3Place : IBackupPlace
         };
         if (address.Endpoint is not null)
         {
-            (config.ServiceURL, config.ForcePathStyle) = (address.Endpoint, true);
+            config.ServiceURL = address.Endpoint;
+            config.ForcePathStyle = true;
             config.AuthenticationRegion = address.Region ?? "us-east-1";
         }
         else if (address.Region is not null)

@@ -41,7 +41,9 @@ internal sealed class S3Transport(TimeProvider time) : HttpClientFactory
         {
             using (content)
             {
-                var (stream, body, piece) = (await content.ReadAsStreamAsync(cancellationToken), new MemoryStream(), new byte[16 << 10]);
+                var stream = await content.ReadAsStreamAsync(cancellationToken);
+                var body = new MemoryStream();
+                var piece = new byte[16 << 10];
                 int read;
                 do
                 {

@@ -72,7 +72,11 @@ internal sealed class Measures
         Writes.Reset();
         Lateness.Reset();
         Errors.Clear();
-        (Retries, Misses, NeverBegun, _ended, _failed) = (0, 0, 0, 0, 0);
+        Retries = 0;
+        Misses = 0;
+        NeverBegun = 0;
+        _ended = 0;
+        _failed = 0;
     }
 
     /// <summary>Adds the measurements of another connection.</summary>

@@ -20,7 +20,12 @@ internal sealed class RedisReplyReader : IAnswerReader
     public bool Closes => false;
 
     /// <inheritdoc/>
-    public void Reset() => (_bytesLeft, Problem, IsMiss) = (null, null, false);
+    public void Reset()
+    {
+        _bytesLeft = null;
+        Problem = null;
+        IsMiss = false;
+    }
 
     /// <inheritdoc/>
     public bool TryRead(ReadOnlySpan<byte> bytes, out int consumed)
@@ -55,7 +60,8 @@ internal sealed class RedisReplyReader : IAnswerReader
                 return 0;
             case (byte)'-':
                 var word = line[1..];
-                Problem = Encoding.ASCII.GetString(word[..(word.IndexOf((byte)' ') is var end && end < 0 ? word.Length : end)]);
+                var space = word.IndexOf((byte)' ');
+                Problem = Encoding.ASCII.GetString(space < 0 ? word : word[..space]);
                 return 0;
             case (byte)'$'
                 when Utf8Parser.TryParse(line[1..], out long length, out var digits) && digits == line.Length - 1 && length >= -1:

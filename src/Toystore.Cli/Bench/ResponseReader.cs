@@ -34,7 +34,13 @@ internal sealed class ResponseReader : IAnswerReader
     public bool Closes { get; private set; }
 
     /// <inheritdoc/>
-    public void Reset() => (_state, Status, Closes, _bodyLeft) = (State.Head, 0, false, 0);
+    public void Reset()
+    {
+        _state = State.Head;
+        Status = 0;
+        Closes = false;
+        _bodyLeft = 0;
+    }
 
     /// <inheritdoc/>
     public bool TryRead(ReadOnlySpan<byte> bytes, out int consumed)

@@ -41,7 +41,15 @@ internal static class AuditCommand
             };
             using var client = shared.Connect(parsed);
             var report = await client.AuditAsync(query, cancellationToken);
-            await (parsed.GetValue(shared.Json) ? Json.PrintAsync(terminal, report) : PrintAsync(report, terminal));
+            if (parsed.GetValue(shared.Json))
+            {
+                await Json.PrintAsync(terminal, report);
+            }
+            else
+            {
+                await PrintAsync(report, terminal);
+            }
+
             return report.Incomplete.Count == 0 ? ExitCode.Done : ExitCode.Failed;
         });
         return command;

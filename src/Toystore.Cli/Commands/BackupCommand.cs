@@ -67,11 +67,11 @@ internal static class BackupCommand
             var archive = arguments.ArchiveOf(parsed, (await client.BackupStateAsync(cancellationToken)).Cluster);
             var keys = parsed.GetValue(prefix) ?? "";
             var run = parsed.GetValue(resume) ? await BackupRun.ResumeAsync(cluster, archive, keys, cancellationToken) : null;
-            await (
-                run is null
-                    ? Task.CompletedTask
-                    : terminal.Error.WriteLineAsync($"Resuming the backup of {BackupTexts.Time(run.Begun)}: it may lack later writes.")
-            );
+            if (run is not null)
+            {
+                await terminal.Error.WriteLineAsync($"Resuming the backup of {BackupTexts.Time(run.Begun)}: it may lack later writes.");
+            }
+
             run ??= await BackupRun.BeginAsync(cluster, archive, keys, parsed.GetValue(full), cancellationToken);
             var finishing = run.FinishAsync(cancellationToken);
             try

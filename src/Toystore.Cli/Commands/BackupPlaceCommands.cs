@@ -21,7 +21,8 @@ internal static class BackupPlaceCommands
         };
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
-            var (clusters, problems) = (new List<ClusterBackups>(), new List<string>());
+            var clusters = new List<ClusterBackups>();
+            var problems = new List<string>();
             foreach (var archive in await arguments.ArchivesAsync(parsed, cancellationToken))
             {
                 var backups = await archive.ReadableAsync(await archive.BackupsAsync(cancellationToken), problems.Add, cancellationToken);
@@ -78,7 +79,8 @@ internal static class BackupPlaceCommands
             await BackupProgressBar.ShowAsync(terminal, "Verifying", check.RunAsync(rows.Contains, cancellationToken), () =>
                 check.Progress
             );
-            var (problems, restored) = (check.Problems.ToList(), default(RestoreState));
+            var problems = check.Problems.ToList();
+            RestoreState? restored = null;
             if (parsed.GetValue(rehearse) && problems.Count == 0)
             {
                 (restored, problems) = await Rehearsal.RunAsync(terminal, archive, backup, cancellationToken);
@@ -102,9 +104,8 @@ internal static class BackupPlaceCommands
                 Rehearsed = restored?.Counts,
             };
             await terminal.PrintAsync(parsed.GetValue(shared.Json), document, string.Join('\n', lines));
-            return await ReportAsync(terminal, problems) is var code && code == ExitCode.Done && backup.Doubts.Any()
-                ? ExitCode.Unavailable
-                : code;
+            var code = await ReportAsync(terminal, problems);
+            return code == ExitCode.Done && backup.Doubts.Any() ? ExitCode.Unavailable : code;
         });
         return command;
     }
@@ -135,11 +136,9 @@ internal static class BackupPlaceCommands
         {
             var rule = KeepRule.Read(parsed.GetRequiredValue(keep))
                 ?? throw new UsageException($"--keep is not a valid rule: {KeepRule.Form}.");
-            var (archive, now, isDryRun) = (
-                await arguments.ArchiveAsync(parsed, cancellationToken),
-                TimeProvider.System.GetUtcNow(),
-                parsed.GetValue(dryRun)
-            );
+            var archive = await arguments.ArchiveAsync(parsed, cancellationToken);
+            var now = TimeProvider.System.GetUtcNow();
+            var isDryRun = parsed.GetValue(dryRun);
             var gone = (await Retention.ApplyAsync(archive, rule, now, isDryRun, cancellationToken)).ConvertAll(static backup => backup.Id);
             foreach (var id in parsed.GetValue(shared.Json) ? [] : gone)
             {
@@ -180,7 +179,8 @@ internal static class BackupPlaceCommands
         };
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
-            var (archive, name) = (await arguments.ArchiveAsync(parsed, cancellationToken), parsed.GetRequiredValue(id));
+            var archive = await arguments.ArchiveAsync(parsed, cancellationToken);
+            var name = parsed.GetRequiredValue(id);
             if (
                 !(await archive.BackupsAsync(cancellationToken)).Contains(name)
                 && !(await archive.RunsAsync(cancellationToken)).Exists(run => run.Id == name)

@@ -189,10 +189,17 @@ internal static class BenchCommand
             .AutoClear(true)
             .StartAsync(live =>
             {
-                var (phase, ended, elapsed) = ("", 0L, TimeSpan.Zero);
+                var phase = "";
+                var ended = 0L;
+                var elapsed = TimeSpan.Zero;
                 return run(progress =>
                 {
-                    (ended, elapsed) = progress.Phase == phase ? (ended, elapsed) : (0, TimeSpan.Zero);
+                    if (progress.Phase != phase)
+                    {
+                        ended = 0;
+                        elapsed = TimeSpan.Zero;
+                    }
+
                     var seconds = (progress.Elapsed - elapsed).TotalSeconds;
                     var recent = seconds > 0 ? (progress.Ended - ended) / seconds : 0;
                     live.UpdateTarget(
@@ -202,7 +209,9 @@ internal static class BenchCommand
                             )
                         )
                     );
-                    (phase, ended, elapsed) = (progress.Phase, progress.Ended, progress.Elapsed);
+                    phase = progress.Phase;
+                    ended = progress.Ended;
+                    elapsed = progress.Elapsed;
                 });
             });
     }
@@ -273,7 +282,8 @@ internal static class BenchCommand
         };
         option.Validators.Add(result =>
         {
-            if (result.GetValueOrDefault<int>() is var number && (number < least || number > most))
+            var number = result.GetValueOrDefault<int>();
+            if ((number < least || number > most))
             {
                 result.AddError(FormattableString.Invariant($"{name} must be {least} to {most}; it was {number}."));
             }

@@ -152,11 +152,15 @@ internal sealed class ChangeVerb(SharedOptions shared, Terminal terminal)
     {
         if (parsed.GetValue(shared.Json))
         {
-            await (
-                parsed.GetValue(_watch) || IsFailover(report.Changes)
-                    ? Json.PrintLineAsync(terminal, report)
-                    : Json.PrintAsync(terminal, report)
-            );
+            if (parsed.GetValue(_watch) || IsFailover(report.Changes))
+            {
+                await Json.PrintLineAsync(terminal, report);
+            }
+            else
+            {
+                await Json.PrintAsync(terminal, report);
+            }
+
             return report.Done ? ExitCode.Done : ExitCode.Failed;
         }
 

@@ -57,11 +57,9 @@ internal static class ClusterCommand
 
     private static Command Join(ChangeVerb verb)
     {
-        var (node, peer, places) = (
-            Node("ID", "The id of the new node. It must never have been used before."),
-            new Argument<string>("PEER") { Description = "The address at which the other nodes reach it: HOST:PORT." },
-            new Places()
-        );
+        var node = Node("ID", "The id of the new node. It must never have been used before.");
+        var peer = new Argument<string>("PEER") { Description = "The address at which the other nodes reach it: HOST:PORT." };
+        var places = new Places();
         var command = new Command(
             "join",
             "Add a node as a member. It gets its share of the data as soon as it runs. `toystore serve --join` does this automatically."
@@ -78,11 +76,9 @@ internal static class ClusterCommand
 
     private static Command Replace(ChangeVerb verb)
     {
-        var (old, successor, places) = (
-            Node("OLD", "The member to replace."),
-            Node("NEW", "The node that takes over its data."),
-            new Places()
-        );
+        var old = Node("OLD", "The member to replace.");
+        var successor = Node("NEW", "The node that takes over its data.");
+        var places = new Places();
         var peer = new Argument<string?>("PEER")
         {
             Description = "The address at which the other nodes reach NEW: HOST:PORT. Not needed if it is already a member.",
@@ -115,10 +111,8 @@ internal static class ClusterCommand
 
     private static Command Weight(ChangeVerb verb)
     {
-        var (node, weight) = (
-            Node("ID", "The member."),
-            new Argument<int>("WEIGHT") { Description = "Its share of the data relative to the other members, 1 to 1000." }
-        );
+        var node = Node("ID", "The member.");
+        var weight = new Argument<int>("WEIGHT") { Description = "Its share of the data relative to the other members, 1 to 1000." };
         return verb.Makes(new Command("weight", "Give a member more or less of the data.") { node, weight }, parsed =>
             [new ClusterChange("weight", parsed.GetValue(node)) { Weight = parsed.GetValue(weight) }]
         );
@@ -126,10 +120,8 @@ internal static class ClusterCommand
 
     private static Command Zone(ChangeVerb verb)
     {
-        var (node, zone) = (
-            Node("ID", "The member."),
-            new Argument<string>("ZONE") { Description = "The failure domain: a rack, a room or a data centre." }
-        );
+        var node = Node("ID", "The member.");
+        var zone = new Argument<string>("ZONE") { Description = "The failure domain: a rack, a room or a data centre." };
         return verb.Makes(
             new Command("zone", "Set the zone of a member. Copies of a key are kept in different zones, so this moves data.")
             {
@@ -142,7 +134,8 @@ internal static class ClusterCommand
 
     private static Command Address(ChangeVerb verb)
     {
-        var (node, places) = (Node("ID", "The member."), new Places());
+        var node = Node("ID", "The member.");
+        var places = new Places();
         var peer = new Argument<string?>("PEER")
         {
             Description = "The address at which the other nodes reach it: HOST:PORT. Unchanged if omitted.",

@@ -185,7 +185,9 @@ internal static class DevCommand
             return old;
         }
 
-        var (id, durability, portOffset) = (Seeds.NewGuid(), wanted.Durability ?? "fsync", wanted.PortOffset ?? 0);
+        var id = Seeds.NewGuid();
+        var durability = wanted.Durability ?? "fsync";
+        var portOffset = wanted.PortOffset ?? 0;
         var cluster = wanted.Regions is { } regions
             ? DevCluster.InRegions(id, regions, wanted.HasWitness, durability, portOffset)
             : DevCluster.New(
@@ -267,7 +269,8 @@ internal static class DevCommand
         command.Does(terminal, async (parsed, _) =>
         {
             var cluster = DevFaultCommands.Open(parsed, data);
-            var (layout, name) = (cluster.Layout, parsed.GetRequiredValue(id));
+            var layout = cluster.Layout;
+            var name = parsed.GetRequiredValue(id);
             foreach (var member in cluster.FindAll(name))
             {
                 if (layout.RunningNode(member.Id) is not { } running)

@@ -64,7 +64,8 @@ internal static class DevFaultCommands
         var command = new Command("slow", "Slow down the network of a node of a local cluster until dev heal.") { id, delay };
         command.Does(terminal, async (parsed, _) =>
         {
-            var (cluster, text) = (Open(parsed, data), parsed.GetRequiredValue(delay));
+            var cluster = Open(parsed, data);
+            var text = parsed.GetRequiredValue(delay);
             if (!DurationText.TryParse(text, out var late))
             {
                 throw new UsageException($"'{text}' is not a duration: write it like 250ms or 2s.");
@@ -91,7 +92,8 @@ internal static class DevFaultCommands
         };
         command.Does(terminal, async (parsed, _) =>
         {
-            var (cluster, name) = (Open(parsed, data), parsed.GetRequiredValue(id));
+            var cluster = Open(parsed, data);
+            var name = parsed.GetRequiredValue(id);
             foreach (var member in cluster.FindAll(name))
             {
                 var process = cluster.Pause(member.Id);

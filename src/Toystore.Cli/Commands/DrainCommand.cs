@@ -35,7 +35,8 @@ internal static class DrainCommand
         };
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
-            var (named, isUndone) = (parsed.GetValue(node), parsed.GetValue(undo));
+            var named = parsed.GetValue(node);
+            var isUndone = parsed.GetValue(undo);
             if (named is null && shared.NamedNodes(parsed) is not [_])
             {
                 throw new UsageException("Name the node to drain, like n2, or give its address as the only --node.");
@@ -43,7 +44,8 @@ internal static class DrainCommand
 
             using var cluster = shared.Connect(parsed);
             var status = await cluster.StatusAsync(cancellationToken);
-            var (id, asked) = (named ?? status.Asked, shared.Nodes(parsed)[0]);
+            var id = named ?? status.Asked;
+            var asked = shared.Nodes(parsed)[0];
             var address = named is null ? asked.ToUri() : AddressOf(status, id, asked.IsSecure);
             if (
                 !isUndone
@@ -120,7 +122,8 @@ internal static class DrainCommand
         var time = TimeProvider.System;
         var begun = time.GetTimestamp();
         var report = await client.DrainAsync(cancellationToken);
-        var (requests, since) = (report.Requests, begun);
+        var requests = report.Requests;
+        var since = begun;
         while (report.Underway > 0 || report.Requests != requests || time.GetElapsedTime(since) < Quiet)
         {
             if (time.GetElapsedTime(begun) >= patience)
@@ -139,7 +142,12 @@ internal static class DrainCommand
                 return ExitCode.Failed;
             }
 
-            (requests, since) = next.Requests == report.Requests ? (requests, since) : (next.Requests, time.GetTimestamp());
+            if (next.Requests != report.Requests)
+            {
+                requests = next.Requests;
+                since = time.GetTimestamp();
+            }
+
             report = next;
         }
 

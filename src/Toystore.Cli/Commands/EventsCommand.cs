@@ -38,7 +38,8 @@ internal static class EventsCommand
         {
             using var client = shared.Connect(parsed);
             var report = await client.HistoryAsync(parsed.GetValue(last)!.Value, cancellationToken);
-            var (wanted, least) = (parsed.GetValue(area), Array.IndexOf(Levels, parsed.GetValue(level)));
+            var wanted = parsed.GetValue(area);
+            var least = Array.IndexOf(Levels, parsed.GetValue(level));
             var events = report
                 .Members.SelectMany(member => member.Events.Select(said => (Node: member.Id, Said: said)))
                 .Where(each => (wanted is null || each.Said.Area == wanted) && Array.IndexOf(Levels, each.Said.Level) >= least)

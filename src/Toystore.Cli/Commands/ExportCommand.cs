@@ -61,7 +61,8 @@ internal static class ExportCommand
         };
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
-            var (folder, place) = (parsed.GetValue(directory), parsed.GetValue(to));
+            var folder = parsed.GetValue(directory);
+            var place = parsed.GetValue(to);
             if (folder is null == place is null || RedisAddress.IsMeant(folder?.ToString() ?? ""))
             {
                 throw new UsageException("Give either a directory, or --to with a Redis server or a file.");

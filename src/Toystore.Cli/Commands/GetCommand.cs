@@ -77,11 +77,15 @@ internal static class GetCommand
                 return ExitCode.Conflict;
             }
 
-            await (
-                parsed.GetValue(all)
-                    ? PrintAllAsync(terminal, found, parsed.GetValue(output), cancellationToken)
-                    : PrintOneAsync(terminal, found.Values[0], parsed.GetValue(output), cancellationToken)
-            );
+            if (parsed.GetValue(all))
+            {
+                await PrintAllAsync(terminal, found, parsed.GetValue(output), cancellationToken);
+            }
+            else
+            {
+                await PrintOneAsync(terminal, found.Values[0], parsed.GetValue(output), cancellationToken);
+            }
+
             return ExitCode.Done;
         });
         return command;

@@ -74,7 +74,8 @@ internal static class ImportCommand
                 Policy = RequestChoices.ReadPolicy(parsed.GetValue(policy)) ?? ConflictPolicy.LastWriteWins,
                 Timeout = parsed.GetValue(shared.Timeout),
             };
-            var (json, number) = (parsed.GetValue(shared.Json), parsed.GetValue(database));
+            var json = parsed.GetValue(shared.Json);
+            var number = parsed.GetValue(database);
             var address = RedisAddress.IsMeant(from) ? RedisAddress.Parse(from, terminal.Environment) : null;
             if (address is null && from != "-" && !Path.Exists(from))
             {
@@ -122,7 +123,11 @@ internal static class ImportCommand
             }
 
             var retries = new Retries(options.RetryFor, report.Tally);
-            address = address is { Database: null } ? address with { Database = number } : address;
+            if (address is { Database: null })
+            {
+                address = address with { Database = number };
+            }
+
             var choice = DatabaseChoice.Of(address?.Database ?? number, parsed.GetValue(into));
             await using var redis = address is null
                 ? null

@@ -109,8 +109,16 @@ internal static class InitCommand
                         text => InitPlan.InContainers(kind, text),
                         cancellationToken
                     );
-            plan = parsed.GetValue(announce) is { } host ? plan.Announcing(host) : plan;
-            plan = parsed.GetValue(space) is { } name ? plan.InNamespace(name) : plan;
+            if (parsed.GetValue(announce) is { } host)
+            {
+                plan = plan.Announcing(host);
+            }
+
+            if (parsed.GetValue(space) is { } name)
+            {
+                plan = plan.InNamespace(name);
+            }
+
             plan = plan with { UsesTls = parsed.GetValue(tls) };
             var path = parsed.GetValue(directory)?.FullName ?? Environment.CurrentDirectory;
             if (parsed.GetValue(regions.Join) is { } member)

@@ -24,7 +24,15 @@ internal static class InsightCommands
 
             using var client = shared.Connect(parsed);
             var report = await client.SlowAsync((int)period.TotalSeconds, RowsOf(parsed, limit), cancellationToken);
-            await (parsed.GetValue(shared.Json) ? Json.PrintAsync(terminal, report) : PrintAsync(terminal, report));
+            if (parsed.GetValue(shared.Json))
+            {
+                await Json.PrintAsync(terminal, report);
+            }
+            else
+            {
+                await PrintAsync(terminal, report);
+            }
+
             await terminal.WarnAsync(report.Missing.Select(static member => member.Problem));
             return ExitCode.Done;
         });
@@ -42,7 +50,15 @@ internal static class InsightCommands
         {
             using var client = shared.Connect(parsed);
             var report = await client.HotAsync(RowsOf(parsed, limit), cancellationToken);
-            await (parsed.GetValue(shared.Json) ? Json.PrintAsync(terminal, report) : PrintAsync(terminal, report));
+            if (parsed.GetValue(shared.Json))
+            {
+                await Json.PrintAsync(terminal, report);
+            }
+            else
+            {
+                await PrintAsync(terminal, report);
+            }
+
             await terminal.WarnAsync(report.Missing.Select(static member => member.Problem));
             return ExitCode.Done;
         });
@@ -73,7 +89,15 @@ internal static class InsightCommands
             );
             await BackupProgressBar.ShowAsync(terminal, "Scanning", scan, () => progress);
             var report = await scan;
-            await (parsed.GetValue(shared.Json) ? Json.PrintAsync(terminal, report) : PrintAsync(terminal, report));
+            if (parsed.GetValue(shared.Json))
+            {
+                await Json.PrintAsync(terminal, report);
+            }
+            else
+            {
+                await PrintAsync(terminal, report);
+            }
+
             await terminal.WarnAsync(report.Missing.Select(static member => member.Problem).Concat(report.Caveats()));
             return report.SlotsMissed == 0 ? ExitCode.Done : ExitCode.Unavailable;
         });

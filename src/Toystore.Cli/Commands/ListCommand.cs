@@ -27,7 +27,8 @@ internal static class ListCommand
         {
             Description = "List one level of a tree, by name: cut off each key at the first occurrence of this text after PREFIX.",
         };
-        var (r, database) = (RequestChoices.R(), RequestChoices.Database());
+        var r = RequestChoices.R();
+        var database = RequestChoices.Database();
         var command = new Command("list", "List the keys that have a value.") { prefix, limit, order, delimiter, encoded, r, database };
         command.Aliases.Add("ls");
         command.Does(terminal, async (parsed, cancellationToken) =>
@@ -66,7 +67,10 @@ internal static class ListCommand
                     var shown = KeyArgument.Show(key, parsed.GetValue(encoded), out var plain);
                     odd += plain ? 0 : 1;
                     collected?.Add(shown);
-                    await (collected is null ? terminal.Output.WriteLineAsync(shown) : Task.CompletedTask);
+                    if (collected is null)
+                    {
+                        await terminal.Output.WriteLineAsync(shown);
+                    }
                 }
 
                 left -= page.Keys.Count + page.Prefixes.Count;

@@ -40,7 +40,11 @@ internal sealed class MovesWatch(SharedOptions shared, Terminal terminal, ParseR
         }
 
         // After a progress bar, the summary has not been printed yet.
-        await (_said == end.Summary ? Task.CompletedTask : terminal.Output.WriteLineAsync(end.Summary));
+        if (_said != end.Summary)
+        {
+            await terminal.Output.WriteLineAsync(end.Summary);
+        }
+
         return ExitCode.Done;
     }
 
@@ -64,7 +68,8 @@ internal sealed class MovesWatch(SharedOptions shared, Terminal terminal, ParseR
     )
     {
         var time = TimeProvider.System;
-        var (begun, heard) = (time.GetTimestamp(), time.GetTimestamp());
+        var begun = time.GetTimestamp();
+        var heard = time.GetTimestamp();
         while (true)
         {
             MovesReport? report = null;
@@ -102,14 +107,23 @@ internal sealed class MovesWatch(SharedOptions shared, Terminal terminal, ParseR
         if (_said != report.Summary)
         {
             _said = report.Summary;
-            await (_json ? Json.PrintLineAsync(terminal, report) : terminal.Output.WriteLineAsync(report.Summary));
+            if (_json)
+            {
+                await Json.PrintLineAsync(terminal, report);
+            }
+            else
+            {
+                await terminal.Output.WriteLineAsync(report.Summary);
+            }
+
             await terminal.Output.FlushAsync();
         }
     }
 
     private Task Draw(ProgressTask bar, MovesReport report)
     {
-        (bar.MaxValue, bar.Value) = (Math.Max(1, _most), _most - report.Copies);
+        bar.MaxValue = Math.Max(1, _most);
+        bar.Value = _most - report.Copies;
         var left = report.Seconds is { } seconds ? $", about {Sizes.Time(Math.Ceiling(seconds))} left" : "";
         bar.Description = Markup.Escape(
             $"{Sizes.Count(_most - report.Copies)} of {Sizes.Count(_most)} {(_most == 1 ? "copy" : "copies")}, {Sizes.Bytes(report.Bytes)} to come{left}. {string.Join(" ", report.WaitsFor)}"

@@ -53,7 +53,8 @@ internal static class RepairCommand
 
     private static Command Now(SharedOptions shared, Terminal terminal)
     {
-        var (slot, key) = (SlotOption(), new Option<string?>("--key") { Description = "Only the slot of this key.", HelpName = "KEY" });
+        var slot = SlotOption();
+        var key = new Option<string?>("--key") { Description = "Only the slot of this key.", HelpName = "KEY" };
         var command = new Command(
             "now",
             "Make every member compare its slots with their other owners, wait until that is done, and show the result. "

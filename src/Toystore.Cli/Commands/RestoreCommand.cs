@@ -90,7 +90,8 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
 
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
-        var (mode, isDryRun) = (ModeOf(parsed), parsed.GetValue(_dryRun));
+        var mode = ModeOf(parsed);
+        var isDryRun = parsed.GetValue(_dryRun);
         var archive = await _arguments.ArchiveAsync(parsed, cancellationToken);
         using var client = new BackupClient(shared.ClientOptions(parsed));
         var target = await client.BackupStateAsync(cancellationToken);

@@ -220,7 +220,8 @@ internal static class ServeCommand
     {
         public IReadOnlyList<Setting> Find(string name)
         {
-            var (origin, given) = ("--" + name, options.TryGetValue(name, out var option) ? parsed.GetValue(option) ?? [] : []);
+            var origin = "--" + name;
+            var given = options.TryGetValue(name, out var option) ? parsed.GetValue(option) ?? [] : [];
             return [.. given.Select(text => new Setting(TextFile.Check(text, origin), origin))];
         }
     }

@@ -24,7 +24,9 @@ internal static class TopCommand
         };
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
-            var (json, options, time) = (parsed.GetValue(shared.Json), shared.ClientOptions(parsed), TimeProvider.System);
+            var json = parsed.GetValue(shared.Json);
+            var options = shared.ClientOptions(parsed);
+            var time = TimeProvider.System;
             using var status = new StatusSource(parsed.GetValue(shared.Timeout) is null ? options with { Timeout = Patience } : options);
             var source = new TopSource(status, time);
             if (terminal.Live && !json && !parsed.GetValue(once))

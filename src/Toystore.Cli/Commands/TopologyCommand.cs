@@ -100,11 +100,15 @@ internal static class TopologyCommand
         {
             using var client = shared.Connect(parsed);
             var report = await client.ForceTopologyAsync(new ForceOrder(parsed.GetValue(epoch)!, parsed.GetValue(lost)), cancellationToken);
-            await (
-                parsed.GetValue(shared.Json)
-                    ? Json.PrintAsync(terminal, report)
-                    : (report.Done ? terminal.Output : terminal.Error).WriteLineAsync(report.Summary)
-            );
+            if (parsed.GetValue(shared.Json))
+            {
+                await Json.PrintAsync(terminal, report);
+            }
+            else
+            {
+                await (report.Done ? terminal.Output : terminal.Error).WriteLineAsync(report.Summary);
+            }
+
             return report.Done ? ExitCode.Done : ExitCode.Failed;
         });
         return command;

@@ -85,7 +85,8 @@ internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
 
     private Command Add()
     {
-        var (name, roles) = (Name(), Repeated("--role", "ROLE", "reader, writer, operator, admin, or one of your own."));
+        var name = Name();
+        var roles = Repeated("--role", "ROLE", "reader, writer, operator, admin, or one of your own.");
         var keys = Repeated(
             "--keys",
             "PATTERN",
@@ -185,7 +186,8 @@ internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
         };
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
-            var (user, secret) = (parsed.GetValue(name)!, default(string));
+            var user = parsed.GetValue(name)!;
+            string? secret = null;
             var rules = new List<string>(parsed.GetValue(replaces) ? ["resetpass"] : []);
             if (parsed.GetValue(dropsOld))
             {
@@ -219,7 +221,8 @@ internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
 
     private Command May()
     {
-        var (name, right) = (Name(), new Argument<string>("COMMAND") { Description = "Like get, del or 'client|list'." });
+        var name = Name();
+        var right = new Argument<string>("COMMAND") { Description = "Like get, del or 'client|list'." };
         var key = new Argument<string?>("KEY") { Arity = ArgumentArity.ZeroOrOne, Description = "The key, or the channel." };
         var command = new Command("may", "Check whether a user may do something. Exit code 1 if not.") { name, right, key };
         command.Does(terminal, async (parsed, cancellationToken) =>
@@ -264,14 +267,16 @@ internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
         return command;
     }
 
-    private static List<string> RulesIn(IEnumerable<string> arguments) =>
-        arguments.SelectMany(static text => text.Split(' ', StringSplitOptions.RemoveEmptyEntries)).ToList() is var rules
-        && !rules.Exists(static rule => rule is ['>' or '<', ..])
+    private static List<string> RulesIn(IEnumerable<string> arguments)
+    {
+        var rules = arguments.SelectMany(static text => text.Split(' ', StringSplitOptions.RemoveEmptyEntries)).ToList();
+        return !rules.Exists(static rule => rule is ['>' or '<', ..])
             ? rules
             : throw new UsageException(
                 "Other users of this machine can read a command line. "
                     + "Set a password with `toystore user secret NAME --password`, and remove one with its --replace or --drop-old."
             );
+    }
 
     // Returns the secret to print, which is null for a password, and the rule that sets it.
     private async Task<(string? Secret, string Rule)> NewSecretAsync(ParseResult parsed, CancellationToken cancellationToken)
@@ -308,7 +313,11 @@ internal sealed class UserCommand(SharedOptions shared, Terminal terminal)
     // A secret whose change may have been made is printed, too: it may be the only one that is valid.
     private async Task<int> PrintAsync(ParseResult parsed, UserChangeReport report, string? secret)
     {
-        secret = report.Done || report.Unknown ? secret : null;
+        if (!report.Done && !report.Unknown)
+        {
+            secret = null;
+        }
+
         if (parsed.GetValue(shared.Json))
         {
             await Json.PrintAsync(terminal, new UserOutcome(report.Done, report.Unknown, report.Summary, report.Behind, secret));

@@ -18,7 +18,8 @@ internal static partial class UserFile
     /// <exception cref="UsageException">A line is invalid, and the message names it; or there is no user.</exception>
     public static List<UserChange> Read(string text, string path)
     {
-        var (changes, allChars) = (new List<UserChange>(), 0);
+        var changes = new List<UserChange>();
+        var allChars = 0;
         using var lines = new StringReader(text);
         for (var number = 1; lines.ReadLine()?.Trim(' ', '\t') is { } line; number++)
         {

@@ -107,13 +107,16 @@ internal sealed class DevSupervisor(Terminal terminal, DevLayout layout, DevClus
             );
         }
 
-        var (first, last) = (members[0], members.Last(static member => member.Region != DevCluster.WitnessRegion));
-        var (curl, redis) = ("curl", "redis-cli");
+        var first = members[0];
+        var last = members.Last(static member => member.Region != DevCluster.WitnessRegion);
+        var curl = "curl";
+        var redis = "redis-cli";
         if (Tokens is var (variable, count))
         {
             // The nodes inherit the variable. The hints name it, since its value is a secret.
             var token = count == 1 ? $"${variable}" : $"${{{variable}%%;*}}";
-            (curl, redis) = ($"curl -H \"Authorization: Bearer {token}\"", $"REDISCLI_AUTH=\"{token}\" redis-cli");
+            curl = $"curl -H \"Authorization: Bearer {token}\"";
+            redis = $"REDISCLI_AUTH=\"{token}\" redis-cli";
             terminal.Output.WriteLine(
                 $"{variable} is set, so the nodes require that token: set it in your other terminals too. For a cluster without one: unset {variable}"
             );

@@ -17,7 +17,8 @@ internal sealed class LocalCluster
     /// <exception cref="UsageException">The folder has no cluster.</exception>
     public LocalCluster(DevLayout layout, TimeProvider time)
     {
-        (Layout, _time) = (layout, time);
+        Layout = layout;
+        _time = time;
         if (!File.Exists(layout.ClusterFile))
         {
             throw new UsageException(

@@ -147,7 +147,8 @@ internal sealed class InitFiles(string directory)
     // An old authority may have signed certificates that are still in use, so even --force keeps it.
     private async Task WriteCertificatesAsync(InitPlan plan, Terminal terminal)
     {
-        var (path, now) = (Path.Combine(directory, InitCertificates.Folder), TimeProvider.System.GetUtcNow());
+        var path = Path.Combine(directory, InitCertificates.Folder);
+        var now = TimeProvider.System.GetUtcNow();
         if (Path.Exists(path))
         {
             var old = FormattableString.Invariant($"{path}-was-{now:yyyyMMdd'T'HHmmss.fff'Z'}");

@@ -190,7 +190,8 @@ internal static class KubernetesFiles
     // The founders' NodePorts are in the manifests, and the script manages those of later pods.
     private static string ScaleScript(InitPlan plan)
     {
-        var (publish, unpublish) = ("", "");
+        var publish = "";
+        var unpublish = "";
         if (plan.PublicHost is not null)
         {
             var isFounder = FormattableString.Invariant($"[ \"$count\" -lt {plan.Hosts.Count} ]");

@@ -57,14 +57,16 @@ internal sealed class RegionFlags
             );
         }
 
-        var (regions, witnesses) = (Sites(parsed, _regions), Sites(parsed, _witnesses));
+        var regions = Sites(parsed, _regions);
+        var witnesses = Sites(parsed, _witnesses);
         Site[] sites = [.. regions, .. witnesses];
         if (sites.Length == 0)
         {
             throw new UsageException($"{given.Name} needs a region with its machines, like --region east=10.0.0.1,10.0.0.2,10.0.0.3.");
         }
 
-        var (voters, prefixes) = (parsed.GetValue(_voters)?.Split(',', StringSplitOptions.TrimEntries), parsed.GetValue(_prefixes) ?? []);
+        var voters = parsed.GetValue(_voters)?.Split(',', StringSplitOptions.TrimEntries);
+        var prefixes = parsed.GetValue(_prefixes) ?? [];
         var usual = regions.Take(witnesses.Length > 0 ? 2 : 1).Concat(witnesses.Take(1)).Select(static site => site.Region.Name);
         var plan = InitPlan.OnMachines(string.Join(',', sites.SelectMany(static site => site.Hosts))) with
         {

@@ -83,7 +83,9 @@ internal sealed class ClusterSource(IToystore store, MoveOptions options, ReadOp
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        var (pager, last, stream) = (default(Pager), default(ElementReadOutcome.Page), new RawStream());
+        var pager = default(Pager);
+        ElementReadOutcome.Page? last = null;
+        var stream = new RawStream();
         do
         {
             var outcome = await retries.NextPageAsync(store, key, last, cancellationToken);
@@ -100,7 +102,8 @@ internal sealed class ClusterSource(IToystore store, MoveOptions options, ReadOp
             }
 
             _outage.Note(null);
-            (pager, last) = (pager ?? new Pager(name, page.Type, page.ExpiresAt), page);
+            pager = pager ?? new Pager(name, page.Type, page.ExpiresAt);
+            last = page;
             var elements = page.Type switch
             {
                 CollectionType.List => page.Elements.Select(static item => item with { Name = default }),

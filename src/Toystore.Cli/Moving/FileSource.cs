@@ -29,7 +29,8 @@ internal sealed class FileSource(string name, DatabaseChoice choice, MoveReport 
             throw Refusal(e, NothingImported);
         }
 
-        var (keys, length) = (0L, Math.Max(1, file.Content.Length));
+        var keys = 0L;
+        var length = Math.Max(1, file.Content.Length);
         foreach (var part in Parts(file, new MoveReport(), NothingImported))
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -42,7 +43,8 @@ internal sealed class FileSource(string name, DatabaseChoice choice, MoveReport 
             report.Remark("The input is empty. Check that the command that wrote it has succeeded.");
         }
 
-        (report.Checked, report.KeysExpected) = (null, keys);
+        report.Checked = null;
+        report.KeysExpected = keys;
         foreach (var part in Parts(file, report, "It changed during the import, and only a part of it was imported."))
         {
             yield return part;

@@ -18,7 +18,9 @@ internal static class MoveProgress
         CancellationToken cancellationToken
     )
     {
-        var (time, stopped, exitCode) = (TimeProvider.System, default(string), default(int?));
+        var time = TimeProvider.System;
+        string? stopped = null;
+        int? exitCode = null;
         var begun = time.GetTimestamp();
         try
         {
@@ -30,10 +32,13 @@ internal static class MoveProgress
         }
         catch (IOException e)
         {
-            (stopped, exitCode) = (e.Message, (e as MoveStoppedException)?.ExitCode ?? ExitCode.Failed);
+            stopped = e.Message;
+            exitCode = (e as MoveStoppedException)?.ExitCode ?? ExitCode.Failed;
         }
 
-        var (tally, leftOut, seconds) = (report.Tally, report.LeftOut, time.GetElapsedTime(begun).TotalSeconds);
+        var tally = report.Tally;
+        var leftOut = report.LeftOut;
+        var seconds = time.GetElapsedTime(begun).TotalSeconds;
         if (json)
         {
             var document = new
@@ -75,7 +80,9 @@ internal static class MoveProgress
             return (part, FormattableString.Invariant($"Checking the file: {part:P0}"));
         }
 
-        var (tally, all, leftOut) = (report.Tally, report.KeysExpected, report.LeftOut.Sum(static lost => lost.Count));
+        var tally = report.Tally;
+        var all = report.KeysExpected;
+        var leftOut = report.LeftOut.Sum(static lost => lost.Count);
         return (
             (tally.Moved + tally.Skipped) / (double?)(all is 0 ? 1 : all),
             FormattableString.Invariant($"{tally.Progress(all, seconds)}, {leftOut:N0} left out")

@@ -64,7 +64,11 @@ internal sealed class MoveReport
                 findings.Add(new Finding(findings.Count < ReasonsMax ? reason : "For other reasons.", 0, []));
             }
 
-            index = index < 0 ? findings.Count - 1 : index;
+            if (index < 0)
+            {
+                index = findings.Count - 1;
+            }
+
             findings[index] = findings[index] with { Count = findings[index].Count + count };
             if (name is { } bytes && findings[index].Names.Count < NamesMax)
             {

@@ -32,7 +32,9 @@ internal static class ProgressBar
                     {
                         var seconds = Math.Max(0.001, TimeProvider.System.GetElapsedTime(begun).TotalSeconds);
                         var (part, text) = describe(seconds);
-                        (bar.IsIndeterminate, bar.Value, bar.Description) = (part is null, part ?? 0, text);
+                        bar.IsIndeterminate = part is null;
+                        bar.Value = part ?? 0;
+                        bar.Description = text;
                         await Task.WhenAny(work, Task.Delay(Interval, TimeProvider.System, cancellationToken));
                     }
                 });

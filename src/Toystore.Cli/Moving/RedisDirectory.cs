@@ -16,7 +16,8 @@ internal static partial class RedisDirectory
     /// <exception cref="UsageException">The base file lacks later writes.</exception>
     public static string? CompleteBase(string path)
     {
-        var (full, isDirectory) = (Path.GetFullPath(path), Directory.Exists(path));
+        var full = Path.GetFullPath(path);
+        var isDirectory = Directory.Exists(path);
         if (AppendOnlyFiles.In(isDirectory ? full : Path.GetDirectoryName(full)!) is not { } files || !(isDirectory || files.Has(full)))
         {
             return null;

@@ -61,7 +61,9 @@ internal sealed class RedisForm(IKeySink sink, MoveReport report) : IKeySink
     {
         if (page.IsFirst)
         {
-            (_names, _lastEntry, _hasTwins) = ([], default, false);
+            _names = [];
+            _lastEntry = default;
+            _hasTwins = false;
         }
 
         if (page.Type != CollectionType.Stream)

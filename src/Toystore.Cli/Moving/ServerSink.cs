@@ -35,12 +35,16 @@ internal abstract class ServerSink(int keysMax, MoveReport report) : IKeySink
         if (part is KeyPart.Values or KeyPart.Page { IsFirst: true, IsLast: true })
         {
             var write = _underWay[name] = WriteWholeAsync(part, _stopped.Token);
-            await (part.Bytes > ElementRules.PageBytes ? write : Task.CompletedTask);
+            if (part.Bytes > ElementRules.PageBytes)
+            {
+                await write;
+            }
         }
         else if (part.IsFirst || !_hasFailed)
         {
             var problem = part is KeyPart.Broken broken ? broken.Reason : await SendAsync(part, cancellationToken);
-            (_bytes, _hasFailed) = ((part.IsFirst ? 0 : _bytes) + part.Bytes, problem is not null);
+            _bytes = (part.IsFirst ? 0 : _bytes) + part.Bytes;
+            _hasFailed = problem is not null;
             if (problem is not null)
             {
                 report.LeaveOut(part.IsFirst ? problem : problem + Partial, part.Name);

@@ -26,7 +26,12 @@ internal sealed class ClusterToJoin : ISettingSource
     private readonly NodeId _id;
     private readonly Setting _self;
 
-    private ClusterToJoin(ClusterFile cluster, NodeId id, Setting self) => (_cluster, _id, _self) = (cluster, id, self);
+    private ClusterToJoin(ClusterFile cluster, NodeId id, Setting self)
+    {
+        _cluster = cluster;
+        _id = id;
+        _self = self;
+    }
 
     /// <summary>The node settings that were inherited from the cluster. They apply where no other source has a value.</summary>
     public required ISettingSource Inherited { get; init; }
@@ -64,7 +69,11 @@ internal sealed class ClusterToJoin : ISettingSource
         var pod = Said(SettingNames.Join) is null
             ? await JoiningPod.FindAsync(sources, hasJoined, members => ClientAsync(members, Patience), cancellationToken)
             : null;
-        sources = pod is null ? sources : [pod, .. sources];
+        if (pod is not null)
+        {
+            sources = [pod, .. sources];
+        }
+
         if (Said(SettingNames.Join) is not { } join)
         {
             return null;

@@ -21,7 +21,11 @@ internal sealed class JoiningPod : ISettingSource
     private readonly Setting _join;
     private readonly ServeMember _self;
 
-    private JoiningPod(Setting join, ServeMember self) => (_join, _self) = (join, self);
+    private JoiningPod(Setting join, ServeMember self)
+    {
+        _join = join;
+        _self = self;
+    }
 
     /// <summary>Returns the settings of a pod that joins; null for a founder, and for a node that is no pod.</summary>
     /// <param name="sources">The node's own settings.</param>

@@ -142,7 +142,14 @@ internal static class NodeHost
         var stopped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using (cancellationToken.Register(() => stopped.TrySetResult()))
         {
-            await (settings.ChoosesId ? Task.WhenAny(stopped.Task, idTaken) : stopped.Task);
+            if (settings.ChoosesId)
+            {
+                await Task.WhenAny(stopped.Task, idTaken);
+            }
+            else
+            {
+                await stopped.Task;
+            }
         }
 
         await app.StopAsync(CancellationToken.None);

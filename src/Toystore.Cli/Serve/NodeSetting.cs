@@ -173,7 +173,11 @@ internal sealed record NodeSetting(string Name, string Form, string Description,
             "RULES",
             "The prefixes of the keys whose use is recorded in the audit log: read=cards/,write=cards/. [default: none]",
             ": it must look like read=cards/,write=orders/.",
-            (options, text) => AuditOptions.IsData(options.Audit.Data = text == "none" ? "" : text)
+            (options, text) =>
+            {
+                options.Audit.Data = text == "none" ? "" : text;
+                return AuditOptions.IsData(options.Audit.Data);
+            }
         ),
         OneOf("audit-keys", "How the audit log shows keys. [default: plain]", ["plain", "hash"], (options, choice) =>
             options.Audit.HashesKeys = choice == 1
@@ -226,7 +230,16 @@ internal sealed record NodeSetting(string Name, string Form, string Description,
             "PLACE",
             "Where the nodes back up to: a directory that they share, or s3://BUCKET/PATH. [default: none]",
             $": it must be {Places.Forms}.",
-            (options, text) => text == "none" || (options.Backup.Place = Places.Of(text)) is not null
+            (options, text) =>
+            {
+                if (text == "none")
+                {
+                    return true;
+                }
+
+                options.Backup.Place = Places.Of(text);
+                return options.Backup.Place is not null;
+            }
         ),
         Length(
             "backup-every",
@@ -235,8 +248,10 @@ internal sealed record NodeSetting(string Name, string Form, string Description,
             (options, length) => options.Backup.Every = length
         ),
         new("backup-keep", "RULE", $"Which backups to keep there. [default: {KeepRule.Usual}]", $": {KeepRule.Form}.", (options, text) =>
-            KeepRule.Read(options.Backup.Keep = text) is not null
-        ),
+        {
+            options.Backup.Keep = text;
+            return KeepRule.Read(text) is not null;
+        }),
         OfFile("backup-key", "The key that encrypts the backups: 32 bytes in Base64. [default: none]", (options, path) =>
             options.Backup.Key = path
         ),

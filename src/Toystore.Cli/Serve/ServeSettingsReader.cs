@@ -34,7 +34,9 @@ internal sealed class ServeSettingsReader(IReadOnlyList<ISettingSource> sources)
 
         var members = Members();
         var id = Id(members);
-        var (listenHttp, listenPeer, listenRedis) = (Address(SettingNames.Http), Address(SettingNames.Peer), Address(SettingNames.Redis));
+        var listenHttp = Address(SettingNames.Http);
+        var listenPeer = Address(SettingNames.Peer);
+        var listenRedis = Address(SettingNames.Redis);
         if (members.Count == 0)
         {
             members =
@@ -104,7 +106,8 @@ internal sealed class ServeSettingsReader(IReadOnlyList<ISettingSource> sources)
 
     private List<(NodeSetting Setting, string Text)> OfNode()
     {
-        var (given, tried) = (new List<(NodeSetting, string)>(), new ToystoreOptions());
+        var given = new List<(NodeSetting, string)>();
+        var tried = new ToystoreOptions();
         foreach (var setting in NodeSetting.All)
         {
             if (Find(setting.Name) is { } found)

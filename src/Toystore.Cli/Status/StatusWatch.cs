@@ -110,11 +110,14 @@ internal sealed class StatusWatch(Terminal terminal, StatusSource source, TimeSp
     {
         if (json)
         {
-            await (
-                seen.Status is { } answer
-                    ? Json.PrintLineAsync(terminal, answer)
-                    : Json.PrintLineAsync(terminal, new { Unreachable = seen.Remark })
-            );
+            if (seen.Status is { } answer)
+            {
+                await Json.PrintLineAsync(terminal, answer);
+            }
+            else
+            {
+                await Json.PrintLineAsync(terminal, new { Unreachable = seen.Remark });
+            }
         }
         else if (seen.Status is { } status)
         {

@@ -32,7 +32,8 @@ internal sealed record TopRow(
     /// </summary>
     public static TopRow Of(MemberStatus member, NodeStatus? before, NodeHistory? history, MovingMember? moving)
     {
-        var (node, last) = (member.Node, member.Node is null || history is not { Samples: [.., var latest] } ? null : latest);
+        var node = member.Node;
+        var last = member.Node is null || history is not { Samples: [.., var latest] } ? null : latest;
         var seconds = node is not null && before?.ProcessId == node.ProcessId ? node.UptimeSeconds - before.UptimeSeconds : 0;
         return new TopRow(
             member.Id,

@@ -35,7 +35,8 @@ internal sealed class TopSource(StatusSource source, TimeProvider time)
         var moves = IfToldAsync(source.Client.MovesAsync(cancellationToken));
         if (_history is null || seen.Remark is not null || time.GetElapsedTime(_asked) >= HistoryAge)
         {
-            (_history, _asked) = (await IfToldAsync(source.Client.HistoryAsync(Shown, cancellationToken)), time.GetTimestamp());
+            _history = await IfToldAsync(source.Client.HistoryAsync(Shown, cancellationToken));
+            _asked = time.GetTimestamp();
         }
 
         return new TopSeen(seen, await moves, _history);

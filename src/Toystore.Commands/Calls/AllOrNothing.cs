@@ -99,7 +99,8 @@ internal static class AllOrNothing
     public static (long Records, long Bytes) SizeOf(IReadOnlyList<Change> journal, int first)
     {
         var isReplaced = new Dictionary<OpenKey, bool>();
-        var (records, bytes) = (0L, 0L);
+        var records = 0L;
+        var bytes = 0L;
         foreach (var (key, before) in journal.Skip(first).OfType<Change.OfKey>())
         {
             isReplaced.TryAdd(key, key.Content.Collection != before.Collection);
@@ -130,7 +131,11 @@ internal static class AllOrNothing
 
         return (records, bytes);
 
-        void Count(OpenKey key, long length) => (records, bytes) = (records + 1, bytes + key.Key.Length + length);
+        void Count(OpenKey key, long length)
+        {
+            records = records + 1;
+            bytes = bytes + key.Key.Length + length;
+        }
     }
 
     private static StoreCommand ForNodes(StoreCommand command) => command with { Users = CommandUsers.Nodes };

@@ -162,7 +162,9 @@ internal static class ElementCommands
 
     private static Reply Read(Keyspace keys, Words request)
     {
-        var (key, limit, isOne) = (request.Key(1), (int)request.Integer(2), request.Integer(4) == 1);
+        var key = request.Key(1);
+        var limit = (int)request.Integer(2);
+        var isOne = request.Integer(4) == 1;
         if (Find(keys, key) is not { } collection)
         {
             return Reply.Null.Instance;
@@ -177,7 +179,9 @@ internal static class ElementCommands
 
     private static Reply Add(Keyspace keys, Words request)
     {
-        var (key, type, way) = (request.Key(1), KeyType.Hash + (byte)request.Integer(2), (Adding)request.Integer(3));
+        var key = request.Key(1);
+        var type = KeyType.Hash + (byte)request.Integer(2);
+        var way = (Adding)request.Integer(3);
         var found = way == Adding.Replaces ? null : Find(keys, key);
         if (found is not null && found.Type != type)
         {
@@ -190,7 +194,8 @@ internal static class ElementCommands
         }
 
         var keeps = found is not null && way >= Adding.Fills;
-        var (collection, added) = (way == Adding.Replaces ? keys.Create(key, type) : keys.FindOrCreate(key, type), 0);
+        var collection = way == Adding.Replaces ? keys.Create(key, type) : keys.FindOrCreate(key, type);
+        var added = 0;
         var step = request.Command!.Name == AddExpiring ? 3 : 2;
         for (var index = FirstAdded; index + step <= request.Count; index += step)
         {
@@ -233,10 +238,13 @@ internal static class ElementCommands
             ),
         };
 
-    private static Collection? Find(Keyspace keys, Key key) =>
-        keys.TypeOf(key) is var type && type == KeyType.String ? throw WrongType(null)
-        : type == KeyType.None ? null
-        : keys.Find(key, type);
+    private static Collection? Find(Keyspace keys, Key key)
+    {
+        var type = keys.TypeOf(key);
+        return type == KeyType.String ? throw WrongType(null)
+            : type == KeyType.None ? null
+            : keys.Find(key, type);
+    }
 
     private static CommandException WrongType(CollectionType? held) => new(Errors.Of(ErrorCause.WrongType, ElementRules.WrongType(held)));
 

@@ -88,7 +88,8 @@ internal sealed class InMemoryCommands(InMemoryToystore store) : IInMemoryComman
     {
         var limits = new KeyspaceLimits(store.ValueBytesMax, store.CollectionBytesMax);
         var keys = new Keyspace(IHasClock.Of(store).GetUtcNow(), _random, limits) { SpansSlots = true };
-        var (seed, results) = (_random.Next(), new QueryResults(limits.ReplyBytesMax));
+        var seed = _random.Next();
+        var results = new QueryResults(limits.ReplyBytesMax);
         try
         {
             _stored.Open(keys, requests.SelectMany(KeysOf));

@@ -7,7 +7,11 @@ internal sealed class ParsedRequest
 {
     private readonly CommandRequest _request;
 
-    private ParsedRequest(CommandRequest request, WordList[] commands) => (_request, Commands) = (request, commands);
+    private ParsedRequest(CommandRequest request, WordList[] commands)
+    {
+        _request = request;
+        Commands = commands;
+    }
 
     /// <summary>The words of the caller's commands.</summary>
     public IReadOnlyList<WordList> Commands { get; }

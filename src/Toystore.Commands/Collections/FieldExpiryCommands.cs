@@ -74,7 +74,15 @@ internal static class FieldExpiryCommands
     private static bool Write(Keyspace keys, Collection hash, ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, UnixTime? expiresAt)
     {
         var hasPassed = expiresAt <= UnixTime.From(keys.Now);
-        _ = hasPassed ? hash.Remove(name) : hash.Put(name, value, expiresAt);
+        if (hasPassed)
+        {
+            hash.Remove(name);
+        }
+        else
+        {
+            hash.Put(name, value, expiresAt);
+        }
+
         return !hasPassed;
     }
 
@@ -108,7 +116,8 @@ internal static class FieldExpiryCommands
 
     private static Reply GetAndExpire(Keyspace keys, Words request)
     {
-        var (hash, values) = (Find(keys, request), new List<Reply>());
+        var hash = Find(keys, request);
+        var values = new List<Reply>();
         var options = FieldOptions.OfGetOrSet(request, keys.Now);
         foreach (var index in options.Fields)
         {
@@ -133,7 +142,8 @@ internal static class FieldExpiryCommands
             return Reply.Zero;
         }
 
-        var (hash, keeps) = (keys.FindOrCreate(request.Key(1), KeyType.Hash), options is { NamesExpiry: true, ExpiresAt: null });
+        var hash = keys.FindOrCreate(request.Key(1), KeyType.Hash);
+        var keeps = options is { NamesExpiry: true, ExpiresAt: null };
         foreach (var index in options.Fields)
         {
             var name = request.Word(index);

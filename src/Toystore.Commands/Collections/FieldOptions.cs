@@ -30,17 +30,21 @@ internal sealed class FieldOptions
 
     /// <summary>Reads an argument as a moment, which may have passed.</summary>
     /// <exception cref="CommandException">It is none.</exception>
-    public static UnixTime MomentAt(Words request, int index, bool isSeconds, bool isFromNow, DateTimeOffset now) =>
-        request.Integer(index) is var amount && amount < 0 ? throw new CommandException("ERR invalid expire time, must be >= 0")
-        : Expiry.TryMoment(amount, isSeconds, isFromNow, now, out var moment) && moment.ToUnixTimeMilliseconds() <= MillisecondsMax
-            ? UnixTime.From(moment)
-        : throw new CommandException(Errors.ExpireTime(request.Text(0)));
+    public static UnixTime MomentAt(Words request, int index, bool isSeconds, bool isFromNow, DateTimeOffset now)
+    {
+        var amount = request.Integer(index);
+        return amount < 0 ? throw new CommandException("ERR invalid expire time, must be >= 0")
+            : Expiry.TryMoment(amount, isSeconds, isFromNow, now, out var moment) && moment.ToUnixTimeMilliseconds() <= MillisecondsMax
+                ? UnixTime.From(moment)
+            : throw new CommandException(Errors.ExpireTime(request.Text(0)));
+    }
 
     /// <summary>Reads what follows the time in a request for <c>HEXPIRE</c> or its kin.</summary>
     /// <exception cref="CommandException">An argument is wrong.</exception>
     public static FieldOptions OfExpire(Words request)
     {
-        var (options, hasSeveral) = (new FieldOptions(), false);
+        var options = new FieldOptions();
+        var hasSeveral = false;
         for (var index = 3; index < request.Count; index++)
         {
             switch (request.Text(index).ToUpperInvariant())
@@ -64,7 +68,8 @@ internal sealed class FieldOptions
     /// <exception cref="CommandException">An argument is wrong.</exception>
     public static FieldOptions OfGetOrSet(Words request, DateTimeOffset now)
     {
-        var (options, isSet) = (new FieldOptions(), request.Is(0, "HSETEX"u8));
+        var options = new FieldOptions();
+        var isSet = request.Is(0, "HSETEX"u8);
         var timeless = isSet ? "KEEPTTL" : "PERSIST";
         for (var index = 2; index < request.Count; index++)
         {
@@ -118,7 +123,9 @@ internal sealed class FieldOptions
             throw new CommandException("ERR wrong number of arguments");
         }
 
-        (_first, _count, _step) = (index + 2, (int)count, step);
+        _first = index + 2;
+        _count = (int)count;
+        _step = step;
         return _first + (_count * step) - 1;
     }
 

@@ -17,9 +17,11 @@ internal abstract record GeoArea
     {
         foreach (var (low, high) in Cover(center))
         {
-            for (var (rank, end) = (MemberRange.CountBelow(order, low), MemberRange.CountBelow(order, high)); rank < end; rank++)
+            var end = MemberRange.CountBelow(order, high);
+            for (var rank = MemberRange.CountBelow(order, low); rank < end; rank++)
             {
-                if (order[rank] is var member && Contains(center, Of(member)))
+                var member = order[rank];
+                if (Contains(center, Of(member)))
                 {
                     yield return member;
                 }
@@ -34,8 +36,10 @@ internal abstract record GeoArea
         var (across, up) = Reach(center.Latitude * Degree);
         var southWest = new GeoPoint(center.Longitude - (across / Degree), center.Latitude - (up / Degree));
         var northEast = new GeoPoint(center.Longitude + (across / Degree), center.Latitude + (up / Degree));
-        var (west, east) = (southWest.Column - 1, northEast.Column + 1);
-        var (south, north) = (Math.Max(0, southWest.Row - 1), Math.Min(GridSize - 1, northEast.Row + 1));
+        var west = southWest.Column - 1;
+        var east = northEast.Column + 1;
+        var south = Math.Max(0, southWest.Row - 1);
+        var north = Math.Min(GridSize - 1, northEast.Row + 1);
         var level = 0;
         while (((east >> level) - (west >> level) + 1) * ((north >> level) - (south >> level) + 1) > SquaresMax)
         {
@@ -86,19 +90,18 @@ internal abstract record GeoArea
     public sealed record Box(double WidthMeters, double HeightMeters) : GeoArea
     {
         /// <inheritdoc/>
-        public override bool Contains(GeoPoint center, GeoPoint point) =>
-            center with { Latitude = point.Latitude } is var corner
-            && corner.MetersTo(center) <= HeightMeters / 2
-            && corner.MetersTo(point) <= WidthMeters / 2;
+        public override bool Contains(GeoPoint center, GeoPoint point)
+        {
+            var corner = center with { Latitude = point.Latitude };
+            return corner.MetersTo(center) <= HeightMeters / 2 && corner.MetersTo(point) <= WidthMeters / 2;
+        }
 
         /// <inheritdoc/>
         protected override (double Across, double Up) Reach(double latitude)
         {
             // The box spans the most longitudes at the side that is nearer to a pole.
-            var (across, up) = (
-                Math.Min(Math.PI, WidthMeters / 2 / EarthRadiusMeters),
-                Math.Min(Math.PI, HeightMeters / 2 / EarthRadiusMeters)
-            );
+            var across = Math.Min(Math.PI, WidthMeters / 2 / EarthRadiusMeters);
+            var up = Math.Min(Math.PI, HeightMeters / 2 / EarthRadiusMeters);
             var nearest = Math.Min(Math.PI / 2, Math.Abs(latitude) + up);
             return (2 * Math.Asin(Math.Min(1, Math.Sin(across / 2) / Math.Cos(nearest))), up);
         }

@@ -43,7 +43,8 @@ internal readonly record struct GeoPoint(double Longitude, double Latitude)
     /// <exception cref="CommandException">One is no number, or the point is not on the map.</exception>
     public static GeoPoint Read(Words request, int index)
     {
-        var (longitude, latitude) = (request.Double(index), request.Double(index + 1));
+        var longitude = request.Double(index);
+        var latitude = request.Double(index + 1);
         return Math.Abs(longitude) <= LongitudeMax && Math.Abs(latitude) <= LatitudeMax
             ? new GeoPoint(longitude, latitude)
             : throw new CommandException($"ERR invalid longitude,latitude pair {Shown(longitude)},{Shown(latitude)}");
@@ -55,7 +56,9 @@ internal readonly record struct GeoPoint(double Longitude, double Latitude)
     /// <summary>Returns the middle of the cell that a member's score names.</summary>
     public static GeoPoint Of(Element member)
     {
-        var (bits, column, row) = ((long)member.Score, 0L, 0L);
+        var bits = (long)member.Score;
+        var column = 0L;
+        var row = 0L;
         for (var place = 0; place < 32; place++)
         {
             row |= ((bits >> (2 * place)) & 1) << place;
@@ -80,8 +83,10 @@ internal readonly record struct GeoPoint(double Longitude, double Latitude)
     /// <summary>Returns the distance to another point along a great circle, by the haversine formula.</summary>
     public double MetersTo(GeoPoint other)
     {
-        var (from, to) = (Latitude * Degree, other.Latitude * Degree);
-        var (north, east) = (Math.Sin((to - from) / 2), Math.Sin(((other.Longitude * Degree) - (Longitude * Degree)) / 2));
+        var from = Latitude * Degree;
+        var to = other.Latitude * Degree;
+        var north = Math.Sin((to - from) / 2);
+        var east = Math.Sin(((other.Longitude * Degree) - (Longitude * Degree)) / 2);
         return east == 0
             ? EarthRadiusMeters * Math.Abs(to - from)
             : 2 * EarthRadiusMeters * Math.Asin(Math.Min(1, Math.Sqrt((north * north) + (Math.Cos(from) * Math.Cos(to) * east * east))));

@@ -20,8 +20,11 @@ internal sealed class GeoSearch
     private int? _target; // the index of the key to store in
     private bool _storesDistance;
 
-    private GeoSearch(Keyspace keys, Words request, int source) =>
-        (_request, _set) = (request, keys.Find(request.Key(source), KeyType.SortedSet));
+    private GeoSearch(Keyspace keys, Words request, int source)
+    {
+        _request = request;
+        _set = keys.Find(request.Key(source), KeyType.SortedSet);
+    }
 
     private enum Form
     {
@@ -79,10 +82,13 @@ internal sealed class GeoSearch
 
     private static int? TargetOf(Words request, int options)
     {
-        var target = default(int?);
+        int? target = null;
         for (var index = options; index + 1 < request.Count; index++)
         {
-            target = request.Is(index, "STORE"u8) || request.Is(index, "STOREDIST"u8) ? ++index : target;
+            if (request.Is(index, "STORE"u8) || request.Is(index, "STOREDIST"u8))
+            {
+                target = ++index;
+            }
         }
 
         return target;
@@ -108,7 +114,8 @@ internal sealed class GeoSearch
     // Returns the number of the option's arguments.
     private int ReadOption(Form form, int index)
     {
-        var (word, following) = (_request.Text(index).ToUpperInvariant(), _request.Count - index - 1);
+        var word = _request.Text(index).ToUpperInvariant();
+        var following = _request.Count - index - 1;
         var isSearch = form is Form.Search or Form.SearchAndStore;
         switch (word)
         {
@@ -132,7 +139,8 @@ internal sealed class GeoSearch
                 _count = count > 0 ? (int)Math.Min(count, int.MaxValue) : throw new CommandException("ERR COUNT must be > 0");
                 return 1;
             case "STORE" or "STOREDIST" when form == Form.Radius && following >= 1:
-                (_target, _storesDistance) = (index + 1, word == "STOREDIST");
+                _target = index + 1;
+                _storesDistance = word == "STOREDIST";
                 return 1;
             case "STOREDIST" when form == Form.SearchAndStore:
                 _storesDistance = true;
@@ -194,11 +202,20 @@ internal sealed class GeoSearch
     private IEnumerable<Element> Find()
     {
         var found = _set is null ? [] : _area!.Search(_set.ByScore, _center!.Value);
-        found = _takesAny ? found.Take(_count!.Value) : found;
-        found =
-            _isNearestFirst == false ? found.OrderByDescending(DistanceOf)
-            : _isNearestFirst == true || (_count is not null && !_takesAny) ? found.OrderBy(DistanceOf)
-            : found;
+        if (_takesAny)
+        {
+            found = found.Take(_count!.Value);
+        }
+
+        if (_isNearestFirst == false)
+        {
+            found = found.OrderByDescending(DistanceOf);
+        }
+        else if (_isNearestFirst == true || (_count is not null && !_takesAny))
+        {
+            found = found.OrderBy(DistanceOf);
+        }
+
         return found.Take(_count ?? int.MaxValue);
     }
 

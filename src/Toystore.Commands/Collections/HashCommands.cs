@@ -63,7 +63,8 @@ internal static class HashCommands
             throw new CommandException(Errors.Arity(request.Text(0)));
         }
 
-        var (hash, added) = (keys.FindOrCreate(request.Key(1), KeyType.Hash), 0);
+        var hash = keys.FindOrCreate(request.Key(1), KeyType.Hash);
+        var added = 0;
         for (var index = 2; index < request.Count; index += 2)
         {
             added += hash.Put(request.Word(index), request.Word(index + 1)) ? 1 : 0;
@@ -82,7 +83,8 @@ internal static class HashCommands
 
     private static Reply GetMany(Keyspace keys, Words request)
     {
-        var (hash, values) = (Find(keys, request), new Reply[request.Count - 2]);
+        var hash = Find(keys, request);
+        var values = new Reply[request.Count - 2];
         for (var index = 0; index < values.Length; index++)
         {
             values[index] = Reply.OrNull(hash?.Find(request.Word(2 + index))?.Value);

@@ -138,7 +138,8 @@ internal static class ListCommands
 
     private static Reply Trim(Keyspace keys, Words request)
     {
-        var (start, stop) = (request.Integer(2), request.Integer(3));
+        var start = request.Integer(2);
+        var stop = request.Integer(3);
         if (Find(keys, request) is { } list)
         {
             var (first, end) = list.ByName.Between(start, stop);
@@ -151,7 +152,8 @@ internal static class ListCommands
 
     private static Reply Range(Keyspace keys, Words request)
     {
-        var (start, stop) = (request.Integer(2), request.Integer(3));
+        var start = request.Integer(2);
+        var stop = request.Integer(3);
         if (Find(keys, request) is not { } list)
         {
             return Reply.Array.Empty;
@@ -163,7 +165,9 @@ internal static class ListCommands
 
     private static Reply Positions(Keyspace keys, Words request)
     {
-        var (rank, count, among) = (1L, default(long?), 0L);
+        var rank = 1L;
+        long? count = null;
+        var among = 0L;
         for (var index = 3; index < request.Count; index += 2)
         {
             switch (index + 1 < request.Count ? request.Text(index).ToUpperInvariant() : "")
@@ -202,7 +206,11 @@ internal static class ListCommands
         Atomic(name, arity, (keys, request) =>
         {
             var ends = endsOf(request);
-            _ = waits ? request.Timeout(arity - 1) : default;
+            if (waits)
+            {
+                request.Timeout(arity - 1);
+            }
+
             return Move(keys, request, ends);
         }) with
         {

@@ -43,7 +43,8 @@ internal static class ListPosition
         for (var isBelowHigh = false; ; )
         {
             var at = digits.Count;
-            var (least, most) = (at < low.Length ? low[at] : 0, isBelowHigh || at >= high.Length ? 256 : high[at]);
+            var least = at < low.Length ? low[at] : 0;
+            var most = isBelowHigh || at >= high.Length ? 256 : high[at];
             digits.Add((byte)((least + most) / 2));
             if (most - least > 1)
             {
@@ -57,7 +58,9 @@ internal static class ListPosition
     /// <summary>Gives short positions to the item at a rank, and to its neighbours with long ones. All others keep theirs.</summary>
     public static void Spread(Keyspace keys, Collection list, int rank)
     {
-        var (order, first, end) = (list.ByName, rank, rank + 1);
+        var order = list.ByName;
+        var first = rank;
+        var end = rank + 1;
         while (first > 0 && order[first - 1].Name.Length > CrowdedBytes)
         {
             first--;
@@ -68,7 +71,9 @@ internal static class ListPosition
             end++;
         }
 
-        var (items, before, after) = (order.Range(first, end), Bound(first - 1), Bound(end));
+        var items = order.Range(first, end);
+        var before = Bound(first - 1);
+        var after = Bound(end);
         items.ForEach(item => list.Remove(item.Name.Span));
         Place(0, items.Count, before, after);
 
@@ -78,7 +83,8 @@ internal static class ListPosition
         {
             if (from < to)
             {
-                var (middle, position) = ((from + to) / 2, Between(keys, low, high));
+                var middle = (from + to) / 2;
+                var position = Between(keys, low, high);
                 list.Put(position, items[middle].Value.Span);
                 Place(from, middle, low, position);
                 Place(middle + 1, to, position, high);

@@ -72,7 +72,11 @@ internal static class Popping
         Reply Run(Keyspace keys, Words request, int counted)
         {
             var (isLow, count) = ReadOptions(request, counted, ends);
-            _ = counted > 1 ? request.Timeout(1) : default;
+            if (counted > 1)
+            {
+                request.Timeout(1);
+            }
+
             return FromFirst(keys, request, request.CountedKeys(counted), type, collection => [pop(collection, isLow, count)]);
         }
     }

@@ -24,10 +24,12 @@ internal readonly record struct ScoreRules(
     /// <summary>Reads the options that follow the key of a request, and returns them with the index of the first other word.</summary>
     public static (ScoreRules Rules, int Next) Read(Words request)
     {
-        var (rules, index) = (default(ScoreRules), 2);
+        var rules = default(ScoreRules);
+        var index = 2;
         while (index < request.Count && rules.With(request, index) is { } more)
         {
-            (rules, index) = (more, index + 1);
+            rules = more;
+            index = index + 1;
         }
 
         return (rules, index);
@@ -50,7 +52,8 @@ internal readonly record struct ScoreRules(
     {
         var set = OnlyUpdates ? keys.Find(key, KeyType.SortedSet) : keys.FindOrCreate(key, KeyType.SortedSet);
         var skipsWrites = keys.IsWatched(key) && Rewritten(set, members) is [_, ..] rewritten && keys.MaySkipWrite(key, rewritten);
-        var (counted, written) = (0, default(double?));
+        var counted = 0;
+        double? written = null;
         foreach (var (name, given) in members)
         {
             var old = set?.Find(name.Span)?.Score;

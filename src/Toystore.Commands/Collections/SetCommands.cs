@@ -54,7 +54,8 @@ internal static class SetCommands
 
     private static Reply Add(Keyspace keys, Words request)
     {
-        var (set, added) = (keys.FindOrCreate(request.Key(1), KeyType.Set), 0);
+        var set = keys.FindOrCreate(request.Key(1), KeyType.Set);
+        var added = 0;
         if (keys.IsWatched(request.Key(1)) && keys.MaySkipWrite(request.Key(1), MembersOf(set, request)))
         {
             return Reply.Zero;
@@ -167,7 +168,8 @@ internal static class SetCommands
             return new Reply.Error("ERR Number of keys can't be greater than number of args");
         }
 
-        var (end, limit) = (2 + (int)count, 0L);
+        var end = 2 + (int)count;
+        var limit = 0L;
         for (var index = end; index < request.Count; index += 2)
         {
             limit =

@@ -32,7 +32,7 @@ internal static class SortCommand
 
     private static int? TargetOf(Words request)
     {
-        var target = default(int?);
+        int? target = null;
         for (var index = 2; index + 1 < request.Count; index++)
         {
             if (request.Is(index, "STORE"u8))
@@ -53,7 +53,8 @@ internal static class SortCommand
         var query = new Query();
         for (var index = 2; index < request.Count; index++)
         {
-            var (word, following) = (request.Text(index).ToUpperInvariant(), request.Count - index - 1);
+            var word = request.Text(index).ToUpperInvariant();
+            var following = request.Count - index - 1;
             switch (word)
             {
                 case "ASC" or "DESC":
@@ -148,7 +149,8 @@ internal static class SortCommand
     // Asks for all keys that patterns name at once.
     private static void Open(Keyspace keys, List<ReadOnlyMemory<byte>> items, List<Pattern> patterns)
     {
-        var (seen, named) = (new HashSet<Key>(), new List<Key>());
+        var seen = new HashSet<Key>();
+        var named = new List<Key>();
         foreach (var item in items)
         {
             foreach (var pattern in patterns)

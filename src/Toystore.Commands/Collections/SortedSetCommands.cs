@@ -69,7 +69,11 @@ internal static class SortedSetCommands
     private static Reply Add(Keyspace keys, Words request)
     {
         var (rules, first) = ScoreRules.Read(request);
-        rules = request.Is(0, "ZINCRBY"u8) ? rules with { Increments = true } : rules;
+        if (request.Is(0, "ZINCRBY"u8))
+        {
+            rules = rules with { Increments = true };
+        }
+
         var (count, odd) = Math.DivRem(request.Count - first, 2);
         if (count == 0 || odd != 0)
         {

@@ -91,7 +91,8 @@ internal static class SortedSetRangeCommands
     private static List<Element> Select(Keyspace keys, Words request, Query query)
     {
         // In reverse, scores and names are given from high to low, while ranks count from the high end.
-        var (kind, at) = (query.Kind!.Value, query.Source);
+        var kind = query.Kind!.Value;
+        var at = query.Source;
         var range =
             query.IsReversed && kind != RangeKind.Ranks
                 ? MemberRange.Read(kind, request, at + 2, at + 1)

@@ -67,7 +67,8 @@ internal sealed partial class Collection(KeyType type)
     /// </summary>
     public bool Put(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value = default, UnixTime? expiresAt = null)
     {
-        var (shown, after) = (Find(name), Element.Of(name, value, expiresAt));
+        var shown = Find(name);
+        var after = Element.Of(name, value, expiresAt);
         Change(shown ?? FindExpired(name), after);
         return shown is null;
     }

@@ -62,7 +62,11 @@ internal abstract partial class Element : MemoryManager<byte>
     public Dot Dot
     {
         get => new(_origin?.Actor ?? default, _writtenAt);
-        set => (_origin, _writtenAt) = (Origin.Of(value.Actor, EarlierDots), value.Time);
+        set
+        {
+            _origin = Origin.Of(value.Actor, EarlierDots);
+            _writtenAt = value.Time;
+        }
     }
 
     /// <summary>

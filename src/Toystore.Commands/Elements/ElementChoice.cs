@@ -36,7 +36,8 @@ internal static class ElementChoice
             return Reply.OrNull(Draw(keys, keys.Find(request.Key(1), type), 1).FirstOrDefault()?.Name);
         }
 
-        var (count, inPairs) = (DrawsOf(request), request.Count == 4);
+        var count = DrawsOf(request);
+        var inPairs = request.Count == 4;
         if (request.Count > 4 || (inPairs && !request.Is(3, type == KeyType.Hash ? "WITHVALUES"u8 : "WITHSCORES"u8)))
         {
             return Errors.Syntax;
@@ -83,7 +84,9 @@ internal static class ElementChoice
 
     private static (ReadOnlyMemory<byte>? Pattern, long Count, bool OmitsValues) ReadOptions(Words request, KeyType type)
     {
-        var (pattern, count, omitsValues) = (default(ReadOnlyMemory<byte>?), (long)CountUsual, false);
+        ReadOnlyMemory<byte>? pattern = null;
+        var count = (long)CountUsual;
+        var omitsValues = false;
         for (var index = 3; index < request.Count; index += 2)
         {
             if (request.Is(index, "NOVALUES"u8))
@@ -95,7 +98,15 @@ internal static class ElementChoice
             {
                 pattern = request[index + 1];
             }
-            else if (index + 1 == request.Count || !request.Is(index, "COUNT"u8) || (count = request.Integer(index + 1)) < 1)
+            else if (index + 1 < request.Count && request.Is(index, "COUNT"u8))
+            {
+                count = request.Integer(index + 1);
+                if (count < 1)
+                {
+                    throw new CommandException(Errors.Syntax);
+                }
+            }
+            else
             {
                 throw new CommandException(Errors.Syntax);
             }

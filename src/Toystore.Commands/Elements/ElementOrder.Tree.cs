@@ -158,7 +158,8 @@ internal sealed partial class ElementOrder
         private int LastUpTo<TProbe>(TProbe probe)
             where TProbe : IProbe, allows ref struct
         {
-            var (low, high) = (0, Keys.Count);
+            var low = 0;
+            var high = Keys.Count;
             for (var middle = high - 1; low < high; middle = (low + high) >>> 1)
             {
                 (low, high) = probe.CompareTo(Keys[middle]) >= 0 ? (middle + 1, high) : (low, middle);

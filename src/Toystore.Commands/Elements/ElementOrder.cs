@@ -48,7 +48,8 @@ internal sealed partial class ElementOrder : IElementIndex
     /// </summary>
     public int CountWhile(Func<Element, bool> isBefore)
     {
-        var (low, high) = (0, Count);
+        var low = 0;
+        var high = Count;
         while (low < high)
         {
             var middle = (low + high) >>> 1;

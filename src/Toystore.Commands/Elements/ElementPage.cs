@@ -71,7 +71,8 @@ internal sealed record ElementPage(long Count, IReadOnlyList<Reply> Items, strin
 
     private static int Fitting(int most, Func<int, long> bytesAt)
     {
-        var (count, bytes) = (0, 0L);
+        var count = 0;
+        var bytes = 0L;
         while (count < most && ((bytes += bytesAt(count)) <= ElementRules.PageBytes || count == 0))
         {
             count++;
@@ -97,7 +98,8 @@ internal sealed record ElementPage(long Count, IReadOnlyList<Reply> Items, strin
         }
 
         var place = Element.Of(bytes.AsSpan(NameAt), bytes.AsSpan(ScoreAt, sizeof(double)));
-        var (hash, first) = (BinaryPrimitives.ReadUInt64LittleEndian(bytes), order.RankOf(place));
+        var hash = BinaryPrimitives.ReadUInt64LittleEndian(bytes);
+        var first = order.RankOf(place);
         for (var rank = first; rank < order.Count && order.Comparer.Compare(Cut(order[rank]), place) == 0; rank++)
         {
             if (order[rank].Cursor == hash)

@@ -145,8 +145,11 @@ internal sealed class ElementTable : IElementIndex
             smaller.Add(element);
         }
 
-        (_places, _links, _bucketsUsed) = (smaller._places, smaller._links, smaller._bucketsUsed);
-        (_placesUsed, _firstGap) = (Count, 0);
+        _places = smaller._places;
+        _links = smaller._links;
+        _bucketsUsed = smaller._bucketsUsed;
+        _placesUsed = Count;
+        _firstGap = 0;
     }
 
     // Returns the link to the element with a name, or the end of its bucket's chain.

@@ -50,7 +50,8 @@ internal static class DatabaseCommands
     // Both keys are in one slot.
     private static Reply Move(Keyspace keys, Words request)
     {
-        var (database, from) = (request.DatabaseAt(2), request.Key(1));
+        var database = request.DatabaseAt(2);
+        var from = request.Key(1);
         if (!Databases.TryCreateKey(database, request[1].ToArray(), out var to) || to == from)
         {
             return to == from ? SameKey : Errors.BadKey;

@@ -130,21 +130,25 @@ internal static class KeyCommands
     private static Reply.Error? ReadRule(Words request, out ExpireRule rule)
     {
         rule = ExpireRule.Always;
-        var (nx, xx, gt, lt) = (false, false, false, false);
+        var nx = false;
+        var xx = false;
+        var gt = false;
+        var lt = false;
         for (var index = 3; index < request.Count; index++)
         {
-            var (isNx, isXx, isGt, isLt) = (
-                request.Is(index, "NX"u8),
-                request.Is(index, "XX"u8),
-                request.Is(index, "GT"u8),
-                request.Is(index, "LT"u8)
-            );
+            var isNx = request.Is(index, "NX"u8);
+            var isXx = request.Is(index, "XX"u8);
+            var isGt = request.Is(index, "GT"u8);
+            var isLt = request.Is(index, "LT"u8);
             if (!isNx && !isXx && !isGt && !isLt)
             {
                 return new Reply.Error($"ERR Unsupported option {request.Text(index)}");
             }
 
-            (nx, xx, gt, lt) = (nx || isNx, xx || isXx, gt || isGt, lt || isLt);
+            nx = nx || isNx;
+            xx = xx || isXx;
+            gt = gt || isGt;
+            lt = lt || isLt;
         }
 
         if (nx && (xx || gt || lt))
@@ -194,7 +198,8 @@ internal static class KeyCommands
 
     private static async ValueTask<Reply> CopyAsync(IKeys keys, Words request)
     {
-        var (replaces, database) = (false, request.Database);
+        var replaces = false;
+        var database = request.Database;
         for (var index = 3; index < request.Count; index++)
         {
             if (request.Is(index, "REPLACE"u8))

@@ -28,7 +28,9 @@ internal sealed class KeyListing
 
     public KeyListing(KeyFilter filter, ScanCursor start, ReplyLimit memory)
     {
-        (_filter, _start, _memory) = (filter, start, memory);
+        _filter = filter;
+        _start = start;
+        _memory = memory;
         End = filter.TryFindPrefix(out var prefix) ? start.Position : ulong.MaxValue;
         _page = new ListOptions
         {

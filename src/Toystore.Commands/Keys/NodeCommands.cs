@@ -71,8 +71,10 @@ internal static class NodeCommands
                         OfSlot(Receipt, 1),
                         Atomic(Settle, 2, SettleHead),
                         Merges(Drop, 2, static (keys, request) =>
-                            Reply.Of(request.Key(1) is var key && keys.TypeOf(key) > KeyType.String && keys.Delete(key))
-                        ),
+                        {
+                            var key = request.Key(1);
+                            return Reply.Of(keys.TypeOf(key) > KeyType.String && keys.Delete(key));
+                        }),
                         Atomic(Evict, 2, static (keys, request) => Reply.Of(keys.Delete(request.Key(1)))).Announces("evicted"),
                         Atomic(Take, 3, static (keys, request) => SetCommands.Remove(keys.Find(request.Key(1), KeyType.Set), request)),
                         Reads(Look, 2, static (keys, request) => ReplyOf(keys.Look(request.Key(1)))),
@@ -131,7 +133,8 @@ internal static class NodeCommands
 
         if ((KeyType)type <= KeyType.String)
         {
-            var (contentType, encoding) = (all.ElementAtOrDefault(3) as Reply.Simple, all.ElementAtOrDefault(4) as Reply.Simple);
+            var contentType = all.ElementAtOrDefault(3) as Reply.Simple;
+            var encoding = all.ElementAtOrDefault(4) as Reply.Simple;
             return parts is [Reply.Bulk(var bytes)]
                 ? new KeyContent(new Value(bytes, contentType?.Text, MomentOf(expiry)) { ContentEncoding = encoding?.Text })
                 : default(KeyContent);

@@ -48,7 +48,8 @@ internal sealed partial class Keyspace
             return KeepingWrites(run);
         }
 
-        var (mark, guessed) = (_journal.Count, _guessed = []);
+        var mark = _journal.Count;
+        var guessed = _guessed = [];
         List<KeyListing>? unlisted;
         try
         {

@@ -35,7 +35,8 @@ internal sealed partial class Keyspace
     /// <exception cref="CommandException">The deadline has passed.</exception>
     public void Spend(int bytes = 0, int looks = 1)
     {
-        if ((_steps += (1L + (bytes / BytesOfStep)) * looks) >= StepsBetweenChecks)
+        _steps += (1L + (bytes / BytesOfStep)) * looks;
+        if (_steps >= StepsBetweenChecks)
         {
             _steps = 0;
             CheckTime();

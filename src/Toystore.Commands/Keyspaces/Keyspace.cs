@@ -75,7 +75,8 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     /// <summary>Notes that <see cref="Permit"/> refuses a script's command. Only the first 16 are kept until they are taken.</summary>
     public void NoteRefusal(Right right, Denial denial, Words request)
     {
-        if ((_refusals ??= []).Count < RefusalsMax)
+        _refusals ??= [];
+        if (_refusals.Count < RefusalsMax)
         {
             _refusals.Add(new ScriptRefusal(right, denial.Reason, denial.IsOfWord ? request.Word(denial.Word).ToArray() : null));
         }
@@ -84,7 +85,8 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     /// <summary>Returns the refusals since the last call; null if there are none.</summary>
     public List<ScriptRefusal>? TakeRefusals()
     {
-        (var taken, _refusals) = (_refusals, null);
+        var taken = _refusals;
+        _refusals = null;
         return taken;
     }
 
@@ -112,7 +114,12 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     {
         _open.Clear();
         _journal.Clear();
-        (_refusals, Permit, ReplacedBytes, AddedBytes, _firstCommandAt, _steps) = (null, null, 0, 0, null, 0);
+        _refusals = null;
+        Permit = null;
+        ReplacedBytes = 0;
+        AddedBytes = 0;
+        _firstCommandAt = null;
+        _steps = 0;
     }
 
     /// <summary>Prepares for a run of a job.</summary>
@@ -176,8 +183,10 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     /// <remarks>The other commands stay applied when one fails, unless the transaction is <see cref="AllOrNothing"/>.</remarks>
     public Reply RunAll(IReadOnlyList<Words> requests)
     {
-        var (replies, mark) = (new Reply[requests.Count], _journal.Count);
-        var (limit, addedBefore) = (new ReplyLimit(limits.ReplyBytesMax), AddedBytes);
+        var replies = new Reply[requests.Count];
+        var mark = _journal.Count;
+        var limit = new ReplyLimit(limits.ReplyBytesMax);
+        var addedBefore = AddedBytes;
         for (var index = 0; index < replies.Length; index++)
         {
             var excess = ExcessOf(limit, AddedBytes - addedBefore);
@@ -208,7 +217,8 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
             switch (_journal[index])
             {
                 case Change.OfKey(var key, var before):
-                    (key.Content, key.Changes) = (before, key.Changes - 1);
+                    key.Changes = key.Changes - 1;
+                    key.Content = before;
                     ReplacedBytes -= BytesOf(before);
                     break;
                 case Change.OfElement(var key, var collection, var before, var after):
@@ -289,10 +299,13 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
     /// Returns the collection of a key, to read or change it; null if the key does not exist. It ends with its last element.
     /// </summary>
     /// <exception cref="CommandException">The key has another type.</exception>
-    public Collection? Find(Key key, KeyType type) =>
-        this[key].Content is var content && content.Type == type ? content.Collection
-        : content.Type == KeyType.None ? null
-        : throw new CommandException(Errors.WrongType);
+    public Collection? Find(Key key, KeyType type)
+    {
+        var content = this[key].Content;
+        return content.Type == type ? content.Collection
+            : content.Type == KeyType.None ? null
+            : throw new CommandException(Errors.WrongType);
+    }
 
     /// <summary>Returns the collection of a key as <see cref="Find"/> does, or a new one if the key does not exist.</summary>
     public Collection FindOrCreate(Key key, KeyType type)

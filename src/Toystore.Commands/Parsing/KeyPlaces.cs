@@ -8,7 +8,13 @@ internal struct KeyPlaces
     private readonly int _step;
     private int _at;
 
-    private KeyPlaces(int first, int last, int step, int[]? found) => (_at, _last, _step, _found) = (first - step, last, step, found);
+    private KeyPlaces(int first, int last, int step, int[]? found)
+    {
+        _at = first - step;
+        _last = last;
+        _step = step;
+        _found = found;
+    }
 
     /// <summary>The index of the present key.</summary>
     public readonly int Current => _found is null ? _at : _found[_at];

@@ -69,7 +69,11 @@ internal sealed class WordList : Words
 {
     private readonly ReadOnlyMemory<byte>[] _words;
 
-    public WordList(ReadOnlyMemory<byte>[] words) => (_words, Count) = (words, words.Length);
+    public WordList(ReadOnlyMemory<byte>[] words)
+    {
+        _words = words;
+        Count = words.Length;
+    }
 
     /// <summary>The words, in their order.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> All => _words;

@@ -72,7 +72,8 @@ internal static class DumpCommands
 
     private static Reply Restore(Keyspace keys, Words request)
     {
-        var (key, (replaces, isAbsolute)) = (request.Key(1), ReadOptions(request));
+        var key = request.Key(1);
+        var (replaces, isAbsolute) = ReadOptions(request);
         if (!replaces && keys.TypeOf(key) != KeyType.None)
         {
             return new Reply.Error("BUSYKEY Target key name already exists.");
@@ -123,7 +124,8 @@ internal static class DumpCommands
         }
 
         var source = new RdbCollection(input, code);
-        var (collection, count) = (keys.Create(key, KeyType.Hash + (byte)source.Type), 0L);
+        var collection = keys.Create(key, KeyType.Hash + (byte)source.Type);
+        var count = 0L;
         foreach (var element in source.Elements())
         {
             keys.Spend(element.Value.Length);
@@ -156,7 +158,9 @@ internal static class DumpCommands
     // IDLETIME and FREQ are checked and ignored: a restored key counts as just used.
     private static (bool Replaces, bool IsAbsolute) ReadOptions(Words request)
     {
-        var (replaces, isAbsolute, age) = (false, false, default(string));
+        var replaces = false;
+        var isAbsolute = false;
+        string? age = null;
         for (var index = 4; index < request.Count; index++)
         {
             switch (request.Text(index).ToUpperInvariant())
@@ -167,8 +171,10 @@ internal static class DumpCommands
                 case "ABSTTL":
                     isAbsolute = true;
                     break;
-                case ("IDLETIME" or "FREQ") and var word when index + 1 < request.Count && (age ??= word) == word:
-                    if (request.Integer(++index) is var number && (number < 0 || (word == "FREQ" && number > byte.MaxValue)))
+                case ("IDLETIME" or "FREQ") and var word when index + 1 < request.Count && (age is null || age == word):
+                    age = word;
+                    var number = request.Integer(++index);
+                    if (number < 0 || (word == "FREQ" && number > byte.MaxValue))
                     {
                         throw new CommandException($"ERR Invalid {word} value, must be >= 0{(word == "FREQ" ? " and <= 255" : "")}");
                     }

@@ -16,7 +16,8 @@ internal static class Lzf
     /// <summary>Unpacks bytes. Returns false unless they are well-formed and fill <paramref name="plain"/> exactly.</summary>
     public static bool TryUnpack(ReadOnlySpan<byte> packed, Span<byte> plain)
     {
-        var (from, to) = (0, 0);
+        var from = 0;
+        var to = 0;
         while (from < packed.Length)
         {
             var control = packed[from++];
@@ -28,7 +29,8 @@ internal static class Lzf
                     return false;
                 }
 
-                (from, to) = (from + control + 1, to + control + 1);
+                from = from + control + 1;
+                to = to + control + 1;
                 continue;
             }
 

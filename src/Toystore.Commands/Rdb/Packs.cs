@@ -19,7 +19,11 @@ internal sealed class Packs
     private int _at;
 
     /// <summary>Takes the next string of a file.</summary>
-    public Packs(RdbInput input) => (_offset, _bytes) = (input.Offset, input.String());
+    public Packs(RdbInput input)
+    {
+        _offset = input.Offset;
+        _bytes = input.String();
+    }
 
     /// <summary>Returns a signed number of 1 to 8 bytes, the lowest first.</summary>
     public static long Signed(ReadOnlySpan<byte> bytes)
@@ -46,7 +50,8 @@ internal sealed class Packs
     public IEnumerable<ReadOnlyMemory<byte>> Listpack()
     {
         Require(Unsigned(4) == _bytes.Length);
-        var (count, found) = (Unsigned(2), 0L);
+        var count = Unsigned(2);
+        var found = 0L;
         for (; Byte() is not End and var first; found++)
         {
             var start = _at - 1;
@@ -63,7 +68,8 @@ internal sealed class Packs
             };
 
             // Seven bits a byte, the highest first. Redis begins with a zero where the length just fills its bytes.
-            var (length, back) = (_at - start, (long)Byte());
+            var length = _at - start;
+            var back = (long)Byte();
             while (back < length)
             {
                 back = (back << 7) | (Byte() & 0x7FL);
@@ -83,7 +89,8 @@ internal sealed class Packs
     {
         Require(Unsigned(4) == _bytes.Length);
         Take(4);
-        var (count, found) = (Unsigned(2), 0L);
+        var count = Unsigned(2);
+        var found = 0L;
         for (; Byte() is not End and var before; found++)
         {
             Take(before == LongLength ? 4 : 0);
@@ -109,7 +116,8 @@ internal sealed class Packs
     /// <summary>Reads an intset: <c>u32 bytes of a number, u32 count, numbers</c>.</summary>
     public IEnumerable<ReadOnlyMemory<byte>> Intset()
     {
-        var (width, count) = (Unsigned(4), Unsigned(4));
+        var width = Unsigned(4);
+        var count = Unsigned(4);
         Require(width is 2 or 4 or 8 && width * count == _bytes.Length - _at);
         while (_at < _bytes.Length)
         {
@@ -124,7 +132,8 @@ internal sealed class Packs
         while (Byte() is not End and var first)
         {
             yield return Take(Length(first));
-            var (length, unused) = (Length(Byte()), Byte());
+            var length = Length(Byte());
+            var unused = Byte();
             yield return Take(length);
             Take(unused);
         }

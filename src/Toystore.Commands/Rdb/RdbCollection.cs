@@ -140,7 +140,7 @@ internal sealed class RdbCollection(RdbInput input, RdbCode code)
                         : expiry == 0 ? null
                         : MomentOf(expiry),
                 },
-                _ => Scores.Parse(parts[1].Span) is var score && !double.IsNaN(score)
+                _ => Scores.Parse(parts[1].Span) is not double.NaN and var score
                     ? new CollectionElement(parts[0]) { Score = score }
                     : throw pack.Damage(),
             };

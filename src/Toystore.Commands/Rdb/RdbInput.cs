@@ -59,7 +59,8 @@ internal sealed class RdbInput(Stream file, int pieceBytesMax)
     /// <summary>Reads the number of things that follow, each of a byte at least.</summary>
     public long Count()
     {
-        var (start, count) = (Offset, Length());
+        var start = Offset;
+        var count = Length();
         Need(start, count);
         return (long)count;
     }
@@ -81,7 +82,8 @@ internal sealed class RdbInput(Stream file, int pieceBytesMax)
     /// <summary>Reads a string. Skips one that is longer than <paramref name="bytesMax"/>, and returns null.</summary>
     public byte[]? StringOfAtMost(int bytesMax)
     {
-        var (start, first) = (Offset, Byte());
+        var start = Offset;
+        var first = Byte();
         if (first is >= Integer8 and < Packed)
         {
             return Packs.Digits(Integer(1 << (first - Integer8)));
@@ -152,6 +154,7 @@ internal sealed class RdbInput(Stream file, int pieceBytesMax)
             throw Damage(Offset, "The file is cut short.");
         }
 
-        (Offset, Checksum) = (Offset + bytes.Length, Crc64.Add(Checksum, bytes));
+        Offset = Offset + bytes.Length;
+        Checksum = Crc64.Add(Checksum, bytes);
     }
 }

@@ -24,15 +24,18 @@ internal static class RdbStreams
     /// <exception cref="InvalidDataException">The file is damaged.</exception>
     public static IEnumerable<CollectionElement> ReadNode(RdbInput input)
     {
-        var (start, idBytes) = (input.Offset, input.String());
+        var start = input.Offset;
+        var idBytes = input.String();
         var first =
             idBytes.Length == StreamId.Bytes ? StreamId.At(idBytes, 0) : throw RdbInput.Damage(start, "An ID of a stream is damaged.");
         var pack = new Packs(input);
         using var items = pack.Listpack().GetEnumerator();
-        var (count, names) = (Number() + Number(), Many(Number(), Text));
+        var count = Number() + Number();
+        var names = Many(Number(), Text);
         for (Number(); count > 0; count--)
         {
-            var (flags, id) = (Number(), new StreamId(first.Milliseconds + (ulong)Number(), first.Sequence + (ulong)Number()));
+            var flags = Number();
+            var id = new StreamId(first.Milliseconds + (ulong)Number(), first.Sequence + (ulong)Number());
             var fields =
                 (flags & SharesNames) != 0
                     ? names.ConvertAll(name => new CollectionElement(name, Text()))
@@ -61,7 +64,8 @@ internal static class RdbStreams
     /// <exception cref="InvalidDataException">The file is damaged.</exception>
     public static StreamState ReadState(RdbInput input, RdbCode code)
     {
-        var (length, lastId) = (input.Length(), ReadId(input));
+        var length = input.Length();
+        var lastId = ReadId(input);
         var (_, maxDeletedId, added) = code == RdbCode.Stream ? (default, default, length) : (ReadId(input), ReadId(input), input.Length());
         return new StreamState(lastId, maxDeletedId, long.CreateSaturating(added), Many(input.Count(), () => ReadGroup(input, code)));
     }
@@ -89,7 +93,9 @@ internal static class RdbStreams
     /// <summary>Writes a node of 1 to <see cref="NodeEntriesMax"/> entries.</summary>
     public static void WriteNode(RdbOutput output, IReadOnlyList<CollectionElement> entries)
     {
-        var (first, names, pack) = (StreamState.IdOf(entries[0]), entries[0].Fields, new ListpackWriter());
+        var first = StreamState.IdOf(entries[0]);
+        var names = entries[0].Fields;
+        var pack = new ListpackWriter();
         pack.Add(entries.Count, 0, names.Count);
         foreach (var field in names)
         {
@@ -99,7 +105,8 @@ internal static class RdbStreams
         pack.Add(0);
         foreach (var entry in entries)
         {
-            var (id, fields) = (StreamState.IdOf(entry), entry.Fields);
+            var id = StreamState.IdOf(entry);
+            var fields = entry.Fields;
             var shares =
                 fields.Count == names.Count && fields.Zip(names).All(static two => two.First.Name.Span.SequenceEqual(two.Second.Name.Span));
             pack.Add(shares ? SharesNames : 0, (long)(id.Milliseconds - first.Milliseconds), (long)(id.Sequence - first.Sequence));
@@ -163,9 +170,12 @@ internal static class RdbStreams
     // The group lists its pending entries, and then each consumer names those that are its own. Those that XNACK has released come last.
     private static StreamGroup ReadGroup(RdbInput input, RdbCode code)
     {
-        var (start, name, lastDeliveredId) = (input.Offset, input.String(), ReadId(input));
+        var start = input.Offset;
+        var name = input.String();
+        var lastDeliveredId = ReadId(input);
         var entriesRead = code == RdbCode.Stream ? ConsumerGroup.Unknown : (long)input.Length();
-        var (unowned, pending) = (new Dictionary<StreamId, (long AtMs, long Count)>(), new List<PendingEntry>());
+        var unowned = new Dictionary<StreamId, (long AtMs, long Count)>();
+        var pending = new List<PendingEntry>();
         for (var left = input.Count(); left > 0; left--)
         {
             unowned[StreamId.At(input.Bytes(StreamId.Bytes), 0)] = (input.Integer(sizeof(long)), (long)input.Length());

@@ -38,7 +38,8 @@ internal static class BitLibrary
     // A negative number of digits asks for capitals.
     private static LuaValue Hexadecimal(LuaCall call)
     {
-        var (bits, digits) = (Bits(call, 1), call.Count < 2 ? 8 : Math.Clamp(Bits(call, 2), -8, 8));
+        var bits = Bits(call, 1);
+        var digits = call.Count < 2 ? 8 : Math.Clamp(Bits(call, 2), -8, 8);
         call.Budget.Allocate(3 * Budget.ObjectBytes);
         return bits.ToString(digits < 0 ? "X8" : "x8", CultureInfo.InvariantCulture)[^Math.Abs(digits)..];
     }

@@ -61,7 +61,8 @@ internal static class EvalCommands
 
     private static Reply Evaluate(Keyspace keys, Words request, bool mayWrite)
     {
-        var (keyCount, script) = (KeyCountOf(request), Script.Of(request[1]));
+        var keyCount = KeyCountOf(request);
+        var script = Script.Of(request[1]);
         if (!mayWrite && script.DeclaresWrites == true)
         {
             return new Reply.Error("ERR Can not execute a script with write flag using *_ro command.");

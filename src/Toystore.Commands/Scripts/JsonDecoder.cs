@@ -18,7 +18,11 @@ internal sealed class JsonDecoder
     private int _start; // of the last token
     private LuaValue _value; // of the last token, if that is no punctuation
 
-    private JsonDecoder(LuaCall call) => (_call, _text) = (call, call.String(1));
+    private JsonDecoder(LuaCall call)
+    {
+        _call = call;
+        _text = call.String(1);
+    }
 
     /// <summary>The bytes that have an escape of one letter.</summary>
     public static ReadOnlySpan<byte> Escaped => "\"\\/\b\f\n\r\t"u8;
@@ -56,7 +60,8 @@ internal sealed class JsonDecoder
             ? ("T_ARR_END", "value", "comma or array end")
             : ("T_OBJ_END", "object key string", "comma or object end");
         var token = Next(first);
-        for (var isOpen = token != end; isOpen; token = isOpen ? Next(first) : token)
+        var isOpen = token != end;
+        while (isOpen)
         {
             if (isArray)
             {
@@ -70,7 +75,15 @@ internal sealed class JsonDecoder
             }
 
             token = Next(after);
-            isOpen = token == "T_COMMA" || (token == end ? false : throw Unexpected(after, token));
+            isOpen = token == "T_COMMA";
+            if (isOpen)
+            {
+                token = Next(first);
+            }
+            else if (token != end)
+            {
+                throw Unexpected(after, token);
+            }
         }
 
         _call.Machine.Ascend();
@@ -79,7 +92,8 @@ internal sealed class JsonDecoder
 
     private void Expect(string token, string expected)
     {
-        if (Next(expected) is var found && found != token)
+        var found = Next(expected);
+        if (found != token)
         {
             throw Unexpected(expected, found);
         }
@@ -106,7 +120,8 @@ internal sealed class JsonDecoder
             _ when Rest.StartsWith("null"u8) => ("T_NULL", 4, LuaValue.JsonNull),
             _ => ("T_NUMBER", 0, ReadNumber(expected)),
         };
-        (_at, _value) = (_at + length, value);
+        _at = _at + length;
+        _value = value;
         return token;
     }
 
@@ -130,7 +145,8 @@ internal sealed class JsonDecoder
         _at++;
         while (true)
         {
-            var (from, length) = (_at, Rest.IndexOfAny("\"\\\0"u8) is >= 0 and var plain ? plain : Rest.Length);
+            var from = _at;
+            var length = Rest.IndexOfAny("\"\\\0"u8) is >= 0 and var plain ? plain : Rest.Length;
             _call.Budget.Scan(64L + length);
             _at += length;
             if (Rest is [(byte)'"', ..] && unescaped is null)

@@ -14,7 +14,11 @@ internal sealed class JsonEncoder
     private readonly LuaCall _call;
     private readonly LuaBuffer _buffer;
 
-    private JsonEncoder(LuaCall call) => (_call, _buffer) = (call, new LuaBuffer(call.Budget));
+    private JsonEncoder(LuaCall call)
+    {
+        _call = call;
+        _buffer = new LuaBuffer(call.Budget);
+    }
 
     /// <summary>Returns the JSON of the only argument.</summary>
     public static LuaValue Encode(LuaCall call)
@@ -68,7 +72,8 @@ internal sealed class JsonEncoder
         else
         {
             _buffer.Add("{"u8);
-            for (var (position, isFirst) = (0, true); table.TryNext(ref position, out var key, out var value); isFirst = false)
+            var position = 0;
+            for (var isFirst = true; table.TryNext(ref position, out var key, out var value); isFirst = false)
             {
                 _buffer.Add(isFirst ? [] : ","u8);
                 WriteString(

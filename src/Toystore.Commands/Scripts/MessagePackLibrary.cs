@@ -56,7 +56,8 @@ internal static class MessagePackLibrary
     private static void WriteTable(LuaBuffer buffer, LuaTable table, int nesting)
     {
         var (count, highest) = TableShape.Of(table);
-        var (isArray, size) = (highest == count, Math.Max(2, SizeOf((ulong)count)));
+        var isArray = highest == count;
+        var size = Math.Max(2, SizeOf((ulong)count));
         WriteHead(buffer, count < 16 ? ((isArray ? 0x90 : 0x80) + count, 0) : ((isArray ? 0xdc : 0xde) + (size / 4), size), (ulong)count);
         for (var position = 0; table.TryNext(ref position, out var key, out var value); )
         {
@@ -102,7 +103,8 @@ internal static class MessagePackLibrary
 
     private static LuaValue Unpack(LuaCall call, long offset, long limit, bool wantsOffset)
     {
-        var (text, first) = (call.String(1), call.Machine.Top);
+        var text = call.String(1);
+        var first = call.Machine.Top;
         if (offset < 0 || limit < 0 || offset > text.Length)
         {
             throw call.Error(

@@ -29,7 +29,8 @@ internal static class ScriptReplies
     /// <summary>Returns the value that a script gets for the reply of a command.</summary>
     public static LuaValue ValueOf(ScriptRun run, Reply reply)
     {
-        var (budget, isNew) = (run.Budget, run.Version == 3);
+        var budget = run.Budget;
+        var isNew = run.Version == 3;
         budget.Spend(ReplySteps);
         return reply switch
         {

@@ -33,7 +33,8 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
     public Reply Run(Script script, Words request, int keyCount)
     {
         _database = request.Database;
-        (_keys, _arguments) = (TableOf(request, 3, 3 + keyCount), TableOf(request, 3 + keyCount, request.Count));
+        _keys = TableOf(request, 3, 3 + keyCount);
+        _arguments = TableOf(request, 3 + keyCount, request.Count);
         return keys.Guessing(() => ResultOf(script));
     }
 
@@ -128,7 +129,11 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
         }
 
         var denial = permit.Judge(right, request, named);
-        denial = denial.IsThere ? denial : permit.JudgeUnnamed(right, request);
+        if (!denial.IsThere)
+        {
+            denial = permit.JudgeUnnamed(right, request);
+        }
+
         if (!denial.IsThere)
         {
             return null;
@@ -163,7 +168,11 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
             keys.Results.RequireAudit(command.Name);
         }
 
-        _database = command.Name == "select" && reply == Reply.Ok ? (int)request.Integer(1) : _database;
+        if (command.Name == "select" && reply == Reply.Ok)
+        {
+            _database = (int)request.Integer(1);
+        }
+
         Budget.Limit(keys.HasGuessed ? StepsOfGuess * keys.GuessesMax : long.MaxValue);
         Budget.Spend(reply is Reply.Error ? Budget.ExceptionSteps : 0);
         if (keys.Journal.Count == mark + 1 && keys.Journal[mark] is Change.OfKey(var key, var before) && keys.JoinLast(_changesBefore))

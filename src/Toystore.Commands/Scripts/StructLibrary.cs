@@ -9,7 +9,9 @@ internal static class StructLibrary
 
     private static LuaValue Pack(LuaCall call)
     {
-        var (format, buffer, argument) = (new Format(call), new LuaBuffer(call.Budget), 2);
+        var format = new Format(call);
+        var buffer = new LuaBuffer(call.Budget);
+        var argument = 2;
         while (format.TryNext(out var letter, out var size))
         {
             _ = buffer.Extend(format.PaddingAt(buffer.Length, letter, size) + (letter == 'x' ? 1 : 0));
@@ -41,7 +43,8 @@ internal static class StructLibrary
 
     private static LuaValue Size(LuaCall call)
     {
-        var (format, length) = (new Format(call), 0L);
+        var format = new Format(call);
+        var length = 0L;
         while (format.TryNext(out var letter, out var size))
         {
             length +=
@@ -55,7 +58,10 @@ internal static class StructLibrary
 
     private static LuaValue Unpack(LuaCall call)
     {
-        var (format, text, machine, first) = (new Format(call), call.String(2), call.Machine, call.Machine.Top);
+        var format = new Format(call);
+        var text = call.String(2);
+        var machine = call.Machine;
+        var first = call.Machine.Top;
         var at = call.Integer(3, 1) is >= 1 and var position ? position - 1 : throw call.Bad(3, "offset must be 1 or greater");
         while (format.TryNext(out var letter, out var size))
         {
@@ -92,7 +98,8 @@ internal static class StructLibrary
 
     private static double NumberOf(ReadOnlySpan<byte> bytes, char letter, bool isBigEndian)
     {
-        var (bits, unused) = (0UL, 64 - (8 * Math.Min(bytes.Length, 8)));
+        var bits = 0UL;
+        var unused = 64 - (8 * Math.Min(bytes.Length, 8));
         for (var index = 0; index < bytes.Length; index++)
         {
             bits = (bits << 8) | bytes[isBigEndian ? index : bytes.Length - 1 - index];
@@ -128,7 +135,8 @@ internal static class StructLibrary
                         IsBigEndian = letter == '>' || (letter == ' ' && IsBigEndian);
                         break;
                     case '!':
-                        _alignment = int.IsPow2(size = ReadNumber(8)) ? size : throw call.Error($"alignment {size} is not a power of 2");
+                        size = ReadNumber(8);
+                        _alignment = int.IsPow2(size) ? size : throw call.Error($"alignment {size} is not a power of 2");
                         break;
                     default:
                         size = SizeOf(letter);
@@ -136,7 +144,8 @@ internal static class StructLibrary
                 }
             }
 
-            (letter, size) = (default, 0);
+            letter = default;
+            size = 0;
             return false;
         }
 
@@ -152,15 +161,18 @@ internal static class StructLibrary
                 'f' => 4,
                 'l' or 'L' or 'T' or 'd' => 8,
                 'c' => ReadNumber(1),
-                'i' or 'I' => ReadNumber(4) is var size && size <= IntegerBytesMax
-                    ? size
-                    : throw call.Error($"integral size {size} is larger than limit of {IntegerBytesMax}"),
+                'i' or 'I' => ReadNumber(4) switch
+                {
+                    <= IntegerBytesMax and var size => size,
+                    var size => throw call.Error($"integral size {size} is larger than limit of {IntegerBytesMax}"),
+                },
                 _ => throw call.Bad(1, $"invalid format option '{letter}'"),
             };
 
         private int ReadNumber(int otherwise)
         {
-            var (start, number) = (_at, 0L);
+            var start = _at;
+            var number = 0L;
             while (_at < _text.Length && char.IsAsciiDigit((char)_text.Span[_at]))
             {
                 call.Budget.Spend(1);

@@ -10,7 +10,8 @@ internal readonly record struct TableShape(int Count, double? HighestIndex)
     /// <summary>Returns the shape of a table, by looking at all its keys.</summary>
     public static TableShape Of(LuaTable table)
     {
-        var (count, highest) = (0, (double?)0);
+        var count = 0;
+        var highest = (double?)0;
         for (var position = 0; table.TryNext(ref position, out var key, out _); count++)
         {
             highest = highest is { } before && key.Number >= 1 && double.IsInteger(key.Number) ? Math.Max(before, key.Number) : null;

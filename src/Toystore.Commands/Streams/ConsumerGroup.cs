@@ -23,7 +23,8 @@ internal sealed class ConsumerGroup
     private ConsumerGroup(StoredStream stream, ReadOnlyMemory<byte> name)
     {
         var counted = StoredBytes.Counted(name);
-        (Stream, Name) = (stream, name);
+        Stream = stream;
+        Name = name;
         _ownName = [StoredBytes.Group, .. name.Span];
         _consumerPrefix = [StoredBytes.Consumer, .. counted];
         _pendingPrefix = [StoredBytes.Pending, .. counted];
@@ -104,7 +105,8 @@ internal sealed class ConsumerGroup
     public void NoteSeen(Keyspace keys, ReadOnlyMemory<byte> consumer)
     {
         byte[] name = [.. _consumerPrefix, .. consumer.Span];
-        var (nowMs, activeAtMs) = (keys.Now.ToUnixTimeMilliseconds(), NeverActive);
+        var nowMs = keys.Now.ToUnixTimeMilliseconds();
+        var activeAtMs = NeverActive;
         if (Elements.Find(name) is { } known)
         {
             (_, var seenAtMs, activeAtMs) = ConsumerOf(known);

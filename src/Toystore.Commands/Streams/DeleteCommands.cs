@@ -53,7 +53,8 @@ internal static class DeleteCommands
 
     private static (ReferenceRule Rule, IEnumerable<int> Ids) ReadOptions(Words request, int first)
     {
-        var (rule, ids) = (default(ReferenceRule?), default(IEnumerable<int>));
+        ReferenceRule? rule = null;
+        IEnumerable<int>? ids = null;
         for (var index = first; index < request.Count; index++)
         {
             if (rule is null && References.RuleAt(request, index) is { } given)

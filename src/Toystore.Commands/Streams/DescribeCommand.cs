@@ -45,7 +45,8 @@ internal static class DescribeCommand
             ]);
         }
 
-        var (listed, counts) = (ListedOf(request), new ReadCounts(stream));
+        var listed = ListedOf(request);
+        var counts = new ReadCounts(stream);
         return MapOf([
             .. figures,
             ("entries", Reply.Of(entries.Take(listed).Select(stream.ReplyOf))),

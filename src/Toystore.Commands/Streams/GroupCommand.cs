@@ -31,20 +31,26 @@ internal static class GroupCommand
 
     private static (bool MakesStream, long EntriesRead) OptionsOf(Words request, bool isCreating)
     {
-        var (makesStream, entriesRead) = (false, ConsumerGroup.Unknown);
+        var makesStream = false;
+        var entriesRead = ConsumerGroup.Unknown;
         for (var index = 5; index < request.Count; index++)
         {
             if (isCreating && request.Is(index, "MKSTREAM"u8))
             {
                 makesStream = true;
             }
-            else if (!request.Is(index, "ENTRIESREAD"u8) || ++index == request.Count)
+            else if (index + 1 < request.Count && request.Is(index, "ENTRIESREAD"u8))
+            {
+                index++;
+                entriesRead = request.Integer(index);
+                if (entriesRead < ConsumerGroup.Unknown)
+                {
+                    throw new CommandException("ERR value for ENTRIESREAD must be positive or -1");
+                }
+            }
+            else
             {
                 throw new CommandException(GroupErrors.WrongOptions(request));
-            }
-            else if ((entriesRead = request.Integer(index)) < ConsumerGroup.Unknown)
-            {
-                throw new CommandException("ERR value for ENTRIESREAD must be positive or -1");
             }
         }
 
@@ -75,7 +81,8 @@ internal static class GroupCommand
 
     private static Reply SetId(Keyspace keys, Words request)
     {
-        var (entriesRead, group) = (OptionsOf(request, isCreating: false).EntriesRead, GroupOf(keys, request));
+        var entriesRead = OptionsOf(request, isCreating: false).EntriesRead;
+        var group = GroupOf(keys, request);
         if (request.Count > 7)
         {
             return new Reply.Error(GroupErrors.WrongOptions(request));

@@ -57,8 +57,10 @@ internal static class PendingCommands
 
         var (idleMsMin, at) = request.Is(3, "IDLE"u8) ? (request.Integer(4), 5) : (0, 3);
         var count = at + 2 < request.Count ? request.Integer(at + 2) : throw new CommandException(Errors.Syntax);
-        var (first, last) = (StreamId.ParseStart(request.Word(at)), StreamId.ParseEnd(request.Word(at + 1)));
-        var (group, nowMs) = (GroupOf(keys, request), keys.Now.ToUnixTimeMilliseconds());
+        var first = StreamId.ParseStart(request.Word(at));
+        var last = StreamId.ParseEnd(request.Word(at + 1));
+        var group = GroupOf(keys, request);
+        var nowMs = keys.Now.ToUnixTimeMilliseconds();
         return Reply.Of(
             (at + 3 < request.Count ? group.PendingOf(request[at + 3], first, last) : group.PendingBetween(first, last))
                 .Walk()
@@ -78,9 +80,11 @@ internal static class PendingCommands
 
     private static Reply Claim(Keyspace keys, Words request)
     {
-        var (group, nowMs) = (GroupOf(keys, request), keys.Now.ToUnixTimeMilliseconds());
+        var group = GroupOf(keys, request);
+        var nowMs = keys.Now.ToUnixTimeMilliseconds();
         var claims = new Claims(group, request[3], Number(4, "min-idle-time"), nowMs);
-        var (ids, isForced) = (new List<StreamId>(), false);
+        var ids = new List<StreamId>();
+        var isForced = false;
         while (5 + ids.Count < request.Count && StreamId.TryParse(request.Word(5 + ids.Count), out var id))
         {
             ids.Add(id);
@@ -129,7 +133,9 @@ internal static class PendingCommands
     private static Reply ClaimIdle(Keyspace keys, Words request)
     {
         var idleMsMin = request.Integer(4, new Reply.Error("ERR Invalid min-idle-time argument for XAUTOCLAIM"));
-        var (first, count, returnsIds) = (StreamId.ParseStart(request.Word(5)), 100L, false);
+        var first = StreamId.ParseStart(request.Word(5));
+        var count = 100L;
+        var returnsIds = false;
         for (var index = 6; index < request.Count; index++)
         {
             if (request.Is(index, "JUSTID"u8))
@@ -183,7 +189,8 @@ internal static class PendingCommands
         /// <summary>Claims an entry that is idle for long enough, or by force one that is not pending. False if nothing changed.</summary>
         public bool Try(StreamId id, bool isForced)
         {
-            var (pending, entries) = (group.FindPending(id), group.Stream.Between(id, id).Take());
+            var pending = group.FindPending(id);
+            var entries = group.Stream.Between(id, id).Take();
             if (entries.Count == 0 && group.Acknowledge(id))
             {
                 Deleted.Add(id.ToReply());

@@ -49,7 +49,8 @@ internal readonly record struct PendingEntry(StreamId Id, ReadOnlyMemory<byte> C
 
     private static int Compare(Element x, Element y)
     {
-        var (isX, isY) = (x.Name.Span is [StoredBytes.Pending, ..], y.Name.Span is [StoredBytes.Pending, ..]);
+        var isX = x.Name.Span is [StoredBytes.Pending, ..];
+        var isY = y.Name.Span is [StoredBytes.Pending, ..];
         return isX != isY ? isX.CompareTo(isY)
             : !isX ? Element.ByName.Compare(x, y)
             : GroupOf(x).SequenceCompareTo(GroupOf(y)) is not 0 and var byGroup ? byGroup

@@ -42,7 +42,8 @@ internal static class ReadCommands
             options.IdOf(request, key);
         }
 
-        var (found, beginning) = (new List<Reply>(), request.Kept().All.Take(options.FirstKey).ToList());
+        var found = new List<Reply>();
+        var beginning = request.Kept().All.Take(options.FirstKey).ToList();
         foreach (var run in SlotRuns.Of(request, options.Keys))
         {
             var ids = run.Select(key => request[key + options.Streams]);
@@ -92,7 +93,8 @@ internal static class ReadCommands
 
     private static Reply Read(Keyspace keys, Words request)
     {
-        var (options, found) = (ReadOptions.Of(request), new List<Reply>());
+        var options = ReadOptions.Of(request);
+        var found = new List<Reply>();
         foreach (var key in options.Keys)
         {
             var stream = StoredStream.Find(keys, request.Key(key));
@@ -138,7 +140,8 @@ internal static class ReadCommands
         );
         if (entries.Count > 0)
         {
-            var (ids, nowMs) = (entries.ConvertAll(StoredStream.IdOf), keys.Now.ToUnixTimeMilliseconds());
+            var ids = entries.ConvertAll(StoredStream.IdOf);
+            var nowMs = keys.Now.ToUnixTimeMilliseconds();
             group.MoveTo(ids[^1], new ReadCounts(group.Stream).After(group, ids));
             group.NoteActive(consumer, nowMs);
             foreach (var id in options.IsAcknowledged ? [] : ids)
@@ -196,7 +199,8 @@ internal static class ReadCommands
     private static Reply.Array Repeat(Keyspace keys, ConsumerGroup group, ReadOnlyMemory<byte> consumer, StreamId after, long count)
     {
         group.NoteSeen(keys, consumer);
-        var (replies, nowMs) = (new List<Reply>(), keys.Now.ToUnixTimeMilliseconds());
+        var replies = new List<Reply>();
+        var nowMs = keys.Now.ToUnixTimeMilliseconds();
         foreach (var pending in group.PendingOf(consumer, after.Next, StreamId.Max).Take(count).Select(PendingEntry.Of))
         {
             if (group.Stream.Between(pending.Id, pending.Id).Take() is { Count: > 0 } entries)
@@ -235,7 +239,8 @@ internal static class ReadCommands
     // A request that waits is run again and again, but $ has to stay the ID that was the last when it came.
     private static async ValueTask<Words> WithFixedIdsAsync(ICommandRunner runner, Words request)
     {
-        var (options, words) = (ReadOptions.Of(request), request.Kept().All.ToArray());
+        var options = ReadOptions.Of(request);
+        var words = request.Kept().All.ToArray();
         foreach (var key in options.Keys.Where(key => request.Is(key + options.Streams, "$"u8)))
         {
             var reply = await runner.RunAsync(request.Derive(LastId, words[key]));

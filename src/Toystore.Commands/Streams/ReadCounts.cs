@@ -19,7 +19,8 @@ internal sealed class ReadCounts(StoredStream stream)
     /// <summary>Returns <see cref="ConsumerGroup.EntriesRead"/> after the delivery of some more entries.</summary>
     public long After(ConsumerGroup group, IEnumerable<StreamId> delivered)
     {
-        var (read, position) = (group.EntriesRead, group.LastDeliveredId);
+        var read = group.EntriesRead;
+        var position = group.LastDeliveredId;
         foreach (var id in delivered)
         {
             read = position >= _first && Holds(read, position) ? long.CreateSaturating((Int128)read + 1) : AddedUpTo(id);

@@ -31,10 +31,12 @@ internal sealed record ReadOptions
     /// <exception cref="CommandException">An option is wrong or missing.</exception>
     public static ReadOptions Of(Words request)
     {
-        var (options, isOfGroup) = (new ReadOptions(), request.Is(0, "XREADGROUP"u8));
+        var options = new ReadOptions();
+        var isOfGroup = request.Is(0, "XREADGROUP"u8);
         for (var index = 1; index < request.Count; )
         {
-            var (option, left) = (request.Text(index).ToUpperInvariant(), request.Count - index - 1);
+            var option = request.Text(index).ToUpperInvariant();
+            var left = request.Count - index - 1;
             (options, index) = (option, left) switch
             {
                 ("COUNT", > 0) => (
@@ -78,7 +80,8 @@ internal sealed record ReadOptions
             [(byte)'$' or (byte)'>' or (byte)'+'] => null,
 
             // Redis takes the highest ID for another way to write >.
-            var text => StreamId.Parse(text) is var id && id == StreamId.Max && Group > 0 ? null : id,
+            var text when Group > 0 && StreamId.Parse(text) == StreamId.Max => null,
+            var text => StreamId.Parse(text),
         };
 
     private static long IdleTimeOf(Words request, int index) =>

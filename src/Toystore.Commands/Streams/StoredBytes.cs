@@ -65,8 +65,10 @@ internal static class StoredBytes
     /// <summary>Reads the string of <see cref="Counted"/> at an offset, and moves the offset past it.</summary>
     public static ReadOnlyMemory<byte> TakeCounted(ReadOnlyMemory<byte> bytes, ref int offset)
     {
-        var (start, length) = (Math.Min(offset, bytes.Length), 0L);
-        for (var (read, goesOn) = (0, true); goesOn && read < LengthBytesMax && start < bytes.Length; read++)
+        var start = Math.Min(offset, bytes.Length);
+        var length = 0L;
+        var goesOn = true;
+        for (var read = 0; goesOn && read < LengthBytesMax && start < bytes.Length; read++)
         {
             var part = bytes.Span[start++];
             length |= (long)(part % LengthGoesOn) << (read * LengthBits);

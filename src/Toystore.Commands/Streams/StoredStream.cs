@@ -105,7 +105,8 @@ internal sealed class StoredStream(Collection elements, ReplyLimit replies)
         }
 
         // The figures come last, so that a collection which is full has room for them.
-        var (last, added) = (LastId, Added);
+        var last = LastId;
+        var added = Added;
         entries.ForEach(entry => elements.Remove(entry.Name.Span));
         SetFigures(last, isTrimmed ? MaxDeletedId : StreamId.Higher(MaxDeletedId, IdOf(entries[^1])), added);
     }

@@ -44,7 +44,8 @@ internal static class StreamCommands
         var options = Trimming.Read(request, isAdding: true);
         var (least, most) = AllowedIds(options.End < request.Count ? request.Word(options.End) : "*"u8, keys.Now);
         options.Check(isAdding: true);
-        if (request.Count - options.End - 1 is var strings && (strings < 2 || strings % 2 == 1))
+        var strings = request.Count - options.End - 1;
+        if ((strings < 2 || strings % 2 == 1))
         {
             return Errors.Arity("xadd");
         }
@@ -118,7 +119,9 @@ internal static class StreamCommands
 
     private static Reply SetId(Keyspace keys, Words request)
     {
-        var (id, added, maxDeleted) = (StreamId.Parse(request.Word(2)), default(long?), StreamId.Min);
+        var id = StreamId.Parse(request.Word(2));
+        long? added = null;
+        var maxDeleted = StreamId.Min;
         for (var index = 3; index < request.Count; index += 2)
         {
             switch (index + 1 < request.Count ? request.Text(index).ToUpperInvariant() : "")
@@ -163,7 +166,8 @@ internal static class StreamCommands
 
     private static Reply Range(Keyspace keys, Words request, bool isReversed)
     {
-        var (first, last) = (StreamId.ParseStart(request.Word(isReversed ? 3 : 2)), StreamId.ParseEnd(request.Word(isReversed ? 2 : 3)));
+        var first = StreamId.ParseStart(request.Word(isReversed ? 3 : 2));
+        var last = StreamId.ParseEnd(request.Word(isReversed ? 2 : 3));
         var count = long.MaxValue;
         for (var index = 4; index < request.Count; index += 2)
         {

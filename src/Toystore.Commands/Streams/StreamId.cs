@@ -46,7 +46,8 @@ internal readonly record struct StreamId(UInt128 Number)
     /// <summary>Parses <c>milliseconds-sequence</c>, or <c>milliseconds</c> alone.</summary>
     public static bool TryParse(ReadOnlySpan<byte> text, out StreamId id, ulong missingSequence = 0)
     {
-        var (dash, sequence) = (text.IndexOf((byte)'-'), missingSequence);
+        var dash = text.IndexOf((byte)'-');
+        var sequence = missingSequence;
         var isValid =
             TryNumber(dash < 0 ? text : text[..dash], out var milliseconds) && (dash < 0 || TryNumber(text[(dash + 1)..], out sequence));
         id = new StreamId(milliseconds, sequence);
@@ -72,17 +73,29 @@ internal readonly record struct StreamId(UInt128 Number)
 
     /// <summary>Returns the first ID of an interval: a bound, or the ID after one that follows a <c>(</c>.</summary>
     /// <exception cref="CommandException">The text is no bound, or excludes the highest ID.</exception>
-    public static StreamId ParseStart(ReadOnlySpan<byte> text) =>
-        text is not [(byte)'(', _, ..] ? ParseBound(text)
-        : Parse(text[1..]) is var excluded && excluded < Max ? excluded.Next
-        : throw new CommandException("ERR invalid start ID for the interval");
+    public static StreamId ParseStart(ReadOnlySpan<byte> text)
+    {
+        if (text is not [(byte)'(', _, ..])
+        {
+            return ParseBound(text);
+        }
+
+        var excluded = Parse(text[1..]);
+        return excluded < Max ? excluded.Next : throw new CommandException("ERR invalid start ID for the interval");
+    }
 
     /// <summary>Returns the last ID of an interval. Milliseconds alone stand for their highest sequence number.</summary>
     /// <exception cref="CommandException">The text is no bound, or excludes the lowest ID.</exception>
-    public static StreamId ParseEnd(ReadOnlySpan<byte> text) =>
-        text is not [(byte)'(', _, ..] ? ParseBound(text, ulong.MaxValue)
-        : Parse(text[1..], ulong.MaxValue) is var excluded && excluded > Min ? new StreamId(excluded.Number - 1)
-        : throw new CommandException("ERR invalid end ID for the interval");
+    public static StreamId ParseEnd(ReadOnlySpan<byte> text)
+    {
+        if (text is not [(byte)'(', _, ..])
+        {
+            return ParseBound(text, ulong.MaxValue);
+        }
+
+        var excluded = Parse(text[1..], ulong.MaxValue);
+        return excluded > Min ? new StreamId(excluded.Number - 1) : throw new CommandException("ERR invalid end ID for the interval");
+    }
 
     /// <summary>Returns the ID as a reply.</summary>
     public Reply ToReply() => Reply.Of(ToString());

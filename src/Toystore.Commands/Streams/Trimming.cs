@@ -75,7 +75,8 @@ internal sealed class Trimming
     // With MAXLEN, later entries go in the place of those that have to stay.
     private List<Element> Released(StoredStream stream, int excess)
     {
-        var (groups, released) = (ConsumerGroup.AllOf(stream).ToList(), new List<Element>());
+        var groups = ConsumerGroup.AllOf(stream).ToList();
+        var released = new List<Element>();
         var most = !_isApproximate || _limit == 0 ? excess : Math.Min(excess, _limit ?? LimitDefault);
         var last =
             _rule == ReferenceRule.Respect && groups.Count > 0
@@ -102,13 +103,15 @@ internal sealed class Trimming
     private int InWholeBlocks(ElementRange entries, int excess)
     {
         var most = _limit == 0 ? excess : (int)Math.Min(excess, _limit ?? LimitDefault);
-        var (whole, bytes) = (0, 0L);
+        var whole = 0;
+        var bytes = 0L;
         for (var walked = 1; walked <= most; walked++)
         {
             bytes += entries[walked - 1].Value.Length;
             if (walked - whole == BlockEntriesMax || bytes >= BlockBytesMax || walked == entries.Count)
             {
-                (whole, bytes) = (walked, 0);
+                whole = walked;
+                bytes = 0;
             }
         }
 
@@ -124,8 +127,9 @@ internal sealed class Trimming
             return 1;
         }
 
-        if (_rule is null && (_rule = References.RuleAt(request, at)) is not null)
+        if (_rule is null && References.RuleAt(request, at) is { } rule)
         {
+            _rule = rule;
             return 1;
         }
 

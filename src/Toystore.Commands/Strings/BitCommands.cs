@@ -131,7 +131,9 @@ internal static class BitCommands
             return Errors.Syntax;
         }
 
-        var (start, unitBits, hasStop) = (request.Count > 3 ? request.Integer(3) : 0, UnitBitsAt(request, 5), request.Count > 4);
+        var start = request.Count > 3 ? request.Integer(3) : 0;
+        var unitBits = UnitBitsAt(request, 5);
+        var hasStop = request.Count > 4;
         var stop = hasStop ? request.Integer(4) : -1;
         if (keys.String(request.Key(1)) is not { Bytes.Span: var bytes })
         {
@@ -237,7 +239,8 @@ internal static class BitCommands
 
         byte[] OfOne()
         {
-            var (once, twice) = (new byte[length], new byte[length]);
+            var once = new byte[length];
+            var twice = new byte[length];
             foreach (var source in sources)
             {
                 Fold(twice, Of("AND", once, source), 'O');

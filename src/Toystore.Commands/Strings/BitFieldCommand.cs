@@ -62,10 +62,12 @@ internal static class BitFieldCommand
 
     private static List<Operation> Read(Words request)
     {
-        var (operations, overflow) = (new List<Operation>(), Overflow.Wrap);
+        var operations = new List<Operation>();
+        var overflow = Overflow.Wrap;
         for (var index = 2; index < request.Count; index++)
         {
-            var (word, following) = (request.Text(index).ToUpperInvariant(), request.Count - index - 1);
+            var word = request.Text(index).ToUpperInvariant();
+            var following = request.Count - index - 1;
             switch (word)
             {
                 case "GET" when following >= 2:

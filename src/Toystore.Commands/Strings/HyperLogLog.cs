@@ -25,7 +25,11 @@ internal sealed class HyperLogLog
         var run = Math.Min(RunBits, BitOperations.TrailingZeroCount(hash >> IndexBits));
         ref var register = ref Registers[hash % RegisterCount];
         var isLonger = run >= register;
-        register = isLonger ? (byte)(run + 1) : register;
+        if (isLonger)
+        {
+            register = (byte)(run + 1);
+        }
+
         return isLonger;
     }
 
@@ -51,11 +55,13 @@ internal sealed class HyperLogLog
     // The correction for empty registers: x + the sum of x^(2^k) * 2^(k-1) for k from 1 on.
     private static double Sigma(double x)
     {
-        var (sum, before) = (x == 1 ? double.PositiveInfinity : x, double.NaN);
+        var sum = x == 1 ? double.PositiveInfinity : x;
+        var before = double.NaN;
         for (var weight = 1.0; sum != before; weight *= 2)
         {
             x *= x;
-            (before, sum) = (sum, sum + (x * weight));
+            before = sum;
+            sum = sum + (x * weight);
         }
 
         return sum;
@@ -64,11 +70,13 @@ internal sealed class HyperLogLog
     // The correction for full registers: a third of (1 - x - the sum of (1 - x^(2^-k))^2 * 2^-k for k from 1 on).
     private static double Tau(double x)
     {
-        var (sum, before) = (1 - x, double.NaN);
+        var sum = 1 - x;
+        var before = double.NaN;
         for (var weight = 0.5; sum != before; weight /= 2)
         {
             x = Math.Sqrt(x);
-            (before, sum) = (sum, sum - ((1 - x) * (1 - x) * weight));
+            before = sum;
+            sum = sum - ((1 - x) * (1 - x) * weight);
         }
 
         return sum / 3;

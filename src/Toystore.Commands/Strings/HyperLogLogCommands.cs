@@ -50,7 +50,8 @@ internal static class HyperLogLogCommands
     // Returns the union of the keys before the index `end`, and whether one of them is dense.
     private static (HyperLogLog Union, bool IsDense) UnionOf(Keyspace keys, Words request, int end)
     {
-        var (union, isDense) = (new HyperLogLog(), false);
+        var union = new HyperLogLog();
+        var isDense = false;
         for (var index = 1; index < end; index++)
         {
             if (Find(keys, request.Key(index)) is { } bytes)
@@ -64,8 +65,11 @@ internal static class HyperLogLogCommands
         return (union, isDense);
     }
 
-    private static ReadOnlyMemory<byte>? Find(Keyspace keys, Key key) =>
-        keys.String(key) is var value && value is { Bytes: var bytes } && !HyperLogLogFormat.IsValid(bytes.Span)
+    private static ReadOnlyMemory<byte>? Find(Keyspace keys, Key key)
+    {
+        var value = keys.String(key);
+        return value is { Bytes: var bytes } && !HyperLogLogFormat.IsValid(bytes.Span)
             ? throw new CommandException("WRONGTYPE Key is not a valid HyperLogLog string value.")
             : value?.Bytes;
+    }
 }

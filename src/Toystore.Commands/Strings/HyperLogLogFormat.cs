@@ -60,7 +60,8 @@ internal static class HyperLogLogFormat
     // Three bytes hold four registers.
     private static void MergeDense(Span<byte> registers, ReadOnlySpan<byte> packed)
     {
-        for (var (at, index) = (0, 0); at < packed.Length; at += 3)
+        var index = 0;
+        for (var at = 0; at < packed.Length; at += 3)
         {
             var bits = packed[at] | (packed[at + 1] << 8) | (packed[at + 2] << 16);
             for (var end = index + 4; index < end; index++, bits >>= 6)
@@ -73,10 +74,13 @@ internal static class HyperLogLogFormat
     private static byte[] Dense(ReadOnlySpan<byte> registers)
     {
         var bytes = new byte[DenseBytes];
-        for (var (at, index) = (HeaderBytes, 0); at < bytes.Length; at += 3, index += 4)
+        var index = 0;
+        for (var at = HeaderBytes; at < bytes.Length; at += 3, index += 4)
         {
             var bits = registers[index] | (registers[index + 1] << 6) | (registers[index + 2] << 12) | (registers[index + 3] << 18);
-            (bytes[at], bytes[at + 1], bytes[at + 2]) = ((byte)bits, (byte)(bits >> 8), (byte)(bits >> 16));
+            bytes[at] = (byte)bits;
+            bytes[at + 1] = (byte)(bits >> 8);
+            bytes[at + 2] = (byte)(bits >> 16);
         }
 
         return bytes;

@@ -25,7 +25,9 @@ internal readonly record struct SetOptions
     public static Reply? Read(Words request, int first, DateTimeOffset now, out SetOptions options)
     {
         options = default;
-        var (isSet, expiryAt, comparisonAt) = (request.Is(0, "SET"u8), 0, 0);
+        var isSet = request.Is(0, "SET"u8);
+        var expiryAt = 0;
+        var comparisonAt = 0;
         for (var index = first; index < request.Count; index++)
         {
             if (request.Is(index, "NX"u8) && comparisonAt == 0 && options.Condition is null or Precondition.Absent)
@@ -55,7 +57,8 @@ internal readonly record struct SetOptions
                 && Repeats(index, comparisonAt)
             )
             {
-                (options, comparisonAt) = (options with { Comparison = comparison }, index++);
+                options = options with { Comparison = comparison };
+                comparisonAt = index++;
             }
             else
             {
@@ -65,13 +68,11 @@ internal readonly record struct SetOptions
 
         // The number of an expiry is read only when all words are valid.
         var problem = default(Reply);
-        options =
-            expiryAt == 0
-                ? options
-                : options with
-                {
-                    ExpiresAt = Expiry.Moment(request, expiryAt, now, isSet ? "set" : "msetex", out problem),
-                };
+        if (expiryAt != 0)
+        {
+            options = options with { ExpiresAt = Expiry.Moment(request, expiryAt, now, isSet ? "set" : "msetex", out problem) };
+        }
+
         return problem;
 
         bool Repeats(int index, int earlier) => earlier == 0 || request.Is(index, request.Word(earlier));

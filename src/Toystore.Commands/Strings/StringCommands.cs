@@ -129,10 +129,11 @@ internal static class StringCommands
         return new Reply.Bulk(first > last ? default : bytes[(int)first..((int)last + 1)]);
     }
 
-    private static ValueTask<Reply> GetManyAsync(IKeys keys, Words request) =>
-        new OrderedReads(request.Count - 1, async i =>
-            await GetOneAsync(keys, request, i + 1) is var reply && reply == Errors.WrongType ? Reply.Null.Instance : reply
-        ).ReplyAsync();
+    private static ValueTask<Reply> GetManyAsync(IKeys keys, Words request) => new OrderedReads(request.Count - 1, async i =>
+        {
+            var reply = await GetOneAsync(keys, request, i + 1);
+            return reply == Errors.WrongType ? Reply.Null.Instance : reply;
+        }).ReplyAsync();
 
     private static async ValueTask<Reply> GetOneAsync(IKeys keys, Words request, int index)
     {

@@ -62,12 +62,15 @@ internal static class SubsequenceCommand
     {
         var shortensFirst = WaysBack(first, second);
         var matches = new List<Match>();
-        for (var (row, column) = (first.Length, second.Length); row > 0 && column > 0; )
+        var column = second.Length;
+        for (var row = first.Length; row > 0 && column > 0; )
         {
             var length = 0;
             while (row > 0 && column > 0 && first[row - 1] == second[column - 1])
             {
-                (row, column, length) = (row - 1, column - 1, length + 1);
+                row = row - 1;
+                column = column - 1;
+                length = length + 1;
             }
 
             if (length > 0)
@@ -91,10 +94,13 @@ internal static class SubsequenceCommand
             throw new CommandException("ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len");
         }
 
-        var (shortensFirst, lengths) = (new BitArray(first.Length * second.Length), new int[second.Length]);
+        var shortensFirst = new BitArray(first.Length * second.Length);
+        var lengths = new int[second.Length];
         for (var row = 0; row < first.Length; row++)
         {
-            for (var (column, left, diagonal) = (0, 0, 0); column < second.Length; column++)
+            var left = 0;
+            var diagonal = 0;
+            for (var column = 0; column < second.Length; column++)
             {
                 var above = lengths[column];
                 shortensFirst[(row * second.Length) + column] = above > left;

@@ -50,7 +50,10 @@ internal sealed class AccessSection
         SessionKey? key
     )
     {
-        (_entries, _removed, IsEnforced, Key) = (entries, removed, isEnforced, key);
+        _entries = entries;
+        _removed = removed;
+        IsEnforced = isEnforced;
+        Key = key;
         HasPasswords = entries.Values.Any(static user => user.Secrets.Exists(SecretHashes.IsDerived));
     }
 
@@ -179,7 +182,9 @@ internal sealed class AccessSection
         var entries = Empty._entries.ToBuilder();
         for (var left = from.Count(bytesEach: 12); left > 0 && !from.HasFailed; left--)
         {
-            var (isRole, birth, words) = (from.Bool(), from.U64(), ReadWords(ref from));
+            var isRole = from.Bool();
+            var birth = from.U64();
+            var words = ReadWords(ref from);
             try
             {
                 var name = words is [var first, ..] && User.IsName(first) ? first : throw RuleException.Syntax();

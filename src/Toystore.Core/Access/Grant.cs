@@ -35,7 +35,8 @@ internal sealed class Grant
     public Grant(Grant role, IEnumerable<string> later, Selector more, DatabaseSet databases)
     {
         var (keys, channels) = PatternsOf(more);
-        (_keys, _channels) = ([.. role._keys, .. keys], [.. role._channels, .. channels]);
+        _keys = [.. role._keys, .. keys];
+        _channels = [.. role._channels, .. channels];
         role._rights.CopyTo(_rights, 0);
         _firstArguments.AddRange(role._firstArguments);
         foreach (var rule in later)
@@ -174,7 +175,8 @@ internal sealed class Grant
 
         public Pattern(string text, KeyUse use)
         {
-            (Bytes, _use) = (Encoding.UTF8.GetBytes(text), use);
+            Bytes = Encoding.UTF8.GetBytes(text);
+            _use = use;
             Prefix = GlobPattern.PrefixOf(Bytes).ToArray();
             _isPrefix = Bytes.AsSpan(Prefix.Length) is [(byte)'*'];
         }

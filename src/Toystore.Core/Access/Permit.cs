@@ -113,7 +113,8 @@ internal sealed class Permit
     /// </summary>
     public List<byte[]> ShownWithin(ReadOnlyMemory<byte> prefix)
     {
-        var (found, database) = (new List<byte[]>(), Databases.OfPrefix(prefix.Span));
+        var found = new List<byte[]>();
+        var database = Databases.OfPrefix(prefix.Span);
         var prefixes = _grants.SelectMany(grant => grant.ReadPrefixes(database)).Select(own => Databases.Join(database, own).ToArray());
         foreach (var own in prefixes.OrderBy(static own => own.Length))
         {

@@ -48,7 +48,8 @@ internal static class SecretHashes
     public static string Derive(string recipe, ReadOnlySpan<byte> password)
     {
         var parts = recipe.Split('$');
-        var (iterations, salt) = (int.Parse(parts[2], CultureInfo.InvariantCulture), Convert.FromHexString(parts[3]));
+        var iterations = int.Parse(parts[2], CultureInfo.InvariantCulture);
+        var salt = Convert.FromHexString(parts[3]);
         return recipe
             + Convert.ToHexStringLower(
                 Rfc2898DeriveBytes.Pbkdf2(password, salt, iterations, HashAlgorithmName.SHA256, SHA256.HashSizeInBytes)

@@ -59,7 +59,8 @@ internal sealed record User(string Name, ulong Birth)
     /// <exception cref="RuleException">A parenthesis is not closed.</exception>
     public static List<string> Joined(IEnumerable<string> words)
     {
-        var (rules, open) = (new List<string>(), new List<string>());
+        var rules = new List<string>();
+        var open = new List<string>();
         foreach (var word in words)
         {
             if (open.Count == 0 && (!word.StartsWith('(') || word.EndsWith(')')))

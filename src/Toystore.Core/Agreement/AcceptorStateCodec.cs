@@ -44,7 +44,10 @@ public static class AcceptorStateCodec
 
         var reader = new ByteReader(bytes[sizeof(uint)..]);
         reader.Require(reader.U8() == Version);
-        var (disk, promised, newest, vote) = (new DiskId(reader.U64()), reader.Ballot(), reader.DecreeOrNone(), reader.VoteOrNone());
+        var disk = new DiskId(reader.U64());
+        var promised = reader.Ballot();
+        var newest = reader.DecreeOrNone();
+        var vote = reader.VoteOrNone();
         reader.Require(disk != default);
         reader.Require(
             vote is null

@@ -42,15 +42,24 @@ public sealed class Amendment
     private List<NodeId>? _untold;
 
     /// <summary>Creates a change to <paramref name="newest"/>, the newest decree known here, or to a newer one if there is one.</summary>
-    public Amendment(NodeId self, Decree newest, Func<Decree, Verdict> change, Random random) =>
-        (_self, _newest, _change, _random) = (self, newest, change, random);
+    public Amendment(NodeId self, Decree newest, Func<Decree, Verdict> change, Random random)
+    {
+        _self = self;
+        _newest = newest;
+        _change = change;
+        _random = random;
+    }
 
     /// <summary>
     /// Creates the founding of a cluster: done when there is a first decree, from this node or another seed. <paramref name="first"/> gets
     /// the seeds that answered, a majority, and returns the first decree; it may be called several times.
     /// </summary>
     public Amendment(NodeId self, SeedList seeds, Func<IReadOnlyList<AcceptorName>, Decree> first, Random random)
-        : this(self, null!, _ => Verdict.Settled.Instance, random) => (_seeds, _first) = (seeds, first);
+        : this(self, null!, _ => Verdict.Settled.Instance, random)
+    {
+        _seeds = seeds;
+        _first = first;
+    }
 
     /// <summary>Starts the first attempt.</summary>
     public AmendmentStep Begin() => Attempt([]);
@@ -159,14 +168,18 @@ public sealed class Amendment
             return Tell(decree, messages);
         }
 
-        (_newest, _attempt, _number, _failures) = (decree, null, 0, 0);
+        _newest = decree;
+        _attempt = null;
+        _number = 0;
+        _failures = 0;
         _proposed.Clear();
         return Attempt(messages);
     }
 
     private AmendmentStep Tell(Decree decree, ImmutableArray<Outgoing> messages)
     {
-        (_newest, _attempt) = (decree, null);
+        _newest = decree;
+        _attempt = null;
         _untold = [.. decree.Acceptors.ToArray().Select(name => name.Node)];
         return Asked([.. messages, .. Untold().Where(message => !messages.Contains(message))]);
     }
@@ -190,7 +203,9 @@ public sealed class Amendment
 
     private AmendmentStep End(AmendmentNext how, ImmutableArray<Outgoing> messages)
     {
-        (_isOver, _attempt, _untold) = (true, null, null);
+        _isOver = true;
+        _attempt = null;
+        _untold = null;
         return new AmendmentStep(messages, how);
     }
 

@@ -22,7 +22,11 @@ public sealed class Decree : IEquatable<Decree>
 
     internal Decree(Epoch epoch, ulong origin, ulong previous, AcceptorName[] acceptors, ReadOnlyMemory<byte> value)
     {
-        (Epoch, Origin, Previous, _acceptors, Value) = (epoch, origin, previous, acceptors, value);
+        Epoch = epoch;
+        Origin = origin;
+        Previous = previous;
+        _acceptors = acceptors;
+        Value = value;
         Span<byte> bytes = stackalloc byte[(5 + (2 * AcceptorsMax)) * sizeof(ulong)];
         var length = 0;
         foreach (var number in (ReadOnlySpan<ulong>)[epoch.Lineage, epoch.Number, origin, previous])

@@ -59,7 +59,11 @@ public sealed class Proposal
         Ballot ballot
     )
     {
-        (_instance, _newest, _decree, _ballot, _needed) = (instance, newest, decree, ballot, Instance.Majority(acceptors.Length));
+        _instance = instance;
+        _newest = newest;
+        _decree = decree;
+        _ballot = ballot;
+        _needed = Instance.Majority(acceptors.Length);
         _seats = Array.ConvertAll(acceptors.ToArray(), static name => new Seat { Name = name });
     }
 
@@ -210,7 +214,8 @@ public sealed class Proposal
             return ProposalStep.Nothing;
         }
 
-        (seat.Stand, seat.Reason) = (Stand.Against, reason);
+        seat.Stand = Stand.Against;
+        seat.Reason = reason;
         return _seats.Length - Count(Stand.Against) < _needed ? Stop() : ProposalStep.Nothing;
     }
 

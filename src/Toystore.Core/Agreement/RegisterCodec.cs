@@ -118,7 +118,8 @@ public static class RegisterCodec
     public static RegisterReply? ReadReply(ReadOnlySpan<byte> bytes)
     {
         var reader = new ByteReader(bytes);
-        var (type, name) = (reader.U8(), reader.Name());
+        var type = reader.U8();
+        var name = reader.Name();
         RegisterReply? reply = type switch
         {
             PrepareType => new RegisterReply.Promised(name, reader.Instance(), reader.Ballot(), reader.VoteOrNone()),

@@ -62,7 +62,10 @@ internal static class RegisterParts
     public static Decree? Decree(this ref ByteReader reader)
     {
         reader.Require(reader.U8() == DecreeVersion);
-        var (epoch, origin, previous, count) = (reader.Epoch(), reader.U64(), reader.U64(), reader.U8());
+        var epoch = reader.Epoch();
+        var origin = reader.U64();
+        var previous = reader.U64();
+        var count = reader.U8();
         reader.Require(count <= Agreement.Decree.AcceptorsMax && epoch.Lineage != 0 && epoch.Number != 0);
         var acceptors = reader.Items(reader.HasFailed ? 0 : count, static (ref ByteReader item) => item.Name());
         var length = reader.U32();

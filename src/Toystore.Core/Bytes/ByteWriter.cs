@@ -19,7 +19,9 @@ internal readonly ref struct ByteWriter(IBufferWriter<byte> to)
     public void U24(uint value)
     {
         var span = Take(3);
-        (span[0], span[1], span[2]) = ((byte)value, (byte)(value >> 8), (byte)(value >> 16));
+        span[0] = (byte)value;
+        span[1] = (byte)(value >> 8);
+        span[2] = (byte)(value >> 16);
     }
 
     public void U32(uint value) => BinaryPrimitives.WriteUInt32LittleEndian(Take(4), value);

@@ -108,7 +108,11 @@ internal static class GlobPattern
     {
         pattern = pattern[1..];
         var isOther = pattern is [(byte)'^', ..];
-        pattern = isOther ? pattern[1..] : pattern;
+        if (isOther)
+        {
+            pattern = pattern[1..];
+        }
+
         var isOne = false;
         while (!pattern.IsEmpty && pattern[0] != ']')
         {
@@ -129,7 +133,11 @@ internal static class GlobPattern
             }
         }
 
-        pattern = pattern.IsEmpty ? pattern : pattern[1..];
+        if (!pattern.IsEmpty)
+        {
+            pattern = pattern[1..];
+        }
+
         return isOne != isOther;
     }
 }

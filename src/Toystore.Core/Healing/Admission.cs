@@ -48,7 +48,8 @@ public static class Admissions
 
         for (var index = 0; !isPresent && index < incoming.LiveCount; index++)
         {
-            if (incoming.LiveAt(index) is var dot && dot != newest && dot.Time <= mark && !Knows(held, dot))
+            var dot = incoming.LiveAt(index);
+            if (dot != newest && dot.Time <= mark && !Knows(held, dot))
             {
                 return Admission.Stale;
             }

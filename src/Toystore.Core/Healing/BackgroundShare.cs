@@ -61,7 +61,8 @@ public sealed class BackgroundShare
             _busyWindows = 0;
             if (!IsQuiet)
             {
-                (_share, _wasNoticed) = (Least, false);
+                _share = Least;
+                _wasNoticed = false;
             }
 
             IsQuiet = false;

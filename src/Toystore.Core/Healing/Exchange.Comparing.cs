@@ -110,7 +110,8 @@ public sealed partial class Exchange
 
         for (var i = 0; i < items.Count; i++)
         {
-            var (item, found) = (items[i], slots.Items[i]);
+            var item = items[i];
+            var found = slots.Items[i];
             var equal = item.Slots & ~found.Differing & ~found.Unavailable;
             if (((found.Differing | found.Unavailable) & ~item.Slots) != 0 || found.Depths.Count != (int)UInt128.PopCount(found.Differing))
             {
@@ -174,7 +175,11 @@ public sealed partial class Exchange
                 continue;
             }
 
-            work.ReadAt = work.Leaves is null ? _now : work.ReadAt;
+            if (work.Leaves is null)
+            {
+                work.ReadAt = _now;
+            }
+
             work.Hashes = hashes;
             var shortened = new ushort[work.Leaves?.Count ?? hashes.Length];
             for (var i = 0; i < shortened.Length; i++)

@@ -60,7 +60,11 @@ public sealed partial class Exchange
         ExchangeManner manner = ExchangeManner.Compares
     )
     {
-        (_trees, _compared, _ticket, _limits, _manner) = (trees, slots, ticket, limits, manner);
+        _trees = trees;
+        _compared = slots;
+        _ticket = ticket;
+        _limits = limits;
+        _manner = manner;
         _salt = (ulong)random.NextInt64(long.MinValue, long.MaxValue);
     }
 

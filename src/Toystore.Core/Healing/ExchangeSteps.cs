@@ -155,7 +155,13 @@ public sealed class ExchangeResult
         string? problem
     )
     {
-        (Ticket, Compared, Repairs, Problem, _began, _verdicts, _moments) = (ticket, compared, repairs, problem, began, verdicts, moments);
+        Ticket = ticket;
+        Compared = compared;
+        Repairs = repairs;
+        Problem = problem;
+        _began = began;
+        _verdicts = verdicts;
+        _moments = moments;
     }
 
     /// <summary>

@@ -49,8 +49,12 @@ public sealed class FloorRounds
     /// </summary>
     public FloorRounds(Ring ring, NodeId self, ActorId process, TimeSpan margin)
     {
-        (Process, _margin, _self) = (process, margin, self);
-        (_members, _pairs, _rows) = ([], [], []);
+        Process = process;
+        _margin = margin;
+        _self = self;
+        _members = [];
+        _pairs = [];
+        _rows = [];
         (_topology, _own, _shared, _orphaned) = Count(ring);
     }
 
@@ -155,7 +159,8 @@ public sealed class FloorRounds
             return 0;
         }
 
-        var (tickets, ticket) = (0, round.LowestMark);
+        var tickets = 0;
+        var ticket = round.LowestMark;
         var unheard = SlotSet.ChangedAfter(_topology, Math.Min(round.OldestDocument, before!.OldestDocument));
         unheard.UnionWith(_orphaned);
         for (var row = 0; row < SlotSet.RowLength; row++)
@@ -273,7 +278,9 @@ public sealed class FloorRounds
     private (Topology Topology, SlotSet Own, SlotSet?[] Shared, SlotSet Orphaned) Count(Ring ring)
     {
         NodeId[] members = [.. ring.Topology.Members.ToArray().Select(member => member.Id)];
-        (_pairs, _rows, _members) = (Moved(_pairs), Moved(_rows), members);
+        _pairs = Moved(_pairs);
+        _rows = Moved(_rows);
+        _members = members;
         var own = SlotSet.OwnedBy(ring, _self);
         var shared = new SlotSet?[members.Length];
         for (var other = 0; other < members.Length; other++)

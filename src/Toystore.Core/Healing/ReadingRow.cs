@@ -38,7 +38,10 @@ internal readonly struct ReadingRow(ReadingRow.Part[]? parts)
             var highest = default(HybridTime);
             foreach (ref readonly var part in Parts)
             {
-                highest = part.Reading > highest ? part.Reading : highest;
+                if (part.Reading > highest)
+                {
+                    highest = part.Reading;
+                }
             }
 
             return highest;
@@ -89,7 +92,8 @@ internal readonly struct ReadingRow(ReadingRow.Part[]? parts)
         {
             if ((part.Slots & first) != 0)
             {
-                (reading, others) = (part.Reading, ~part.Slots);
+                reading = part.Reading;
+                others = ~part.Slots;
             }
         }
 
@@ -178,8 +182,11 @@ internal readonly struct ReadingRow(ReadingRow.Part[]? parts)
     /// <summary>
     /// Returns this row, with the readings of some slots lowered to those of <paramref name="other"/> where they are higher.
     /// </summary>
-    public ReadingRow LoweredTo(UInt128 slots, ReadingRow other) =>
-        (Above(this, other) & slots) is var higher && higher != 0 ? With(higher, other) : this;
+    public ReadingRow LoweredTo(UInt128 slots, ReadingRow other)
+    {
+        var higher = Above(this, other) & slots;
+        return higher != 0 ? With(higher, other) : this;
+    }
 
     /// <summary>Returns the slots whose reading is higher in the first row than in the second.</summary>
     public static UInt128 Above(ReadingRow first, ReadingRow second)

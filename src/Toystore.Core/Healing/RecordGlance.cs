@@ -65,12 +65,19 @@ public ref struct RecordGlance : IContainerVisitor
     void IContainerVisitor.Begin(HybridTime floor, int entries, int versions)
     {
         Listed = floor;
-        (_entries, _versions) = (entries, versions);
+        _entries = entries;
+        _versions = versions;
         _unnamed = entries == EntriesMax ? ulong.MaxValue : (1UL << entries) - 1;
         _hash = VersionsHash.Begin(_key);
     }
 
-    void IContainerVisitor.See(int entry, Dot seen) => Listed = seen.Time > Listed ? seen.Time : Listed;
+    void IContainerVisitor.See(int entry, Dot seen)
+    {
+        if (seen.Time > Listed)
+        {
+            Listed = seen.Time;
+        }
+    }
 
     void IContainerVisitor.Live(in WalkedVersion version)
     {
@@ -83,7 +90,10 @@ public ref struct RecordGlance : IContainerVisitor
         if (version.Kind is not (ValueKind.Tombstone or ValueKind.Element))
         {
             _showsForEver |= version.ExpiresAt is null;
-            _shownUntil = version.ExpiresAt > _shownUntil || _shownUntil is null ? version.ExpiresAt : _shownUntil;
+            if (version.ExpiresAt > _shownUntil || _shownUntil is null)
+            {
+                _shownUntil = version.ExpiresAt;
+            }
         }
     }
 }

@@ -22,7 +22,9 @@ public sealed class Refilling
     /// <summary>Creates the state of an owner that does not know the slots in <paramref name="lacking"/>.</summary>
     public Refilling(Ring ring, NodeId self, SlotSet lacking)
     {
-        (_ring, _self, Lacking) = (ring, self, lacking);
+        _ring = ring;
+        _self = self;
+        Lacking = lacking;
         Stay();
     }
 
@@ -48,7 +50,8 @@ public sealed class Refilling
         _ring = ring;
         foreach (var slot in changed.Slots())
         {
-            (_knowing[slot.Index], _any[slot.Index]) = (default, default);
+            _knowing[slot.Index] = default;
+            _any[slot.Index] = default;
         }
 
         Stayed.ExceptWith(changed);
@@ -144,7 +147,8 @@ public sealed class Refilling
 
     private void Forget(Slot slot)
     {
-        (_knowing[slot.Index], _any[slot.Index]) = (default, default);
+        _knowing[slot.Index] = default;
+        _any[slot.Index] = default;
         foreach (var (other, useless) in _useless)
         {
             if (_ring.IsOwner(slot, other))

@@ -221,7 +221,9 @@ public static class RoundsCodec
 
     private static RoundsAnswer.Standing Standing(ref ByteReader reader)
     {
-        var (epoch, flags, bytes) = (new Epoch(reader.U64(), reader.U64()), reader.U8(max: 3), reader.U64());
+        var epoch = new Epoch(reader.U64(), reader.U64());
+        var flags = reader.U8(max: 3);
+        var bytes = reader.U64();
         reader.Require(bytes <= long.MaxValue);
         var moves = new MoveStanding(epoch, reader.Slots(), reader.Slots(), (flags & 1) != 0, (flags & 2) != 0)
         {
@@ -262,11 +264,13 @@ public static class RoundsCodec
 
     private static RoundsAnswer.Counted Counted(ref ByteReader reader, bool byDatabase)
     {
-        var (slots, holding) = (reader.Slots(), reader.Slots());
+        var slots = reader.Slots();
+        var holding = reader.Slots();
         var counts = new SlotCount[holding.Count];
         for (var i = 0; i < counts.Length; i++)
         {
-            var (root, keys) = (reader.U32(), reader.U32());
+            var root = reader.U32();
+            var keys = reader.U32();
             reader.Require(keys <= int.MaxValue);
             counts[i] = new SlotCount(root, (int)keys) { Databases = byDatabase ? DatabaseCounts(ref reader) : null };
         }
@@ -303,7 +307,8 @@ public static class RoundsCodec
         var runs = new List<(HybridTime Reading, int Length)>();
         for (var row = 0; row < SlotSet.RowLength; row++)
         {
-            var (left, some) = (slots[row], readings[row]);
+            var left = slots[row];
+            var some = readings[row];
             while (left != 0)
             {
                 var run = some.RunOf(left, out var reading);
@@ -344,8 +349,12 @@ public static class RoundsCodec
 
     private static ExchangeTerms Terms(ref ByteReader reader)
     {
-        var (process, processes, slots) = (reader.Actor(), new ProcessSet(reader.U64()), reader.Slots());
-        var (tickets, floors, knowing) = (Readings(ref reader, slots), Readings(ref reader, slots), reader.Slots());
+        var process = reader.Actor();
+        var processes = new ProcessSet(reader.U64());
+        var slots = reader.Slots();
+        var tickets = Readings(ref reader, slots);
+        var floors = Readings(ref reader, slots);
+        var knowing = reader.Slots();
         for (var row = 0; row < SlotSet.RowLength; row++)
         {
             reader.Require((knowing[row] & ~slots[row]) == 0);
@@ -356,7 +365,8 @@ public static class RoundsCodec
 
     private static OwnerRow Row(ref ByteReader reader)
     {
-        var (processes, slots) = (new ProcessSet(reader.U64()), reader.Slots());
+        var processes = new ProcessSet(reader.U64());
+        var slots = reader.Slots();
         return new OwnerRow(processes, slots, Readings(ref reader, slots));
     }
 

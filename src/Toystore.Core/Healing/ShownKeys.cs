@@ -97,9 +97,9 @@ public sealed class ShownKeys
         lock (_lock)
         {
             var count = _count;
-            for (var i = 0; i < _expiring.Count && TickOf(_expiring[i]) is var tick && tick <= now.Milliseconds >> TickBits; i++)
+            for (var i = 0; i < _expiring.Count && TickOf(_expiring[i]) <= now.Milliseconds >> TickBits; i++)
             {
-                count -= (int)(_expiring[i] - (tick << CountBits));
+                count -= (int)(_expiring[i] - (TickOf(_expiring[i]) << CountBits));
             }
 
             return count;
@@ -146,12 +146,14 @@ public sealed class ShownKeys
 
     private DatabaseCount CountAt(int database, UnixTime now)
     {
-        var (expiring, left) = (0L, 0.0);
+        var expiring = 0L;
+        var left = 0.0;
         for (var i = FirstFrom((now.Milliseconds >> TickBits) + 1); i < _expiring.Count; i++)
         {
             var tick = TickOf(_expiring[i]);
             var keys = _expiring[i] - (tick << CountBits);
-            (expiring, left) = (expiring + keys, left + ((double)keys * ((tick << TickBits) - now.Milliseconds)));
+            expiring = expiring + keys;
+            left = left + ((double)keys * ((tick << TickBits) - now.Milliseconds));
         }
 
         return new DatabaseCount(database, At(now), Math.Max(0, expiring), Math.Max(0, left));

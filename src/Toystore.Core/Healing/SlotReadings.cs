@@ -32,7 +32,11 @@ public sealed class SlotReadings
             var highest = default(HybridTime);
             foreach (var row in _rows)
             {
-                highest = row.Highest is var high && high > highest ? high : highest;
+                var high = row.Highest;
+                if (high > highest)
+                {
+                    highest = high;
+                }
             }
 
             return highest;
@@ -52,7 +56,10 @@ public sealed class SlotReadings
 
             foreach (ref readonly var part in _rows[row].Parts)
             {
-                lowest = (part.Slots & slots[row]) == 0 || part.Reading >= lowest ? lowest : part.Reading;
+                if ((part.Slots & slots[row]) != 0 && !(part.Reading >= lowest))
+                {
+                    lowest = part.Reading;
+                }
             }
         }
 
@@ -103,7 +110,10 @@ public sealed class SlotReadings
     {
         for (var row = 0; row < SlotSet.RowLength; row++)
         {
-            _rows[row] = slots[row] == 0 ? _rows[row] : _rows[row].With(slots[row], other[row]);
+            if (slots[row] != 0)
+            {
+                _rows[row] = _rows[row].With(slots[row], other[row]);
+            }
         }
     }
 

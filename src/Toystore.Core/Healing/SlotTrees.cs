@@ -171,7 +171,10 @@ public sealed class SlotTrees
     public void Abandon(Slot slot, TreeScan scan)
     {
         ref var tree = ref _trees[slot.Index];
-        tree.Scan = tree.Scan == scan ? null : tree.Scan;
+        if (tree.Scan == scan)
+        {
+            tree.Scan = null;
+        }
     }
 
     /// <summary>True if the slot's tree matches the store.</summary>
@@ -249,7 +252,8 @@ public sealed class SlotTrees
     /// </summary>
     public (Slot First, Slot Last)? FirstHeld(Slot from, int emptyMax, UnixTime? now = null)
     {
-        var (first, last) = (-1, 0);
+        var first = -1;
+        var last = 0;
         for (var index = (int)from.Index; index < _trees.Length && (first < 0 || index - last <= emptyMax + 1); index++)
         {
             ref var tree = ref _trees[index];
@@ -258,7 +262,12 @@ public sealed class SlotTrees
                 || (now is { } moment ? Volatile.Read(ref tree.Shown)?.AnyAt(moment) == true : Volatile.Read(ref tree.Keys) > 0)
             )
             {
-                (first, last) = (first < 0 ? index : first, index);
+                if (first < 0)
+                {
+                    first = index;
+                }
+
+                last = index;
             }
         }
 

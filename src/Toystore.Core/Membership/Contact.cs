@@ -81,7 +81,11 @@ internal sealed class Contact(NodeId node)
         var isSame = bytes.SequenceEqual(FactsBytes);
         if (incarnation < FactsIncarnation || isSame || (incarnation == FactsIncarnation && bytes.SequenceCompareTo(FactsBytes) < 0))
         {
-            FactsIncarnation = isSame && incarnation > FactsIncarnation ? incarnation : FactsIncarnation;
+            if (isSame && incarnation > FactsIncarnation)
+            {
+                FactsIncarnation = incarnation;
+            }
+
             return true;
         }
 
@@ -96,8 +100,13 @@ internal sealed class Contact(NodeId node)
     }
 
     /// <summary>Replaces the facts, without comparing incarnations.</summary>
-    public void Publish(MemberFacts facts, byte[] bytes, Incarnation incarnation) =>
-        (Facts, FactsBytes, FactsDigest, FactsIncarnation) = (facts, bytes, DigestOf(bytes), incarnation);
+    public void Publish(MemberFacts facts, byte[] bytes, Incarnation incarnation)
+    {
+        Facts = facts;
+        FactsBytes = bytes;
+        FactsDigest = DigestOf(bytes);
+        FactsIncarnation = incarnation;
+    }
 
     /// <summary>Computes the <see cref="Digest"/> of a table row.</summary>
     public static ulong DigestOf(in SwimMessage row) => DigestOf(row.Node, row.Standing, DigestOf(row.Facts));

@@ -56,7 +56,8 @@ internal static class FactsCodec
         Endpoint? redis = (has & 2) != 0 ? Read(ref reader) : null;
         var zone = reader.Ascii(usual: Member.ZoneDefault);
         var version = reader.Ascii();
-        var (oldest, newest) = (reader.U16(), reader.U16());
+        var oldest = reader.U16();
+        var newest = reader.U16();
         if (reader.HasFailed || has > 3)
         {
             return null;

@@ -65,7 +65,8 @@ public sealed record KeyRing
     /// <summary>Removes a key. False if the ring does not have it, or if it is the one in use: use another one everywhere first.</summary>
     public bool Remove(ClusterKey key, out KeyRing ring)
     {
-        var canGo = Keys.IndexOf(key) is var place && (place > 0 || (place == 0 && !SealsOutgoing));
+        var place = Keys.IndexOf(key);
+        var canGo = (place > 0 || (place == 0 && !SealsOutgoing));
         ring =
             !canGo ? this
             : Keys.Length > 1 ? this with { Keys = Keys.Remove(key) }

@@ -27,7 +27,8 @@ internal readonly record struct PacketHead(NodeId Sender, Incarnation Incarnatio
 
     public static bool TryRead(ref ByteReader reader, ClusterId cluster, out PacketHead head)
     {
-        var (sender, incarnation) = (new NodeId(reader.Number()), new Incarnation(reader.Number()));
+        var sender = new NodeId(reader.Number());
+        var incarnation = new Incarnation(reader.Number());
         var number = reader.Number();
         var lineage =
             (number & 1) != 0 ? reader.U64()

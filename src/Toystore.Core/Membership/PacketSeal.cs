@@ -53,7 +53,9 @@ public sealed class PacketSeal
     /// <see cref="RandomNumberGenerator.Fill"/>.</param>
     public PacketSeal(ClusterId cluster, KeyRing keys, Action<Span<byte>> fillNonce)
     {
-        (Cluster, Keys, _fillNonce) = (cluster, keys, fillNonce);
+        Cluster = cluster;
+        Keys = keys;
+        _fillNonce = fillNonce;
         _ciphers = [.. keys.Keys.Select(key => new AesGcm(key.Secret, TagBytes))];
     }
 

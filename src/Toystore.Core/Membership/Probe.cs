@@ -32,7 +32,11 @@ internal sealed class Probe
 
     public void Begin(Instant now, Contact target, uint sequence, TimeSpan timeout)
     {
-        (Target, Sequence, Timeout, AsksAt, _heard) = (target, sequence, timeout, now + timeout, 0);
+        Target = target;
+        Sequence = sequence;
+        Timeout = timeout;
+        AsksAt = now + timeout;
+        _heard = 0;
         _asked.Clear();
     }
 
@@ -54,5 +58,9 @@ internal sealed class Probe
         _heard |= place < 0 ? 0 : 1 << place;
     }
 
-    public void End() => (Target, AsksAt) = (null, Instant.Never);
+    public void End()
+    {
+        Target = null;
+        AsksAt = Instant.Never;
+    }
 }

@@ -43,7 +43,9 @@ internal sealed class Rumours
             after.Before = contact.Before;
         }
 
-        (contact.Before, contact.After, contact.Told) = (null, null, -1);
+        contact.Before = null;
+        contact.After = null;
+        contact.Told = -1;
         Count--;
     }
 

@@ -25,7 +25,10 @@ internal sealed class Suspicion
     /// once.</param>
     public Suspicion(Instant now, NodeId by, TimeSpan shortest, TimeSpan longest, int enough)
     {
-        (_began, _shortest, _longest, _enough) = (now, shortest, longest, enough);
+        _began = now;
+        _shortest = shortest;
+        _longest = longest;
+        _enough = enough;
         _accusers.Add(by);
     }
 

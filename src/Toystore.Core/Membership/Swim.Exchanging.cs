@@ -104,7 +104,11 @@ public sealed partial class Swim
         if (asked is { } compared && _comparesWith == compared)
         {
             _comparesWith = null;
-            _lookPause = _holdsTheSame || _lookPause > _options.PushPullInterval ? TimeSpan.Zero : _lookPause;
+            if (_holdsTheSame || _lookPause > _options.PushPullInterval)
+            {
+                _lookPause = TimeSpan.Zero;
+            }
+
             if (!_holdsTheSame)
             {
                 // So far only this side has learned something.
@@ -246,7 +250,11 @@ public sealed partial class Swim
         if (now >= _exchangesAt)
         {
             var longest = _options.PushPullEvery(LiveCount);
-            _exchangePause = _exchangePause > longest ? longest : _exchangePause;
+            if (_exchangePause > longest)
+            {
+                _exchangePause = longest;
+            }
+
             _exchangesAt = now + (_exchangePause * (0.9 + (0.2 * _random.NextDouble())));
             _exchangePause *= 2;
             CompareWithAnyone(effects);

@@ -112,7 +112,8 @@ public sealed partial class Swim
             return;
         }
 
-        var (node, incarnation) = (contact.Node, contact.Standing.Incarnation);
+        var node = contact.Node;
+        var incarnation = contact.Standing.Incarnation;
         var wasLive = before is MemberState.Alive or MemberState.Suspect;
         if (contact.IsLive && !wasLive)
         {

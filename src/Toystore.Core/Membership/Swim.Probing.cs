@@ -37,7 +37,11 @@ public sealed partial class Swim
         }
 
         JudgeProbe(now, effects);
-        _probesAt = now - _probesAt > _options.ProbeInterval ? now : _probesAt;
+        if (now - _probesAt > _options.ProbeInterval)
+        {
+            _probesAt = now;
+        }
+
         _probesAt += _options.ProbeInterval * _health.Scale;
         if (_order.Next() is not { } target)
         {

@@ -45,7 +45,11 @@ public sealed partial class Swim
             {
                 case SwimMessageKind.Ping:
                     // A ping for another member is dropped: the address belonged to that member before.
-                    pinged = message.Node == _self.Node ? message.Sequence : pinged;
+                    if (message.Node == _self.Node)
+                    {
+                        pinged = message.Sequence;
+                    }
+
                     break;
                 case SwimMessageKind.Ack:
                     HearAck(message.Sequence, head, effects);

@@ -36,13 +36,18 @@ public sealed partial class Swim
             return;
         }
 
-        _gossipsAt = now - _gossipsAt > _options.GossipInterval ? now : _gossipsAt;
+        if (now - _gossipsAt > _options.GossipInterval)
+        {
+            _gossipsAt = now;
+        }
+
         _gossipsAt += _options.GossipInterval;
         _recentlyDead.RemoveAll(dead => dead.Until <= now || dead.Contact.State != MemberState.Dead);
         _table.PickLive(_options.GossipTargets, except: null, onlyAlive: false, _picked);
         for (var i = 0; i < _options.GossipTargets; i++)
         {
-            var (live, dead) = (_table.Live.Count, _recentlyDead.Count);
+            var live = _table.Live.Count;
+            var dead = _recentlyDead.Count;
             var isForTheDead = dead > 0 && _random.Next(live + dead) < dead;
             var target =
                 isForTheDead ? _recentlyDead[_random.Next(dead)].Contact

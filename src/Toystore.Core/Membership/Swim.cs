@@ -58,7 +58,9 @@ public sealed partial class Swim
             throw new ArgumentException(problem.ToString(), nameof(options));
         }
 
-        (_options, _random, Seal) = (options, random, seal);
+        _options = options;
+        _random = random;
+        Seal = seal;
         _health = new LocalHealth(options.LocalHealthMax);
         _table = new MemberTable(random);
         _order = new ProbeOrder(random);
@@ -256,8 +258,13 @@ public sealed partial class Swim
     private Instant Lived(Instant now)
     {
         var lived = now - _notLived;
-        lived = lived < _last ? _last : lived;
-        var late = NextDue is var due && due < lived ? lived - due : TimeSpan.Zero;
+        if (lived < _last)
+        {
+            lived = _last;
+        }
+
+        var due = NextDue;
+        var late = due < lived ? lived - due : TimeSpan.Zero;
         if (_options.NoticesPauses && late > _options.ProbeTimeout)
         {
             _notLived += late;
@@ -265,7 +272,12 @@ public sealed partial class Swim
             lived -= late;
         }
 
-        return _last = lived < _last ? _last : lived;
+        if (lived > _last)
+        {
+            _last = lived;
+        }
+
+        return _last;
     }
 
     private MembershipSnapshot MakeView()

@@ -109,7 +109,9 @@ internal readonly ref struct SwimMessage
 
     private static SwimMessage News(ref ByteReader reader, SwimMessageKind kind, MemberState state, NodeId by)
     {
-        var (node, incarnation, below) = (new NodeId(reader.Number()), reader.Number(), reader.Number());
+        var node = new NodeId(reader.Number());
+        var incarnation = reader.Number();
+        var below = reader.Number();
         return new SwimMessage
         {
             Kind = kind,

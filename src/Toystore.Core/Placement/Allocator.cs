@@ -180,10 +180,12 @@ public static class Allocator
 
     private static void Exchange(Span<ushort> left, int l, Span<ushort> right, int r, ZoneMap zones)
     {
-        var (fromLeft, fromRight) = (left[l], right[r]);
+        var fromLeft = left[l];
+        var fromRight = right[r];
         if (CopyBalancer.CanReplace(left, fromLeft, fromRight, zones) && CopyBalancer.CanReplace(right, fromRight, fromLeft, zones))
         {
-            (left[l], right[r]) = (fromRight, fromLeft);
+            left[l] = fromRight;
+            right[r] = fromLeft;
         }
     }
 

@@ -119,7 +119,11 @@ internal abstract class Balancer(int[] loads, int[] targets, int[] limits)
                 }
             }
 
-            (bestFrom, bestTo) = best == None ? (bestFrom, bestTo) : (from, best);
+            if (best != None)
+            {
+                bestFrom = from;
+                bestTo = best;
+            }
         }
 
         return (bestFrom, bestTo);

@@ -30,7 +30,8 @@ internal static class ChangeGuards
 
     private static Site[] SitesOf(Topology last, MemberEdit edit)
     {
-        var (before, after) = (Present(last.Members.ToArray()), Present(edit.Members));
+        var before = Present(last.Members.ToArray());
+        var after = Present(edit.Members);
         return edit.Regions.IsEmpty
             ? [new Site("", last.Quorums.Copies, before, after)]
             :
@@ -81,7 +82,8 @@ internal static class ChangeGuards
             yield break;
         }
 
-        var (was, will) = (MostInOneZone(left, copies), MostInOneZone(after, copies));
+        var was = MostInOneZone(left, copies);
+        var will = MostInOneZone(after, copies);
         if (will > was)
         {
             yield return FormattableString.Invariant(
@@ -126,7 +128,8 @@ internal static class ChangeGuards
             // A move in stage 1 to a removed member is called off, and then its new owners have promised nothing.
             var isReadNew = placements.Stages[slot] == MoveStage.ReadNew;
             var isAlone = LosesAll(placements.Owners.Owners(slot)) || (isReadNew && LosesAll(placements.Gaining.Owners(slot)));
-            var (isUncovered, isUnfenced) = (false, false);
+            var isUncovered = false;
+            var isUnfenced = false;
             foreach (var group in groups)
             {
                 Look(group.Owners.Owners(slot));

@@ -16,7 +16,11 @@ internal sealed class Draft
 
     private Draft(ushort[] places, int width, int copies, ZoneMap zones, int[] loads)
     {
-        (_places, _width, _copies, _zones, Loads) = (places, width, copies, zones, loads);
+        _places = places;
+        _width = width;
+        _copies = copies;
+        _zones = zones;
+        Loads = loads;
         _inZone = new int[zones.Count];
     }
 
@@ -164,13 +168,18 @@ internal sealed class Draft
         for (var vacancy = 0; row.Contains(Vacant); vacancy++)
         {
             var limits = CountZones(row) + Missing() == _copies ? _zones.Fewest : _zones.Most;
-            var (best, last, mayRepeat) = (-1, lastTakers[vacancy], false);
+            var best = -1;
+            var last = lastTakers[vacancy];
+            var mayRepeat = false;
             for (var member = 0; member < shares.Length; member++)
             {
                 if (_inZone[_zones.Of(member)] < limits[_zones.Of(member)] && !row.Contains((ushort)member))
                 {
                     mayRepeat |= member == last;
-                    best = best < 0 || Lacks(member) > Lacks(best) ? member : best;
+                    if (best < 0 || Lacks(member) > Lacks(best))
+                    {
+                        best = member;
+                    }
                 }
             }
 

@@ -42,7 +42,11 @@ public readonly record struct Endpoint(string Host, int Port)
 
         var host = text![..colon];
         var bracketed = host.Length > 2 && host[0] == '[' && host[^1] == ']';
-        host = bracketed ? host[1..^1] : host;
+        if (bracketed)
+        {
+            host = host[1..^1];
+        }
+
         if (bracketed != host.Contains(':', StringComparison.Ordinal) || !TrySpell(host, out var spelled))
         {
             return false;

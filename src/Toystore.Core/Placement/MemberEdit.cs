@@ -16,7 +16,10 @@ internal sealed partial class MemberEdit
     /// <param name="exit">The exit that is recorded for removed members.</param>
     public MemberEdit(Topology last, MemberExit exit)
     {
-        (_last, _number, _exit, Policies) = (last, last.Epoch.Number + 1, exit, last.Policies);
+        _last = last;
+        _number = last.Epoch.Number + 1;
+        _exit = exit;
+        Policies = last.Policies;
         Regions = last.Regions;
         foreach (var member in last.Members)
         {
@@ -138,7 +141,8 @@ internal sealed partial class MemberEdit
         }
 
         _members.Add(member.Id, (member with { Phase = MemberPhase.Present }, _number));
-        (IsTouched, MovesSlots) = (true, true);
+        IsTouched = true;
+        MovesSlots = true;
         return true;
     }
 
@@ -168,7 +172,8 @@ internal sealed partial class MemberEdit
         _former.Add(node, new FormerMember(node, _number, _exit) { Region = _members[node].Member.Region });
         _members.Remove(node);
         Removed.Add(node);
-        (IsTouched, MovesSlots) = (true, true);
+        IsTouched = true;
+        MovesSlots = true;
     }
 
     private void Replace(NodeId old, Member successor, bool isLost)
@@ -215,7 +220,8 @@ internal sealed partial class MemberEdit
         }
 
         _members[node] = (_members[node].Member with { Phase = phase }, _number);
-        (IsTouched, MovesSlots) = (true, true);
+        IsTouched = true;
+        MovesSlots = true;
         return true;
     }
 
@@ -230,7 +236,8 @@ internal sealed partial class MemberEdit
         if (change(member) is { } changed && changed != member)
         {
             _members[node] = (changed, since);
-            (IsTouched, MovesSlots) = (true, MovesSlots || movesSlots);
+            IsTouched = true;
+            MovesSlots = MovesSlots || movesSlots;
         }
     }
 
@@ -239,7 +246,8 @@ internal sealed partial class MemberEdit
         var policies = new ConflictPolicies(rules);
         if (!policies.Rules.SequenceEqual(Policies.Rules))
         {
-            (Policies, IsTouched) = (policies, true);
+            Policies = policies;
+            IsTouched = true;
         }
     }
 

@@ -6,7 +6,11 @@ internal sealed class MemberSlots
     private readonly Slot[] _slots;
     private readonly int[] _starts;
 
-    private MemberSlots(Slot[] slots, int[] starts) => (_slots, _starts) = (slots, starts);
+    private MemberSlots(Slot[] slots, int[] starts)
+    {
+        _slots = slots;
+        _starts = starts;
+    }
 
     public ReadOnlySpan<Slot> this[int member] => _slots.AsSpan(_starts[member], _starts[member + 1] - _starts[member]);
 
@@ -34,7 +38,8 @@ internal sealed class MemberSlots
                 starts[member + 1] = starts[member] + _counts[member];
             }
 
-            var (slots, next) = (new Slot[_added.Count], starts.ToArray());
+            var slots = new Slot[_added.Count];
+            var next = starts.ToArray();
             foreach (var (member, slot) in _added)
             {
                 slots[next[member]++] = new Slot(slot);

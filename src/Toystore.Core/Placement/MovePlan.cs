@@ -147,7 +147,8 @@ public sealed record MovePlan
     /// <summary>Finds out whether a group of owners includes a removed member, and whether fewer than W of them are left.</summary>
     private static (bool IsFew, bool IsTooFew) Missing(Topology next, int slot)
     {
-        var (isFew, isTooFew) = (false, false);
+        var isFew = false;
+        var isTooFew = false;
         foreach (var group in next.Groups)
         {
             Look(group.Owners.Owners(slot));

@@ -34,7 +34,8 @@ internal sealed record OwnerGroup(string? Region, OwnerTable Owners, OwnerTable 
     {
         var nodes = topology.Owners.Nodes.ToArray();
         var isInRegion = Array.ConvertAll(nodes, node => region is not null && topology.RegionOf(node) == region);
-        var (owners, gaining) = (new OwnerTable.Builder(nodes), new OwnerTable.Builder(nodes));
+        var owners = new OwnerTable.Builder(nodes);
+        var gaining = new OwnerTable.Builder(nodes);
         Span<ushort> buffer = stackalloc ushort[2 * Quorums.CopiesMax];
         for (var slot = 0; slot < Slot.Count; slot++)
         {

@@ -32,11 +32,10 @@ internal static class OwnerSets
 
     /// <summary>True if a cluster, or one of its regions, has so many sets that <see cref="TopologyChange.Relayout"/> would pay.</summary>
     public static bool AreMany(Topology topology) =>
-        topology.Groups.Any(group =>
-            (group.Region is not null || topology.Regions.IsEmpty)
-            && Of(group.Owners) is var sets
-            && sets.Count > SetsPerMemberMax * sets.SelectMany(static set => set.Owners).Distinct().Count()
-        );
+        topology
+            .Groups.Where(group => group.Region is not null || topology.Regions.IsEmpty)
+            .Select(static group => Of(group.Owners))
+            .Any(static sets => sets.Count > SetsPerMemberMax * sets.SelectMany(static set => set.Owners).Distinct().Count());
 
     // A sum does not depend on the order of the owners.
     private static ulong HashOf(ReadOnlySpan<ushort> owners)

@@ -14,8 +14,13 @@ public sealed class OwnerTable
     private readonly int[] _starts;
     private readonly byte[]? _nonVoters; // for each slot; null if all owners vote
 
-    private OwnerTable(NodeId[] nodes, ushort[] owners, int[] starts, byte[]? nonVoters = null) =>
-        (_nodes, _owners, _starts, _nonVoters) = (nodes, owners, starts, nonVoters);
+    private OwnerTable(NodeId[] nodes, ushort[] owners, int[] starts, byte[]? nonVoters = null)
+    {
+        _nodes = nodes;
+        _owners = owners;
+        _starts = starts;
+        _nonVoters = nonVoters;
+    }
 
     /// <summary>Every node that may own a slot, ascending; owners are indexes into this list.</summary>
     public ReadOnlySpan<NodeId> Nodes => _nodes;

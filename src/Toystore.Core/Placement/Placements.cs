@@ -10,7 +10,11 @@ internal sealed class Placements
 
     private Placements(OwnerTable owners, OwnerTable gaining, MoveStage[] stages, OwnerTable goal, Tenures tenures)
     {
-        (Owners, Gaining, _stages, Goal, Tenures) = (owners, gaining, stages, goal, tenures);
+        Owners = owners;
+        Gaining = gaining;
+        _stages = stages;
+        Goal = goal;
+        Tenures = tenures;
     }
 
     /// <summary>The present owners; of a slot that moves, the old ones.</summary>
@@ -38,7 +42,8 @@ internal sealed class Placements
     /// <summary>Creates placements that begin with the topology of this number, and in which nothing moves.</summary>
     public static Placements Settled(OwnerTable owners, ulong number)
     {
-        var (since, begun) = (new ulong[Slot.Count], new ulong[owners.Copies]);
+        var since = new ulong[Slot.Count];
+        var begun = new ulong[owners.Copies];
         Array.Fill(since, number);
         Array.Fill(begun, number);
         var nothing = OwnerTable.Nothing(owners.Nodes.ToArray());
@@ -100,7 +105,8 @@ internal sealed class Placements
         var isNamed = new bool[Owners.Nodes.Length];
         for (var i = 0; i < isMember.Length; i++)
         {
-            (isMember[i], isPresent[i]) = (phases.TryGetValue(Owners.Nodes[i], out var phase), phase == MemberPhase.Present);
+            isMember[i] = phases.TryGetValue(Owners.Nodes[i], out var phase);
+            isPresent[i] = phase == MemberPhase.Present;
         }
 
         for (var slot = 0; slot < Slot.Count; slot++)

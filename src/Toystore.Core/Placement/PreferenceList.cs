@@ -13,7 +13,11 @@ public readonly struct PreferenceList : IEnumerable<NodeId>
     private readonly Ring _ring;
     private readonly Slot _slot;
 
-    internal PreferenceList(Ring ring, Slot slot) => (_ring, _slot) = (ring, slot);
+    internal PreferenceList(Ring ring, Slot slot)
+    {
+        _ring = ring;
+        _slot = slot;
+    }
 
     /// <summary>The owners in any stage (<see cref="Ring.AllOwners"/>): the front of the list.</summary>
     public ReadOnlySpan<NodeId> Owners => _ring.AllOwners(_slot);
@@ -36,8 +40,13 @@ public readonly struct PreferenceList : IEnumerable<NodeId>
         private int _owner;
         private StandIns.Enumerator _standIns;
 
-        internal Enumerator(Ring ring, Slot slot) =>
-            (_ring, _slot, _owner, _standIns) = (ring, slot, -1, new StandIns.Enumerator(ring, slot));
+        internal Enumerator(Ring ring, Slot slot)
+        {
+            _ring = ring;
+            _slot = slot;
+            _owner = -1;
+            _standIns = new StandIns.Enumerator(ring, slot);
+        }
 
         /// <inheritdoc/>
         public NodeId Current { get; private set; }

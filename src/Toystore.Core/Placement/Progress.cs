@@ -20,7 +20,10 @@ internal sealed class Progress
 
     public Progress(Topology last, MoveFacts facts, MoveLimits limits)
     {
-        (_last, _facts, _limits, _number) = (last, facts, limits, last.Epoch.Number + 1);
+        _last = last;
+        _facts = facts;
+        _limits = limits;
+        _number = last.Epoch.Number + 1;
         _isOfThisLineage = facts.AsOf.Lineage == last.Epoch.Lineage;
         _draft = new PlacementDraft(last.Placements);
     }
@@ -182,7 +185,8 @@ internal sealed class Progress
 
         foreach (var slot in byLosses.Reverse().SelectMany(slots => slots ?? []))
         {
-            var (owners, target) = (_draft.Owners(slot), TargetOf(slot));
+            var owners = _draft.Owners(slot);
+            var target = TargetOf(slot);
             var isAnyAway = IsNewcomerAway(owners.All, target.All) || IsNewcomerAway(owners.Voters, target.Voters);
             if (_movesInAll < _limits.InAll && Parties(owners.All, target.All).All(HasRoom) && !isAnyAway)
             {
@@ -194,7 +198,8 @@ internal sealed class Progress
 
     private OwnerList TargetOf(int slot)
     {
-        var (survivors, goal) = (Failover.Survivors(_last, _draft.Owners(slot)), _draft.Goal(slot));
+        var survivors = Failover.Survivors(_last, _draft.Owners(slot));
+        var goal = _draft.Goal(slot);
         return survivors.IsEmpty || survivors.HasSameRoles(goal) ? goal : survivors;
     }
 

@@ -40,7 +40,8 @@ internal static class RegionAllocator
         Span<ushort> row = stackalloc ushort[Quorums.CopiesMax];
         for (var slot = 0; slot < Slot.Count; slot++)
         {
-            var (nextVoter, end) = (0, voters);
+            var nextVoter = 0;
+            var end = voters;
             foreach (var share in shares)
             {
                 var owners = share.Table.Owners(slot);

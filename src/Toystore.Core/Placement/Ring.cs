@@ -74,13 +74,12 @@ public sealed class Ring
         _owners = new NodeId[Tenures.CountHolders(group.Owners, group.Gaining).Sum() + CountUnreadable()];
         _positions = new ushort[_owners.Length];
         _starts = new int[Slot.Count + 1];
-        (_readableCounts, _allCounts) = (new byte[Slot.Count], new byte[Slot.Count]);
+        _readableCounts = new byte[Slot.Count];
+        _allCounts = new byte[Slot.Count];
         _owned = new ulong[topology.Members.Length * WordsOfOne];
-        var (held, gained, lost) = (
-            new MemberSlots.Builder(topology.Members.Length),
-            new MemberSlots.Builder(topology.Members.Length),
-            new MemberSlots.Builder(topology.Members.Length)
-        );
+        var held = new MemberSlots.Builder(topology.Members.Length);
+        var gained = new MemberSlots.Builder(topology.Members.Length);
+        var lost = new MemberSlots.Builder(topology.Members.Length);
         var end = 0;
         for (var slot = 0; slot < Slot.Count; slot++)
         {
@@ -112,13 +111,15 @@ public sealed class Ring
             _allCounts[slot] = (byte)(end - _starts[slot]);
             foreach (var owner in other)
             {
-                (_owners[end], _positions[end]) = (topology.Owners.Nodes[owner], positionOf[owner]);
+                _owners[end] = topology.Owners.Nodes[owner];
+                _positions[end] = positionOf[owner];
                 end++;
             }
 
             void Add(ushort owner)
             {
-                (_owners[end], _positions[end]) = (topology.Owners.Nodes[owner], positionOf[owner]);
+                _owners[end] = topology.Owners.Nodes[owner];
+                _positions[end] = positionOf[owner];
                 end++;
                 held.Add(positionOf[owner], slot);
                 if (positionOf[owner] != StandInOrder.Nobody)
@@ -140,7 +141,9 @@ public sealed class Ring
             LastChange = Math.Max(LastChange, since);
         }
 
-        (_held, _gained, _lost) = (held.Finish(), gained.Finish(), lost.Finish());
+        _held = held.Finish();
+        _gained = gained.Finish();
+        _lost = lost.Finish();
     }
 
     /// <summary>The topology that the ring was built from.</summary>
@@ -186,7 +189,9 @@ public sealed class Ring
     /// </summary>
     public SlotPlacement Placement(Slot slot)
     {
-        var (start, readable, all) = (_starts[slot.Index], _readableCounts[slot.Index], _allCounts[slot.Index]);
+        var start = _starts[slot.Index];
+        var readable = _readableCounts[slot.Index];
+        var all = _allCounts[slot.Index];
         var other = _owners.AsSpan(start + all, _starts[slot.Index + 1] - start - all);
         return new SlotPlacement(
             StageOf(slot),
@@ -280,7 +285,9 @@ public sealed class Ring
 
     private (NodeId[] Lists, ushort[] ListOfSlot) DifferentLists()
     {
-        var (lists, listOfSlot, numbers) = (new List<NodeId>(), new ushort[Slot.Count], new Dictionary<ulong, ushort>());
+        var lists = new List<NodeId>();
+        var listOfSlot = new ushort[Slot.Count];
+        var numbers = new Dictionary<ulong, ushort>();
         for (var slot = 0; slot < Slot.Count; slot++)
         {
             var owners = _owners.AsSpan(slot * _evenCount, _evenCount);

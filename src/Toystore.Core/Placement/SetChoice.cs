@@ -69,7 +69,9 @@ internal sealed class SetChoice(int[] weights, int copies, ZoneMap zones, List<S
 
     private List<ushort> NextOwners(int[] lackingInZone)
     {
-        var (owners, inZone, shared) = (new List<ushort>(copies), new int[zones.Count], new int[_lacking.Length]);
+        var owners = new List<ushort>(copies);
+        var inZone = new int[zones.Count];
+        var shared = new int[_lacking.Length];
         while (owners.Count < copies)
         {
             var next = Enumerable
@@ -109,7 +111,9 @@ internal sealed class SetChoice(int[] weights, int copies, ZoneMap zones, List<S
 
         for (var zone = 0; zone < zones.Count; zone++)
         {
-            var (inZone, fewest, most) = (owners.Count(owner => zones.Of(owner) == zone), zones.Fewest[zone], zones.Most[zone]);
+            var inZone = owners.Count(owner => zones.Of(owner) == zone);
+            var fewest = zones.Fewest[zone];
+            var most = zones.Most[zone];
             if (inZone < most)
             {
                 parts = Math.Min(parts, (most * _partsLeft) - lackingInZone[zone]);

@@ -13,7 +13,8 @@ internal static class SetLayout
     public static ushort[] Of(List<SizedSet> sets, int copies, OwnerTable present)
     {
         var owners = new ushort[Slot.Count * copies];
-        var (given, isPlaced) = (new int[sets.Count], new bool[Slot.Count]);
+        var given = new int[sets.Count];
+        var isPlaced = new bool[Slot.Count];
         var setsOf = sets.Index()
             .SelectMany(static each => each.Item.Owners, static (each, owner) => (owner, each.Index))
             .ToLookup(static each => each.owner, static each => each.Index);

@@ -18,7 +18,9 @@ public readonly ref struct SlotPlacement
         Quorums quorums
     )
     {
-        (Stage, Since, _quorums) = (stage, since, quorums);
+        Stage = stage;
+        Since = since;
+        _quorums = quorums;
         All = all;
         Old = stage == MoveStage.ReadNew ? other : readable;
         New = stage == MoveStage.ReadOld ? other : readable;

@@ -24,7 +24,9 @@ internal sealed class SlotRow
     {
         Invariant.Require(Stage == MoveStage.Settled && !Goal.IsEmpty, "a move begins where none is under way, towards a goal");
         var gained = target.All.Count(id => !Owners.All.Contains(id));
-        (Gaining, Stage, Since) = (target, MoveStage.ReadOld, number);
+        Gaining = target;
+        Stage = MoveStage.ReadOld;
+        Since = number;
         Begun = [.. Begun, .. Enumerable.Repeat(number, gained)];
         Want(Goal);
     }
@@ -36,7 +38,10 @@ internal sealed class SlotRow
     {
         Invariant.Require(Stage == MoveStage.ReadOld, "a move is called off in stage 1 only");
         var wanted = Goal.IsEmpty ? Gaining : Goal;
-        (Gaining, Stage, Since, Begun) = (OwnerList.Empty, MoveStage.Settled, number, Begun[..Owners.All.Length]);
+        Gaining = OwnerList.Empty;
+        Stage = MoveStage.Settled;
+        Since = number;
+        Begun = Begun[..Owners.All.Length];
         Want(wanted);
     }
 
@@ -44,18 +49,23 @@ internal sealed class SlotRow
     public void ReadNew(ulong number)
     {
         Invariant.Require(Stage == MoveStage.ReadOld, "stage 2 follows on stage 1");
-        (Stage, Since) = (MoveStage.ReadNew, number);
+        Stage = MoveStage.ReadNew;
+        Since = number;
     }
 
     /// <summary>Ends a move: the new owners are the owners from now on, in the order of the goal if that has the same ones.</summary>
     public void Settle(ulong number)
     {
         Invariant.Require(Stage == MoveStage.ReadNew, "a move ends after stage 2");
-        var (wanted, from) = (Goal.IsEmpty ? Gaining : Goal, Owners.All);
+        var wanted = Goal.IsEmpty ? Gaining : Goal;
+        var from = Owners.All;
         var owners = wanted.HasSameRoles(Gaining) ? wanted : Gaining;
         NodeId[] holders = [.. from, .. Gaining.All.Where(id => !from.Contains(id))];
         Begun = [.. owners.All.Select(id => Begun[Array.IndexOf(holders, id)])];
-        (Owners, Gaining, Stage, Since) = (owners, OwnerList.Empty, MoveStage.Settled, number);
+        Owners = owners;
+        Gaining = OwnerList.Empty;
+        Stage = MoveStage.Settled;
+        Since = number;
         Want(wanted);
     }
 
@@ -64,7 +74,9 @@ internal sealed class SlotRow
     {
         Invariant.Require(Stage == MoveStage.Settled && Goal.HasSameRoles(Owners), "another order has the same owners");
         Begun = [.. Goal.All.Select(id => Begun[Array.IndexOf(Owners.All, id)])];
-        (Owners, Goal, Since) = (Goal, OwnerList.Empty, number);
+        Owners = Goal;
+        Goal = OwnerList.Empty;
+        Since = number;
     }
 
     /// <summary>Sets the owners that the slot should have in the end.</summary>

@@ -29,7 +29,9 @@ public readonly struct SlotSequence(ulong[] words, Slot first) : IEnumerable<Slo
 
         internal Enumerator(ulong[] words, Slot first)
         {
-            (_words, _first, _at) = (words, first.Index, -1);
+            _words = words;
+            _first = first.Index;
+            _at = -1;
         }
 
         /// <summary>The current slot.</summary>
@@ -56,7 +58,11 @@ public readonly struct SlotSequence(ulong[] words, Slot first) : IEnumerable<Slo
         }
 
         /// <summary>Goes back to before the first slot.</summary>
-        public void Reset() => (_at, _left) = (-1, 0);
+        public void Reset()
+        {
+            _at = -1;
+            _left = 0;
+        }
 
         /// <summary>Does nothing: there is nothing to release.</summary>
         public readonly void Dispose() { }

@@ -80,7 +80,11 @@ public sealed class SlotSet
     public UInt128 this[int row]
     {
         get => new(_words[(2 * row) + 1], _words[2 * row]);
-        set => (_words[2 * row], _words[(2 * row) + 1]) = ((ulong)value, (ulong)(value >> WordLength));
+        set
+        {
+            _words[2 * row] = (ulong)value;
+            _words[(2 * row) + 1] = (ulong)(value >> WordLength);
+        }
     }
 
     /// <summary>True if a slot is in the set.</summary>
@@ -108,7 +112,8 @@ public sealed class SlotSet
         var owned = ring.OwnedWords(member);
         for (var at = 0; at < owned.Length; at++)
         {
-            if ((owned[at] & _words[at]) is var word && word != 0)
+            var word = owned[at] & _words[at];
+            if (word != 0)
             {
                 (both ??= new SlotSet())._words[at] = word;
             }

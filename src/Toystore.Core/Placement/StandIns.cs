@@ -11,7 +11,11 @@ public readonly struct StandIns : IEnumerable<NodeId>
     private readonly Ring _ring;
     private readonly Slot _slot;
 
-    internal StandIns(Ring ring, Slot slot) => (_ring, _slot) = (ring, slot);
+    internal StandIns(Ring ring, Slot slot)
+    {
+        _ring = ring;
+        _slot = slot;
+    }
 
     /// <summary>Enumerates the members from the first stand-in to the last.</summary>
     public Enumerator GetEnumerator() => new(_ring, _slot);
@@ -28,7 +32,13 @@ public readonly struct StandIns : IEnumerable<NodeId>
         private int _round;
         private int _turn;
 
-        internal Enumerator(Ring ring, Slot slot) => (_ring, _slot, _round, _turn) = (ring, slot, 0, -1);
+        internal Enumerator(Ring ring, Slot slot)
+        {
+            _ring = ring;
+            _slot = slot;
+            _round = 0;
+            _turn = -1;
+        }
 
         /// <inheritdoc/>
         public NodeId Current { get; private set; }

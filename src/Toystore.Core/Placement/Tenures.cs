@@ -10,7 +10,12 @@ internal sealed class Tenures
     private readonly int[] _starts;
     private readonly ulong[] _begun;
 
-    private Tenures(ulong[] since, int[] starts, ulong[] begun) => (_since, _starts, _begun) = (since, starts, begun);
+    private Tenures(ulong[] since, int[] starts, ulong[] begun)
+    {
+        _since = since;
+        _starts = starts;
+        _begun = begun;
+    }
 
     /// <summary>The number of the topology in which each slot last changed.</summary>
     public ReadOnlySpan<ulong> Since => _since;

@@ -40,17 +40,15 @@ public sealed partial class Topology
         Regions = regions;
         Access = access;
         Settings = settings;
-        (ClusterId, Level, Epoch, Quorums, _members, _membersSince, _former, Policies, Placements) = (
-            cluster,
-            level,
-            epoch,
-            quorums,
-            members,
-            membersSince,
-            former,
-            policies,
-            placements
-        );
+        ClusterId = cluster;
+        Level = level;
+        Epoch = epoch;
+        Quorums = quorums;
+        _members = members;
+        _membersSince = membersSince;
+        _former = former;
+        Policies = policies;
+        Placements = placements;
         for (var slot = 0; slot < Slot.Count; slot++)
         {
             MovingCount += placements.Stages[slot] == MoveStage.Settled ? 0 : 1;

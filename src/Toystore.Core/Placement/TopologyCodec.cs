@@ -179,12 +179,16 @@ public static class TopologyCodec
     {
         var count = reader.U16();
         reader.Require(count <= Topology.MembersMax);
-        var (members, since) = (new List<Member>(), new List<ulong>());
+        var members = new List<Member>();
+        var since = new List<ulong>();
         for (var i = 0; i < count && !reader.HasFailed; i++)
         {
-            var (id, weight, phase) = (new NodeId(reader.U64()), reader.U16(), (MemberPhase)reader.U8());
+            var id = new NodeId(reader.U64());
+            var weight = reader.U16();
+            var phase = (MemberPhase)reader.U8();
             since.Add(reader.Number());
-            var (zone, peer) = (reader.Ascii(), reader.Endpoint());
+            var zone = reader.Ascii();
+            var peer = reader.Endpoint();
             reader.Require(peer is not null);
             members.Add(
                 new Member(id, peer.GetValueOrDefault())
@@ -220,12 +224,14 @@ public static class TopologyCodec
 
     private static (FormerMember[] Former, List<NodeId> Named) ReadFormer(ref ByteReader reader, bool hasRegions)
     {
-        var (former, named) = (new List<FormerMember>(), new List<NodeId>());
+        var former = new List<FormerMember>();
+        var named = new List<NodeId>();
         var gone = 0UL;
         for (var left = reader.Number(Topology.FormerMax + Topology.MembersMax + 1); left > 0 && !reader.HasFailed; left--)
         {
             gone += reader.Number();
-            var (id, exit) = (new NodeId(reader.U64()), reader.U8());
+            var id = new NodeId(reader.U64());
+            var exit = reader.U8();
             former.Add(new FormerMember(id, gone, (MemberExit)(exit & ~Named)) { Region = hasRegions ? reader.Ascii() : null });
             if ((exit & Named) != 0)
             {

@@ -61,7 +61,8 @@ internal static class TopologyParts
         while (!numbers.IsEmpty && !reader.HasFailed)
         {
             var head = reader.Number((numbers.Length << 1) + 2);
-            var (length, isRun) = (head >> 1, (head & 1) == 0);
+            var length = head >> 1;
+            var isRun = (head & 1) == 0;
             reader.Require(length > 0);
             for (var i = 0; i < length && !reader.HasFailed; i++)
             {

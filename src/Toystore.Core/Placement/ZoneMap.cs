@@ -9,8 +9,13 @@ internal sealed class ZoneMap
 {
     private readonly int[] _zoneOf;
 
-    private ZoneMap(int[] zoneOf, string[] names, int[] fewest, int[] most) =>
-        (_zoneOf, Names, Fewest, Most) = (zoneOf, names, fewest, most);
+    private ZoneMap(int[] zoneOf, string[] names, int[] fewest, int[] most)
+    {
+        _zoneOf = zoneOf;
+        Names = names;
+        Fewest = fewest;
+        Most = most;
+    }
 
     /// <summary>The zones, in the order in which the members first name them.</summary>
     public string[] Names { get; }

@@ -57,7 +57,8 @@ public struct WriteQuorum
     public WriteQuorum(int owners, int needed)
     {
         Invariant.Require(owners is >= 1 and <= OwnerSet.OwnersMax && needed >= 1 && needed <= owners, "1 <= W <= N <= 16");
-        (_first, _neededOfFirst) = (OwnerSet.First(owners), needed);
+        _first = OwnerSet.First(owners);
+        _neededOfFirst = needed;
     }
 
     /// <summary>
@@ -75,7 +76,9 @@ public struct WriteQuorum
             ((owners | gaining) - OwnerSet.First((owners | gaining).Count)).Count == 0,
             "the owners of both sets are positions 0 and on"
         );
-        (_first, _second, _neededOfSecond) = (owners, gaining, neededOfGaining);
+        _first = owners;
+        _second = gaining;
+        _neededOfSecond = neededOfGaining;
     }
 
     /// <summary>The number of members that hold the write: owners, and stand-ins for unreachable owners.</summary>

@@ -66,7 +66,10 @@ public sealed class Container
                     return ClusterLevel.OfCollections;
                 }
 
-                level = sibling.ContentEncoding is null ? level : ClusterLevel.OfContentEncodings;
+                if (sibling.ContentEncoding is not null)
+                {
+                    level = ClusterLevel.OfContentEncodings;
+                }
             }
 
             return level;

@@ -81,7 +81,8 @@ public static partial class ContainerCodec
         }
 
         var reader = new PackedReader(bytes.Slice(at, length));
-        var (count, digest) = (0, 0UL);
+        var count = 0;
+        var digest = 0UL;
         for (var last = reader.Current; reader.MoveNext(); last = reader.Current)
         {
             var dot = reader.Current.Dot;
@@ -296,7 +297,8 @@ public struct LastWriteOfBytes : IContainerVisitor
     {
         var visitor = default(LastWriteOfBytes);
         var isWhole = ContainerCodec.TryWalkAll(bytes, ref visitor, out var packed);
-        (last, digest) = (visitor._last, visitor._digest ^ packed.Digest);
+        last = visitor._last;
+        digest = visitor._digest ^ packed.Digest;
         return isWhole;
     }
 

@@ -182,7 +182,8 @@ public static partial class ContainerCodec
 
     private static bool TryReadHead(ReadOnlySpan<byte> from, out int at, out HybridTime floor)
     {
-        (at, floor) = (1, default);
+        at = 1;
+        floor = default;
         if (from.IsEmpty || from[0] is not (WithFloor or WithFloor + PlusPacked))
         {
             return !from.IsEmpty && from[0] is WithoutFloor or WithoutFloor + PlusPacked;
@@ -193,7 +194,8 @@ public static partial class ContainerCodec
             return false;
         }
 
-        (at, floor) = (1 + FloorBytes, new HybridTime(BinaryPrimitives.ReadUInt64LittleEndian(from[1..])));
+        at = 1 + FloorBytes;
+        floor = new HybridTime(BinaryPrimitives.ReadUInt64LittleEndian(from[1..]));
         return floor.Value != 0;
     }
 

@@ -62,7 +62,13 @@ public sealed class HybridClock
     /// Raises the clock, so that it mints only readings above <paramref name="floor"/>, however far ahead that is: every member's clock has
     /// passed a reading before it becomes a floor.
     /// </summary>
-    public void Raise(HybridTime floor) => _last = floor > _last ? floor : _last;
+    public void Raise(HybridTime floor)
+    {
+        if (floor > _last)
+        {
+            _last = floor;
+        }
+    }
 
     /// <summary>
     /// Adopts every reading that a vector has above its floor, as <see cref="TryObserve(HybridTime, UnixTime)"/> does. False if any was too

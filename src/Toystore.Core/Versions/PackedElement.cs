@@ -90,7 +90,10 @@ internal ref struct PackedReader(ReadOnlySpan<byte> bytes)
             var actor = (_changes & PackedChanges.Actor) != 0 ? _from.Actor() : _current.Dot.Actor;
             var time = (_changes & PackedChanges.Reading) != 0 ? new HybridTime(_from.U64()) : _current.Dot.Time;
             _current.Dot = new Dot(actor, time);
-            _current.Generation = (_changes & PackedChanges.Generation) != 0 ? _from.U64() : _current.Generation;
+            if ((_changes & PackedChanges.Generation) != 0)
+            {
+                _current.Generation = _from.U64();
+            }
         }
 
         _current.Number = _from.Number();

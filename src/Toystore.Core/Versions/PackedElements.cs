@@ -13,7 +13,12 @@ internal sealed class PackedElements
     public static readonly PackedElements None = new(default, 0, 0);
 
     /// <summary>Wraps bytes that a <see cref="PackedWriter"/> has written, or <see cref="ContainerCodec"/> has checked.</summary>
-    public PackedElements(ReadOnlyMemory<byte> bytes, int count, ulong digest) => (Bytes, Count, Digest) = (bytes, count, digest);
+    public PackedElements(ReadOnlyMemory<byte> bytes, int count, ulong digest)
+    {
+        Bytes = bytes;
+        Count = count;
+        Digest = digest;
+    }
 
     /// <summary>The encoded elements.</summary>
     public ReadOnlyMemory<byte> Bytes { get; }
@@ -134,8 +139,16 @@ internal sealed class PackedElements
 
         public bool MoveNext()
         {
-            _hasLeft = IsInLeft ? _left.MoveNext() : _hasLeft;
-            _hasRight = IsInRight ? _right.MoveNext() : _hasRight;
+            if (IsInLeft)
+            {
+                _hasLeft = _left.MoveNext();
+            }
+
+            if (IsInRight)
+            {
+                _hasRight = _right.MoveNext();
+            }
+
             var order = _hasLeft && _hasRight ? _left.Current.CompareTo(_right.Current) : 0;
             IsInLeft = _hasLeft && order <= 0;
             IsInRight = _hasRight && order >= 0;

@@ -34,7 +34,8 @@ internal sealed record PackedWrite(PackedElements Read, bool[] Drops, ReadOnlyMe
         }
 
         var all = new PackedWriter();
-        var (index, hasAdded) = (0, false);
+        var index = 0;
+        var hasAdded = false;
         foreach (var element in Read)
         {
             // An element from a clock that is far ahead has a later dot than the write.

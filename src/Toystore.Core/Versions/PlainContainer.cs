@@ -71,7 +71,8 @@ internal struct PlainContainer : IContainerVisitor
             return false;
         }
 
-        (container.Floor, container._count) = (whole.Context.Floor, whole.Context.Entries.Length);
+        container.Floor = whole.Context.Floor;
+        container._count = whole.Context.Entries.Length;
         if (whole.LastWrite is { } version)
         {
             container.Hold(
@@ -103,7 +104,8 @@ internal struct PlainContainer : IContainerVisitor
             }
         }
 
-        (Floor, _count) = (floor, kept);
+        Floor = floor;
+        _count = kept;
     }
 
     /// <summary>Extends the context by a dot. False, with nothing changed, if it has no room for the actor.</summary>
@@ -122,7 +124,11 @@ internal struct PlainContainer : IContainerVisitor
 
         if (at < _count && _entries[at].Actor == dot.Actor)
         {
-            _entries[at] = dot.Time > _entries[at].Time ? dot : _entries[at];
+            if (dot.Time > _entries[at].Time)
+            {
+                _entries[at] = dot;
+            }
+
             return true;
         }
 
@@ -189,21 +195,33 @@ internal struct PlainContainer : IContainerVisitor
         return true;
     }
 
-    void IContainerVisitor.Begin(HybridTime floor, int entries, int versions) => (Floor, _count, _versions) = (floor, entries, versions);
+    void IContainerVisitor.Begin(HybridTime floor, int entries, int versions)
+    {
+        Floor = floor;
+        _count = entries;
+        _versions = versions;
+    }
 
     void IContainerVisitor.See(int entry, Dot seen) => _entries[Math.Min(entry, EntriesMax - 1)] = seen; // TryRead refuses more
 
-    void IContainerVisitor.Live(in WalkedVersion version) =>
-        (_dot, Kind, ExpiresAt, ValueLength, TypeLength) = (
-            version.Dot,
-            version.Kind,
-            version.ExpiresAt,
-            version.ValueLength,
-            version.TypeLength
-        );
+    void IContainerVisitor.Live(in WalkedVersion version)
+    {
+        _dot = version.Dot;
+        Kind = version.Kind;
+        ExpiresAt = version.ExpiresAt;
+        ValueLength = version.ValueLength;
+        TypeLength = version.TypeLength;
+    }
 
-    private void Hold(in Dot dot, ValueKind kind, UnixTime? expiresAt, int valueLength, int typeLength) =>
-        (_versions, _dot, Kind, ExpiresAt, ValueLength, TypeLength) = (1, dot, kind, expiresAt, valueLength, typeLength);
+    private void Hold(in Dot dot, ValueKind kind, UnixTime? expiresAt, int valueLength, int typeLength)
+    {
+        _versions = 1;
+        _dot = dot;
+        Kind = kind;
+        ExpiresAt = expiresAt;
+        ValueLength = valueLength;
+        TypeLength = typeLength;
+    }
 
     [InlineArray(EntriesMax)]
     private struct EntryBuffer

@@ -15,7 +15,11 @@ public readonly struct VersionVector : IEquatable<VersionVector>
 
     private readonly Dot[]? _entries;
 
-    private VersionVector(HybridTime floor, Dot[]? entries) => (Floor, _entries) = (floor, entries);
+    private VersionVector(HybridTime floor, Dot[]? entries)
+    {
+        Floor = floor;
+        _entries = entries;
+    }
 
     /// <summary>The reading up to which, itself included, every dot is covered, whichever actor minted it.</summary>
     public HybridTime Floor { get; }
@@ -34,7 +38,10 @@ public readonly struct VersionVector : IEquatable<VersionVector>
             var highest = default(Dot);
             foreach (var entry in Entries)
             {
-                highest = entry.CompareTo(highest) > 0 ? entry : highest;
+                if (entry.CompareTo(highest) > 0)
+                {
+                    highest = entry;
+                }
             }
 
             return highest;
@@ -205,8 +212,15 @@ public readonly struct VersionVector : IEquatable<VersionVector>
         {
             var middle = (low + high) >>> 1;
             var order = entries[middle].Actor.CompareTo(actor);
-            low = order < 0 ? middle + 1 : low;
-            high = order < 0 ? high : middle;
+            if (order < 0)
+            {
+                low = middle + 1;
+            }
+
+            if (order >= 0)
+            {
+                high = middle;
+            }
         }
 
         for (var i = low; i <= high; i++)

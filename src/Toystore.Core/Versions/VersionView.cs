@@ -45,7 +45,10 @@ internal readonly ref struct VersionView
             var listed = Floor;
             foreach (ref readonly var entry in Entries)
             {
-                listed = entry.Time > listed ? entry.Time : listed;
+                if (entry.Time > listed)
+                {
+                    listed = entry.Time;
+                }
             }
 
             return listed;

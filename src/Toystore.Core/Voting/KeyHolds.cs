@@ -160,7 +160,13 @@ internal sealed class KeyHolds
     /// </summary>
     public void NoteRecovery(Slot slot, Instant askedAt, Instant endsAt)
     {
-        VisitAll(slot, (ref hold, _) => hold.EndsAt = hold.Since < askedAt ? Instant.Min(hold.EndsAt, endsAt) : hold.EndsAt);
+        VisitAll(slot, (ref hold, _) =>
+        {
+            if (hold.Since < askedAt)
+            {
+                hold.EndsAt = Instant.Min(hold.EndsAt, endsAt);
+            }
+        });
     }
 
     /// <summary>
@@ -172,7 +178,11 @@ internal sealed class KeyHolds
         var allEnd = true;
         VisitAll(slot, (ref hold, isWhole) =>
         {
-            hold.EndsAt = !isWhole && hold.Ballot < ballot ? Instant.Min(hold.EndsAt, endsAt) : hold.EndsAt;
+            if (!isWhole && hold.Ballot < ballot)
+            {
+                hold.EndsAt = Instant.Min(hold.EndsAt, endsAt);
+            }
+
             allEnd &= hold.EndsAt != Instant.Never;
         });
         return allEnd;
@@ -184,7 +194,8 @@ internal sealed class KeyHolds
     /// </summary>
     public void Advance(Instant now, TimeSpan age, List<Slot> freed, List<Slot> stuck)
     {
-        var (ending, asked) = (new SlotBits(), new SlotBits());
+        var ending = new SlotBits();
+        var asked = new SlotBits();
         foreach (var slot in _wholeSlots.Keys)
         {
             if (Look(ref CollectionsMarshal.GetValueRefOrNullRef(_wholeSlots, slot)))

@@ -45,7 +45,11 @@ internal struct ProposalTally(bool isVoted, bool hasRecords, bool isRecovery)
     /// <summary>Adds a slot. <paramref name="isOwnVoteHeld"/>: true if the leader waits for another owner's vote before its own.</summary>
     public void Add(in SlotTally slot, bool isOwnVoteHeld = false)
     {
-        Copies = _slots == 0 ? slot.Agreed : Copies;
+        if (_slots == 0)
+        {
+            Copies = slot.Agreed;
+        }
+
         _slots++;
         if (slot.HasQuorum)
         {
@@ -54,7 +58,11 @@ internal struct ProposalTally(bool isVoted, bool hasRecords, bool isRecovery)
         }
 
         _pending += slot.IsPending ? 1 : 0;
-        Reason = slot.Reason < Reason ? slot.Reason : Reason;
+        if (slot.Reason < Reason)
+        {
+            Reason = slot.Reason;
+        }
+
         if (!slot.Has(VoteVerdict.Yes) && !slot.Has(VoteVerdict.Unsure))
         {
             var unasked = isOwnVoteHeld ? 1 : 0;

@@ -52,7 +52,11 @@ internal struct SlotAcceptor
     /// <summary>Drops the vote, if it is for this proposal or an earlier one of its ballot: a quorum has stored their records.</summary>
     public void Finish(SlotBallot ballot, ulong number)
     {
-        _finished = (ballot, number).CompareTo(_finished) > 0 ? (ballot, number) : _finished;
+        if ((ballot, number).CompareTo(_finished) > 0)
+        {
+            _finished = (ballot, number);
+        }
+
         if (Vote.Ballot == ballot && Vote.Number <= number)
         {
             Vote = new SlotVote(ballot, 0, null);
@@ -63,7 +67,10 @@ internal struct SlotAcceptor
     public void Adopt(SlotVote vote)
     {
         Vote = SlotVote.Later(Vote, vote);
-        Promise = Vote.Ballot > Promise ? Vote.Ballot : Promise;
+        if (Vote.Ballot > Promise)
+        {
+            Promise = Vote.Ballot;
+        }
     }
 
     /// <summary>

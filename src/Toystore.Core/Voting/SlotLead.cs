@@ -69,7 +69,8 @@ internal sealed class SlotLead(Slot slot, SlotBallot ballot, SlotVote? found, ul
             return [];
         }
 
-        var (leads, areAll) = (new List<SlotLead> { this }, true);
+        var leads = new List<SlotLead> { this };
+        var areAll = true;
         foreach (var (other, proposedUnder) in open.Slots)
         {
             if (other == slot)
@@ -136,7 +137,11 @@ internal sealed class SlotLead(Slot slot, SlotBallot ballot, SlotVote? found, ul
     {
         if (!IsRecovered)
         {
-            Found = Found is { Open: { } open } vote ? vote with { Open = open with { Slots = default }, Records = default } : Found;
+            if (Found is { Open: { } open } vote)
+            {
+                Found = vote with { Open = open with { Slots = default }, Records = default };
+            }
+
             _recovered = name == ProposalHead.NameOfEmpty ? null : name;
             IsRecovered = true;
         }

@@ -49,13 +49,16 @@ internal struct VoteCodec
     /// <summary>Reads the next vote, whose records are a slice of the bytes.</summary>
     public SlotVote Read(ref ByteReader from)
     {
-        var (ballot, number) = (from.Ballot(), from.Number());
+        var ballot = from.Ballot();
+        var number = from.Number();
         if (!from.Bool())
         {
             return new SlotVote(ballot, number, null);
         }
 
-        var (name, lowest, slots) = (from.U64(), new HybridTime(from.U64()), ReadSlots(ref from));
+        var name = from.U64();
+        var lowest = new HybridTime(from.U64());
+        var slots = ReadSlots(ref from);
         if (_lastRead?.Name != name || _lastRead.Slots != slots)
         {
             _lastRead = new ProposalHead(name, slots);
@@ -79,7 +82,8 @@ internal struct VoteCodec
             return true;
         }
 
-        if ((_byReference ??= []).TryGetValue(slots, out number))
+        _byReference ??= [];
+        if (_byReference.TryGetValue(slots, out number))
         {
             return false;
         }

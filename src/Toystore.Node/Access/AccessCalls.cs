@@ -73,9 +73,13 @@ internal sealed class AccessCalls(TopologyAgreement agreement, IPeers peers, Nod
                 ? await AnswerAsync(question)
                 : await peers.CallAsync(node, agreement.Epoch, question, deadline, cancellationToken);
         var standing = (reply as PeerReply.Access)?.Node;
-        if (standing is { Number: > 0 } && new Epoch(standing.Lineage, standing.Number) is var theirs && theirs != agreement.Epoch)
+        if (standing is { Number: > 0 })
         {
-            agreement.HeardOf(node, theirs);
+            var theirs = new Epoch(standing.Lineage, standing.Number);
+            if (theirs != agreement.Epoch)
+            {
+                agreement.HeardOf(node, theirs);
+            }
         }
 
         return (node, standing);

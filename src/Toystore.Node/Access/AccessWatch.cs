@@ -51,7 +51,7 @@ internal sealed class AccessWatch(
     private async Task WatchAgeAsync(TimeSpan age)
     {
         await agreement.First;
-        for (var heard = default(long?); ; await Task.Delay(access.Now.IsStale ? Tick / 4 : Tick, time, Stopping))
+        for (long? heard = null; ; await Task.Delay(access.Now.IsStale ? Tick / 4 : Tick, time, Stopping))
         {
             if (heard is not { } last || time.GetElapsedTime(last) >= age / 4)
             {
@@ -60,7 +60,10 @@ internal sealed class AccessWatch(
                 var all = await members.AskAsync(Deciders(), PeerRequest.AskAccess.Standing, Stopping);
                 var own = agreement.Epoch;
                 var agreeing = all.Count(member => member.Standing is { } its && its.Lineage == own.Lineage && its.Number <= own.Number);
-                heard = agreeing > all.Length / 2 ? asked : heard;
+                if (agreeing > all.Length / 2)
+                {
+                    heard = asked;
+                }
             }
 
             var isStale = heard is not { } since || time.GetElapsedTime(since) > age;
@@ -93,7 +96,10 @@ internal sealed class AccessWatch(
                     IsPrivate = isPrivate,
                     NeedsKey = key => (isPrivate && key is { IsPrivate: false }) || IsKnownToFormer(key, topology),
                 };
-                _ = order.NeedsKey(topology.Access.Key) ? await changes.ChangeAsync(order) : default;
+                if (order.NeedsKey(topology.Access.Key))
+                {
+                    await changes.ChangeAsync(order);
+                }
             }
         }
     }

@@ -77,7 +77,8 @@ internal sealed class AuditFiles(string directory, long fileBytesMax = 64 << 20)
     /// <param name="isOutOfTime">Asked before each file.</param>
     public (List<AuditEntry> Entries, bool IsIncomplete) Read(int limit, DateTimeOffset since, string user, Func<bool> isOutOfTime)
     {
-        var (found, mark) = (new List<AuditEntry>(), user.Length == 0 ? "" : $"\"user\":\"{user}\"");
+        var found = new List<AuditEntry>();
+        var mark = user.Length == 0 ? "" : $"\"user\":\"{user}\"";
         try
         {
             foreach (var number in Enumerable.Reverse(Numbers()))

@@ -76,9 +76,14 @@ internal sealed class AuditLog(string node, AuditOptions options, AuditFiles? fi
         var text = new StringBuilder();
         foreach (var letter in key[..Math.Min(key.Length, KeyBytesMax)])
         {
-            _ = letter is > 32 and < 127 and not (byte)'%'
-                ? text.Append((char)letter)
-                : text.Append(CultureInfo.InvariantCulture, $"%{letter:X2}");
+            if (letter is > 32 and < 127 and not (byte)'%')
+            {
+                text.Append((char)letter);
+            }
+            else
+            {
+                text.Append(CultureInfo.InvariantCulture, $"%{letter:X2}");
+            }
         }
 
         return text.ToString();
@@ -140,7 +145,8 @@ internal sealed class AuditLog(string node, AuditOptions options, AuditFiles? fi
         }
 
         await FlushAsync();
-        var (now, began) = (time.GetUtcNow(), time.GetTimestamp());
+        var now = time.GetUtcNow();
+        var began = time.GetTimestamp();
         var since = last < now - DateTimeOffset.UnixEpoch ? now - TimeSpan.FromTicks(Math.Max(0, last.Ticks)) : DateTimeOffset.UnixEpoch;
         return await OwnThread.RunAsync(() => files.Read(limit, since, user, () => time.GetElapsedTime(began) > ReadingMax));
     }
@@ -202,7 +208,8 @@ internal sealed class AuditLog(string node, AuditOptions options, AuditFiles? fi
             lock (_lock)
             {
                 isLastTry = _isStopped;
-                (batch, missing) = ([.. _waiting], time.GetElapsedTime(_refusals.Since) < Second ? 0 : _missing);
+                batch = [.. _waiting];
+                missing = time.GetElapsedTime(_refusals.Since) < Second ? 0 : _missing;
                 if (batch.Length == 0 && _missing == 0)
                 {
                     _isWriting = false;

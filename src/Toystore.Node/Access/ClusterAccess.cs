@@ -34,7 +34,8 @@ internal sealed class ClusterAccess(
     /// <inheritdoc/>
     public async ValueTask<UsersReport> UsersAsync(CancellationToken cancellationToken = default)
     {
-        var (section, all) = (access.Now.Section, await members.AskAllAsync(PeerRequest.AskAccess.Standing, cancellationToken));
+        var section = access.Now.Section;
+        var all = await members.AskAllAsync(PeerRequest.AskAccess.Standing, cancellationToken);
         return new UsersReport(
             section.IsEnforced,
             [.. section.Users.Select(StatusOf)],
@@ -133,7 +134,8 @@ internal sealed class ClusterAccess(
             return new(new RightReport(false, $"There is no {unknown}."));
         }
 
-        var (permit, bytes) = (section.PermitOf(found), Encoding.UTF8.GetBytes(key ?? ""));
+        var permit = section.PermitOf(found);
+        var bytes = Encoding.UTF8.GetBytes(key ?? "");
         var reason =
             !permit.May(wanted) ? $"no rule gives the right {wanted}"
             : wanted.Name is "flushall" && !permit.MayAll(wanted, KeyUse.Write) ? "that needs the pattern ~* in all databases"
@@ -175,7 +177,8 @@ internal sealed class ClusterAccess(
 
     private static AuditEntry LineOf(UserChange change, AccessSection before, AccessSection after, AuditEntry by)
     {
-        var (kind, old) = (change.Role ? "role" : "user", Find(before, change));
+        var kind = change.Role ? "role" : "user";
+        var old = Find(before, change);
         var user = Find(after, change);
         var secrets =
             (user?.Secrets ?? []).SequenceEqual(old?.Secrets ?? []) ? ""
@@ -205,7 +208,8 @@ internal sealed class ClusterAccess(
 
     private static string Summary(string what, List<string> behind, bool isAudited)
     {
-        var (nodes, isOne) = (string.Join(", ", behind), behind.Count == 1);
+        var nodes = string.Join(", ", behind);
+        var isOne = behind.Count == 1;
         return what
             + (
                 behind.Count == 0
@@ -256,7 +260,8 @@ internal sealed class ClusterAccess(
     // A password that is removed may have come as a quick hash, from the file of a Redis server.
     private static async Task<List<string>> HashedAsync(UserChange change, Topology topology)
     {
-        var (rules, known) = (new List<string>(), topology.Access.Find(change.Name)?.Secrets ?? []);
+        var rules = new List<string>();
+        var known = topology.Access.Find(change.Name)?.Secrets ?? [];
         foreach (var rule in User.Joined(change.Rules!))
         {
             if (!IsPassword(rule))

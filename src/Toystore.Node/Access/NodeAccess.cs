@@ -75,7 +75,8 @@ internal sealed class NodeAccess(AuditLog audit, TimeProvider time)
         lock (_lock)
         {
             var before = _now;
-            if (ReferenceEquals(_now = change(before), before))
+            _now = change(before);
+            if (ReferenceEquals(_now, before))
             {
                 return false;
             }

@@ -45,7 +45,8 @@ internal sealed class SecretCheck(TimeProvider time)
         string address
     )
     {
-        var (user, isGenerated) = (access.Find(name), SecretHashes.LooksGenerated(secret.Span));
+        var user = access.Find(name);
+        var isGenerated = SecretHashes.LooksGenerated(secret.Span);
         if (!isGenerated && FailuresOf(address, name, more: 0) >= FailuresMax)
         {
             return SecretVerdict.Busy;
@@ -63,7 +64,8 @@ internal sealed class SecretCheck(TimeProvider time)
                     return SecretVerdict.Busy;
                 }
 
-                if ((found = Among(user, await deriving)) is not null)
+                found = Among(user, await deriving);
+                if (found is not null)
                 {
                     break;
                 }
@@ -77,15 +79,22 @@ internal sealed class SecretCheck(TimeProvider time)
             return new SecretVerdict(user, found);
         }
 
-        _ = isGenerated ? 0 : FailuresOf(address, name, more: 1);
+        if (!isGenerated)
+        {
+            FailuresOf(address, name, more: 1);
+        }
+
         return default;
     }
 
     /// <summary>Returns the hash under which a new secret of a user is kept.</summary>
-    public static async Task<string> HashAsync(ClusterId cluster, string name, string secret) =>
-        Encoding.UTF8.GetBytes(secret) is var bytes && SecretHashes.LooksGenerated(bytes)
+    public static async Task<string> HashAsync(ClusterId cluster, string name, string secret)
+    {
+        var bytes = Encoding.UTF8.GetBytes(secret);
+        return SecretHashes.LooksGenerated(bytes)
             ? SecretHashes.Quick(bytes)
             : await OwnThread.RunAsync(() => SecretHashes.Derive(SecretHashes.RecipeFor(cluster, name), bytes));
+    }
 
     private static string? Among(User? user, string hash)
     {
@@ -125,7 +134,8 @@ internal sealed class SecretCheck(TimeProvider time)
 
             _waiting.Add(address);
             var hash = DeriveAsync(_turn, recipe, secret.ToArray(), address);
-            (_turn, _derived[id]) = (hash, (hash, time.GetTimestamp()));
+            _turn = hash;
+            _derived[id] = (hash, time.GetTimestamp());
             return hash;
         }
     }

@@ -120,7 +120,9 @@ internal sealed class UserChanges(TopologyAgreement agreement, TimeProvider time
         {
             try
             {
-                (access, each.Problem, each.WasProposed) = (Apply(topology, access, each.Order), null, true);
+                access = Apply(topology, access, each.Order);
+                each.Problem = null;
+                each.WasProposed = true;
             }
             catch (RuleException problem)
             {
@@ -168,7 +170,8 @@ internal sealed class UserChanges(TopologyAgreement agreement, TimeProvider time
     {
         lock (_lock)
         {
-            (var all, _waiting) = (_waiting, []);
+            var all = _waiting;
+            _waiting = [];
             _isWorking = all.Count > 0;
             return all;
         }

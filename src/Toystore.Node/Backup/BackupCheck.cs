@@ -33,7 +33,10 @@ internal sealed class BackupCheck(Archive archive, BackupManifest backup)
             {
                 var row = await _archive.RowAsync(note, cancellationToken);
                 Look(row, first, stored);
-                await (readsAll(index) ? ReadAsync(row, first, cancellationToken) : Task.CompletedTask);
+                if (readsAll(index))
+                {
+                    await ReadAsync(row, first, cancellationToken);
+                }
             }
             catch (BackupException problem) when (problem.IsDamage)
             {
@@ -51,7 +54,8 @@ internal sealed class BackupCheck(Archive archive, BackupManifest backup)
         {
             foreach (var pack in slot.Chunks.Select(static chunk => chunk.Pack).Distinct())
             {
-                if (stored.GetValueOrDefault(Archive.PackFile(pack.Name), -1) is var bytes && bytes != pack.Bytes)
+                var bytes = stored.GetValueOrDefault(Archive.PackFile(pack.Name), -1);
+                if (bytes != pack.Bytes)
                 {
                     var how = bytes < 0 ? "is missing" : $"ends at byte {bytes} instead of {pack.Bytes}";
                     _problems.Add(_archive.Damage(Archive.PackFile(pack.Name), how).Message);
@@ -63,7 +67,8 @@ internal sealed class BackupCheck(Archive archive, BackupManifest backup)
 
     private async Task ReadAsync(BackupRow row, int first, CancellationToken cancellationToken)
     {
-        var (reader, keys) = (new RowReader(_archive, row), 0L);
+        var reader = new RowReader(_archive, row);
+        var keys = 0L;
         foreach (var (index, slot) in row.Slots.Index().Where(slot => !DamagedSlots.Contains(first + slot.Index)))
         {
             foreach (var chunk in slot.Chunks)
@@ -75,7 +80,10 @@ internal sealed class BackupCheck(Archive archive, BackupManifest backup)
                 catch (BackupException problem) when (problem.IsDamage)
                 {
                     DamagedSlots.Add(first + index);
-                    await (_problems.Add(problem.Message) ? MarkAsync(chunk.Pack, cancellationToken) : Task.CompletedTask);
+                    if (_problems.Add(problem.Message))
+                    {
+                        await MarkAsync(chunk.Pack, cancellationToken);
+                    }
                 }
             }
         }

@@ -56,11 +56,14 @@ internal sealed record BackupRow(BackupSlot[] Slots)
         var slots = new BackupSlot[SlotCount];
         for (var slot = 0; slot < SlotCount; slot++)
         {
-            var (hasHash, hash, keys) = (from.Bool(), from.U64(), (long)from.Number());
+            var hasHash = from.Bool();
+            var hash = from.U64();
+            var keys = (long)from.Number();
             var chunks = new Chunk[from.Count(10, max: packs.Length == 0 ? 0 : int.MaxValue - 1)];
             for (var index = 0; index < chunks.Length; index++)
             {
-                var (its, pack) = (from.U64(), packs[from.Number(packs.Length)]);
+                var its = from.U64();
+                var pack = packs[from.Number(packs.Length)];
                 chunks[index] = new Chunk(its, pack, from.Number(pack.Chunks));
             }
 
@@ -73,7 +76,8 @@ internal sealed record BackupRow(BackupSlot[] Slots)
     /// <summary>Returns the bytes of the file.</summary>
     public ReadOnlyMemory<byte> ToFile(BackupKey key)
     {
-        var (file, plain) = (new ArrayBufferWriter<byte>(), new ArrayBufferWriter<byte>());
+        var file = new ArrayBufferWriter<byte>();
+        var plain = new ArrayBufferWriter<byte>();
         var packs = Chunks.Select(static chunk => chunk.Pack).Distinct().ToList();
         var indexes = packs.Index().ToDictionary(static each => each.Item, static each => each.Index);
         var head = new ByteWriter(file);

@@ -21,8 +21,13 @@ internal sealed class BackupRun
     private volatile bool _hasFailed;
     private long _noted;
 
-    private BackupRun(PatientCluster cluster, Archive archive, BackupManifest begun) =>
-        (_cluster, _archive, _begun, _noted) = (cluster, archive, begun, cluster.Time.GetTimestamp());
+    private BackupRun(PatientCluster cluster, Archive archive, BackupManifest begun)
+    {
+        _cluster = cluster;
+        _archive = archive;
+        _begun = begun;
+        _noted = cluster.Time.GetTimestamp();
+    }
 
     /// <summary>The longest time for which a run that goes on writes no file, unless a single call takes longer.</summary>
     public static TimeSpan Heartbeat { get; } = TimeSpan.FromSeconds(30);
@@ -173,13 +178,20 @@ internal sealed class BackupRun
     {
         try
         {
-            for (int row; !_hasFailed && (row = Interlocked.Increment(ref _next)) < _rows.Length; )
+            while (!_hasFailed)
             {
+                var row = Interlocked.Increment(ref _next);
+                if (row >= _rows.Length)
+                {
+                    break;
+                }
+
                 if (_rows[row] is null)
                 {
                     var note = await new RowWriter(shared, row).WriteAsync(_begun.Rows.ElementAtOrDefault(row), cancellationToken);
                     await _archive.WriteAsync(Archive.RunFile(Id, row), note, BackupJson.Default.RowNote, cancellationToken);
-                    (_rows[row], _noted) = (note, _cluster.Time.GetTimestamp());
+                    _rows[row] = note;
+                    _noted = _cluster.Time.GetTimestamp();
                 }
             }
         }

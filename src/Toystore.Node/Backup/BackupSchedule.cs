@@ -100,7 +100,8 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Pat
     {
         while (true)
         {
-            var (pause, isOrdered) = (Tick, _ordered.Task.IsCompleted);
+            var pause = Tick;
+            var isOrdered = _ordered.Task.IsCompleted;
             try
             {
                 await LookAsync(cancellationToken);
@@ -113,10 +114,16 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Pat
             catch (Exception problem) when (!cancellationToken.IsCancellationRequested)
             {
                 logger.Failed(archive, problem.Message);
-                (_problem, pause) = (problem.Message, AfterFailure);
+                _problem = problem.Message;
+                pause = AfterFailure;
             }
 
-            (_ordered, _run) = (isOrdered ? new() : _ordered, null);
+            if (isOrdered)
+            {
+                _ordered = new();
+            }
+
+            _run = null;
             try
             {
                 await _ordered.Task.WaitAsync(pause, cluster.Time, cancellationToken);
@@ -139,7 +146,12 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Pat
                 .Reverse(),
         ];
         var good = Array.Find(_backups, static backup => backup is { Prefix: "", IncompleteSlots: 0 }) ?? _lastGood;
-        (_problem, _lastGood) = (good?.Id == _lastGood?.Id ? _problem : null, good);
+        if (good?.Id != _lastGood?.Id)
+        {
+            _problem = null;
+        }
+
+        _lastGood = good;
     }
 
     private async Task<bool> IsDueAsync(CancellationToken cancellationToken)
@@ -170,7 +182,8 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Pat
         }
 
         // An ordered backup has to have what was written before the order, so it takes up no earlier run.
-        (_problem, _dueSince) = (null, null);
+        _problem = null;
+        _dueSince = null;
         var run = _run = (_ordered.Task.IsCompleted ? null : await BackupRun.ResumeAsync(cluster, archive, "", cancellationToken))
             ?? await BackupRun.BeginAsync(cluster, archive, "", isFull: false, cancellationToken);
         var backup = await run.FinishAsync(cancellationToken);
@@ -184,10 +197,8 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Pat
         }
 
         await LookAsync(cancellationToken);
-        var (check, sampled) = (
-            new BackupCheck(archive, backup),
-            System.Security.Cryptography.RandomNumberGenerator.GetInt32(BackupManifest.RowCount)
-        );
+        var check = new BackupCheck(archive, backup);
+        var sampled = System.Security.Cryptography.RandomNumberGenerator.GetInt32(BackupManifest.RowCount);
         await check.RunAsync(row => row == sampled, cancellationToken);
         if (check.Problems.Count > 0)
         {

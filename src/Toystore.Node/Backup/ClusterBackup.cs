@@ -62,7 +62,8 @@ internal sealed class ClusterBackup(CoordinationParts parts, Coordinator coordin
             );
         }
 
-        var (asked, empty) = (order.Snapshots, Array.Empty<int>());
+        var asked = order.Snapshots;
+        var empty = Array.Empty<int>();
         if (order.Step == SnapshotStep.Begin)
         {
             var query = new SlotQuery([.. asked.Select(static each => each.Slot)], SlotDetail.Hashes, [], null);
@@ -96,7 +97,11 @@ internal sealed class ClusterBackup(CoordinationParts parts, Coordinator coordin
     {
         RequireReady();
         var page = await PartReader.ReadAsync(commands, query);
-        page = query.Snapshot is { } id ? await PartReader.FromSnapshotAsync(commands, query, id, page) : page;
+        if (query.Snapshot is { } id)
+        {
+            page = await PartReader.FromSnapshotAsync(commands, query, id, page);
+        }
+
         if (page.Entries is [var entry])
         {
             await SpendAsync(entry.Bytes + CostOfWrite, cancellationToken);
@@ -115,7 +120,8 @@ internal sealed class ClusterBackup(CoordinationParts parts, Coordinator coordin
         }
 
         // Entries that are not reached in time are sent again, so that an answer is never long in coming.
-        var (answer, until) = (new RestoreAnswer(new byte[batch.Entries.Count], []), Deadline.After(TimeSpan.FromSeconds(2), parts.Time));
+        var answer = new RestoreAnswer(new byte[batch.Entries.Count], []);
+        var until = Deadline.After(TimeSpan.FromSeconds(2), parts.Time);
         Array.Fill(answer.Outcomes, (byte)Restored.Again);
         for (var next = 0; next < batch.Entries.Count && !until.HasPassed(parts.Time); )
         {

@@ -16,7 +16,8 @@ internal static class CollectionComparison
         Func<PartQuery, Task<PartPage>> read
     )
     {
-        var (key, stored) = (first.Key.Span.ToArray(), first.Part!);
+        var key = first.Key.Span.ToArray();
+        var stored = first.Part!;
         await using var elements = rest.Prepend(stored).SelectMany(static part => part.Elements).GetAsyncEnumerator();
         string? after = null;
         do

@@ -13,7 +13,8 @@ internal sealed class DirectoryPlace(string directory) : IBackupPlace
         OnPoolAsync(() =>
         {
             var path = Path.Combine(_root, name);
-            var (folder, draft) = (Path.GetDirectoryName(path)!, $"{path}.{RandomNumberGenerator.GetHexString(8, lowercase: true)}.part");
+            var folder = Path.GetDirectoryName(path)!;
+            var draft = $"{path}.{RandomNumberGenerator.GetHexString(8, lowercase: true)}.part";
             Create(folder);
             try
             {
@@ -108,10 +109,15 @@ internal sealed class DirectoryPlace(string directory) : IBackupPlace
         if (!Directory.Exists(folder) && Path.GetDirectoryName(folder) is { } parent)
         {
             Create(parent);
-            _ =
-                folder == _root && !OperatingSystem.IsWindows()
-                    ? Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute)
-                    : Directory.CreateDirectory(folder);
+            if (folder == _root && !OperatingSystem.IsWindows())
+            {
+                Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+            }
+            else
+            {
+                Directory.CreateDirectory(folder);
+            }
+
             DirectorySync.Sync(parent);
         }
     }

@@ -71,7 +71,9 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
     // isUnchanged: the result of comparing a collection with the entry; null before that is done.
     private async Task<(Restored Outcome, string? Problem)> DecideAsync(RestoreBatch batch, BackupEntry entry, bool? isUnchanged = null)
     {
-        var (cluster, key, slot) = (parts.Cluster.Now.For(entry.Key), entry.Key, Slot.Of(entry.Key));
+        var cluster = parts.Cluster.Now.For(entry.Key);
+        var key = entry.Key;
+        var slot = Slot.Of(entry.Key);
         var deadline = Deadline.After(parts.Limits.TimeoutOf(entry.Bytes + parts.Replica.Large.BytesOf(key)), parts.Time);
         var reading = await coordinator.Reader.ReadAsync(cluster, key, cluster.Ring.QuorumsOf(slot).Strict.Reads, false, deadline, default);
         if (reading.Container is not { } held)
@@ -111,10 +113,15 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
     // Returns ascending readings above some others, and above all that it has returned.
     private HybridTime[] Mint(int count, params HybridTime[] lower)
     {
-        var (readings, highest) = (new HybridTime[count], lower.Append(parts.Replica.EarlyReading).Max());
+        var readings = new HybridTime[count];
+        var highest = lower.Append(parts.Replica.EarlyReading).Max();
         lock (_lock)
         {
-            _last = highest > _last ? highest : _last;
+            if (highest > _last)
+            {
+                _last = highest;
+            }
+
             for (var index = 0; index < count; index++)
             {
                 readings[index] = _last = _last.Next;
@@ -248,7 +255,8 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
 
     private async Task<(Restored, string?)> AddAsync(RestoreBatch batch, BackupEntry entry, Restored outcome)
     {
-        var (part, until) = (entry.Part!, Deadline.After(parts.Limits.Timeout, parts.Time));
+        var part = entry.Part!;
+        var until = Deadline.After(parts.Limits.Timeout, parts.Time);
         var request = ElementCommands.ToRestore(entry.Key, part.Type, part.Elements, OptionsOf(part), creates: part.IsFirst);
         while (!batch.IsDryRun)
         {
@@ -275,7 +283,11 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
 
     private async Task<(Restored, string?)> AgainAsync(Newer newer, Deadline deadline, string problem)
     {
-        _ = newer.IsThere ? await parts.LearnAsync(newer, deadline) : null;
+        if (newer.IsThere)
+        {
+            await parts.LearnAsync(newer, deadline);
+        }
+
         return (Restored.Again, problem);
     }
 

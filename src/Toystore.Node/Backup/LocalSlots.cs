@@ -50,7 +50,8 @@ internal sealed class LocalSlots(CoordinationParts parts, SlotFloors floors)
     {
         var owned = request.Slots.Where(slot => cluster.Whole.PositionToRead(slot) >= 0).ToList();
         var known = owned.Where(Knows).Select(slot => new KnownSlot(slot, floors[slot], RootOf(slot))).ToList();
-        var (found, covered) = (new List<HeldKey>(), default(ScanPosition?));
+        var found = new List<HeldKey>();
+        ScanPosition? covered = null;
         if (request.Detail != SlotDetail.Hashes)
         {
             covered = await ScanAsync(request, owned, static slot => new StorePlace(StoreArea.Data, slot), Take, cancellationToken);
@@ -70,7 +71,8 @@ internal sealed class LocalSlots(CoordinationParts parts, SlotFloors floors)
 
     private async Task<PeerReply> ReadHintsAsync(PeerRequest.ScanSlots request, CancellationToken cancellationToken)
     {
-        var (found, covered) = (new List<HeldKey>(), new List<ScanPosition>());
+        var found = new List<HeldKey>();
+        var covered = new List<ScanPosition>();
         foreach (var target in parts.HintStore.Tallies().Select(static tally => tally.Target))
         {
             if (await ScanAsync(request, [.. request.Slots], slot => StorePlace.Hints(target, slot), Take, cancellationToken) is { } end)

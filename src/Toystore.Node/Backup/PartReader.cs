@@ -22,13 +22,12 @@ internal static class PartReader
             throw new BackupException(invalid);
         }
 
-        var (reply, doubt) = (await commands.ReadUncountedAsync(ElementCommands.ToRead(key, options, isStrict: true)), default(string));
+        var reply = await commands.ReadUncountedAsync(ElementCommands.ToRead(key, options, isStrict: true));
+        string? doubt = null;
         if (reply is Reply.Error { Cause: ErrorCause.Unavailable })
         {
-            (reply, doubt) = (
-                await commands.ReadUncountedAsync(ElementCommands.ToRead(key, options)),
-                "too few owners of a collection have answered"
-            );
+            reply = await commands.ReadUncountedAsync(ElementCommands.ToRead(key, options));
+            doubt = "too few owners of a collection have answered";
         }
 
         if (reply is Reply.Error { Cause: not ErrorCause.WrongType } error)

@@ -75,16 +75,27 @@ internal sealed class RestoreRun(PatientCluster cluster, Archive archive, Backup
     /// <summary>Restores what is left.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        await (_isPrepared ? Task.CompletedTask : PrepareAsync(cancellationToken));
+        if (!_isPrepared)
+        {
+            await PrepareAsync(cancellationToken);
+        }
+
         for (var row = state.Slot / BackupRow.SlotCount; row < BackupManifest.RowCount; row++)
         {
             var keys = await RestoreRowAsync(row, cancellationToken);
-            await (state.Order.Mode == RestoreMode.Exact ? DeleteOthersAsync(row, keys, cancellationToken) : Task.CompletedTask);
+            if (state.Order.Mode == RestoreMode.Exact)
+            {
+                await DeleteOthersAsync(row, keys, cancellationToken);
+            }
+
             state.Decided = null;
             await FlushAsync((row + 1) * BackupRow.SlotCount, 0, cancellationToken);
         }
 
-        await (KeepsState && !IsDryRun ? _archive.DeleteAsync(StateFile, cancellationToken) : Task.CompletedTask);
+        if (KeepsState && !IsDryRun)
+        {
+            await _archive.DeleteAsync(StateFile, cancellationToken);
+        }
     }
 
     private static string FileOf(string target) => $"{Archive.Restores}{target}.json";
@@ -92,13 +103,17 @@ internal sealed class RestoreRun(PatientCluster cluster, Archive archive, Backup
     // Returns the keys of the row for an exact restore, those that were restored before an interruption too.
     private async Task<HashSet<Key>> RestoreRowAsync(int index, CancellationToken cancellationToken)
     {
-        var (first, keys, bytes) = (index * BackupRow.SlotCount, new HashSet<Key>(), Progress.Bytes);
+        var first = index * BackupRow.SlotCount;
+        var keys = new HashSet<Key>();
+        var bytes = Progress.Bytes;
         var row = BackupRow.Empty;
         await ReadAsync(first, BackupRow.SlotCount, async () => row = await _archive.RowAsync(backup.Rows[index], cancellationToken));
-        var (reader, ahead) = (new RowReader(_archive, row), new RowReader(_archive, row));
+        var reader = new RowReader(_archive, row);
+        var ahead = new RowReader(_archive, row);
         for (var slot = first; slot < first + BackupRow.SlotCount; slot++)
         {
-            var (position, chunks) = (0L, row.Slots[slot - first].Chunks);
+            var position = 0L;
+            var chunks = row.Slots[slot - first].Chunks;
             foreach (var (at, chunk) in chunks.TakeWhile(_ => !state.DamagedSlots.Contains(slot)).Index())
             {
                 var entries = new List<BackupEntry>();
@@ -215,7 +230,11 @@ internal sealed class RestoreRun(PatientCluster cluster, Archive archive, Backup
             state.Decided = null;
         }
 
-        state.Decided = entry.Part.IsLast ? null : state.Decided;
+        if (entry.Part.IsLast)
+        {
+            state.Decided = null;
+        }
+
         await FlushAsync(slot, position + 1, cancellationToken);
     }
 
@@ -302,7 +321,9 @@ internal sealed class RestoreRun(PatientCluster cluster, Archive archive, Backup
     {
         await SendAndCountAsync([.. _waiting], cancellationToken);
         _waiting.Clear();
-        (_waitingBytes, state.Slot, state.Entry) = (0, slot, position);
+        _waitingBytes = 0;
+        state.Slot = slot;
+        state.Entry = position;
         Progress = Progress with { Slots = slot, Keys = state.Counts.Values.Sum() };
         await NoteAsync(isDue: false, cancellationToken);
     }
@@ -321,7 +342,8 @@ internal sealed class RestoreRun(PatientCluster cluster, Archive archive, Backup
     private async Task<(Restored Outcome, string? Problem)[]> SendAsync(BackupEntry[] entries, CancellationToken cancellationToken)
     {
         var outcomes = new (Restored Outcome, string? Problem)[entries.Length];
-        var (left, advanced) = (Enumerable.Range(0, entries.Length).ToList(), cluster.Time.GetTimestamp());
+        var left = Enumerable.Range(0, entries.Length).ToList();
+        var advanced = cluster.Time.GetTimestamp();
         do
         {
             var batch = new RestoreBatch(state.Id, state.Begun, state.Order.Mode, IsDryRun)
@@ -338,16 +360,13 @@ internal sealed class RestoreRun(PatientCluster cluster, Archive archive, Backup
             {
                 advanced = cluster.Time.GetTimestamp();
             }
+            else if (cluster.Time.GetElapsedTime(advanced) < cluster.Patience)
+            {
+                await Task.Delay(PatientCluster.Pause, cluster.Time, cancellationToken);
+            }
             else
             {
-                await (
-                    cluster.Time.GetElapsedTime(advanced) < cluster.Patience
-                        ? Task.Delay(PatientCluster.Pause, cluster.Time, cancellationToken)
-                        : throw new BackupException($"{entries[left[0]].Key} cannot be written. {outcomes[left[0]].Problem}")
-                        {
-                            IsTransient = true,
-                        }
-                );
+                throw new BackupException($"{entries[left[0]].Key} cannot be written. {outcomes[left[0]].Problem}") { IsTransient = true };
             }
         } while (left.Count > 0);
 
@@ -366,7 +385,8 @@ internal sealed class RestoreRun(PatientCluster cluster, Archive archive, Backup
             }
             catch (BackupException problem) when (_noted == 0 && state is { Slot: 0, Entry: 0 })
             {
-                (KeepsState, StateProblem) = (false, problem.Message);
+                KeepsState = false;
+                StateProblem = problem.Message;
             }
         }
     }

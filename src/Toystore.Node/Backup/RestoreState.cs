@@ -46,7 +46,8 @@ internal sealed record RestoreState(Guid Id, string Cluster, DateTimeOffset Begu
     /// <summary>Counts a key.</summary>
     public void Count(Restored outcome, Core.Key key, string? problem = null)
     {
-        if ((Counts[outcome] = Counts.GetValueOrDefault(outcome) + 1) <= ExamplesMax)
+        Counts[outcome] = Counts.GetValueOrDefault(outcome) + 1;
+        if (Counts[outcome] <= ExamplesMax)
         {
             Examples[outcome] = [.. Examples.GetValueOrDefault(outcome, []), problem is null ? $"{key}" : $"{key}: {problem}"];
         }

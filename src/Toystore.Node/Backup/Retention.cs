@@ -48,11 +48,10 @@ internal static class Retention
 
         foreach (var (id, active) in isDryRun ? [] : await archive.RunsAsync(cancellationToken))
         {
-            await (
-                now - active > Grace && all.Exists(backup => backup.Begun > active)
-                    ? archive.RemoveRunAsync(id, cancellationToken)
-                    : Task.CompletedTask
-            );
+            if (now - active > Grace && all.Exists(backup => backup.Begun > active))
+            {
+                await archive.RemoveRunAsync(id, cancellationToken);
+            }
         }
 
         return outdated;
@@ -76,20 +75,27 @@ internal static class Retention
         }
 
         var named = await NamedAsync(archive, cancellationToken);
-        var (found, removed, waiting) = (new UnnamedFiles(now, []), 0L, 0L);
+        var found = new UnnamedFiles(now, []);
+        var removed = 0L;
+        var waiting = 0L;
         var marks = (await archive.ListAsync(Archive.Damaged, cancellationToken)).Select(static file => file.Name).ToHashSet();
         foreach (var file in (await archive.ListAsync(Archive.Packs, cancellationToken)).Where(file => !named.Contains(file.Name)))
         {
             var since = before?.Since.GetValueOrDefault(file.Name, now) ?? now;
             if (now - since < Grace)
             {
-                (found.Since[file.Name], waiting) = (since, waiting + file.Bytes);
+                found.Since[file.Name] = since;
+                waiting = waiting + file.Bytes;
                 continue;
             }
 
             var mark = Archive.Damaged + file.Name.Split('/')[^1];
             await archive.DeleteAsync(file.Name, cancellationToken);
-            await (marks.Contains(mark) ? archive.DeleteAsync(mark, cancellationToken) : Task.CompletedTask);
+            if (marks.Contains(mark))
+            {
+                await archive.DeleteAsync(mark, cancellationToken);
+            }
+
             removed += file.Bytes;
         }
 

@@ -21,7 +21,8 @@ internal sealed class RowSnapshots(PatientCluster cluster)
             [.. slots.Select(static slot => new SlotSnapshot(slot, 0, false))],
             cancellationToken
         );
-        (_held, _renewed) = (answer.Held.ToDictionary(static each => each.Slot), cluster.Time.GetTimestamp());
+        _held = answer.Held.ToDictionary(static each => each.Slot);
+        _renewed = cluster.Time.GetTimestamp();
         return answer.Empty;
     }
 

@@ -42,7 +42,8 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
         }
 
         await _packs.FlushAsync(cancellationToken);
-        var (slots, doubts) = (new BackupSlot[BackupRow.SlotCount], new List<SlotDoubt>());
+        var slots = new BackupSlot[BackupRow.SlotCount];
+        var doubts = new List<SlotDoubt>();
         foreach (var (index, read) in _read.Index())
         {
             var isTakenOver =
@@ -160,11 +161,14 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
                 }
 
                 var slot = _read[Slot.Of(entry.Key).Index - _first]!;
-                await (
-                    entry.IsBare
-                        ? AddCollectionAsync(slot, entry, asked.Dequeue(), cancellationToken)
-                        : slot.AddAsync(entry, cancellationToken)
-                );
+                if (entry.IsBare)
+                {
+                    await AddCollectionAsync(slot, entry, asked.Dequeue(), cancellationToken);
+                }
+                else
+                {
+                    await slot.AddAsync(entry, cancellationToken);
+                }
             }
 
             var finished = page.Slots.SkipLast(page.Next is null ? 0 : 1).Select(static state => state.Slot).ToList();

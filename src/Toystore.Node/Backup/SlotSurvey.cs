@@ -77,7 +77,8 @@ internal sealed class SlotSurvey(CoordinationParts parts, LocalSlots local, Comm
 
     private static PeerRequest.ScanSlots RequestOf(SlotQuery query, int bytesMax)
     {
-        var (row, after) = (query.Slots.FirstOrDefault() / SlotSet.RowLength, default(Key));
+        var row = query.Slots.FirstOrDefault() / SlotSet.RowLength;
+        var after = default(Key);
         return
             query.Slots.Length > 0
             && Array.TrueForAll(query.Slots, slot => slot is >= 0 and < Slot.Count && slot / SlotSet.RowLength == row)

@@ -34,7 +34,12 @@ internal sealed class SlotWriter(int index, PackWriter packs)
     public bool IsUnread { get; private set; }
 
     /// <summary>Takes the state of the slot on one page.</summary>
-    public void Note(SlotState state) => (_hash, Doubt, IsUnread) = (_hash ^ state.Hash, Doubt ?? state.Doubt, IsUnread || state.IsUnread);
+    public void Note(SlotState state)
+    {
+        _hash = _hash ^ state.Hash;
+        Doubt = Doubt ?? state.Doubt;
+        IsUnread = IsUnread || state.IsUnread;
+    }
 
     /// <summary>True if a later read has found the same records, so that the slot has not changed in between.</summary>
     public bool IsConfirmedBy(SlotWriter later) => Doubt is null && later.Doubt is null && _hash is not null && _hash == later._hash;
@@ -46,10 +51,17 @@ internal sealed class SlotWriter(int index, PackWriter packs)
     public async ValueTask AddAsync(BackupEntry entry, CancellationToken cancellationToken)
     {
         var isAlone = entry.Bytes >= BytesLarge || entry.Part is not (null or { IsFirst: true, IsLast: true });
-        await (isAlone ? CutAsync(cancellationToken) : default);
+        if (isAlone)
+        {
+            await CutAsync(cancellationToken);
+        }
+
         EntryCodec.Write(_open ??= new ArrayBufferWriter<byte>(1024), entry);
         _keys += entry.BeginsKey ? 1 : 0;
-        await (isAlone || StoreOrder.HashOf(entry.Key).Value % KeysUsual == 0 ? CutAsync(cancellationToken) : default);
+        if (isAlone || StoreOrder.HashOf(entry.Key).Value % KeysUsual == 0)
+        {
+            await CutAsync(cancellationToken);
+        }
     }
 
     /// <summary>Ends the chunk that is open.</summary>
@@ -58,7 +70,11 @@ internal sealed class SlotWriter(int index, PackWriter packs)
         if (_open is { WrittenCount: > 0 })
         {
             _chunks.Add(await packs.AddAsync(index, _open.WrittenMemory, cancellationToken));
-            _open = _open.Capacity > 4 * BytesLarge ? null : _open;
+            if (_open.Capacity > 4 * BytesLarge)
+            {
+                _open = null;
+            }
+
             _open?.ResetWrittenCount();
         }
     }
@@ -104,7 +120,9 @@ internal sealed class PartCutter(Key key, CollectionPart first)
     private BackupEntry Cut(bool isLast)
     {
         var part = new CollectionPart(first.Type, _isFirst ? first.ExpiresAt : null, _open, _isFirst, isLast);
-        (_open, _bytes, _isFirst) = ([], 0, false);
+        _open = [];
+        _bytes = 0;
+        _isFirst = false;
         return new BackupEntry(key, [], part);
     }
 }
@@ -142,7 +160,10 @@ internal sealed class PackWriter(Archive archive)
             _known[(slot, hash)] = chunk = new Chunk(hash, _open, _open.Chunks++);
             new ByteWriter(_bytes).Count(bytes.Length);
             _bytes.Write(bytes.Span);
-            await (_bytes.WrittenCount >= PackBytes ? FlushAsync(cancellationToken) : Task.CompletedTask);
+            if (_bytes.WrittenCount >= PackBytes)
+            {
+                await FlushAsync(cancellationToken);
+            }
         }
 
         return chunk;
@@ -155,8 +176,10 @@ internal sealed class PackWriter(Archive archive)
         {
             await Task.Yield();
             var file = archive.Key.Seal(_bytes.WrittenSpan);
-            (_open.Name, _open.Bytes) = (await archive.AddAsync(file, cancellationToken), file.Length);
-            (_open, BytesWritten) = (new Pack(), BytesWritten + file.Length);
+            _open.Name = await archive.AddAsync(file, cancellationToken);
+            _open.Bytes = file.Length;
+            _open = new Pack();
+            BytesWritten = BytesWritten + file.Length;
             _bytes.ResetWrittenCount();
         }
     }

@@ -166,7 +166,8 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
     // An owner that knows the slot also knows that whatever it lacks below its floor was replaced or deleted, however old a hint has it.
     private static (Container Merged, int Damaged) Merge(Knower[] knowers, ReadOnlySpan<Record> copies)
     {
-        var (merged, damaged) = (Container.Empty, 0);
+        var merged = Container.Empty;
+        var damaged = 0;
         foreach (var copy in copies)
         {
             merged = merged.Merge(copy.Held.Container);
@@ -175,7 +176,10 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
 
         foreach (var knower in knowers)
         {
-            merged = ContainerOf(knower, copies) is { } held ? merged.Merge(held) : merged;
+            if (ContainerOf(knower, copies) is { } held)
+            {
+                merged = merged.Merge(held);
+            }
         }
 
         return (merged, damaged);

@@ -70,7 +70,8 @@ internal sealed class BlockedClients(
     /// <summary>Returns what a job waits for (see <see cref="Awaited"/>); no keys if it has a reply or an error at once.</summary>
     public static (List<Key> Keys, string? Group, long? ClaimsAfterMs) AwaitedBy(Job job)
     {
-        var (request, command) = (job.Commands[0], Job.CommandOf(job.Commands[0]));
+        var request = job.Commands[0];
+        var command = Job.CommandOf(job.Commands[0]);
         var awaited = command.FindAwaited?.Invoke(request);
         var keys = new List<Key>();
         foreach (var index in awaited is null ? command.KeysOf(request) : KeyPlaces.Of([.. awaited.Keys]))
@@ -128,7 +129,8 @@ internal sealed class BlockedClients(
         bool wasPolled;
         lock (_lock)
         {
-            (wasPolled, watched.IsPolled) = (watched.IsPolled, true);
+            wasPolled = watched.IsPolled;
+            watched.IsPolled = true;
         }
 
         if (!wasPolled)

@@ -52,7 +52,8 @@ internal sealed class BlockedCommand(Func<ValueTask<Reply>> run, Func<bool> hasS
         {
             result = (_nextRun ??= new TaskCompletionSource<bool>()).Task;
             _mustRun |= evenIfAbandoned;
-            (wasRunning, _isRunning) = (_isRunning, true);
+            wasRunning = _isRunning;
+            _isRunning = true;
         }
 
         if (!wasRunning)
@@ -112,7 +113,9 @@ internal sealed class BlockedCommand(Func<ValueTask<Reply>> run, Func<bool> hasS
         lock (_lock)
         {
             var next = (_nextRun, _mustRun);
-            (_isRunning, _nextRun, _mustRun) = (_nextRun is not null, null, false);
+            _isRunning = _nextRun is not null;
+            _nextRun = null;
+            _mustRun = false;
             return next;
         }
     }

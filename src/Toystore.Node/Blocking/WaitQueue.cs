@@ -80,7 +80,9 @@ internal sealed class WaitQueue(bool takes, Func<bool> hasSilentLeader, TimeProv
         bool wasServing;
         lock (_lock)
         {
-            (wasServing, _isServing, _isDue) = (_isServing, true, true);
+            wasServing = _isServing;
+            _isServing = true;
+            _isDue = true;
         }
 
         if (!wasServing)
@@ -110,7 +112,8 @@ internal sealed class WaitQueue(bool takes, Func<bool> hasSilentLeader, TimeProv
         bool isDue;
         lock (_lock)
         {
-            (first, isDue) = (Live().FirstOrDefault(), _isDue);
+            first = Live().FirstOrDefault();
+            isDue = _isDue;
             _foundNothingAt = Math.Max(_foundNothingAt, first?.FoundNothingAt ?? long.MinValue);
         }
 

@@ -74,10 +74,15 @@ internal sealed class AbsenceTimes(NodeId self, Func<NodeId, MemberVerdict?> ver
         _looked = now;
         var members = Array.ConvertAll(topology.Members.ToArray(), member => member.Id);
         var isAmongMost = members.Count(IsAlive) * 2 > members.Length;
-        passed =
-            !isAmongMost ? TimeSpan.Zero
-            : passed < StepMax ? passed
-            : StepMax;
+        if (!isAmongMost)
+        {
+            passed = TimeSpan.Zero;
+        }
+        else if (passed >= StepMax)
+        {
+            passed = StepMax;
+        }
+
         var hasChanged = false;
         foreach (var gone in _absent.Keys.Except(members).ToArray())
         {

@@ -107,7 +107,9 @@ internal sealed class AmendmentQueue(RegisterCalls calls, TimeProvider time, ILo
         {
             using var cancelled = cancellationToken.UnsafeRegister(static signal => ((Signal)signal!).Set(), _signal);
             var step = amendment.Begin();
-            var (isPausing, until, again) = (false, Deadline.After(AttemptMax, time), Deadline.After(BetweenTries, time));
+            var isPausing = false;
+            var until = Deadline.After(AttemptMax, time);
+            var again = Deadline.After(BetweenTries, time);
             while (true)
             {
                 foreach (var message in step.Messages)
@@ -123,10 +125,12 @@ internal sealed class AmendmentQueue(RegisterCalls calls, TimeProvider time, ILo
                     case AmendmentNext.Done or AmendmentNext.Refused:
                         return step.Next;
                     case AmendmentNext.Answers:
-                        (isPausing, until) = (false, Deadline.After(AttemptMax, time));
+                        isPausing = false;
+                        until = Deadline.After(AttemptMax, time);
                         break;
                     case AmendmentNext.Pause(var length, var refusals):
-                        (isPausing, until) = (true, Deadline.After(length, time));
+                        isPausing = true;
+                        until = Deadline.After(length, time);
                         Complain(refusals);
                         break;
                 }

@@ -13,7 +13,8 @@ internal sealed class ClusterTopology(TopologyAgreement agreement, NodeSetup set
     /// <inheritdoc/>
     public async ValueTask<TopologyReport> TopologyAsync(CancellationToken cancellationToken = default)
     {
-        var (decree, topology) = (agreement.Newest, agreement.Edition?.Topology ?? setup.Topology);
+        var decree = agreement.Newest;
+        var topology = agreement.Edition?.Topology ?? setup.Topology;
         var words = await agreement.HearAsync(cancellationToken);
         cancellationToken.ThrowIfCancellationRequested();
         var acceptors = decree?.Acceptors.ToArray() ?? [];

@@ -46,10 +46,15 @@ internal sealed class DiskFigures
         SlotBytes = new long[Slot.Count];
         for (var i = 0; i < Slot.Count; i++)
         {
-            var (sum, count) = (0.0, 0);
+            var sum = 0.0;
+            var count = 0;
             foreach (var owner in MovesLeft.Holders(topology, new Slot((ushort)i)))
             {
-                (sum, count) = double.IsFinite(sizes[owner]) ? (sum + sizes[owner], count + 1) : (sum, count);
+                if (double.IsFinite(sizes[owner]))
+                {
+                    sum = sum + sizes[owner];
+                    count = count + 1;
+                }
             }
 
             SlotBytes[i] = (long)Math.Ceiling(count == 0 ? mean : sum / count);

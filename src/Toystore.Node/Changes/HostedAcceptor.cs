@@ -123,7 +123,8 @@ internal sealed class HostedAcceptor(NodeId self, SeedList? seeds, IStore store,
             await Task.Delay(BetweenTries, time, cancellationToken);
         }
 
-        (MayVote, _isDrawnHere) = (true, true);
+        MayVote = true;
+        _isDrawnHere = true;
         if (!isFirst)
         {
             logger.DiskInDoubt(next.State.Disk, loss ?? "there is no valid record of its promises");
@@ -183,7 +184,8 @@ internal sealed class HostedAcceptor(NodeId self, SeedList? seeds, IStore store,
                 return false;
             }
 
-            (MayVote, _isDrawnHere) = (true, true);
+            MayVote = true;
+            _isDrawnHere = true;
             logger.DiskInDoubt(State!.Disk, why);
         }
 
@@ -237,7 +239,8 @@ internal sealed class HostedAcceptor(NodeId self, SeedList? seeds, IStore store,
     {
         var state = AcceptorStateCodec.Encode(record.State);
         var payload = new byte[HeadBytes + state.Length];
-        (payload[0], payload[1]) = (Version, (byte)record.Flags);
+        payload[0] = Version;
+        payload[1] = (byte)record.Flags;
         state.CopyTo(payload, HeadBytes);
         return SystemRecord.Encode(Place, payload);
     }

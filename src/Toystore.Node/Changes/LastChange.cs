@@ -39,7 +39,8 @@ internal static class LastChange
 
         if (removed.Where(former => former.Gone == last).Select(former => former.Id).ToArray() is { Length: > 0 } gone)
         {
-            var (names, are) = (string.Join(", ", gone), gone.Length == 1 ? "was" : "were");
+            var names = string.Join(", ", gone);
+            var are = gone.Length == 1 ? "was" : "were";
             return (
                 [],
                 $"The last change cannot be cancelled: {names} {are} removed in topology {last}, and a removed member's data counts as lost. A node can join instead, with a new id and an empty data directory."

@@ -46,7 +46,10 @@ internal sealed class MovePace(TimeProvider time)
             var now = time.GetTimestamp();
             if (epoch.Lineage != _lineage || copies > _last || _last == 0)
             {
-                (_lineage, _from, _last, _since) = (epoch.Lineage, copies, copies, now);
+                _lineage = epoch.Lineage;
+                _from = copies;
+                _last = copies;
+                _since = now;
                 return;
             }
 
@@ -63,7 +66,8 @@ internal sealed class MovePace(TimeProvider time)
 
             if (passed >= Longest)
             {
-                (_from, _since) = (copies, now);
+                _from = copies;
+                _since = now;
             }
         }
     }

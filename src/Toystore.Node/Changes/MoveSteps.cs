@@ -28,7 +28,8 @@ internal sealed record MoveSteps(int Begun, int ReadNew, int Settled, int Called
                 continue;
             }
 
-            var (was, now) = (last.StageOf(slot), next.StageOf(slot));
+            var was = last.StageOf(slot);
+            var now = next.StageOf(slot);
             begun += now == MoveStage.ReadOld ? 1 : 0;
             readNew += now == MoveStage.ReadNew ? 1 : 0;
             settled += was == MoveStage.ReadNew ? 1 : 0;

@@ -18,7 +18,9 @@ internal sealed class MovesLeft
     {
         Topology = topology;
         var nodes = topology.Owners.Nodes.Length;
-        (_has, _gains, _gives) = (new int[nodes], new int[nodes], new int[nodes]);
+        _has = new int[nodes];
+        _gains = new int[nodes];
+        _gives = new int[nodes];
         _promotions = new int[nodes];
         for (var i = 0; i < Slot.Count; i++)
         {

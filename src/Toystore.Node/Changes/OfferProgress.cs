@@ -59,7 +59,8 @@ internal sealed record OfferProgress(SlotSet Slots, bool HasHints, OfferTally Ta
     public async Task WriteAsync(IStore store)
     {
         var payload = new byte[Bytes];
-        (payload[0], payload[1]) = (Version, (byte)(HasHints ? 1 : 0));
+        payload[0] = Version;
+        payload[1] = (byte)(HasHints ? 1 : 0);
         BinaryPrimitives.WriteInt64LittleEndian(payload.AsSpan(2), Tally.Taken);
         BinaryPrimitives.WriteInt64LittleEndian(payload.AsSpan(2 + sizeof(long)), Tally.SetAside);
         BinaryPrimitives.WriteInt64LittleEndian(payload.AsSpan(2 + (2 * sizeof(long))), Tally.Unreadable);

@@ -72,7 +72,8 @@ internal sealed class Offering(
         var unnoted = 0;
         foreach (var slot in left.ToArray())
         {
-            var (first, last) = (new StorePlace(StoreArea.Data, slot), new StorePlace(StoreArea.Data, slot));
+            var first = new StorePlace(StoreArea.Data, slot);
+            var last = new StorePlace(StoreArea.Data, slot);
             if (await OfferAsync(first, last, record => ContainerOf(record, slot), cancellationToken) is { } tally)
             {
                 Progress.Slots.Add(slot);
@@ -121,14 +122,18 @@ internal sealed class Offering(
         CancellationToken cancellationToken
     )
     {
-        var (tally, isWhole, after, aside) = (default(OfferTally), true, (Key?)null, new List<Key>());
+        var tally = default(OfferTally);
+        var isWhole = true;
+        Key? after = null;
+        var aside = new List<Key>();
         for (var isComplete = false; !isComplete; )
         {
             var page = await store.ScanAsync(first, after, last, PageRecords, PageBytes, cancellationToken);
             var asked = new List<(Key Key, Task<OfferAnswer> Answer)>();
             foreach (var record in page.Records)
             {
-                (first, after) = (record.Key.Place, record.Key.Key);
+                first = record.Key.Place;
+                after = record.Key.Key;
                 if (read(record) is { } container)
                 {
                     asked.Add((record.Key.Key, offer(record.Key.Key, container, cancellationToken)));

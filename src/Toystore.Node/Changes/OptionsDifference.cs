@@ -21,10 +21,8 @@ internal static class OptionsDifference
         Add("N", options.Quorums.Copies, inForce.Quorums.Copies);
         Add("R", options.Quorums.Reads, inForce.Quorums.Reads);
         Add("W", options.Quorums.Writes, inForce.Quorums.Writes);
-        var (mine, theirs) = (
-            options.Members.ToArray().ToDictionary(member => member.Id),
-            inForce.Members.ToArray().ToDictionary(member => member.Id)
-        );
+        var mine = options.Members.ToArray().ToDictionary(member => member.Id);
+        var theirs = inForce.Members.ToArray().ToDictionary(member => member.Id);
         foreach (var id in mine.Keys.Union(theirs.Keys).Order())
         {
             if (!theirs.TryGetValue(id, out var its))

@@ -26,7 +26,8 @@ internal static class PlacementComparison
 
         for (var i = 0; i < one.Members.Length; i++)
         {
-            var (its, others) = (one.Members[i], other.Members[i]);
+            var its = one.Members[i];
+            var others = other.Members[i];
             if (its.Id != others.Id || its.Zone != others.Zone || its.Weight != others.Weight)
             {
                 return false;

@@ -68,7 +68,8 @@ internal static class PlanReport
     /// <summary>Formats a number of bytes for people, like <c>1.5 GiB</c>.</summary>
     public static string Size(double bytes)
     {
-        var (unit, units) = (0, (string[])["B", "KiB", "MiB", "GiB", "TiB", "PiB"]);
+        var unit = 0;
+        var units = (string[])["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
         for (; bytes >= 1024 && unit < units.Length - 1; unit++)
         {
             bytes /= 1024;

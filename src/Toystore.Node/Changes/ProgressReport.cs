@@ -13,7 +13,9 @@ internal static class ProgressReport
     public static MovesReport Of(MovesLeft moves, DiskFigures disks, bool canDecide, double? copiesPerSecond)
     {
         var topology = moves.Topology;
-        var (members, leaving, waits) = (new List<MovingMember>(), new List<string>(), new List<string>());
+        var members = new List<MovingMember>();
+        var leaving = new List<string>();
+        var waits = new List<string>();
         var isSettled = topology.IsSettled;
         foreach (var id in topology.Owners.Nodes)
         {

@@ -34,7 +34,8 @@ internal sealed class ReturnedStores(
     /// <summary>Offers a container to all present owners of its key.</summary>
     public async Task<OfferAnswer> OfferAsync(Key key, Container container, CancellationToken cancellationToken)
     {
-        var (now, slot) = (cluster.Now.Whole, Slot.Of(key));
+        var now = cluster.Now.Whole;
+        var slot = Slot.Of(key);
         var asked = new List<Task<OfferAnswer>>();
         foreach (var owner in now.Ring.AllOwners(slot).ToArray())
         {
@@ -48,7 +49,8 @@ internal sealed class ReturnedStores(
             }
         }
 
-        var (isTaken, isAnswered) = (false, asked.Count > 0);
+        var isTaken = false;
+        var isAnswered = asked.Count > 0;
         foreach (var answering in asked)
         {
             var answer = await answering;

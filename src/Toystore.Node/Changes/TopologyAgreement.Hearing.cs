@@ -88,7 +88,8 @@ internal sealed partial class TopologyAgreement
     // Returns the pause before the next gossip.
     private async Task<TimeSpan> GossipAsync()
     {
-        var (decree, edition) = (_current!.Decree, _current.Edition);
+        var decree = _current!.Decree;
+        var edition = _current.Edition;
         var others = OthersIn(edition.Topology);
         if (others.Length > 0)
         {
@@ -118,7 +119,8 @@ internal sealed partial class TopologyAgreement
     // Options that all members were started with come into force if they are new and move no data. The first member sees to it.
     private async Task PutOptionsInForceAsync()
     {
-        var (options, edition) = (_setup.Topology, _current!.Edition);
+        var options = _setup.Topology;
+        var edition = _current!.Edition;
         if (
             _setup.Joins
             || options.Fingerprint == edition.Options

@@ -20,7 +20,14 @@ internal sealed partial class TopologyAgreement
         var distant = MembersOf(topology).GroupBy(topology.RegionOf).Where(region => region.Key != topology.RegionOf(Self));
         foreach (var (node, word) in await _calls.WordsAsync(distant.SelectMany(region => SomeOf([.. region])), tells: false, Stopping))
         {
-            await (IsNews(word.Newest) ? FetchAsync(node) : LearnForcedRemovalAsync(node, word));
+            if (IsNews(word.Newest))
+            {
+                await FetchAsync(node);
+            }
+            else
+            {
+                await LearnForcedRemovalAsync(node, word);
+            }
         }
     }
 

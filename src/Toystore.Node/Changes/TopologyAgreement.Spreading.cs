@@ -22,7 +22,8 @@ internal sealed partial class TopologyAgreement
         {
             var others = OthersIn(_current!.Edition.Topology);
             Shuffle(others);
-            var (told, knew) = (0, 0);
+            var told = 0;
+            var knew = 0;
             while (told < others.Length && knew < HaveItToo && Epoch == decree.Epoch)
             {
                 var words = await _calls.WordsAsync(others.Skip(told).Take(ToldAtOnce), tells: true, Stopping);

@@ -60,16 +60,14 @@ internal sealed partial class TopologyAgreement : BackgroundLoop
         ILogger logger
     )
     {
-        (_setup, _seeds, _network, _timing, _loss, _random, _time, _logger) = (
-            setup,
-            setup.Seeds,
-            network,
-            timing,
-            loss,
-            random,
-            time,
-            logger
-        );
+        _setup = setup;
+        _seeds = setup.Seeds;
+        _network = network;
+        _timing = timing;
+        _loss = loss;
+        _random = random;
+        _time = time;
+        _logger = logger;
         Acceptor = new HostedAcceptor(setup.Self, _seeds, store, random, time, logger)
         {
             LevelOf = decree => EditionOf(decree)?.Topology.Level.Number,
@@ -320,7 +318,8 @@ internal sealed partial class TopologyAgreement : BackgroundLoop
     // Warns operators who have changed options that these are not in force yet.
     private void Compare()
     {
-        var (options, edition) = (_setup.Topology, _current!.Edition);
+        var options = _setup.Topology;
+        var edition = _current!.Edition;
         var differences =
             _setup.Joins ? OptionsDifference.Of(_setup.Member, edition.Topology)
             : options.Fingerprint == edition.Options ? []

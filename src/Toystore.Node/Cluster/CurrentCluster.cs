@@ -59,7 +59,8 @@ internal sealed class CurrentCluster(ClusterSnapshot first)
             }
 
             _unsettled ??= new Unsettled(_now.Epoch.Number, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
-            (_now, reached) = (next, _next);
+            _now = next;
+            reached = _next;
             _next = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         }
 
@@ -111,7 +112,8 @@ internal sealed class CurrentCluster(ClusterSnapshot first)
         while (true)
         {
             var next = _next.Task;
-            if (_now is var now && isEnough(now))
+            var now = _now;
+            if (isEnough(now))
             {
                 return now;
             }

@@ -146,7 +146,11 @@ internal sealed record Edition(Topology Topology, ulong Options, IReadOnlyList<T
     }
 
     /// <summary>True if the history has an entry of this node with this text.</summary>
-    public bool Tells(NodeId by, string what) => Cut(what) is var wanted && Notes.Any(note => note.By == by && note.What == wanted);
+    public bool Tells(NodeId by, string what)
+    {
+        var wanted = Cut(what);
+        return Notes.Any(note => note.By == by && note.What == wanted);
+    }
 
     private static string Cut(string what)
     {

@@ -118,10 +118,15 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     /// <summary>True if the element in memory is the last value of a record, and has as many versions.</summary>
     public bool Agrees(Key record, Container container)
     {
-        var (values, last) = (0, default(Dot));
+        var values = 0;
+        var last = default(Dot);
         foreach (var version in container.Siblings)
         {
-            (values, last) = version.Kind == ValueKind.Element ? (values + 1, version.Dot) : (values, last);
+            if (version.Kind == ValueKind.Element)
+            {
+                values = values + 1;
+                last = version.Dot;
+            }
         }
 
         return Find(record) is { } element ? element.Dot == last && values == 1 + (element.EarlierDots?.Length ?? 0) : values == 0;

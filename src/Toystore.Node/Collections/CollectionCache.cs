@@ -231,7 +231,10 @@ internal sealed partial class CollectionCache(long share, IHeap? heap, Collectio
         {
             Unlink(node);
             node.Value.Cached.Entry = null;
-            _lastUsed = _lastUsed == node.Value.Cached ? null : _lastUsed;
+            if (_lastUsed == node.Value.Cached)
+            {
+                _lastUsed = null;
+            }
         }
     }
 }

@@ -86,12 +86,11 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
         var from = new ByteReader(version.Value);
         var format = from.U8();
         from.Require(format is Format or FormatWithEnd);
-        var (type, flags, digest) = (
-            (KeyType)from.U8((int)KeyType.Stream),
-            from.U8(HasDigest | ListsRecords | Unconfirmed | Repair),
-            from.U64()
-        );
-        var (awaitsUntil, expirySetAt) = (new HybridTime(from.Number()), new UnixTime((long)from.Number()));
+        var type = (KeyType)from.U8((int)KeyType.Stream);
+        var flags = from.U8(HasDigest | ListsRecords | Unconfirmed | Repair);
+        var digest = from.U64();
+        var awaitsUntil = new HybridTime(from.Number());
+        var expirySetAt = new UnixTime((long)from.Number());
         var generations = ReadGenerations(ref from);
         var ofRecords = (flags & ListsRecords) != 0 ? ReadGenerations(ref from) : generations;
         var parents = (flags & ListsRecords) != 0 ? ReadGenerations(ref from) : generations;

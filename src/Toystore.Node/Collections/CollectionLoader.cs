@@ -36,7 +36,11 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
 
         // Without a quorum, arrivals are read from this node's disk, which may have refused what memory has.
         var isWhole = hasQuorum && reading.FindsWhole(cached);
-        cached.ConfirmedUnder = hasQuorum ? cached.ConfirmedUnder : null;
+        if (!hasQuorum)
+        {
+            cached.ConfirmedUnder = null;
+        }
+
         cached.WholeUnder = null;
         try
         {
@@ -125,7 +129,8 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
     // A hub that stores a slot without voting gets its own writes back as arrivals. They are not worth a round trip to another region.
     private List<Key> TakeArrivals(ClusterSnapshot cluster, CachedCollection cached, CollectionHead head)
     {
-        var (arrivals, slot) = (cached.TakeArrivals(), Slot.Of(cached.Key));
+        var arrivals = cached.TakeArrivals();
+        var slot = Slot.Of(cached.Key);
         if (head.Digest == cached.Digest && !cluster.Owns(slot) && cluster.Whole.Owns(slot))
         {
             arrivals.RemoveAll(record => parts.Replica.PeekKnown(StoreKey.Data(record)) is { } own && cached.Agrees(record, own));
@@ -138,10 +143,13 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
     // have found a link full, and are sent again, fewer at a time. If other loads have filled the link, this one waits for them.
     private async Task<bool> ReadAsync(ClusterSnapshot cluster, CachedCollection cached, List<Key> records, int needed)
     {
-        var (left, retryUntil) = (new Queue<Key>(records), Soon);
+        var left = new Queue<Key>(records);
+        var retryUntil = Soon;
         for (var atOnce = ReadsAtOnce; left.Count > 0 && atOnce > 0; )
         {
-            var (reads, failed, overloaded) = (new List<(Key Key, Task<QuorumReading> Reading)>(), 0, 0);
+            var reads = new List<(Key Key, Task<QuorumReading> Reading)>();
+            var failed = 0;
+            var overloaded = 0;
             while (reads.Count < atOnce && left.TryDequeue(out var key))
             {
                 reads.Add((key, coordinator.Reader.ReadAsync(cluster, key, needed, sloppy: false, Soon, CancellationToken.None).AsTask()));
@@ -177,13 +185,20 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
             }
 
             atOnce = failed > 0 ? reads.Count - failed : Math.Min(atOnce + 1, ReadsAtOnce);
-            retryUntil = atOnce > 0 ? Soon : retryUntil;
+            if (atOnce > 0)
+            {
+                retryUntil = Soon;
+            }
+
             if (overloaded == reads.Count && await TryPauseAsync(retryUntil))
             {
                 atOnce = 1;
             }
 
-            await (left.Count > 0 ? cache.UntilRoomAsync(cached) : default);
+            if (left.Count > 0)
+            {
+                await cache.UntilRoomAsync(cached);
+            }
         }
 
         foreach (var key in left)
@@ -256,7 +271,11 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         }
 
         // Writes that were done without these owners may have more elements than have come so far.
-        cached.AwaitsUntil = head.Digest == cached.Digest ? cached.AwaitsUntil : parts.Replica.Clock;
+        if (head.Digest != cached.Digest)
+        {
+            cached.AwaitsUntil = parts.Replica.Clock;
+        }
+
         return true;
     }
 
@@ -313,7 +332,8 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         var late = Deadline.After(TimeoutsForPage * parts.Limits.Timeout, parts.Time);
         var calls = owners.ConvertAll(CallAsync);
         var all = Task.WhenAll(calls);
-        var (soon, extraOwnerDue) = (Soon, ExtraOwner.Due(parts, parts.Limits.Timeout));
+        var soon = Soon;
+        var extraOwnerDue = ExtraOwner.Due(parts, parts.Limits.Timeout);
         while (!await Alarm.EndsBeforeAsync(all, Deadline.After(parts.Limits.Timeout / LooksInTimeout, parts.Time), parts.Wheel))
         {
             var awaited = owners.Where((_, index) => !calls[index].IsCompleted).ToList();
@@ -387,7 +407,8 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         int enoughCopies
     )
     {
-        var (differing, stale) = (new List<Key>(), new List<Key>());
+        var differing = new List<Key>();
+        var stale = new List<Key>();
         var listed = pages.SelectMany(static page => page.Page).Where(held => end is not { } last || held.Key.CompareTo(last) <= 0);
         foreach (var copies in listed.GroupBy(static held => held.Key))
         {

@@ -83,7 +83,11 @@ internal sealed class CollectionTidier(
             due.ForEach(key => _noted.Remove(key));
             _notedSinceLook = 0;
             walks = (_mayHaveMissed || parts.Time.GetElapsedTime(_walkedAt) >= betweenWalks) && _noted.Count < NotedMax / 2;
-            _walkedAt = walks ? parts.Time.GetTimestamp() : _walkedAt;
+            if (walks)
+            {
+                _walkedAt = parts.Time.GetTimestamp();
+            }
+
             _mayHaveMissed &= !walks;
         }
 
@@ -110,7 +114,10 @@ internal sealed class CollectionTidier(
                     .Distinct()
                     .ToList();
                 await TidyAsync(keys.Where(static key => key.Length > 0), isSuspect: false);
-                from = from is not null && keys[^1].Length > 0 ? KeyGroups.Beyond(ElementKeys.PrefixOf(keys[^1])) : from;
+                if (from is not null && keys[^1].Length > 0)
+                {
+                    from = KeyGroups.Beyond(ElementKeys.PrefixOf(keys[^1]));
+                }
             }
 
             return true;
@@ -231,7 +238,8 @@ internal sealed class CollectionTidier(
 
     private async ValueTask PurgePageAsync(List<HeldKey> page, Dictionary<Key, Purge> purges, WriteWatch watch)
     {
-        var (sweeps, swept) = (new List<KeySweep>(page.Count), new List<(Purge Purge, Container Container)>(page.Count));
+        var sweeps = new List<KeySweep>(page.Count);
+        var swept = new List<(Purge Purge, Container Container)>(page.Count);
         foreach (var (record, container, unknowing) in page)
         {
             if (

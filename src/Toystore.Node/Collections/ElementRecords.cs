@@ -77,12 +77,15 @@ internal readonly struct ElementRecords(Key collection)
     /// </summary>
     public Element? Read(Key record, Container container, ulong[] generations)
     {
-        var (last, stamp, earlier) = (default(Sibling), 0UL, default(Dot[]));
+        var last = default(Sibling);
+        var stamp = 0UL;
+        Dot[]? earlier = null;
         foreach (var version in container.Siblings)
         {
             if (GenerationOf(version) is { } generation && generations.Contains(generation))
             {
-                (last, earlier) = (version, last is null ? null : [.. earlier ?? [], last.Dot]);
+                earlier = last is null ? null : [.. earlier ?? [], last.Dot];
+                last = version;
                 stamp += BinaryPrimitives.ReadUInt64LittleEndian(version.Value.Span[sizeof(ulong)..]);
             }
         }

@@ -34,7 +34,8 @@ internal sealed class LocalElements(IStore store, Replica replica, SlotFloors fl
     /// <exception cref="StoreException">The disk could not be read.</exception>
     public async Task ReadPagesAsync(Key collection, Func<List<HeldKey>, ValueTask> take)
     {
-        var (prefix, slot) = (ElementKeys.PrefixOf(collection), Slot.Of(collection));
+        var prefix = ElementKeys.PrefixOf(collection);
+        var slot = Slot.Of(collection);
         var (keys, next) = await KeysAsync(prefix, default);
         if (
             next is not null
@@ -60,10 +61,12 @@ internal sealed class LocalElements(IStore store, Replica replica, SlotFloors fl
     /// <exception cref="StoreException">The disk could not be read.</exception>
     public async Task ReadPagesAsync(IReadOnlyList<Key> collections, Func<List<HeldKey>, ValueTask> take)
     {
-        var (scans, others) = (new List<(Slot First, Slot Last, HashSet<Key> Keys)>(), new List<Key>());
+        var scans = new List<(Slot First, Slot Last, HashSet<Key> Keys)>();
+        var others = new List<Key>();
         foreach (var ofSlot in collections.GroupBy(static key => Slot.Of(key)).OrderBy(static group => group.Key.Index))
         {
-            var (slot, recordsMax) = (ofSlot.Key, ofSlot.Count() * ScannedForLookup);
+            var slot = ofSlot.Key;
+            var recordsMax = ofSlot.Count() * ScannedForLookup;
             if (scans is [.., var scan] && HaveAtMost(scan.Last.Index + 1, slot, recordsMax))
             {
                 scan.Keys.UnionWith(ofSlot);
@@ -187,10 +190,11 @@ internal sealed class LocalElements(IStore store, Replica replica, SlotFloors fl
         Func<List<HeldKey>, ValueTask> take
     )
     {
-        var (place, end) = (new StorePlace(StoreArea.Data, first), new StorePlace(StoreArea.Data, last));
+        var place = new StorePlace(StoreArea.Data, first);
+        var end = new StorePlace(StoreArea.Data, last);
         try
         {
-            for (var after = default(Key?); ; )
+            for (Key? after = null; ; )
             {
                 var page = new Page(isWanted, wantsValues: true);
                 var seen = await store.ShowAsync(place, after, end, PageRecords, PageBytes, page.See, CancellationToken.None);
@@ -200,7 +204,8 @@ internal sealed class LocalElements(IStore store, Replica replica, SlotFloors fl
                     return true;
                 }
 
-                (place, after) = (reached.Place, reached.Key);
+                place = reached.Place;
+                after = reached.Key;
             }
         }
         catch (StoreException)
@@ -279,7 +284,9 @@ internal sealed class LocalElements(IStore store, Replica replica, SlotFloors fl
                 Add(new HeldKey(key, wantsValues ? held.Container : held.Container.WithoutValues(), held.Unknowing));
             }
 
-            (var found, _found, _bytes) = (_found, [], 0);
+            var found = _found;
+            _found = [];
+            _bytes = 0;
             return found;
         }
 

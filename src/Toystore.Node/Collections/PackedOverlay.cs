@@ -18,8 +18,12 @@ internal sealed class PackedOverlay
     private readonly ulong? _digest; // of the packed elements that it was made from; null once a write has changed them
     private readonly ulong[] _generations;
 
-    private PackedOverlay(List<(Element, Element?)> shown, ulong? digest, ulong[] generations) =>
-        (_shown, _digest, _generations) = (shown, digest, generations);
+    private PackedOverlay(List<(Element, Element?)> shown, ulong? digest, ulong[] generations)
+    {
+        _shown = shown;
+        _digest = digest;
+        _generations = generations;
+    }
 
     /// <summary>The packed elements that show, in the order of their numbers.</summary>
     public IEnumerable<Element> Elements => _shown.Count == 0 ? [] : _shown.Select(static each => each.Packed);
@@ -30,9 +34,11 @@ internal sealed class PackedOverlay
     /// <summary>Returns the last packed element of each name in these generations, in the order of their numbers.</summary>
     public static Span<Element> Decode(PackedElements packed, ulong[] generations)
     {
-        var (elements, count) = (new Element[packed.Count], 0);
+        var elements = new Element[packed.Count];
+        var count = 0;
         var numbers = packed.Count <= OnStackMax ? stackalloc ulong[packed.Count] : new ulong[packed.Count];
-        var (write, ofEarlierWrites) = (default(Dot), 0);
+        var write = default(Dot);
+        var ofEarlierWrites = 0;
         foreach (var element in packed)
         {
             if (!generations.Contains(element.Generation))
@@ -41,7 +47,11 @@ internal sealed class PackedOverlay
             }
 
             // One write has each name only once.
-            ofEarlierWrites = element.Dot == write ? ofEarlierWrites : count;
+            if (element.Dot != write)
+            {
+                ofEarlierWrites = count;
+            }
+
             write = element.Dot;
             var index = IndexOf(elements.AsSpan(0, ofEarlierWrites), element.Name) ?? count++;
             elements[index] = Element.Of(element.Name, element.Value);

@@ -108,16 +108,25 @@ internal struct Packer
     // Gives each new element a number above that of the element before it, so that HKEYS in this round and HVALS in the next agree.
     private readonly void Number(Span<AddedElement> left)
     {
-        var (next, lastKept) = (0UL, default(Element));
+        var next = 0UL;
+        var lastKept = default(Element);
         foreach (var element in left.IsEmpty ? [] : Order)
         {
             if (IndexOf(left, element.NameSpan) is not { } index)
             {
-                lastKept = PackedOverlay.IsPacked(element) ? element : lastKept;
+                if (PackedOverlay.IsPacked(element))
+                {
+                    lastKept = element;
+                }
+
                 continue;
             }
 
-            next = lastKept is null ? next : Math.Max(next, NumberOf(lastKept.NameSpan) + 1);
+            if (lastKept is not null)
+            {
+                next = Math.Max(next, NumberOf(lastKept.NameSpan) + 1);
+            }
+
             var numbered = left[index] with { Number = next++ };
             left[index] = left[0];
             left[0] = numbered;
@@ -146,7 +155,10 @@ internal struct Packer
         var number = 0UL;
         foreach (var element in _read)
         {
-            number = element.Name.SequenceEqual(name) ? element.Number : number;
+            if (element.Name.SequenceEqual(name))
+            {
+                number = element.Number;
+            }
         }
 
         return number;

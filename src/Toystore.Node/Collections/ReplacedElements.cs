@@ -86,13 +86,15 @@ internal sealed class ReplacedElements(CoordinationParts parts, Coordinator coor
     // A read sees one group of owners, so it cannot tell with regions or during a move. It is brief, since an owner may just have gone.
     private async Task<bool> IsOnAllOwnersAsync(Replaced replaced, CancellationToken cancellationToken)
     {
-        var (cluster, slot) = (parts.Cluster.Now, Slot.Of(replaced.Key));
+        var cluster = parts.Cluster.Now;
+        var slot = Slot.Of(replaced.Key);
         if (!cluster.Topology.Regions.IsEmpty || cluster.Ring.StageOf(slot) != MoveStage.Settled)
         {
             return false;
         }
 
-        var (owners, until) = (cluster.Ring.AllOwners(slot).Length, Deadline.After(parts.Limits.Timeout / 4, parts.Time));
+        var owners = cluster.Ring.AllOwners(slot).Length;
+        var until = Deadline.After(parts.Limits.Timeout / 4, parts.Time);
         var reading = await coordinator.Reader.ReadAsync(cluster, replaced.Key, owners, sloppy: false, until, cancellationToken);
         return reading.Container?.Context.Covers(replaced.By) == true;
     }
@@ -105,8 +107,13 @@ internal sealed class ReplacedElements(CoordinationParts parts, Coordinator coor
 
     private async Task<bool> TryRemoveAsync(Replaced replaced, CancellationToken cancellationToken)
     {
-        var (cluster, slot) = (parts.Cluster.Now, Slot.Of(replaced.Key));
-        cluster = parts.GivesUpVoters(cluster, slot) ? cluster.Fallback : cluster;
+        var cluster = parts.Cluster.Now;
+        var slot = Slot.Of(replaced.Key);
+        if (parts.GivesUpVoters(cluster, slot))
+        {
+            cluster = cluster.Fallback;
+        }
+
         if (!cluster.Owns(slot))
         {
             return true;
@@ -148,7 +155,9 @@ internal sealed class ReplacedElements(CoordinationParts parts, Coordinator coor
             return;
         }
 
-        var (records, seen, digest) = (new ElementRecords(replaced.Key), replaced.Seen, 0UL);
+        var records = new ElementRecords(replaced.Key);
+        var seen = replaced.Seen;
+        var digest = 0UL;
         await local.ReadPagesAsync(replaced.Key, page =>
         {
             foreach (var held in page)
@@ -156,13 +165,19 @@ internal sealed class ReplacedElements(CoordinationParts parts, Coordinator coor
                 if (records.Read(held.Key, held.Container, head.RecordGenerations) is { } element)
                 {
                     digest += element.Stamp;
-                    seen = seen.Covers(element.Dot) ? seen : seen.With(element.Dot);
+                    if (!seen.Covers(element.Dot))
+                    {
+                        seen = seen.With(element.Dot);
+                    }
                 }
             }
 
             return default;
         });
-        replaced.Seen = digest == counted ? seen : replaced.Seen;
+        if (digest == counted)
+        {
+            replaced.Seen = seen;
+        }
     }
 
     private ValueTask<WriteAttempt> DeleteAsync(ClusterSnapshot cluster, HeldKey[] elements, VersionVector seen)
@@ -183,7 +198,10 @@ internal sealed class ReplacedElements(CoordinationParts parts, Coordinator coor
             var covered = default(VersionVector);
             foreach (var version in element.Siblings)
             {
-                covered = seen.Covers(version.Dot) ? covered.With(version.Dot) : covered;
+                if (seen.Covers(version.Dot))
+                {
+                    covered = covered.With(version.Dot);
+                }
             }
 
             return new ClientWrite(null, covered, Coverage.Seen, RequestId: null, Above: default) { Kind = ValueKind.Element };

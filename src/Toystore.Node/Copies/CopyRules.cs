@@ -99,7 +99,11 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
         }
 
         var seen = write.Covers is Coverage.Seen or Coverage.Read ? write.Seen : write.Seen.Join(held.Context);
-        seen = write.Replaces == default ? seen : seen.With(write.Replaces);
+        if (write.Replaces != default)
+        {
+            seen = seen.With(write.Replaces);
+        }
+
         mint.Observe(held.Context);
         var dot = mint.MintForVote(seen);
         Invariant.Require(dot.Actor != mint.Actor, "voted records have an actor of their own (atomic.md, rule 11)");
@@ -253,7 +257,8 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
     {
         for (var index = 0; index < copy.LiveCount; index++)
         {
-            if (copy.LiveAt(index) is var dot && !read.Covers(dot) && dot != ownFirstTry)
+            var dot = copy.LiveAt(index);
+            if (!read.Covers(dot) && dot != ownFirstTry)
             {
                 return true;
             }

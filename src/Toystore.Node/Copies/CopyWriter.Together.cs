@@ -33,7 +33,8 @@ internal abstract partial class CopyWriter<THeld, TTrace>
         }
 
         var parts = await EnterAllAsync(places);
-        var (results, storing) = (default(LocalWrite[]), default(ValueTask<StoreWrite>?));
+        LocalWrite[]? results = null;
+        ValueTask<StoreWrite>? storing = null;
         try
         {
             for (var index = 0; index < parts.Length; index++)
@@ -113,7 +114,8 @@ internal abstract partial class CopyWriter<THeld, TTrace>
         where TChange : struct, ICopyChange
     {
         storing = null;
-        var (results, phase) = (new LocalWrite[parts.Length], rules.Marks?.Enter() ?? 0);
+        var results = new LocalWrite[parts.Length];
+        var phase = rules.Marks?.Enter() ?? 0;
         try
         {
             for (var index = 0; index < parts.Length; index++)
@@ -182,8 +184,10 @@ internal abstract partial class CopyWriter<THeld, TTrace>
                 if (part.Next is not null)
                 {
                     var trace = writer.Knowing(part.Trace, isKnown);
-                    outcome =
-                        writer.Finish(part.Turn, part.Number, written, Each[index].Newest, trace) == written ? outcome : StoreWrite.Failed;
+                    if (writer.Finish(part.Turn, part.Number, written, Each[index].Newest, trace) != written)
+                    {
+                        outcome = StoreWrite.Failed;
+                    }
                 }
             }
 

@@ -229,7 +229,8 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
     )
         where TChange : struct, ICopyChange
     {
-        (written, trace) = (null, default);
+        written = null;
+        trace = default;
         var phase = rules.Marks?.Enter() ?? 0;
         try
         {

@@ -35,7 +35,11 @@ internal sealed class DotMint
 
     public DotMint(NodeId self, TimeProvider time, NodeRandom random, TimeSpan skewMax, ILogger logger)
     {
-        (_self, _time, _random, _skewMax, _logger) = (self, time, random, skewMax, logger);
+        _self = self;
+        _time = time;
+        _random = random;
+        _skewMax = skewMax;
+        _logger = logger;
         _clock = new HybridClock(new ActorId(self, random.Next()), default, skewMax);
         _complainedAt = time.GetTimestamp() - (long)(BetweenComplaints.TotalSeconds * time.TimestampFrequency);
         Log.ActorTaken(logger, _clock.Actor);

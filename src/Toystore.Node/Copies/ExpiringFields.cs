@@ -25,10 +25,13 @@ internal static class ExpiringFields
     /// <summary>Returns the expiry of the last element in a record, even beside a tombstone; null if it has none.</summary>
     public static UnixTime? ExpiryOf(Container record)
     {
-        var expiry = default(UnixTime?);
+        UnixTime? expiry = null;
         foreach (var version in record.Siblings)
         {
-            expiry = version.Kind == ValueKind.Element ? ExpiryOf(version) : expiry;
+            if (version.Kind == ValueKind.Element)
+            {
+                expiry = ExpiryOf(version);
+            }
         }
 
         return expiry;

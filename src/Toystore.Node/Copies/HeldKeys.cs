@@ -95,7 +95,8 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
             return HoldState.Unsure;
         }
 
-        var (key, now) = (StoreOrder.HashOf(place.Key), Now);
+        var key = StoreOrder.HashOf(place.Key);
+        var now = Now;
         lock (_lock)
         {
             var state = _holds.TryNotice(place.Slot, key, name, now);
@@ -126,7 +127,8 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
     /// </summary>
     public bool TryHoldForVote(in StoreKey place, in HoldName hold)
     {
-        var (key, now) = (StoreOrder.HashOf(place.Key), Now);
+        var key = StoreOrder.HashOf(place.Key);
+        var now = Now;
         lock (_lock)
         {
             var isHeld = _holds.TryHold(place.Slot, key, hold, now);
@@ -202,7 +204,8 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
     /// <summary>Ends the holds that are due, and returns the slots that need a recovery. See <see cref="KeyHolds.Advance"/>.</summary>
     public List<Slot> Advance(TimeSpan age)
     {
-        var (freed, stuck) = (new List<Slot>(), new List<Slot>());
+        var freed = new List<Slot>();
+        var stuck = new List<Slot>();
         lock (_lock)
         {
             _holds.Advance(Now, age, freed, stuck);

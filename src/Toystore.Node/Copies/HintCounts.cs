@@ -196,8 +196,16 @@ internal sealed class HintCounts
             counts.Slots.Add(slot, here = new SlotCount(counts, slot) { Oldest = since });
         }
 
-        here.Oldest = since < here.Oldest ? since : here.Oldest;
-        counts.Oldest = since < counts.Oldest ? since : counts.Oldest;
+        if (since < here.Oldest)
+        {
+            here.Oldest = since;
+        }
+
+        if (since < counts.Oldest)
+        {
+            counts.Oldest = since;
+        }
+
         return here;
     }
 

@@ -62,7 +62,11 @@ internal sealed class HintRoom(long bytesPerSecond, TimeProvider time, Foregroun
         var bytes = Math.Max(0, Math.Min(ask.Bytes, long.MaxValue / 4)) + ((long)BytesEach * Math.Max(0, ask.Hints));
         var now = time.GetTimestamp();
         var share = Math.Min(foreground?.Spend(0) ?? 1, Math.Clamp(ask.Share / 64.0, BackgroundShare.Least, 1));
-        share = IsBacklog(ask) ? Math.Max(share, BacklogShareMin) : share;
+        if (IsBacklog(ask))
+        {
+            share = Math.Max(share, BacklogShareMin);
+        }
+
         lock (_lock)
         {
             var isNear = IsBacklog(ask) || ask.Hints <= SmallPageHints;
@@ -78,7 +82,11 @@ internal sealed class HintRoom(long bytesPerSecond, TimeProvider time, Foregroun
             foreground?.Spend(bytes);
             var ticks = (long)(seconds * time.TimestampFrequency);
             _next = Math.Max(now, _next) + ticks;
-            _nextNear = isNear ? begin + ticks : _nextNear;
+            if (isNear)
+            {
+                _nextNear = begin + ticks;
+            }
+
             return new PeerReply.Room(Granted: true, wait);
         }
     }

@@ -17,7 +17,8 @@ internal sealed partial class HintStore
     /// <summary>Counts the hints on the disk. Returns false if the disk could not be read; the caller then tries again.</summary>
     public async Task<bool> LoadAsync(CancellationToken cancellationToken)
     {
-        var (first, after) = (new StorePlace(StoreArea.Hints, default), (Key?)null);
+        var first = new StorePlace(StoreArea.Hints, default);
+        Key? after = null;
         var last = StorePlace.Hints(new NodeId(ulong.MaxValue), LastSlot);
         var found = new List<(StoreKey Place, long Bytes, UnixTime Since)>();
         for (var isComplete = false; !isComplete; )
@@ -35,7 +36,8 @@ internal sealed partial class HintStore
 
             foreach (var record in page.Records)
             {
-                (first, after) = (record.Key.Place, record.Key.Key);
+                first = record.Key.Place;
+                after = record.Key.Key;
                 found.Add(
                     (record.Key, BytesOf(record.Key, record.Bytes.Length), HintFormat.Decode(record.Key, record.Bytes)?.Since ?? Now)
                 );
@@ -136,7 +138,9 @@ internal sealed partial class HintStore
     {
         var version = _counts.VersionOf(target, slot);
         var place = StorePlace.Hints(target, slot);
-        var (count, bytes, oldest) = (0, 0L, Now);
+        var count = 0;
+        var bytes = 0L;
+        var oldest = Now;
         Key? after = null;
         for (var isComplete = false; !isComplete; )
         {
@@ -153,7 +157,12 @@ internal sealed partial class HintStore
             foreach (var record in page.Records)
             {
                 var since = HintFormat.Decode(record.Key, record.Bytes)?.Since ?? oldest;
-                (after, oldest) = (record.Key.Key, since < oldest ? since : oldest);
+                after = record.Key.Key;
+                if (since < oldest)
+                {
+                    oldest = since;
+                }
+
                 count++;
                 bytes += BytesOf(record.Key, record.Bytes.Length);
             }
@@ -171,7 +180,8 @@ internal sealed partial class HintStore
         {
             try
             {
-                var (place, after) = (StorePlace.Hints(target, new Slot((ushort)first)), (Key?)null);
+                var place = StorePlace.Hints(target, new Slot((ushort)first));
+                Key? after = null;
                 StorePage page;
                 do
                 {
@@ -183,7 +193,11 @@ internal sealed partial class HintStore
                         PageBytes,
                         cancellationToken
                     );
-                    (place, after) = page.Records.Count == 0 ? (place, after) : (page.Records[^1].Key.Place, page.Records[^1].Key.Key);
+                    if (page.Records.Count != 0)
+                    {
+                        place = page.Records[^1].Key.Place;
+                        after = page.Records[^1].Key.Key;
+                    }
                 } while (!page.Complete);
                 return true;
             }

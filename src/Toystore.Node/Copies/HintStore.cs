@@ -259,7 +259,8 @@ internal sealed partial class HintStore(
     /// <inheritdoc/>
     protected override void Ended(in WriteTrace trace, StoreWrite written, bool followsFailure)
     {
-        var (place, removed) = (trace.Place, trace.RemovedBytes);
+        var place = trace.Place;
+        var removed = trace.RemovedBytes;
         _counts.End(place.Target, place.Slot, written == StoreWrite.Done, removed > 0 ? -1 : 0, -removed);
         if (trace.IsFirst)
         {
@@ -281,7 +282,8 @@ internal sealed partial class HintStore(
             return limits.BytesMax;
         }
 
-        var (region, members) = (cluster.Topology.RegionOf(target), 0);
+        var region = cluster.Topology.RegionOf(target);
+        var members = 0;
         foreach (var member in cluster.Topology.Members)
         {
             members += member.Region == region ? 1 : 0;

@@ -116,7 +116,8 @@ internal sealed class KeyTurns<THeld>
     /// </summary>
     public bool TryEnter(in StoreKey place, [NotNullWhen(true)] out Turn? turn, out THeld? latest)
     {
-        (turn, latest) = (null, null);
+        turn = null;
+        latest = null;
         lock (_lock)
         {
             if (BarOver(place) is not null)
@@ -130,7 +131,8 @@ internal sealed class KeyTurns<THeld>
                 return false;
             }
 
-            (turn.Taken, latest) = (true, LatestOf(turn));
+            latest = LatestOf(turn);
+            turn.Taken = true;
             return true;
         }
     }
@@ -189,7 +191,8 @@ internal sealed class KeyTurns<THeld>
         Bar? bar;
         lock (_lock)
         {
-            (bar, _bar) = (_bar, null);
+            bar = _bar;
+            _bar = null;
             _watches.ForEach(static watch => watch.NoteAll());
         }
 
@@ -235,7 +238,8 @@ internal sealed class KeyTurns<THeld>
     {
         lock (_lock)
         {
-            (var hasRotted, turn.HasRotted) = (turn.HasRotted, false);
+            var hasRotted = turn.HasRotted;
+            turn.HasRotted = false;
             TellWatches(turn.Place.Key);
             Pass(turn);
             return hasRotted;
@@ -295,7 +299,8 @@ internal sealed class KeyTurns<THeld>
 
         if (number > turn.LastFailed)
         {
-            (turn.FirstFailed, turn.LastFailed) = (0, 0);
+            turn.FirstFailed = 0;
+            turn.LastFailed = 0;
         }
 
         return true;
@@ -347,7 +352,9 @@ internal sealed class KeyTurns<THeld>
         {
             turn = _pool.TryPop(out var pooled) ? pooled : new Turn();
             turn.Place = place;
-            (turn.Hash, turn.Next, FirstOf(hash)) = (hash, FirstOf(hash), turn);
+            turn.Hash = hash;
+            turn.Next = FirstOf(hash);
+            FirstOf(hash) = turn;
             _count++;
         }
 
@@ -426,7 +433,8 @@ internal sealed class KeyTurns<THeld>
             return;
         }
 
-        (turn.FirstFailed, turn.LastFailed) = (0, 0);
+        turn.FirstFailed = 0;
+        turn.LastFailed = 0;
         ref var link = ref FirstOf(turn.Hash);
         while (link != turn)
         {
@@ -440,7 +448,9 @@ internal sealed class KeyTurns<THeld>
             LookAtBar();
         }
 
-        (turn.Place, turn.Next, turn.HasRotted) = (default, null, false);
+        turn.Place = default;
+        turn.Next = null;
+        turn.HasRotted = false;
         if (_pool.Count < PooledMax)
         {
             _pool.Push(turn);

@@ -57,7 +57,8 @@ internal sealed partial class KnownSlots
         ulong document;
         lock (_lock)
         {
-            (known, document) = (SlotSet.OwnedBy(_ring, _self), _ring.Topology.Epoch.Number);
+            known = SlotSet.OwnedBy(_ring, _self);
+            document = _ring.Topology.Epoch.Number;
             known.ExceptWith(Without(again));
             known.ExceptWith(Missing.Without(OnlyPromoted()).All);
         }
@@ -71,7 +72,11 @@ internal sealed partial class KnownSlots
         {
             var had = _unknown.Count;
             _unknown.IntersectWith(Without(again));
-            _missing = HasBallots ? _missing : _missing.Within(_unknown);
+            if (!HasBallots)
+            {
+                _missing = _missing.Within(_unknown);
+            }
+
             Publish();
             if (had > 0 && _view is null)
             {

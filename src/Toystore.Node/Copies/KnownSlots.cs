@@ -41,9 +41,15 @@ internal sealed partial class KnownSlots
 
     public KnownSlots(IStore store, Ring ring, NodeId self, TimeProvider time, ILogger logger)
     {
-        (_store, _ring, _self, _time, _logger) = (store, ring, self, time, logger);
+        _store = store;
+        _ring = ring;
+        _self = self;
+        _time = time;
+        _logger = logger;
         _shared = SharedIn(ring);
-        (_refilling, _unknown, _view) = (new Refilling(ring, self, _shared.Copy()), _shared.Copy(), _shared.Copy());
+        _refilling = new Refilling(ring, self, _shared.Copy());
+        _unknown = _shared.Copy();
+        _view = _shared.Copy();
         _promoted = Promoted();
         _missing = MissingVotes.None.Losing(VotedOf(_shared));
     }
@@ -108,7 +114,8 @@ internal sealed partial class KnownSlots
             var before = _ring.Topology.Epoch.Number;
             var shared = SharedIn(ring);
             var followed = FollowedIn(_ring);
-            (_ring, _shared) = (ring, shared);
+            _ring = ring;
+            _shared = shared;
             _refilling.Follow(ring);
             FollowPromotions(before);
             var gained = ForgottenPromotionsOf(followed);
@@ -189,7 +196,11 @@ internal sealed partial class KnownSlots
                 var gained = new SlotSet(_shared.ToArray().Where(slot => _ring.Topology.BegunOf(slot, _self) > document));
                 var hasLostAll = known.Count == 0; // then the gained slots stay lost too, as in Follow
                 known.ExceptWith(gained);
-                _missing = hasLostAll ? _missing : _missing.Without(known).Gaining(VotedOf(gained)).Including(_promoted);
+                if (!hasLostAll)
+                {
+                    _missing = _missing.Without(known).Gaining(VotedOf(gained)).Including(_promoted);
+                }
+
                 _refilling.Lacking.ExceptWith(known);
                 _unknown.ExceptWith(known);
                 Publish();

@@ -54,7 +54,8 @@ internal sealed class RangeReader(IStore store)
         {
             for (; _next < _records.Count; _next++, _taken++)
             {
-                if (PlaceOf(_next) is var (place, hash) && Compare(place, hash, slot, last) > 0)
+                var (place, hash) = PlaceOf(_next);
+                if (Compare(place, hash, slot, last) > 0)
                 {
                     return found;
                 }
@@ -79,14 +80,23 @@ internal sealed class RangeReader(IStore store)
 
     private async ValueTask TurnPageAsync(Slot slot, ScanStart start, Slot until, int bytesMax, CancellationToken cancellationToken)
     {
-        _recordsMax =
-            _records.Count == 0 ? _recordsMax
-            : 2 * _taken >= _records.Count ? Math.Min(RecordsMax, 4 * _recordsMax)
-            : Math.Max(RecordsMin, _recordsMax / 4);
+        if (_records.Count > 0)
+        {
+            _recordsMax = 2 * _taken >= _records.Count ? Math.Min(RecordsMax, 4 * _recordsMax) : Math.Max(RecordsMin, _recordsMax / 4);
+        }
+
         Drop();
         var page = await store.ScanAsync(StoreArea.Data, slot, start, until, _recordsMax, bytesMax, cancellationToken);
-        (_records, _isLast, _until) = (page.Records, page.Complete, until);
+        _records = page.Records;
+        _isLast = page.Complete;
+        _until = until;
     }
 
-    private void Drop() => (_records, _next, _taken, _isLast) = ([], 0, 0, false);
+    private void Drop()
+    {
+        _records = [];
+        _next = 0;
+        _taken = 0;
+        _isLast = false;
+    }
 }

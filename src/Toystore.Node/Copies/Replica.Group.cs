@@ -61,7 +61,8 @@ internal sealed partial class Replica
         public void Expect(int writes, ClusterSnapshot begun)
         {
             _members.EnsureCapacity(_expected = writes);
-            (_begun, _now) = (begun, replica.Mint.Now);
+            _begun = begun;
+            _now = replica.Mint.Now;
         }
 
         /// <summary>
@@ -207,7 +208,9 @@ internal sealed partial class Replica
                 KeepMemory();
             }
 
-            (_begun, _latest, _recordsBytes) = (null, null, 0);
+            _begun = null;
+            _latest = null;
+            _recordsBytes = 0;
             _members.Clear();
             _parts.Clear();
             _storing.Clear();
@@ -255,7 +258,12 @@ internal sealed partial class Replica
                 return _earlier < _members.Count && _members[_earlier].Turn == _turn;
             }
 
-            (_earlier, _phase) = (-1, _members.Count == 0 ? replica.Rules.Marks?.Enter() ?? 0 : _phase);
+            if (_members.Count == 0)
+            {
+                _phase = replica.Rules.Marks?.Enter() ?? 0;
+            }
+
+            _earlier = -1;
             return true;
         }
 
@@ -318,7 +326,8 @@ internal sealed partial class Replica
             if (_earlier >= 0)
             {
                 ref var earlier = ref CollectionsMarshal.AsSpan(_members)[_earlier];
-                (earlier.ReplacedBy, followsWrite) = (_members.Count, earlier.FollowsWrite);
+                earlier.ReplacedBy = _members.Count;
+                followsWrite = earlier.FollowsWrite;
             }
 
             _turn!.InGroup = _members.Count;

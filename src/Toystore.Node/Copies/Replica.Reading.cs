@@ -46,7 +46,9 @@ internal sealed partial class Replica
     [SkipLocalsInit]
     public bool TryReadDigest(in StoreKey place, out ulong digest, out Dot last, out bool unknowing)
     {
-        (digest, last, unknowing) = (0, default, true);
+        digest = 0;
+        last = default;
+        unknowing = true;
         if (!floors.IsLoaded || Rules.Cluster?.SettlingOf(place.Slot) is not null)
         {
             return false;
@@ -77,7 +79,8 @@ internal sealed partial class Replica
     /// </summary>
     public bool TryReadLastValue(in StoreKey place, UnixTime now, Span<byte> into, out Range? value, out ulong digest)
     {
-        (value, digest) = (null, 0);
+        value = null;
+        digest = 0;
         if (NeedsWholeRead(place))
         {
             return false;

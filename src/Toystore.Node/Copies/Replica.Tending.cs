@@ -150,7 +150,8 @@ internal sealed partial class Replica
         first.Turn = await Turns.EnterAsync(first.Place);
 
         // A full disk accepts a batch only if every change in it frees space.
-        var (freeing, others) = (new StoreBatch { Expected = Math.Min(SweptAtOnce, left.Count + 1) }, new StoreBatch());
+        var freeing = new StoreBatch { Expected = Math.Min(SweptAtOnce, left.Count + 1) };
+        var others = new StoreBatch();
         ValueTask<StoreWrite> storingFreeing;
         ValueTask<StoreWrite> storingOthers;
         try
@@ -188,7 +189,8 @@ internal sealed partial class Replica
             }
         }
 
-        var (ofFreeing, ofOthers) = (await OutcomeOfAsync(storingFreeing), await OutcomeOfAsync(storingOthers));
+        var ofFreeing = await OutcomeOfAsync(storingFreeing);
+        var ofOthers = await OutcomeOfAsync(storingOthers);
         foreach (var sweep in taken.Where(static sweep => sweep.Next is not null))
         {
             outcomes[sweep.Index] = Finish(sweep.Turn, sweep.Number, sweep.MakesRoom ? ofFreeing : ofOthers, default, sweep.Trace);
@@ -224,7 +226,9 @@ internal sealed partial class Replica
         }
 
         var origin = ValuesOfElement(swept) == ValuesOfElement(current.Container) ? ChangeOrigin.Swept : ChangeOrigin.Purged;
-        (sweep.Next, sweep.MakesRoom, sweep.Trace) = (next, makesRoom, trace.From(origin));
+        sweep.Next = next;
+        sweep.MakesRoom = makesRoom;
+        sweep.Trace = trace.From(origin);
     }
 
     private static int ValuesOfElement(Container record)

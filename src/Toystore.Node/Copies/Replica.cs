@@ -224,7 +224,8 @@ internal sealed partial class Replica(
                 },
         };
 
-        var (before, after) = (held.Container, next.Container);
+        var before = held.Container;
+        var after = next.Container;
         if (after.Siblings.Length < before.Siblings.Length && (after.LastWrite is not { } last || before.Context.Covers(last.Dot)))
         {
             Purging?.Invoke(place.Key, after.Context.Floor > floors[place.Slot] ? after.Context.Floor : floors[place.Slot]);

@@ -62,7 +62,8 @@ internal sealed class SlotFloors(IStore store, DotMint mint, TimeProvider time, 
     /// </summary>
     public async Task LoadAsync(CancellationToken cancellationToken)
     {
-        var (floors, lost) = (new SlotReadings(), new SlotSet());
+        var floors = new SlotReadings();
+        var lost = new SlotSet();
         try
         {
             var ofRow = new ulong[FloorRecords.SlotsOfARow];
@@ -82,7 +83,8 @@ internal sealed class SlotFloors(IStore store, DotMint mint, TimeProvider time, 
         }
         catch (Exception problem) when (problem is OperationCanceledException or ObjectDisposedException)
         {
-            (floors, lost) = (new SlotReadings(), SlotSet.All()); // the node stops, and nobody may wait for ever
+            floors = new SlotReadings();
+            lost = SlotSet.All(); // the node stops, and nobody may wait for ever
         }
 
         Volatile.Write(ref _view, new View(floors, lost, lost.Count > 0));
@@ -212,7 +214,10 @@ internal sealed class SlotFloors(IStore store, DotMint mint, TimeProvider time, 
             next.Floors.CopyRow(row, floors);
             for (var slot = 0; slot < floors.Length && next.AnyLost; slot++)
             {
-                floors[slot] = (next.Lost[row] >> slot & 1) != 0 ? FloorRecords.Lost : floors[slot];
+                if ((next.Lost[row] >> slot & 1) != 0)
+                {
+                    floors[slot] = FloorRecords.Lost;
+                }
             }
 
             batch.Put(FloorRecords.PlaceOf(row), FloorRecords.Encode(row, floors));

@@ -19,12 +19,17 @@ internal sealed class SlotReader(IStore store, Replica replica, CurrentCluster c
         CancellationToken cancellationToken
     )
     {
-        var (lists, reader) = (new IReadOnlyList<ListedRecord>?[leaves.Count], new RangeReader(store));
-        var until = default(Slot?);
+        var lists = new IReadOnlyList<ListedRecord>?[leaves.Count];
+        var reader = new RangeReader(store);
+        Slot? until = null;
         for (var i = 0; i < lists.Length; i++)
         {
             var leaf = leaves[i];
-            until = leaf.Slot.Index > until?.Index || until is null ? EndOfRun(leaves, i, static leaf => leaf.Slot) : until;
+            if (leaf.Slot.Index > until?.Index || until is null)
+            {
+                until = EndOfRun(leaves, i, static leaf => leaf.Slot);
+            }
+
             var all = isMine(leaf.Slot)
                 ? await ReadAsync(
                     reader,
@@ -54,12 +59,17 @@ internal sealed class SlotReader(IStore store, Replica replica, CurrentCluster c
         CancellationToken cancellationToken
     )
     {
-        var (found, reader) = (new List<IReadOnlyList<HeldRecord>?>(), new RangeReader(store));
-        var until = default(Slot?);
+        var found = new List<IReadOnlyList<HeldRecord>?>();
+        var reader = new RangeReader(store);
+        Slot? until = null;
         for (var bytes = 0L; found.Count < wanted.Count && bytes < bytesMax; )
         {
             var next = wanted[found.Count];
-            until = next.Slot.Index > until?.Index || until is null ? EndOfRun(wanted, found.Count, static want => want.Slot) : until;
+            if (next.Slot.Index > until?.Index || until is null)
+            {
+                until = EndOfRun(wanted, found.Count, static want => want.Slot);
+            }
+
             var records = isMine(next.Slot)
                 ? await ReadAsync(
                     reader,

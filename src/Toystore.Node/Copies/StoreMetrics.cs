@@ -33,7 +33,7 @@ internal static class StoreMetrics
         meter.CreateObservableUpDownCounter(
             "toystore.store.free",
             () =>
-                store.State.BytesFree is var free && free < long.MaxValue
+                store.State is { BytesFree: < long.MaxValue and var free }
                     ? [new Measurement<long>(free)]
                     : Array.Empty<Measurement<long>>(),
             "By",

@@ -111,7 +111,7 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
         )
         {
             index = slot.Index;
-            if (_notBefore.Count > 0 && _notBefore.GetValueOrDefault(slot) is var next && next > now)
+            if (_notBefore.Count > 0 && _notBefore.TryGetValue(slot, out var next) && next > now)
             {
                 _nextTry = Math.Min(_nextTry, next);
                 continue;
@@ -190,10 +190,14 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
     {
         if (slots > 0)
         {
-            _slotsAtOnce =
-                keys > KeysAtOnce ? Math.Max(_slotsAtOnce / 2, SlotsAtOnceMin)
-                : keys < KeysAtOnce / 4 ? Math.Min(_slotsAtOnce * 2, SlotsAtOnceMax)
-                : _slotsAtOnce;
+            if (keys > KeysAtOnce)
+            {
+                _slotsAtOnce = Math.Max(_slotsAtOnce / 2, SlotsAtOnceMin);
+            }
+            else if (keys < KeysAtOnce / 4)
+            {
+                _slotsAtOnce = Math.Min(_slotsAtOnce * 2, SlotsAtOnceMax);
+            }
         }
     }
 
@@ -212,7 +216,8 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
         _soundAlone = 0;
         if (lot.Count > SlotsAtOnceMin)
         {
-            (_slotsAtOnce, _from) = (SlotsAtOnceMin, lot[0].Index);
+            _slotsAtOnce = SlotsAtOnceMin;
+            _from = lot[0].Index;
             return;
         }
 
@@ -244,10 +249,12 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
     private async Task ScanAsync(IStoreSnapshot snapshot, (Slot First, Slot Last) run, Lot lot)
     {
         var last = new StorePlace(StoreArea.Data, run.Last);
-        var (from, start) = (new StorePlace(StoreArea.Data, run.First), default(ScanStart));
+        var from = new StorePlace(StoreArea.Data, run.First);
+        var start = default(ScanStart);
         while (await snapshot.ShowAsync(from, start, last, PageRecords, PageBytes, Visit, Stopping) is { } shown)
         {
-            (from, start) = (shown.Place, shown.Key);
+            from = shown.Place;
+            start = shown.Key;
         }
 
         void Visit(in StorePlace place, ReadOnlySpan<byte> key, ReadOnlySpan<byte> bytes) => Count(place, key, bytes, lot.Scan);

@@ -67,7 +67,11 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins, long keyBytesMa
         var isStale = container.Siblings.IsEmpty || (!container.Packed.IsEmpty && !container.Has(ValueKind.Collection));
         foreach (var entry in container.Context.Entries)
         {
-            listed = entry.Time > listed ? entry.Time : listed;
+            if (entry.Time > listed)
+            {
+                listed = entry.Time;
+            }
+
             isStale |= !Names(container, entry.Actor);
         }
 
@@ -91,7 +95,13 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins, long keyBytesMa
         HybridTime? lowest = null;
         foreach (var sibling in container.Siblings)
         {
-            if (sibling.ExpiresAt is { } expiry && HybridTime.At(expiry) is var end && end > listed && !(end > lowest) && IsSweptAt(end))
+            if (sibling.ExpiresAt is not { } expiry)
+            {
+                continue;
+            }
+
+            var end = HybridTime.At(expiry);
+            if (end > listed && !(end > lowest) && IsSweptAt(end))
             {
                 lowest = end;
             }

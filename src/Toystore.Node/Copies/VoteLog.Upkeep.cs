@@ -28,12 +28,14 @@ internal sealed partial class VoteLog
     /// </summary>
     public async Task LoadAsync(Func<ValueTask<bool>> noteLoss, CancellationToken cancellationToken)
     {
-        var (damaged, isUnreadable) = (new StoreBatch(), false);
+        var damaged = new StoreBatch();
+        var isUnreadable = false;
         try
         {
             for (StoreKey? last = null; ; )
             {
-                var (first, end) = (last?.Slot ?? default, new Slot(Slot.Count - 1));
+                var first = last?.Slot ?? default;
+                var end = new Slot(Slot.Count - 1);
                 var page = await store.ScanAsync(StoreArea.Votes, first, last?.Key, end, RecordsOfPage, BytesOfPage, cancellationToken);
                 foreach (var record in page.Records.Where(record => !TryLoad(record)))
                 {
@@ -97,7 +99,8 @@ internal sealed partial class VoteLog
     /// </summary>
     public async ValueTask DeleteDroppedAsync()
     {
-        var (promises, ballots) = (new StoreBatch { MakesRoom = true }, new Dictionary<Entry, SlotBallot>());
+        var promises = new StoreBatch { MakesRoom = true };
+        var ballots = new Dictionary<Entry, SlotBallot>();
         List<Record> unused;
         ValueTask<StoreWrite> writing;
         lock (_lock)
@@ -140,13 +143,16 @@ internal sealed partial class VoteLog
             switch (VoteRecords.Read(stored))
             {
                 case VoteRecords.Content.Fence(var fence):
-                    (_fence, _highest) = (fence, Math.Max(_highest, fence));
+                    _fence = fence;
+                    _highest = Math.Max(_highest, fence);
                     return true;
                 case VoteRecords.Content.Promise(var promise, var dropped):
                     var entry = EntryOf(stored.Key.Slot);
                     _ = entry.Acceptor.TryPromise(promise, fence: 0);
                     entry.HasStoredPromise = true;
-                    (entry.Dropped, entry.DroppedOnDisk, _highest) = (dropped, dropped, Math.Max(_highest, promise.Number));
+                    entry.Dropped = dropped;
+                    entry.DroppedOnDisk = dropped;
+                    _highest = Math.Max(_highest, promise.Number);
                     Adopt(stored.Key.Slot, new SlotVote(dropped, 0, null), null);
                     return true;
                 case VoteRecords.Content.Votes({ Length: > 0 } votes):

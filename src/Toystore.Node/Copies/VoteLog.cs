@@ -178,7 +178,8 @@ internal sealed partial class VoteLog(
             var batch = new StoreBatch { MakesRoom = true };
             for (var index = 0; index < answers.Length; index++)
             {
-                var (slot, ballot) = (request.Each[index].Slot, request.Each[index].Vote.Ballot);
+                var slot = request.Each[index].Slot;
+                var ballot = request.Each[index].Vote.Ballot;
                 _highest = Math.Max(_highest, ballot.Number);
                 if (answers[index] is not null || !EntryOf(slot).Acceptor.TryPromise(ballot, _fence))
                 {
@@ -187,7 +188,8 @@ internal sealed partial class VoteLog(
                 }
 
                 var entry = EntryOf(slot);
-                (entry.Leader, answers[index]) = (request.Leader, new SlotAnswer(VoteVerdict.Yes) { Vote = entry.Acceptor.Vote });
+                entry.Leader = request.Leader;
+                answers[index] = new SlotAnswer(VoteVerdict.Yes) { Vote = entry.Acceptor.Vote };
                 PutPromise(batch, slot, entry);
                 promised.Add(index);
             }
@@ -303,7 +305,8 @@ internal sealed partial class VoteLog(
         ValueTask<StoreWrite> writing;
         lock (_lock)
         {
-            (_fence, _highest) = (Math.Max(_fence, fence), Math.Max(_highest, fence));
+            _fence = Math.Max(_fence, fence);
+            _highest = Math.Max(_highest, fence);
             writing = Write(new StoreBatch { MakesRoom = true }.Put(VoteRecords.FencePlace, VoteRecords.OfFence(_fence)), Durability.Fsync);
         }
 
@@ -368,14 +371,16 @@ internal sealed partial class VoteLog(
     // nothing from a refusal, though, and has to learn that it has met a rival. Otherwise its jobs would fall back.
     private VoteVerdict Cast(PeerRequest.Votes request, int index, Record record)
     {
-        var (slot, vote) = (request.Each[index].Slot, request.Each[index].Vote);
+        var slot = request.Each[index].Slot;
+        var vote = request.Each[index].Vote;
         var entry = EntryOf(slot);
         if (!cluster.IsSince(slot, vote.Ballot.Since) || !entry.Acceptor.TryVote(vote, _fence))
         {
             return request.Each[index].Options.HasFlag(VoteOptions.IsRecovered) ? VoteVerdict.Outvoted : VoteVerdict.Unsure;
         }
 
-        (entry.Leader, _highest) = (request.Leader, Math.Max(_highest, vote.Ballot.Number));
+        entry.Leader = request.Leader;
+        _highest = Math.Max(_highest, vote.Ballot.Number);
         Keep(entry, record);
         return VoteVerdict.Yes;
     }
@@ -410,7 +415,11 @@ internal sealed partial class VoteLog(
 
     private static void PutPromise(StoreBatch batch, Slot slot, Entry entry)
     {
-        entry.Dropped = entry.Acceptor.Vote is { Open: null } dropped ? dropped.Ballot : entry.Dropped;
+        if (entry.Acceptor.Vote is { Open: null } dropped)
+        {
+            entry.Dropped = dropped.Ballot;
+        }
+
         batch.Put(VoteRecords.PromisePlace(slot), VoteRecords.OfPromise(slot, entry.Acceptor.Promise, entry.Dropped));
     }
 

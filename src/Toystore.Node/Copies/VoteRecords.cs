@@ -95,7 +95,8 @@ internal static class VoteRecords
 
     private static SlotQuestion[] ReadVotes(ref ByteReader from)
     {
-        var (votes, codec) = (new SlotQuestion[from.Count(bytesEach: 5)], new VoteCodec());
+        var votes = new SlotQuestion[from.Count(bytesEach: 5)];
+        var codec = new VoteCodec();
         for (var index = 0; index < votes.Length; index++)
         {
             votes[index] = new SlotQuestion(from.VotedSlot(), codec.Read(ref from));

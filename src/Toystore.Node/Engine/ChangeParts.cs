@@ -18,7 +18,11 @@ internal sealed class ChangeParts
 
     public ChangeParts(NodeBasis basis, CopyParts copies, HealingParts healing, JobParts jobs, MembershipLoop? membership, IPeers peers)
     {
-        (_basis, _copies, _healing, _jobs, _peers) = (basis, copies, healing, jobs, peers);
+        _basis = basis;
+        _copies = copies;
+        _healing = healing;
+        _jobs = jobs;
+        _peers = peers;
         var seams = basis.Seams;
         Succession = new Succession(
             basis.Cluster,
@@ -47,7 +51,8 @@ internal sealed class ChangeParts
     /// <param name="removeAfter">The time after which members that stay dead are removed; null or 0 for never.</param>
     public MoveDriver Driver(ChangeTopology change, TimeSpan? removeAfter)
     {
-        var (cluster, seams) = (_basis.Cluster, _basis.Seams);
+        var cluster = _basis.Cluster;
+        var seams = _basis.Seams;
         var calls = new StandingCalls(() => cluster.Now, _peers, ReportAndCloseIfEmptied, seams.Moves.Answer, seams.Time);
         return new MoveDriver(
             _basis.Self,
@@ -67,7 +72,9 @@ internal sealed class ChangeParts
     // name that one.
     private RoundsAnswer.Standing ReportAndCloseIfEmptied()
     {
-        var (settled, (gained, stayed), state) = (Succession.Settled, _copies.Known.Standing, _basis.Seams.Store.State);
+        var settled = Succession.Settled;
+        var (gained, stayed) = _copies.Known.Standing;
+        var state = _basis.Seams.Store.State;
         var owned = settled.Whole.Ring.SlotsOf(settled.Self).Length;
         var isEmptied = !settled.StandsIn && _copies.Hints.IsLoaded && !_copies.Hints.Any && _healing.Former.Slots().Count == 0;
         return new RoundsAnswer.Standing(

@@ -20,7 +20,9 @@ internal sealed class CopyParts
 
     public CopyParts(NodeBasis basis)
     {
-        var (seams, options, setup) = (basis.Seams, basis.Options, basis.Setup);
+        var seams = basis.Seams;
+        var options = basis.Options;
+        var setup = basis.Setup;
         _seams = seams;
         _cluster = basis.Cluster;
         var siblings = new SiblingLimits(options.SiblingsWarn, options.SiblingsMax, Math.Min(4 * options.ValueBytesMax, SiblingsBytesMax));

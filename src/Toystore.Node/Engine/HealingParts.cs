@@ -17,7 +17,10 @@ internal sealed class HealingParts
     /// <param name="peers">The other nodes, with membership's verdicts on them.</param>
     public HealingParts(NodeBasis basis, CopyParts copies, RequestParts requests, IPeers links, IPeers peers)
     {
-        var (seams, cluster, replica, hints) = (basis.Seams, basis.Cluster, copies.Replica, copies.Hints);
+        var seams = basis.Seams;
+        var cluster = basis.Cluster;
+        var replica = copies.Replica;
+        var hints = copies.Hints;
         Introductions = new Introductions(copies.Marks, copies.Known, copies.Life, copies.Met, copies.Floors, copies.Mint, seams.Log);
         Sweeper = new Sweeper(
             seams.Store,

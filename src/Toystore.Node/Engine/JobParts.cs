@@ -26,7 +26,9 @@ internal sealed class JobParts
         Func<bool> isReady
     )
     {
-        var (parts, coordinator, seams) = (requests.Coordination, requests.Coordinator, basis.Seams);
+        var parts = requests.Coordination;
+        var coordinator = requests.Coordinator;
+        var seams = basis.Seams;
         Events = new LeaderEvents(seams.Log, seams.Time);
         Reloads = new CollectionReloads(seams.Log, seams.Time);
         Cache = new CollectionCache(seams.CollectionCacheBytes, seams.Heap, Reloads, seams.Time);

@@ -71,7 +71,8 @@ internal sealed class NodeEngine : IAsyncDisposable
         Introductions.ServedFromOlder = _rollbackGate.NoteRollback;
         Known.IsInDoubt = () => Introductions.IsInDoubt;
         var others = new OtherMembers(() => _basis.Cluster.Now, Peers, _basis.Limits, seams.Time);
-        (Publisher, Scripts) = (new Publisher(seams.Listeners, others.Ask), new SharedScripts(seams.Scripts, others.Ask));
+        Publisher = new Publisher(seams.Listeners, others.Ask);
+        Scripts = new SharedScripts(seams.Scripts, others.Ask);
         Streams = new ChangeStreams(_requests.Coordination, _copies.Floors, () => Introductions.MayServe, () => Commands);
         Feed = new Feed(_requests.Coordination, _requests.Coordinator.Reader, Streams);
         _jobs = new JobParts(_basis, _copies, _requests, Publisher, Streams, () => Introductions is { IsDecided: true, MayServe: true });
@@ -406,7 +407,8 @@ internal sealed class NodeEngine : IAsyncDisposable
 
     private MembershipLoop MembershipOver(IGossipTransport gossip, IPeers links)
     {
-        var (setup, options) = (_basis.Setup, _basis.Options);
+        var setup = _basis.Setup;
+        var options = _basis.Options;
         return new MembershipLoop(
             new MembershipSetup(setup.Self, setup.Topology, setup.Swim, setup.Keys, _seams.Version, options.ClockSkewMax)
             {

@@ -29,7 +29,9 @@ internal sealed class NodeLifetime : IAsyncDisposable
 
     public NodeLifetime(NodeSetup setup, ToystoreOptions options, NodeSeams seams)
     {
-        (_setup, _options, _seams) = (setup, options, seams);
+        _setup = setup;
+        _options = options;
+        _seams = seams;
         Agreement = new TopologyAgreement(
             setup,
             seams.Store,
@@ -190,7 +192,8 @@ internal sealed class NodeLifetime : IAsyncDisposable
         var topology = Agreement.Edition!.Topology;
         var setup = topology == _setup.Topology ? _setup : _setup with { Topology = topology, Ring = new(topology) };
         var engine = _engine = new NodeEngine(setup, _options, _seams with { Network = _gate, Disk = Agreement.Acceptor.Name.Disk });
-        (engine.Introductions.FoundOlder, engine.Introductions.MustRead) = (Agreement.DoubtAsync, () => Agreement.Acceptor.MustRead);
+        engine.Introductions.FoundOlder = Agreement.DoubtAsync;
+        engine.Introductions.MustRead = () => Agreement.Acceptor.MustRead;
         Agreement.Changed += Follow;
         Agreement.Displaced += () => Follow(Agreement.Edition!.Topology);
         Follow(Agreement.Edition!.Topology);

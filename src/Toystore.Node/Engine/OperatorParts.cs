@@ -37,8 +37,12 @@ internal sealed class OperatorParts
         IPeers peers
     )
     {
-        (_basis, _copies, _healing, _membership) = (basis, copies, healing, membership);
-        var (seams, cluster) = (basis.Seams, basis.Cluster);
+        _basis = basis;
+        _copies = copies;
+        _healing = healing;
+        _membership = membership;
+        var seams = basis.Seams;
+        var cluster = basis.Cluster;
         _fitness = requests.Fitness;
         _settings = basis.Options.SharedValues();
         _started = seams.Time.GetTimestamp();
@@ -88,7 +92,8 @@ internal sealed class OperatorParts
     /// <summary>Returns the part of a status that needs no engine. <paramref name="problem"/> is asked if the store has none.</summary>
     public static NodeStatus BaseStatus(NodeSeams seams, ToystoreOptions options, long start, NodeCounters counters, Func<string?> problem)
     {
-        var (state, process) = (seams.Store.State, seams.Process());
+        var state = seams.Store.State;
+        var process = seams.Process();
         return new NodeStatus(
             seams.Version,
             process.Id,
@@ -116,7 +121,9 @@ internal sealed class OperatorParts
     /// <summary>Returns the status of this node.</summary>
     public NodeStatus Status()
     {
-        var (seams, counters, hints) = (_basis.Seams, _basis.Counters, _copies.Hints);
+        var seams = _basis.Seams;
+        var counters = _basis.Counters;
+        var hints = _copies.Hints;
         var clients = seams.CountClients();
         var status = BaseStatus(seams, _basis.Options, _started, counters, () => _healing.Mender.Problem ?? WhyNoWrites);
         return _fitness.AddTo(status) with
@@ -164,7 +171,10 @@ internal sealed class OperatorParts
         foreach (var slot in _basis.Cluster.Now.Whole.Ring.SlotsOf(_basis.Self))
         {
             var floor = _copies.Floors[slot];
-            lowest = lowest < floor ? lowest : floor;
+            if (!(lowest < floor))
+            {
+                lowest = floor;
+            }
         }
 
         return lowest;

@@ -87,7 +87,8 @@ internal sealed partial class PeerService
     )
     {
         var (key, value, options) = write;
-        var (view, deadline) = (snapshot.ForClientOf(call.From, key, write.FallsBack), call.Deadline);
+        var view = snapshot.ForClientOf(call.From, key, write.FallsBack);
+        var deadline = call.Deadline;
         var refused =
             options.DependsOnValue ? requests.Coordination.Fitness.RefusalOfWrite(Slot.Of(key), value)
             : requests.Coordinator.CanStore(value) ? null

@@ -23,7 +23,8 @@ internal sealed partial class PeerService
         CancellationToken cancellationToken
     )
     {
-        var (replies, joined) = (new PeerReply[many.Each.Length], new Joined[many.Each.Length]);
+        var replies = new PeerReply[many.Each.Length];
+        var joined = new Joined[many.Each.Length];
         if (many.Each[0] is PeerRequest.CoordinateWrite)
         {
             return CoordinateAsync(snapshot, call, many, replies, cancellationToken);
@@ -35,7 +36,10 @@ internal sealed partial class PeerService
         Task? ending = storing.IsCompletedSuccessfully ? null : storing.AsTask();
         for (var index = 0; index < replies.Length; index++)
         {
-            ending = joined[index].Number < 0 ? AnswerOne(snapshot, call, many, replies, index, ending, cancellationToken) : ending;
+            if (joined[index].Number < 0)
+            {
+                ending = AnswerOne(snapshot, call, many, replies, index, ending, cancellationToken);
+            }
         }
 
         if (ending is not null)
@@ -137,7 +141,10 @@ internal sealed partial class PeerService
         Task? ending = null;
         for (var index = 0; index < replies.Length; index++)
         {
-            ending = replies[index] is null ? AnswerOne(snapshot, call, many, replies, index, ending, cancellationToken) : ending;
+            if (replies[index] is null)
+            {
+                ending = AnswerOne(snapshot, call, many, replies, index, ending, cancellationToken);
+            }
         }
 
         await (ending ?? Task.CompletedTask);

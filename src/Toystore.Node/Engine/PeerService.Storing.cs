@@ -34,7 +34,8 @@ internal sealed partial class PeerService
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<PeerReply> StoreAsync(ClusterSnapshot snapshot, PeerRequest.StoreTogether together)
     {
-        var (first, keys) = (together.Each[0], Array.ConvertAll(together.Each, static store => store.Key));
+        var first = together.Each[0];
+        var keys = Array.ConvertAll(together.Each, static store => store.Key);
         var slot = Slot.Of(first.Key);
         if (!AreDistinctIn(slot, keys))
         {

@@ -12,7 +12,8 @@ internal sealed class RequestParts
 
     public RequestParts(NodeBasis basis, CopyParts copies, IPeers peers, Func<bool> isInDoubt)
     {
-        var (seams, hints) = (basis.Seams, copies.Hints);
+        var seams = basis.Seams;
+        var hints = copies.Hints;
         var metrics = seams.Meter is null
             ? null
             : new RequestMetrics(seams.Meter, () => Router?.Underway ?? 0, basis.Options.RequestsMax, basis.Counters);

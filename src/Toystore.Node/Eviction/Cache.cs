@@ -57,7 +57,8 @@ internal sealed class Cache(CacheMark mark, CacheIndex index, WriteGate gate)
     /// <summary>Takes the members' shares from a survey. Returns the allowance for writes until the next one.</summary>
     public long Update(IReadOnlyList<(NodeId Member, CacheShare Share)> shares, long timestamp)
     {
-        var (bytesBefore, evictedBefore) = (Bytes, Evicted);
+        var bytesBefore = Bytes;
+        var evictedBefore = Evicted;
         Volatile.Write(ref _written, 0);
         Bytes = shares.Sum(static each => each.Share.Bytes);
         foreach (var (member, share) in shares)

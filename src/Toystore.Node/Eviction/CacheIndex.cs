@@ -173,8 +173,13 @@ internal sealed class CacheIndex(CacheMemory memory, RecentReads reads)
         }
     }
 
-    private void NoteExpiry(UnixTime expiresAt, UnixTime now) =>
-        _nextExpiry = expiresAt > now && expiresAt < _nextExpiry ? expiresAt : _nextExpiry;
+    private void NoteExpiry(UnixTime expiresAt, UnixTime now)
+    {
+        if (expiresAt > now && expiresAt < _nextExpiry)
+        {
+            _nextExpiry = expiresAt;
+        }
+    }
 
     private void Forget(KeyId id)
     {

@@ -59,7 +59,11 @@ internal sealed class CacheScanner(CoordinationParts parts, ExpiryQueue fieldTim
         }
 
         _scanned = set.All;
-        _owed = IsInFullScan ? Math.Max(_owed, 2 * PageKeysMin) : _owed;
+        if (IsInFullScan)
+        {
+            _owed = Math.Max(_owed, 2 * PageKeysMin);
+        }
+
         do
         {
             await ReadAsync(set, readsPage: _owed > 0, cancellationToken);
@@ -108,7 +112,11 @@ internal sealed class CacheScanner(CoordinationParts parts, ExpiryQueue fieldTim
 
         if (endsScan)
         {
-            _nextScanForFields = IsInFullScan ? Deadline.After(BetweenScansForFields, parts.Time) : _nextScanForFields;
+            if (IsInFullScan)
+            {
+                _nextScanForFields = Deadline.After(BetweenScansForFields, parts.Time);
+            }
+
             IsInFullScan = false;
             _owed = 0;
             MoveTo(0);
@@ -145,5 +153,9 @@ internal sealed class CacheScanner(CoordinationParts parts, ExpiryQueue fieldTim
             && glance.ShowsAt(now);
     }
 
-    private void MoveTo(int slot, Key? after = null) => (_slot, _after) = (slot, after);
+    private void MoveTo(int slot, Key? after = null)
+    {
+        _slot = slot;
+        _after = after;
+    }
 }

@@ -102,10 +102,16 @@ internal sealed partial class ExchangeLoop
         {
             var now = stillness.Look(alone);
             await rounds.RaiseAloneAsync(alone);
-            _aloneSeen = now.Sum == _aloneSeen.Sum ? _aloneSeen : now;
+            if (now.Sum != _aloneSeen.Sum)
+            {
+                _aloneSeen = now;
+            }
         }
     }
 
-    private bool IsQuietAlone() =>
-        rounds.OwnedAlone() is var alone && (alone.Count == 0 ? _courses.Count > 0 : stillness.Holds(alone, _aloneSeen));
+    private bool IsQuietAlone()
+    {
+        var alone = rounds.OwnedAlone();
+        return (alone.Count == 0 ? _courses.Count > 0 : stillness.Holds(alone, _aloneSeen));
+    }
 }

@@ -94,14 +94,21 @@ internal sealed partial class ExchangeLoop(
                 }
                 else if (course.Shared != shared)
                 {
-                    (course.Shared, course.Seen, course.InVain, course.WasInVain) = (shared, default, 0, false);
-                    course.From = known.WantedFrom(other, shared).Count > 0 ? Deadline.After(TimeSpan.Zero, time) : course.From;
+                    course.Shared = shared;
+                    course.Seen = default;
+                    course.InVain = 0;
+                    course.WasInVain = false;
+                    if (known.WantedFrom(other, shared).Count > 0)
+                    {
+                        course.From = Deadline.After(TimeSpan.Zero, time);
+                    }
                 }
 
                 courses.Add(other, course);
             }
 
-            (_courses, _others) = (courses, OthersIn(cluster));
+            _courses = courses;
+            _others = OthersIn(cluster);
         }
 
         Wakeup.Set();
@@ -216,7 +223,8 @@ internal sealed partial class ExchangeLoop(
         }
 
         // Other regions wait while this one brings missing data, so that little is left to cross a long link.
-        var (now, courses) = (cluster(), _courses);
+        var now = cluster();
+        var courses = _courses;
         return await ExchangeDueAsync(courses.Where(each => now.IsNear(each.Key)))
             || await ExchangeDueAsync(courses.Where(each => !now.IsNear(each.Key)));
     }
@@ -245,7 +253,11 @@ internal sealed partial class ExchangeLoop(
             var rest = timing.Tick;
             foreach (var course in _courses.Values.Where(course => course.InVain is > 0 and <= InVainMax))
             {
-                rest = course.From.Remaining(time) is var left && left > TimeSpan.Zero && left < rest ? left : rest;
+                var left = course.From.Remaining(time);
+                if (left > TimeSpan.Zero && left < rest)
+                {
+                    rest = left;
+                }
             }
 
             return rest;
@@ -359,7 +371,9 @@ internal sealed partial class ExchangeLoop(
         var mayVerify = Check.From.HasPassed(time);
         lock (_lock)
         {
-            (course.IsWanted, course.Rested, course.HintsUntil) = (false, 0, null);
+            course.IsWanted = false;
+            course.Rested = 0;
+            course.HintsUntil = null;
         }
 
         // Slots that this node does not know come first, and alone.
@@ -382,10 +396,15 @@ internal sealed partial class ExchangeLoop(
             var hasBrought = wanted.Count > 0 && results.Any(result => result.Settled.Count > 0);
             course.InVain = wanted.Count == 0 || hasBrought ? 0 : course.InVain + 1;
             course.WasInVain = course.InVain > InVainMax;
-            course.Seen =
-                wanted.Count > 0 || !isWhole || results[0].Repairs.Any(repair => repair.IsPhantom) ? default
-                : now.Sum == course.Seen.Sum ? course.Seen
-                : now;
+            if (wanted.Count > 0 || !isWhole || results[0].Repairs.Any(repair => repair.IsPhantom))
+            {
+                course.Seen = default;
+            }
+            else if (now.Sum != course.Seen.Sum)
+            {
+                course.Seen = now;
+            }
+
             course.OrderFrom = Later(results.Count == 0 && !isNext ? timing.AfterFailure : timing.Soon);
             course.From = Later(
                 hasBrought ? TimeSpan.Zero

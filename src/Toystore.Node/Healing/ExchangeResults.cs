@@ -116,7 +116,8 @@ internal sealed class ExchangeResults
             }
 
             var slots = page.Slots;
-            return slots.FindIndex(each => each.Entry.IsOrdered) is var at && at >= 0 ? slots[at].Slot : null;
+            var at = slots.FindIndex(each => each.Entry.IsOrdered);
+            return at >= 0 ? slots[at].Slot : null;
         }
     }
 
@@ -161,7 +162,8 @@ internal sealed class ExchangeResults
             }
 
             var entry = slot is { } one ? page.Of(one) : page.All;
-            (entry.Underway, entry.OrdersSeen) = (_time.GetTimestamp(), entry.Orders);
+            entry.Underway = _time.GetTimestamp();
+            entry.OrdersSeen = entry.Orders;
             return slot is { } only ? new SlotSet([only]) : page.Shared.Copy();
         }
     }
@@ -288,7 +290,8 @@ internal sealed class ExchangeResults
 
         public void Order(long number)
         {
-            (Orders, IsOrdered) = (number, true);
+            Orders = number;
+            IsOrdered = true;
             Totals = default;
         }
 
@@ -301,8 +304,11 @@ internal sealed class ExchangeResults
             }
 
             Totals = (IsOrdered ? Totals : default).With(result, unfinished);
-            (Began, Took, Problem) = (Underway, time.GetElapsedTime(Underway), result.Problem);
-            (Compared, Unfinished) = (result.Compared.Count, unfinished);
+            Began = Underway;
+            Took = time.GetElapsedTime(Underway);
+            Problem = result.Problem;
+            Compared = result.Compared.Count;
+            Unfinished = unfinished;
             IsOrdered &= result.Problem is not null || unfinished > 0 || OrdersSeen != Orders;
         }
     }

@@ -51,7 +51,8 @@ internal sealed class FormerCopies(
     /// </summary>
     public SlotSet Slots()
     {
-        var (now, former) = (cluster.Now.Whole, SlotSet.All());
+        var now = cluster.Now.Whole;
+        var former = SlotSet.All();
         former.ExceptWith(SlotSet.OwnedBy(now.Ring, now.Self));
         var empty = store.Trees.EmptyOf(former);
         empty.ExceptWith(floors.All.Above(new SlotReadings()));
@@ -128,7 +129,8 @@ internal sealed class FormerCopies(
 
         bool HasEnough(ReadOnlySpan<NodeId> set, int needed)
         {
-            var (holders, left) = (0, 0);
+            var holders = 0;
+            var left = 0;
             foreach (var owner in set)
             {
                 left += ring.Member(owner) is null ? 0 : 1;

@@ -51,7 +51,11 @@ internal sealed class HealingPace(TimeProvider time, Foreground foreground, doub
     public async ValueTask SpendAsync(long bytes, CancellationToken cancellationToken)
     {
         var share = foreground.Spend(bytes);
-        share = foreground.IsAlone ? TimesAlone : share;
+        if (foreground.IsAlone)
+        {
+            share = TimesAlone;
+        }
+
         TimeSpan wait;
         lock (_lock)
         {

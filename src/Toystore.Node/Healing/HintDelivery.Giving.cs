@@ -12,7 +12,11 @@ internal sealed partial class HintDelivery
 {
     private bool IsUnreadableForLong(ref long since)
     {
-        since = since == 0 ? time.GetTimestamp() : since;
+        if (since == 0)
+        {
+            since = time.GetTimestamp();
+        }
+
         return time.GetElapsedTime(since) > UnreadableMax;
     }
 
@@ -29,7 +33,8 @@ internal sealed partial class HintDelivery
 
     private async Task DropIfTooOldAsync(StoreRecord record)
     {
-        var (target, slot) = (record.Key.Target, record.Key.Slot);
+        var target = record.Key.Target;
+        var slot = record.Key.Slot;
         if (HintFormat.Decode(record.Key, record.Bytes) is not { } hint)
         {
             await hintStore.LoseAsync(record);
@@ -88,7 +93,8 @@ internal sealed partial class HintDelivery
     // Gives the hint to all its receivers. For one that does not take it now, a hint is kept under that owner's id.
     private async Task<PageEnd> RerouteAsync(ClusterSnapshot snapshot, PeerRequest.Store store, HintRecord hint, StoreRecord record)
     {
-        var (end, target) = (PageEnd.Done, record.Key.Target);
+        var end = PageEnd.Done;
+        var target = record.Key.Target;
 
         // Only the pass for a member of another region waits for other regions. Any other pass leaves the hint to those.
         var staysNear = snapshot.IsNear(target) || snapshot.Ring.Member(target) is null;

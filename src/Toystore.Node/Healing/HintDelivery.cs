@@ -256,7 +256,11 @@ internal sealed partial class HintDelivery(
             }
             else if (!isAway)
             {
-                course.Failures = course.Delivered > delivered ? 0 : course.Failures;
+                if (course.Delivered > delivered)
+                {
+                    course.Failures = 0;
+                }
+
                 var pause = PauseMin * Math.Pow(2, Math.Min(course.Failures++, 5));
                 course.From = Deadline.After((pause < PauseMax ? pause : PauseMax) * (0.5 + (random.Below(1024) / 2048.0)), time);
             }

@@ -46,7 +46,10 @@ internal sealed class HintWindow
         lock (_lock)
         {
             _samples++;
-            _shortest = roundTrip < _shortest ? roundTrip : _shortest;
+            if (roundTrip < _shortest)
+            {
+                _shortest = roundTrip;
+            }
 
             // Pages that are booked far ahead would keep the old pace after clients have come or gone.
             var wanted = wait > WaitMax ? _pages - 1 : _pages + 1;

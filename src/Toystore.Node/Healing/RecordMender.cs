@@ -133,7 +133,8 @@ internal sealed class RecordMender(
     /// </summary>
     public void AddScanned(Key key)
     {
-        var (ring, slot) = (cluster().Ring, Slot.Of(key));
+        var ring = cluster().Ring;
+        var slot = Slot.Of(key);
         if (CanBeGivenBack(ring, slot) || ring.AllOwners(slot).Length == 1)
         {
             Add(key);

@@ -87,12 +87,16 @@ internal sealed class RepairOrders(
 
     private (TimeSpan? Oldest, int Without) LookAtFloors(List<Slot> slots)
     {
-        var (lowest, without) = (default(UnixTime?), 0);
+        UnixTime? lowest = null;
+        var without = 0;
         foreach (var slot in slots)
         {
             var floor = floors[slot];
             without += floor == default ? 1 : 0;
-            lowest = floor != default && !(floor.Physical >= lowest) ? floor.Physical : lowest;
+            if (floor != default && !(floor.Physical >= lowest))
+            {
+                lowest = floor.Physical;
+            }
         }
 
         return (lowest is { } oldest ? UnixTime.From(time.GetUtcNow()) - oldest : null, without);

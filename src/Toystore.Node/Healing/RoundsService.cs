@@ -50,17 +50,15 @@ internal sealed class RoundsService
     )
     {
         _cluster = cluster;
-        (_store, _results, _floors, _marks, _mint, _counters, _reader, _known, _introductions) = (
-            store,
-            results,
-            floors,
-            marks,
-            mint,
-            counters,
-            reader,
-            known,
-            introductions
-        );
+        _store = store;
+        _results = results;
+        _floors = floors;
+        _marks = marks;
+        _mint = mint;
+        _counters = counters;
+        _reader = reader;
+        _known = known;
+        _introductions = introductions;
         _rounds = new FloorRounds(cluster.Now.Whole.Ring, cluster.Now.Self, mint.Actor, marks.Margin);
         _shared = _rounds.Sharing().ToDictionary(each => each.Other, each => each.Shared);
         _numbers = mint.Actor.Generation;
@@ -140,7 +138,8 @@ internal sealed class RoundsService
     /// </summary>
     public async ValueTask<RoundsAnswer.Reported?> ReportAsync(HybridTime goal)
     {
-        var (process, document) = (_mint.Actor, _cluster.Now.Epoch.Number);
+        var process = _mint.Actor;
+        var document = _cluster.Now.Epoch.Number;
         if (!_introductions.MayServe || !_marks.TakesNew || !await _marks.RaiseTowardsAsync(goal))
         {
             return null;

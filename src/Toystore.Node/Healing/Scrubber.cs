@@ -77,11 +77,15 @@ internal sealed class Scrubber(
     {
         // A page covers many slots. One unreadable slot must not keep the others from being verified, so a failed scan is repeated with
         // half as many slots, and a complete one is followed by twice as many.
-        var (last, unreadable, heads) = (default(Key?), default(SlotSet), new BareHeads(FoundBareHead));
-        for (var (slot, width) = (0, Slot.Count); slot < Slot.Count; )
+        Key? last = null;
+        SlotSet? unreadable = null;
+        var heads = new BareHeads(FoundBareHead);
+        var width = Slot.Count;
+        for (var slot = 0; slot < Slot.Count; )
         {
             Volatile.Write(ref _slot, slot);
-            var (first, end) = (new Slot((ushort)slot), Math.Min(slot + width, Slot.Count));
+            var first = new Slot((ushort)slot);
+            var end = Math.Min(slot + width, Slot.Count);
             StorePage page;
             try
             {
@@ -97,7 +101,8 @@ internal sealed class Scrubber(
                 Log.NotScrubbed(logger, first, problem.Message);
                 await mender.SearchAsync(first);
                 (unreadable ??= new()).Add(first);
-                (slot, last) = (slot + 1, null);
+                slot = slot + 1;
+                last = null;
                 continue;
             }
 
@@ -113,7 +118,11 @@ internal sealed class Scrubber(
             }
 
             (slot, last) = page.Complete ? (end, default(Key?)) : (page.Records[^1].Key.Slot.Index, page.Records[^1].Key.Key);
-            width = page.Complete ? Math.Min(2 * width, Slot.Count) : width;
+            if (page.Complete)
+            {
+                width = Math.Min(2 * width, Slot.Count);
+            }
+
             await SpendAsync(page);
         }
 
@@ -126,7 +135,8 @@ internal sealed class Scrubber(
 
     private async Task ScrubHintsAsync()
     {
-        var (first, after) = (new StorePlace(StoreArea.Hints, default), default(Key?));
+        var first = new StorePlace(StoreArea.Hints, default);
+        Key? after = null;
         for (var isComplete = false; !isComplete; )
         {
             StorePage page;
@@ -148,7 +158,8 @@ internal sealed class Scrubber(
 
             foreach (var record in page.Records)
             {
-                (first, after) = (record.Key.Place, record.Key.Key);
+                first = record.Key.Place;
+                after = record.Key.Key;
                 if (HintFormat.Decode(record.Key, record.Bytes) is null)
                 {
                     await hintStore.LoseAsync(record);

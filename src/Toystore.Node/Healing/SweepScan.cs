@@ -65,7 +65,8 @@ internal sealed class SweepScan
     /// <exception cref="StoreException">The disk could not be read.</exception>
     public Task<StoreKey?> ReadPageAsync(CancellationToken cancellationToken)
     {
-        var (first, last) = (new StorePlace(StoreArea.Data, _next.Slot), new StorePlace(StoreArea.Data, _last.Slot));
+        var first = new StorePlace(StoreArea.Data, _next.Slot);
+        var last = new StorePlace(StoreArea.Data, _last.Slot);
         Due.Clear();
         try
         {
@@ -92,7 +93,8 @@ internal sealed class SweepScan
 
     private bool TryExtendTo(Slot slot, int part)
     {
-        var (gap, from) = (0.0, _last.Part + 1);
+        var gap = 0.0;
+        var from = _last.Part + 1;
         for (var passed = _last.Slot.Index; passed < slot.Index && gap <= RecordsForScan; passed++, from = 0)
         {
             gap += (UntidySlots.Parts - from) * RecordsOfPart(new Slot(passed));

@@ -136,7 +136,11 @@ internal static class OptionsReader
         // A node that joins needs its topology only for the members' addresses. It learns the regions from them.
         var regionToJoin = options.Joins ? members.Find(member => member.Id == self)?.Region : null;
         var regions = options.Joins ? RegionLayout.None : ReadRegions(options, members, found);
-        members = options.Joins ? members.ConvertAll(static member => member with { Region = null }) : members;
+        if (options.Joins)
+        {
+            members = members.ConvertAll(static member => member with { Region = null });
+        }
+
         if (found.Count == 0)
         {
             found.AddRange(Topology.Problems(cluster, members, quorums, rules, regions));

@@ -107,7 +107,8 @@ internal sealed class StartingStore(ToystoreNode node, TimeSpan timeout, TimePro
     // Retries a write that was not done: a node that has just started may not have met the other owners yet.
     private async ValueTask<T> WriteAsync<T>(Func<TimeSpan, ValueTask<T>> write, TimeSpan limit, CancellationToken cancellationToken)
     {
-        var (began, isEarly) = (time.GetTimestamp(), node.IsStarting);
+        var began = time.GetTimestamp();
+        var isEarly = node.IsStarting;
         var left = await WaitAsync(limit, cancellationToken);
         while (true)
         {

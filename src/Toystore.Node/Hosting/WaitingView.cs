@@ -10,7 +10,8 @@ internal sealed class WaitingView(NodeLifetime node, string problem) : IClusterV
     public ValueTask<ClusterStatus> StatusAsync(CancellationToken cancellationToken = default)
     {
         var topology = node.Agreement.Edition?.Topology ?? node.Setup.Topology;
-        var (wanted, kept) = (topology.Quorums, topology.Quorums.ForOwners(Math.Min(topology.Quorums.Copies, topology.Members.Length)));
+        var wanted = topology.Quorums;
+        var kept = topology.Quorums.ForOwners(Math.Min(topology.Quorums.Copies, topology.Members.Length));
         var members = topology
             .Members.ToArray()
             .Select(member => new MemberStatus(

@@ -32,7 +32,8 @@ internal sealed class Footprint
             return replies;
         }
 
-        var (all, bytes) = (new List<Reply>(), 0L);
+        var all = new List<Reply>();
+        var bytes = 0L;
         foreach (var footprint in jobs.Select(static job => job.Footprint))
         {
             bytes += footprint?.Read.Concat(footprint.Changed.Keys).Sum(static key => (long)KeyBytesMin + key.Length) ?? 0;

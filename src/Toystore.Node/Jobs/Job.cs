@@ -170,7 +170,8 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
 
         for (var index = 0; index < Commands.Count; index++)
         {
-            var (request, command) = (Commands[index], CommandOf(Commands[index]));
+            var request = Commands[index];
+            var command = CommandOf(Commands[index]);
             var writes = command.Writes(request);
             sum.IsWrite |= writes;
             sum.HasRead |= !writes;

@@ -138,7 +138,8 @@ internal static class JobCodec
     /// <summary>Encodes replies. An error stands for one that is too large by itself; a round gives no others.</summary>
     public static ReadOnlyMemory<byte> Encode(IReadOnlyList<Reply> replies)
     {
-        if (SizeBound(replies, each: 0) is var size && size > BytesMax)
+        var size = SizeBound(replies, each: 0);
+        if (size > BytesMax)
         {
             replies = [.. replies.Select(static reply => SizeBound(reply) > BytesMax ? TooLarge : reply)];
             size = SizeBound(replies, each: 0);
@@ -285,7 +286,9 @@ internal static class JobCodec
     {
         var flags = from.U8(max: OfTransaction | OfUser | HasDatabases | WantsFootprint | ((int)JobOrder.All << OrderShift));
         var user = (flags & OfUser) != 0 ? from.Ascii() : null;
-        var (isTransaction, isStrict, commands) = ((flags & OfTransaction) != 0, from.Bool(), new WordList[from.Count(bytesEach: 2)]);
+        var isTransaction = (flags & OfTransaction) != 0;
+        var isStrict = from.Bool();
+        var commands = new WordList[from.Count(bytesEach: 2)];
         from.Require(isTransaction || commands.Length == 1);
         for (var index = 0; index < commands.Length && !from.HasFailed; index++)
         {

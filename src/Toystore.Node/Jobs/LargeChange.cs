@@ -37,7 +37,9 @@ internal static class LargeChange
 
     private static long RecordsOf(Keyspace keys, int firstChange)
     {
-        var (created, elements, ofKeys) = (0L, 0, 0);
+        var created = 0L;
+        var elements = 0;
+        var ofKeys = 0;
         for (var index = firstChange; index < keys.Journal.Count; index++)
         {
             if (keys.Journal[index] is Change.OfKey(var key, var before))

@@ -37,7 +37,11 @@ internal sealed class ClockMonitor : IBackgroundJob
     /// <summary>Creates a monitor. <paramref name="interval"/>: null to compare only a clock that is in doubt.</summary>
     public ClockMonitor(ClusterClock clock, CurrentCluster cluster, IPeers peers, TimeSpan? interval, ILogger log)
     {
-        (_clock, _cluster, _peers, _interval, _log) = (clock, cluster, peers, interval, log);
+        _clock = clock;
+        _cluster = cluster;
+        _peers = peers;
+        _interval = interval;
+        _log = log;
         _afterJump = NewTimer();
         _next = NewTimer();
         clock.Jumped = () => _afterJump.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan);

@@ -76,7 +76,11 @@ internal sealed class HostAddresses(TimeProvider time, Func<string, Cancellation
 
         lock (_gate)
         {
-            known.Addresses = found.Length > 0 ? found : known.Addresses;
+            if (found.Length > 0)
+            {
+                known.Addresses = found;
+            }
+
             known.At = time.GetTimestamp();
             known.IsLookedUp = false;
         }

@@ -41,8 +41,15 @@ internal sealed class KeyDistribution
 
     public KeyDistribution(MembershipSetup setup, MembershipRecords records, IPeers links, TimeProvider time, ILogger logger)
     {
-        (_self, _epoch, _cluster) = (setup.Self, setup.Topology.Epoch, setup.Topology.ClusterId);
-        (_configured, _records, _links, _fill, _time, _logger) = (setup.Keys, records, links, setup.FillNonce, time, logger);
+        _self = setup.Self;
+        _epoch = setup.Topology.Epoch;
+        _cluster = setup.Topology.ClusterId;
+        _configured = setup.Keys;
+        _records = records;
+        _links = links;
+        _fill = setup.FillNonce;
+        _time = time;
+        _logger = logger;
         _seal = new PacketSeal(_cluster, _configured, _fill);
     }
 
@@ -83,7 +90,11 @@ internal sealed class KeyDistribution
 
         lock (_gate)
         {
-            _seal = kept is null ? _seal : new PacketSeal(_cluster, kept, _fill);
+            if (kept is not null)
+            {
+                _seal = new PacketSeal(_cluster, kept, _fill);
+            }
+
             _isReady = true;
         }
     }
@@ -270,7 +281,8 @@ internal sealed class KeyDistribution
         Task before;
         lock (_gate)
         {
-            (before, _lastTurn) = (_lastTurn, turn.Task);
+            before = _lastTurn;
+            _lastTurn = turn.Task;
         }
 
         await before;
@@ -308,7 +320,8 @@ internal sealed class KeyDistribution
                 return;
             }
 
-            (_hasComplained, _complainedAt) = (true, _time.GetTimestamp());
+            _hasComplained = true;
+            _complainedAt = _time.GetTimestamp();
         }
 
         _logger.KeysMissed(with, problem);

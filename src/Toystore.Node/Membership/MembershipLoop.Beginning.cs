@@ -14,7 +14,8 @@ internal sealed partial class MembershipLoop
         var first = IncarnationClock.First(_time.GetUtcNow(), end, isLost ? AheadOfLost : _setup.ClockSkewMax);
         await Keys.BeginAsync(stopping);
         _generation = (ulong)_random.NextInt64(1, long.MaxValue);
-        var (places, member) = (_places, _member);
+        var places = _places;
+        var member = _member;
         var swim = new Swim(_setup.Self, first, _setup.FactsOf(member, _generation), _setup.Options, Keys.NewSeal(), _random);
         swim.Admit(Now, places.Has);
         if (!known.IsEmpty)

@@ -18,9 +18,12 @@ internal sealed partial class MembershipLoop
         Aftermath after;
         lock (_gate)
         {
-            var (before, places) = (_places, Places.Of(topology));
+            var before = _places;
+            var places = Places.Of(topology);
             var isSame = _member == topology.Member(_setup.Self) || topology.Member(_setup.Self) is null;
-            (_topology, _places, _member) = (topology.Epoch, places, topology.Member(_setup.Self) ?? _member);
+            _topology = topology.Epoch;
+            _places = places;
+            _member = topology.Member(_setup.Self) ?? _member;
             if (_swim is not { } swim || _stopping.IsCancellationRequested)
             {
                 return;

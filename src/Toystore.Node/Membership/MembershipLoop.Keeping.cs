@@ -41,7 +41,10 @@ internal sealed partial class MembershipLoop
             var isSaved = await _records.WriteMembersAsync(write.Members, _stopping.Token);
             lock (_gate)
             {
-                _saved = isSaved ? write.Version : _saved;
+                if (isSaved)
+                {
+                    _saved = write.Version;
+                }
             }
         }
         finally
@@ -74,7 +77,10 @@ internal sealed partial class MembershipLoop
         lock (_gate)
         {
             _hasComplainedOfDisk = false;
-            _reserved = end > _reserved ? end : _reserved;
+            if (end > _reserved)
+            {
+                _reserved = end;
+            }
         }
     }
 

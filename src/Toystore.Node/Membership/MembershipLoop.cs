@@ -69,12 +69,18 @@ internal sealed partial class MembershipLoop : IAsyncDisposable
         ILogger logger
     )
     {
-        (_setup, _links, _gossip, _time, _random, _logger) = (setup, links, gossip, time, random, logger);
+        _setup = setup;
+        _links = links;
+        _gossip = gossip;
+        _time = time;
+        _random = random;
+        _logger = logger;
         _topology = setup.Topology.Epoch;
         _origin = time.GetTimestamp();
         _records = new MembershipRecords(store, setup.Topology.ClusterId, logger);
         Keys = new KeyDistribution(setup, _records, links, time, logger) { Changed = Use };
-        (_places, _member) = (Places.Of(setup.Topology), setup.Topology.Member(setup.Self)!);
+        _places = Places.Of(setup.Topology);
+        _member = setup.Topology.Member(setup.Self)!;
         _metrics = setup.Meter is { } meter ? new MembershipMetrics(meter, this) : null;
     }
 

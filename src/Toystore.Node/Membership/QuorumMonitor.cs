@@ -27,7 +27,9 @@ internal sealed class QuorumMonitor : IDisposable
 
     public QuorumMonitor(CurrentCluster cluster, IPeers peers, TimeProvider time)
     {
-        (_cluster, _peers, _time) = (cluster, peers, time);
+        _cluster = cluster;
+        _peers = peers;
+        _time = time;
         _timer = time.CreateTimer(_ => PingIfInDoubt(), null, Interval / LooksPerInterval, Interval / LooksPerInterval);
     }
 

@@ -31,7 +31,8 @@ internal sealed class ClusterInspection(Func<ClusterSnapshot> cluster, Replica r
     /// <summary>Returns the copy of each owner in every region, in order of preference. Nothing is merged or repaired.</summary>
     public async ValueTask<CopiesReport> CopiesAsync(Key key, CancellationToken cancellationToken = default)
     {
-        var (snapshot, slot) = (cluster().Whole, Slot.Of(key));
+        var snapshot = cluster().Whole;
+        var slot = Slot.Of(key);
         var deadline = Deadline.After(Patience, time);
         var asked = snapshot
             .Ring.Placement(slot)

@@ -249,7 +249,8 @@ internal sealed class ClusterView(
 
     private LinkStatus LinkTo(NodeId node)
     {
-        var (health, evidence) = (peers.Health(node), peers.Evidence(node));
+        var health = peers.Health(node);
+        var evidence = peers.Evidence(node);
         var state = health.State switch
         {
             PeerState.Unknown => "unknown",

@@ -29,7 +29,11 @@ internal sealed class LoadHistory : IDisposable
     /// <summary>Starts the first interval.</summary>
     public LoadHistory(NodeCounters counters, LatencyCounts latencies, IStore store, Func<ProcessFigures> process, TimeProvider time)
     {
-        (_counters, _latencies, _store, _process, _time) = (counters, new LatencyWindow(latencies), store, process, time);
+        _counters = counters;
+        _latencies = new LatencyWindow(latencies);
+        _store = store;
+        _process = process;
+        _time = time;
         _last = Read();
         _timer = time.CreateTimer(static events => ((LoadHistory)events!).Take(), this, Interval, Timeout.InfiniteTimeSpan);
     }
@@ -59,7 +63,9 @@ internal sealed class LoadHistory : IDisposable
 
     private void Take()
     {
-        var (before, now, state) = (_last, Read(), _store.State);
+        var before = _last;
+        var now = Read();
+        var state = _store.State;
         var seconds = _time.GetElapsedTime(before.Timestamp, now.Timestamp).TotalSeconds;
         _latencies.Look();
         var sample = new NodeSample(

@@ -93,11 +93,9 @@ internal sealed class QueueMetrics(CoordinationParts parts, KeyLister lister, Co
     // A job whose lease has expired waits for a worker too. Returns null if the queue cannot be read.
     private async Task<Backlog?> ReadAsync(QueueKeys queue, int database)
     {
-        var (dead, waiting, leased) = (
-            await AskAsync("zcard", queue.Dead),
-            await FirstOfAsync(queue.Waiting),
-            await FirstOfAsync(queue.Leased)
-        );
+        var dead = await AskAsync("zcard", queue.Dead);
+        var waiting = await FirstOfAsync(queue.Waiting);
+        var leased = await FirstOfAsync(queue.Leased);
         if (dead is not CommandOutcome.Number(var count) || waiting is not { } due || leased is not { } leaseEnd)
         {
             return null;

@@ -18,7 +18,8 @@ internal sealed class RecentVitals(Func<VitalCounts> read, TimeProvider time)
     /// <summary>Takes a sample. To be called once in each <see cref="LoadHistory.Interval"/>.</summary>
     public void Sample()
     {
-        var (now, counts) = (time.GetTimestamp(), read());
+        var now = time.GetTimestamp();
+        var counts = read();
         if (counts.LowestFloor is null || counts.LowestFloor != _floor)
         {
             _floor = counts.LowestFloor;

@@ -8,10 +8,11 @@ internal sealed class RememberingLoggers(ILoggerFactory inner, RecentEvents even
     private const string Own = "Toystore.";
 
     /// <inheritdoc/>
-    public ILogger CreateLogger(string categoryName) =>
-        inner.CreateLogger(categoryName) is var logger && categoryName.StartsWith(Own, StringComparison.Ordinal)
-            ? new RememberingLogger(logger, events)
-            : logger;
+    public ILogger CreateLogger(string categoryName)
+    {
+        var logger = inner.CreateLogger(categoryName);
+        return categoryName.StartsWith(Own, StringComparison.Ordinal) ? new RememberingLogger(logger, events) : logger;
+    }
 
     /// <inheritdoc/>
     public void AddProvider(ILoggerProvider provider) => inner.AddProvider(provider);

@@ -35,7 +35,10 @@ internal sealed class CallTable : IDisposable
     /// <param name="expired">Completes a call whose deadline has passed. The call has already left the table.</param>
     public CallTable(int capacity, TimeProvider time, SynchronizationContext? home, Action<PendingCall> expired)
     {
-        (_capacity, _time, HasHome, _expired) = (capacity, time, home is not null, expired);
+        _capacity = capacity;
+        _time = time;
+        HasHome = home is not null;
+        _expired = expired;
         using (ExecutionContext.IsFlowSuppressed() ? default(AsyncFlowControl?) : ExecutionContext.SuppressFlow())
         {
             _timer = time.CreateTimer(
@@ -115,7 +118,8 @@ internal sealed class CallTable : IDisposable
                 return false;
             }
 
-            (call.Connection, call.Batch) = (connection, batch);
+            call.Connection = connection;
+            call.Batch = batch;
             return true;
         }
     }

@@ -19,8 +19,12 @@ internal sealed class KestrelListener : IPeerListener
     private readonly KestrelServer _kestrel;
     private readonly PeerServer _server;
 
-    private KestrelListener(KestrelServer kestrel, PeerServer server, IPEndPoint endpoint) =>
-        (_kestrel, _server, Endpoint) = (kestrel, server, endpoint);
+    private KestrelListener(KestrelServer kestrel, PeerServer server, IPEndPoint endpoint)
+    {
+        _kestrel = kestrel;
+        _server = server;
+        Endpoint = endpoint;
+    }
 
     /// <inheritdoc/>
     public IPEndPoint Endpoint { get; }

@@ -29,7 +29,8 @@ internal sealed class LinkSilence(PeerLink link)
 
     private async Unawaited WatchAsync()
     {
-        var (time, tick) = (link.Time, link.Options.OutOfReachAfter / Ticks);
+        var time = link.Time;
+        var tick = link.Options.OutOfReachAfter / Ticks;
         var began = time.GetTimestamp();
         var silentTicks = 0;
         while (

@@ -18,7 +18,9 @@ internal sealed class PeerConnection : IDisposable
 
     private PeerConnection(PeerWire wire, ushort version, PeerOptions options, TimeProvider time)
     {
-        (_wire, _options, _time) = (wire, options, time);
+        _wire = wire;
+        _options = options;
+        _time = time;
         Sender = new FrameSender(options.QueuedBytesMax, time) { Version = version };
         LastHeard = time.GetTimestamp();
     }
@@ -110,7 +112,11 @@ internal sealed class PeerConnection : IDisposable
         try
         {
             wire = await transport.ConnectAsync(endpoint, either.Token);
-            wire = options.Tls is { Connects: true } tls ? new TlsWire(wire, tls, time) : wire;
+            if (options.Tls is { Connects: true } tls)
+            {
+                wire = new TlsWire(wire, tls, time);
+            }
+
             var (problem, version) = await (
                 wire is TlsWire secure
                     ? ShakeHandsWithTlsAsync(secure, mine, options, time, cancellationToken)

@@ -137,7 +137,8 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
                     {
                         var nextRunning = RunUntilStoppedAsync(next);
                         await ReplaceAsync(connection, running, next);
-                        (connection, running) = (next, nextRunning);
+                        connection = next;
+                        running = nextRunning;
                     }
 
                     reason = await running;
@@ -215,7 +216,8 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
 
         for (long? since = null; !await EndsWithinAsync(running, BetweenLooks); )
         {
-            if (!link.HasSentBefore(since ??= link.Time.GetTimestamp()))
+            since ??= link.Time.GetTimestamp();
+            if (!link.HasSentBefore(since.Value))
             {
                 break;
             }

@@ -41,7 +41,13 @@ internal sealed class PeerLink : IAsyncDisposable
         ILogger log
     )
     {
-        (_peer, Options, Directory, Transport, Time, _random, _log) = (peer, options, directory, transport, time, random, log);
+        _peer = peer;
+        Options = options;
+        Directory = directory;
+        Transport = transport;
+        Time = time;
+        _random = random;
+        _log = log;
         Stopping = _stopping.Token;
         _calls = new CallTable(options.CallsMax, time, transport.Home, Expired);
         _silence = lane == PeerLane.Data ? new LinkSilence(this) : null;
@@ -170,7 +176,8 @@ internal sealed class PeerLink : IAsyncDisposable
             Volatile.Write(ref _firstAsked, call.StartTimestamp);
         }
 
-        var (id, task) = (call.Id, call.Task);
+        var id = call.Id;
+        var task = call.Task;
         var outgoing = new OutgoingRequest(id, epoch, deadline, request, trace, sizeBound);
         try
         {
@@ -308,7 +315,11 @@ internal sealed class PeerLink : IAsyncDisposable
                 _lastAnswer = Time.GetTimestamp();
             }
 
-            _hasLostDisk = call.IsForClients ? ReferenceEquals(reply, PeerReply.Unreachable.LostDisk) : _hasLostDisk;
+            if (call.IsForClients)
+            {
+                _hasLostDisk = ReferenceEquals(reply, PeerReply.Unreachable.LostDisk);
+            }
+
             _answered += call.IsForClients ? 1 : 0;
         }
 

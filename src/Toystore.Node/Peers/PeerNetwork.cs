@@ -36,7 +36,10 @@ internal sealed class PeerNetwork : IPeerNetwork
         ILoggerFactory loggers
     )
     {
-        (_options, _transport, _time, _loggers) = (options, transport, time, loggers);
+        _options = options;
+        _transport = transport;
+        _time = time;
+        _loggers = loggers;
         _directory = PeerDirectory.Of(topology);
         _here = listen is { } elsewhere ? PeerDirectory.EndPointOf(elsewhere) : _directory.Members[options.Self];
         _links = new PeerLinks(_options, () => _directory, transport, time, random, loggers.CreateLogger<PeerLinks>());
@@ -73,7 +76,8 @@ internal sealed class PeerNetwork : IPeerNetwork
             return IdHolder.ThisProcess;
         }
 
-        var (self, session) = (_options.Self, (ulong)_time.GetTimestamp());
+        var self = _options.Self;
+        var session = (ulong)_time.GetTimestamp();
         var hello = new Hello(_options.VersionMin, _options.VersionMax, _options.Cluster, self, self, default, 0, PeerLane.Data, session);
         var arrived = _server!.ExpectOwnHello(session);
         PeerFailure? failure;

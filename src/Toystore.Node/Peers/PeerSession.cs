@@ -38,7 +38,9 @@ internal sealed class PeerSession
 
     public PeerSession(PeerServer server, PeerWire wire)
     {
-        (_server, _wire, _remote) = (server, wire, wire.Remote);
+        _server = server;
+        _wire = wire;
+        _remote = wire.Remote;
         _sender = new FrameSender(server.Options.QueuedBytesMax, server.Time);
         _closed = CancellationTokenSource.CreateLinkedTokenSource(wire.Closed, server.Stopping);
     }
@@ -270,7 +272,7 @@ internal sealed class PeerSession
     private async Task ReceiveAsync()
     {
         var input = _wire.Input;
-        var began = default(long?); // when the first bytes of an incomplete frame came
+        long? began = null; // when the first bytes of an incomplete frame came
         while (true)
         {
             var read = await input.ReadAsync(_closed.Token);
@@ -387,9 +389,11 @@ internal sealed class PeerSession
     // Looked up once for each directory, because every request asks.
     private bool IsMember()
     {
-        if (_server.Directory() is var now && !ReferenceEquals(now, _directory))
+        var now = _server.Directory();
+        if (!ReferenceEquals(now, _directory))
         {
-            (_directory, _isMember) = (now, now.Members.ContainsKey(_peer.Node));
+            _directory = now;
+            _isMember = now.Members.ContainsKey(_peer.Node);
         }
 
         return _isMember;
@@ -481,13 +485,17 @@ internal sealed class PeerSession
 
         public void Await(in FrameHeader header, int bytes, ValueTask<PeerReply> answer)
         {
-            (_header, _bytes, _answer) = (header, bytes, answer.GetAwaiter());
+            _header = header;
+            _bytes = bytes;
+            _answer = answer.GetAwaiter();
             _answer.UnsafeOnCompleted(_finished);
         }
 
         private void Finish()
         {
-            var (header, bytes, answer) = (_header, _bytes, _answer);
+            var header = _header;
+            var bytes = _bytes;
+            var answer = _answer;
             _answer = default;
             PeerReply reply;
             try

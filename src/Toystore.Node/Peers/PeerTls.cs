@@ -49,7 +49,8 @@ internal sealed record PeerTls(WatchedCertificate Certificate)
         {
             for (var reader = new AsnReader(extension.RawData, AsnEncodingRules.DER).ReadSequence(); reader.HasData; )
             {
-                if (reader.PeekTag() is var tag && (tag == DnsName || tag == UriName))
+                var tag = reader.PeekTag();
+                if ((tag == DnsName || tag == UriName))
                 {
                     names.Add((tag, reader.ReadCharacterString(UniversalTagNumber.IA5String, tag)));
                 }

@@ -36,7 +36,9 @@ internal sealed class TlsWire : PeerWire
     /// <summary>Takes over a plain connection, of which no byte has been consumed or written.</summary>
     public TlsWire(PeerWire plain, PeerTls tls, TimeProvider time)
     {
-        (_plain, _tls, _time) = (plain, tls, time);
+        _plain = plain;
+        _tls = tls;
+        _time = time;
         _stream = new SslStream(new WireStream(plain));
         Input = PipeReader.Create(
             _stream,
@@ -157,7 +159,8 @@ internal sealed class TlsWire : PeerWire
         var now = _time.GetUtcNow();
         var theirs = _stream.RemoteCertificate as X509Certificate2 ?? own;
         var life = new[] { LifeMax, new DateTimeOffset(own.NotAfter) - now, new DateTimeOffset(theirs.NotAfter) - now }.Min();
-        (_began, _life) = (_time.GetTimestamp(), life > LifeMin ? life : LifeMin);
+        _began = _time.GetTimestamp();
+        _life = life > LifeMin ? life : LifeMin;
         _ending = _time.CreateTimer(static wire => ((TlsWire)wire!).Abort(), this, _life, Timeout.InfiniteTimeSpan);
     }
 

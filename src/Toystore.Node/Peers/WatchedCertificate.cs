@@ -33,8 +33,14 @@ internal sealed class WatchedCertificate
     /// <exception cref="CryptographicException">A file is no certificate, or the key belongs to another certificate.</exception>
     public WatchedCertificate(string certificate, string? key, string? authority, TimeProvider time, ILogger logger)
     {
-        (_certificate, _key, _authority, _time, _logger) = (certificate, key ?? certificate, authority, time, logger);
-        (_digest, _read, _looked) = (Digest(), Read(), time.GetTimestamp());
+        _certificate = certificate;
+        _key = key ?? certificate;
+        _authority = authority;
+        _time = time;
+        _logger = logger;
+        _digest = Digest();
+        _read = Read();
+        _looked = time.GetTimestamp();
     }
 
     /// <summary>True if an exception says that a file cannot be read, or does not hold what it should.</summary>
@@ -75,7 +81,8 @@ internal sealed class WatchedCertificate
             var digest = Digest();
             if (digest != _digest)
             {
-                (_read, _digest) = (Read(), digest);
+                _read = Read();
+                _digest = digest;
                 _logger.CertificateChanged(string.Join(", ", Files), _read.Shown.TargetCertificate.NotAfter.ToUniversalTime());
             }
         }

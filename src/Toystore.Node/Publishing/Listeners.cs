@@ -68,7 +68,8 @@ internal sealed class Listeners
     {
         lock (_gate)
         {
-            var (groups, text) = (_groups[(int)kind], TextOf(name.Span));
+            var groups = _groups[(int)kind];
+            var text = TextOf(name.Span);
             if (!groups.TryGetValue(text, out var group))
             {
                 groups[text] = group = new Group(name.ToArray(), []);
@@ -85,7 +86,8 @@ internal sealed class Listeners
     {
         lock (_gate)
         {
-            var (groups, text) = (_groups[(int)kind], TextOf(name.Span));
+            var groups = _groups[(int)kind];
+            var text = TextOf(name.Span);
             if (groups.TryGetValue(text, out var group) && group.Listeners.Remove(listener) && group.Listeners.Count == 0)
             {
                 groups.Remove(text);
@@ -127,7 +129,8 @@ internal sealed class Listeners
     /// </summary>
     public List<ChannelCount>? Find(ChannelKind kind, ReadOnlyMemory<byte> pattern)
     {
-        var (found, stepsLeft) = (new List<ChannelCount>(), StepsMax);
+        var found = new List<ChannelCount>();
+        var stepsLeft = StepsMax;
         lock (_gate)
         {
             foreach (var group in _groups[(int)kind].Values)

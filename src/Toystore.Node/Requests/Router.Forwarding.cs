@@ -179,7 +179,11 @@ internal sealed partial class Router
                 return attempt;
             }
 
-            refused = refused == Refusals.NoMajority ? refused : attempt.Outcome;
+            if (refused != Refusals.NoMajority)
+            {
+                refused = attempt.Outcome;
+            }
+
             anyReached |= wasReached;
         }
 
@@ -217,7 +221,10 @@ internal sealed partial class Router
                 return attempt;
             }
 
-            refused = refused == Refusals.NoMajority ? refused : attempt.Outcome;
+            if (refused != Refusals.NoMajority)
+            {
+                refused = attempt.Outcome;
+            }
         }
 
         return refused ?? coordinator.Unwritable();

@@ -17,7 +17,11 @@ internal sealed partial class Router
 
     private static ReadOptions OptionsOfRedis(ClusterSnapshot snapshot, Key key, ReadOptions options)
     {
-        options = snapshot.RefusesWithoutMajority ? options with { Sloppy = false } : options;
+        if (snapshot.RefusesWithoutMajority)
+        {
+            options = options with { Sloppy = false };
+        }
+
         return options.R is null && PlainOrder.AppliesTo(snapshot, Slot.Of(key), key) ? options : options with { IsOrdered = false };
     }
 
@@ -91,7 +95,11 @@ internal sealed partial class Router
 
         // The leader may have used up the time on finding that the owners are away.
         parts.Counters.CountFallback();
-        deadline = options.Timeout is null ? Deadline.After(parts.Limits.TimeoutOf(value?.Bytes.Length ?? 0), parts.Time) : deadline;
+        if (options.Timeout is null)
+        {
+            deadline = Deadline.After(parts.Limits.TimeoutOf(value?.Bytes.Length ?? 0), parts.Time);
+        }
+
         return await RouteWriteAsync(write with { Options = options with { Order = WriteOrder.None }, Deadline = deadline });
     }
 }

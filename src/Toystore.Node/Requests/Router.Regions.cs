@@ -56,7 +56,8 @@ internal sealed partial class Router
             && parts.GivesUpVoters(snapshot, Slot.Of(key))
         )
         {
-            (snapshot, options) = (snapshot.Fallback, options with { IsOrdered = false });
+            snapshot = snapshot.Fallback;
+            options = options with { IsOrdered = false };
             var soon = Deadline.After(deadline.Remaining(parts.Time) * QuorumShare, parts.Time);
             var outcome = await coordinator.ReadAsync(snapshot, key, options, soon, cancellationToken);
             if (outcome is not ReadOutcome.Unavailable)

@@ -52,7 +52,11 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
 
         try
         {
-            options = options.IsOrdered ? OptionsOfRedis(snapshot, key, options) : options;
+            if (options.IsOrdered)
+            {
+                options = OptionsOfRedis(snapshot, key, options);
+            }
+
             var began = parts.Time.GetTimestamp();
             var timeout = options.Timeout ?? parts.Limits.TimeoutOf(parts.Replica.Large.BytesOf(key));
             var acceptsStale = parts.AcceptsStale(options);

@@ -92,7 +92,10 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
                     job.WantsVote || job.Purpose is SlotPurpose.Snapshot or SlotPurpose.Receipt ? LeadNeed.Ballot
                     : job.IsWrite || job.Purpose == SlotPurpose.Leader ? LeadNeed.Order
                     : LeadNeed.None;
-                need = own > need ? own : need;
+                if (own > need)
+                {
+                    need = own;
+                }
             }
         }
 

@@ -129,7 +129,9 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
                 continue;
             }
 
-            var (collection, drops, index) = (keys.IfOpen(planned.Key)!.Content.Collection!, packed.Drops.ToArray(), 0);
+            var collection = keys.IfOpen(planned.Key)!.Content.Collection!;
+            var drops = packed.Drops.ToArray();
+            var index = 0;
             foreach (var element in packed.Read)
             {
                 var waits = HasRecord(collection, element.Name) || (includesRemoved && collection.Find(element.Name) is null);
@@ -240,7 +242,8 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
 
     private void Add(StoredKey key)
     {
-        var (old, collection) = (key.Cached, key.Content.Collection);
+        var old = key.Cached;
+        var collection = key.Content.Collection;
         if (collection is not null && collection == key.Found.Collection)
         {
             AddChanged(key, collection, key.Head!);
@@ -272,7 +275,8 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
         };
         foreach (var (named, before) in key.Replaced ?? NothingReplaced)
         {
-            var (ofRecord, after) = (key.Overlay.RecordOf(before), collection.FindStored(named.NameSpan));
+            var ofRecord = key.Overlay.RecordOf(before);
+            var after = collection.FindStored(named.NameSpan);
             var needsRecord = ofRecord is not null || (after is not null && !packer.TryAdd(after, wasPacked: before is not null));
             if (needsRecord)
             {
@@ -406,7 +410,8 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
         Changed.Add((key.Key, cached));
         if (kind == ValueKind.Bytes && MergingCounter.Replacing(key.Record, value, HybridTime.At(now), now) is { } counter)
         {
-            (value, kind) = (counter, ValueKind.Counter);
+            value = counter;
+            kind = ValueKind.Counter;
         }
 
         // A key that the round has both created and removed needs a tombstone too, or WATCH would find its old version.

@@ -8,7 +8,11 @@ internal readonly struct Ending
 {
     private readonly object? _subject;
 
-    private Ending(EndingKind kind, object? subject) => (Kind, _subject) = (kind, subject);
+    private Ending(EndingKind kind, object? subject)
+    {
+        Kind = kind;
+        _subject = subject;
+    }
 
     /// <summary>The ending of work that has stored nothing, and has to run again.</summary>
     public static Ending RunAgain => Decided(WriteAttempt.StartAgain);

@@ -223,7 +223,8 @@ internal sealed class JobChanges(
 
         var earlier = _indivisible.GetValueOrDefault();
         var added = AllOrNothing.SizeOf(Keys.Journal, _indivisible is null ? 0 : before);
-        var (records, bytes) = (earlier.Records + added.Records, earlier.Bytes + added.Bytes);
+        var records = earlier.Records + added.Records;
+        var bytes = earlier.Bytes + added.Bytes;
         if (before > 0 && !WriteSetLimits.SurelyFit(records, bytes))
         {
             return false;
@@ -351,7 +352,8 @@ internal sealed class JobChanges(
     {
         var all = _plan!.Writes;
         var count = receipts + WriteSetLimits.CountFitting(all, _stored + receipts, out var bytes);
-        var (places, first) = (new StoreKey[count], _stored);
+        var places = new StoreKey[count];
+        var first = _stored;
         for (var index = 0; index < count; index++)
         {
             var planned = all[_stored + index];

@@ -11,7 +11,11 @@ internal readonly struct JobOutcome
 {
     private readonly object? _subject;
 
-    private JobOutcome(JobOutcomeKind kind, object? subject) => (Kind, _subject) = (kind, subject);
+    private JobOutcome(JobOutcomeKind kind, object? subject)
+    {
+        Kind = kind;
+        _subject = subject;
+    }
 
     /// <summary>The outcome of a job that has to be sent again.</summary>
     public static JobOutcome NextRound => new(JobOutcomeKind.NextRound, null);

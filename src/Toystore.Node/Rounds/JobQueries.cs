@@ -98,7 +98,8 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until, Que
     // False in any doubt. A read sees one group of owners, so it cannot tell with regions or during a move.
     private async Task<bool> IsUpToDateAsync(Query.UpToDate query)
     {
-        var (cluster, slot) = (parts.Coordination.Cluster.Now, Slot.Of(query.Key.Key));
+        var cluster = parts.Coordination.Cluster.Now;
+        var slot = Slot.Of(query.Key.Key);
         var members = Array.ConvertAll(cluster.Topology.Members.ToArray(), static member => member.Id);
         if (
             query.Key is not StoredKey { Certainty: Certainty.Strict, IsPartial: false } key
@@ -111,7 +112,8 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until, Que
             return false;
         }
 
-        var (giveUpAt, owners) = (BriefDeadline(), cluster.Ring.AllOwners(slot).ToArray());
+        var giveUpAt = BriefDeadline();
+        var owners = cluster.Ring.AllOwners(slot).ToArray();
         var checks = key.Cached is { } cached
             ? query
                 .Elements.Select(key.Overlay.RecordOf)
@@ -136,7 +138,8 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until, Que
 
         async Task<bool> LacksHintAsync(NodeId member, Key record)
         {
-            var (request, peers) = (new PeerRequest.ReadKept(record), parts.Coordination.Peers);
+            var request = new PeerRequest.ReadKept(record);
+            var peers = parts.Coordination.Peers;
             var reply =
                 member == cluster.Self
                     ? new PeerReply.Held(await parts.Coordination.HintStore.ReadAsync(record, CancellationToken.None), Unknowing: false)

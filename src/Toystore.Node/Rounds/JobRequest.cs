@@ -129,7 +129,11 @@ internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadlin
     {
         if (took >= BatchTimes.Threshold)
         {
-            _times = _times is { Runs.Length: > 0 } ? _times : (_times ?? BatchTimes.Zero) with { Runs = new TimeSpan[Jobs.Length] };
+            if (_times is not { Runs.Length: > 0 })
+            {
+                _times = (_times ?? BatchTimes.Zero) with { Runs = new TimeSpan[Jobs.Length] };
+            }
+
             for (var index = 0; index < Jobs.Length; index++)
             {
                 _times.Runs[index] += ReferenceEquals(Jobs[index], job) ? took : TimeSpan.Zero;
@@ -167,7 +171,8 @@ internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadlin
 
     private List<Slot> NamedSlots()
     {
-        var (slots, seen) = (new List<Slot>(batch.IsShared ? batch.Jobs.Length : 1), new SlotBits());
+        var slots = new List<Slot>(batch.IsShared ? batch.Jobs.Length : 1);
+        var seen = new SlotBits();
         foreach (var job in batch.Jobs)
         {
             if (job.OnlySlot == SlotOf(job) || job.Keys.IsEmpty || !job.MaySpanSlots)

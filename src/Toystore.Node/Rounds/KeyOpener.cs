@@ -49,7 +49,8 @@ internal sealed class KeyOpener(
         TimeSpan? loadWait = null
     )
     {
-        var (cluster, slot) = (authority.Cluster, authority.SlotOf(key));
+        var cluster = authority.Cluster;
+        var slot = authority.SlotOf(key);
         var agreed = read.NeedsOwnCopy ? await ReadConfirmedAsync(cluster, key, read) : read.Record;
         if (
             (agreed is not null ? new Reading(agreed, Certainty.Strict, null) : await ReadAsync(cluster, key, read.Hold, deadline))
@@ -60,7 +61,10 @@ internal sealed class KeyOpener(
         }
 
         // The owners in a region may all lack a write of the voters (regions.md, rule 3).
-        certainty = cluster.View == OwnerView.Fallback && certainty > Certainty.InRegion ? Certainty.InRegion : certainty;
+        if (cluster.View == OwnerView.Fallback && certainty > Certainty.InRegion)
+        {
+            certainty = Certainty.InRegion;
+        }
 
         var moment = UnixTime.From(now);
         if (
@@ -197,7 +201,8 @@ internal sealed class KeyOpener(
     private StoredKey OpenCollection(Key key, Reading reading, CollectionHead head, Loaded loaded, UnixTime moment)
     {
         var (record, certainty, transient) = reading;
-        var (cached, isAlive) = (loaded.Cached, head.IsAlive(moment));
+        var cached = loaded.Cached;
+        var isAlive = head.IsAlive(moment);
         var collection = cached?.Collection ?? head.Unpack(record);
         var digest = cached?.Digest ?? 0;
         var isUntidy = collection is { Count: 0 } or { ExpiredCount: > 0 };
@@ -207,7 +212,11 @@ internal sealed class KeyOpener(
             tidier.Note(key);
         }
 
-        certainty = isAlive && collection.Count > 0 ? certainty : reading.IfAbsent;
+        if (!(isAlive && collection.Count > 0))
+        {
+            certainty = reading.IfAbsent;
+        }
+
         var isWhole = cached is null || cached.WholeUnder is not null;
 
         // A read without a strict quorum may lack elements, but not because this node has failed to list its own.
@@ -242,7 +251,9 @@ internal sealed class KeyOpener(
         TimeSpan wait
     )
     {
-        var (cluster, slot, head) = (authority.Cluster, authority.SlotOf(key), UnconfirmedDeletes.Head);
+        var cluster = authority.Cluster;
+        var slot = authority.SlotOf(key);
+        var head = UnconfirmedDeletes.Head;
         var cached = CachedOf(key, head, cluster.Topology.SinceOf(slot), cluster.View)!;
         if (
             !await TryLoadAsync(
@@ -282,7 +293,8 @@ internal sealed class KeyOpener(
     private async ValueTask<Reading?> ReadAsync(ClusterSnapshot cluster, Key key, HoldName hold, Deadline deadline)
     {
         var slot = Slot.Of(key);
-        var (quorums, transient) = (cluster.Ring.QuorumsOf(slot), default(WriteOutcome.NotDone));
+        var quorums = cluster.Ring.QuorumsOf(slot);
+        WriteOutcome.NotDone? transient = null;
         for (var attempt = parts.CanReadStrictly(cluster, slot) ? 0 : 1; attempt < 2; attempt++)
         {
             var isSloppy = attempt > 0;
@@ -321,7 +333,11 @@ internal sealed class KeyOpener(
                 );
             }
 
-            transient = isSloppy ? transient : reading.Transient;
+            if (!isSloppy)
+            {
+                transient = reading.Transient;
+            }
+
             if (reading.Newer.IsThere && await parts.LearnAsync(reading.Newer, deadline) is not null)
             {
                 return null;
@@ -329,9 +345,13 @@ internal sealed class KeyOpener(
         }
 
         var own = coordinator.ReadOwnAsync(cluster, key);
-        return await Alarm.EndsBeforeAsync(own, deadline, parts.Wheel) && await own is var held
-            ? new Reading(held.Container, coordinator.Knows(cluster, slot, held) ? Certainty.Stale : Certainty.Alone, transient)
-            : null;
+        if (!await Alarm.EndsBeforeAsync(own, deadline, parts.Wheel))
+        {
+            return null;
+        }
+
+        var held = await own;
+        return new Reading(held.Container, coordinator.Knows(cluster, slot, held) ? Certainty.Stale : Certainty.Alone, transient);
     }
 
     private Task<QuorumReading> HoldAndReadAsync(ClusterSnapshot cluster, Key key, HoldName hold, Deadline deadline) =>

@@ -26,7 +26,8 @@ internal sealed class KeyScout(Job[] jobs, Keyspace keys, JobExecution execution
             return [];
         }
 
-        var (before, permit) = (keys.Journal.Count, keys.Permit);
+        var before = keys.Journal.Count;
+        var permit = keys.Permit;
         try
         {
             keys.Guessing(() =>

@@ -31,7 +31,8 @@ internal sealed partial class Leader : ILeader
 
     public Leader(LeaderParts parts, VotingParts voting)
     {
-        (_coordination, _coordinator) = (parts.Coordination, parts.Coordinator);
+        _coordination = parts.Coordination;
+        _coordinator = parts.Coordinator;
         _shares = new OpenShares(_coordination.Random, _coordination.ShareTime);
         _queues = new WorkQueues(work => Round.Run(_parts!, work), () => new CommandWork(_parts!), _coordination)
         {
@@ -82,7 +83,11 @@ internal sealed partial class Leader : ILeader
             return new PeerReply.Ran(JobCodec.Encode(Footprint.Append(batch.Jobs, [batch.Receipt.TooOld])));
         }
 
-        batch = request.AcceptsStale || role != LeaderRole.Owner ? batch with { AcceptsStale = request.AcceptsStale, Role = role } : batch;
+        if (request.AcceptsStale || role != LeaderRole.Owner)
+        {
+            batch = batch with { AcceptsStale = request.AcceptsStale, Role = role };
+        }
+
         var handover = batch.IsWrite ? _coordination.Handover : null;
         if (handover?.TryEnter() == false)
         {

@@ -25,7 +25,12 @@ internal sealed class OpenReceipt(Container stored)
     public bool Admits(Receipt receipt) => receipt.Number > _number;
 
     /// <summary>Notes that a batch has run. <paramref name="replies"/>: empty if they are too large to keep.</summary>
-    public void Set(Receipt receipt, ReadOnlyMemory<byte> replies) => (Changed, _number, _replies) = (receipt, receipt.Number, replies);
+    public void Set(Receipt receipt, ReadOnlyMemory<byte> replies)
+    {
+        Changed = receipt;
+        _number = receipt.Number;
+        _replies = replies;
+    }
 
     /// <summary>Makes a batch void unless it has run. Returns its encoded replies as a string, or a null if they are not known.</summary>
     public Reply Settle(Receipt receipt)

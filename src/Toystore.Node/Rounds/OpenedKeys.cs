@@ -254,7 +254,10 @@ internal sealed class OpenedKeys(
         var lowest = job.MayUseOtherKeys ? Certainty : Certainty.Strict;
         foreach (var key in job.Keys)
         {
-            lowest = keys.IfOpen(key) is StoredKey stored && stored.Certainty < lowest ? stored.Certainty : lowest;
+            if (keys.IfOpen(key) is StoredKey stored && stored.Certainty < lowest)
+            {
+                lowest = stored.Certainty;
+            }
         }
 
         return lowest;
@@ -371,7 +374,11 @@ internal sealed class OpenedKeys(
             return;
         }
 
-        Certainty = stored.Certainty < Certainty ? stored.Certainty : Certainty;
+        if (stored.Certainty < Certainty)
+        {
+            Certainty = stored.Certainty;
+        }
+
         Transient ??= stored.Transient;
         if (Receipt.IsKey(key))
         {

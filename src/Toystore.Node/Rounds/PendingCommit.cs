@@ -69,7 +69,11 @@ internal sealed class PendingCommit(Authority authority, Deadline deadline)
     }
 
     /// <summary>Sets the events and the messages that go out once all records are stored.</summary>
-    public void AnnounceAfterwards(List<Change.Event>? events, List<Change.Message>? messages) => (_events, _messages) = (events, messages);
+    public void AnnounceAfterwards(List<Change.Event>? events, List<Change.Message>? messages)
+    {
+        _events = events;
+        _messages = messages;
+    }
 
     /// <summary>Returns the ending that stores a write set, after a vote if the authority asks for one.</summary>
     public async ValueTask<Ending> StoreAsync(WriteSet set) => Noted(await authority.FinishAsync(set));

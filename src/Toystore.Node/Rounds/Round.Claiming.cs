@@ -144,7 +144,11 @@ internal sealed partial class Round
     private void Deliver(Claimant claimant, Dictionary<Slot, Claim> claims, TimeSpan wait)
     {
         var (work, slots) = claimant;
-        work.Claim = slots.Contains(work.Slot) ? claims[work.Slot] : work.Claim;
+        if (slots.Contains(work.Slot))
+        {
+            work.Claim = claims[work.Slot];
+        }
+
         if (work is { IsAtHub: true, MayGoToOwners: false })
         {
             work.Lines.ForEach(line => work.Queues!.NoteUse(line.Slot)); // or a slow loan would count as unused when it arrives

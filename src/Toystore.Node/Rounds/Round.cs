@@ -57,7 +57,8 @@ internal sealed partial class Round(LeaderParts parts, OwnerView view = OwnerVie
             _coordination.Time.GetTimestamp(),
             new DigestReads(_coordination, _cluster)
         );
-        var (ready, asking) = (new List<RoundWork>(), new List<RoundWork>());
+        var ready = new List<RoundWork>();
+        var asking = new List<RoundWork>();
         foreach (var work in all)
         {
             try

@@ -40,7 +40,8 @@ internal sealed class RoundHolds(ulong name)
     /// </summary>
     public static bool AreNeededBy(JobRequest request)
     {
-        var (areAllPlain, haveOneKey) = (true, true);
+        var areAllPlain = true;
+        var haveOneKey = true;
         foreach (var job in request.Jobs)
         {
             if (job.IsWrite || job.Keys is not [var key] || job.MayUseOtherKeys)

@@ -38,7 +38,8 @@ internal sealed class ShareWork(
             return Ending.Decided(new WriteOutcome.Invalid(Presentation.HoldsCollection));
         }
 
-        var (counter, update) = (MergingCounter.Of(current, UnixTime.From(now)), Options.Update!);
+        var counter = MergingCounter.Of(current, UnixTime.From(now));
+        var update = Options.Update!;
         (var sum, Result, var problem) = update.ApplyTo(counter.Shown, now);
         var amount = update is Update.Add(var whole) ? whole : ((Update.AddFraction)update).Amount;
         if (Result is null || Math.Abs(amount) > OpenShares.ShareMax)

@@ -167,10 +167,8 @@ internal sealed class SlotSnapshots(long bytesMax, NodeRandom random, TimeProvid
         /// <summary>Returns the images after one key and up to another, in the order of the store. Null stands for no bound.</summary>
         public IEnumerable<KeyImage> Between(Key? after, Key? last)
         {
-            var (lower, upper) = (
-                after is { } first ? StorePosition.Of(first) : _order.Min,
-                last is { } end ? StorePosition.Of(end) : _order.Max
-            );
+            var lower = after is { } first ? StorePosition.Of(first) : _order.Min;
+            var upper = last is { } end ? StorePosition.Of(end) : _order.Max;
             return _order.Count == 0 || lower.CompareTo(upper) > 0
                 ? []
                 : _order.GetViewBetween(lower, upper).Where(at => at.Key != after).Select(at => _images[at.Key]);

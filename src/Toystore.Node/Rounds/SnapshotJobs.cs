@@ -87,7 +87,8 @@ internal static class SnapshotJobs
     /// <summary>Runs a job at the leader. <paramref name="mustConfirm"/>: true if the reply holds only while the ballot stands.</summary>
     public static Reply Answer(LeaderParts parts, Slot slot, Tenure tenure, Words request, out bool mustConfirm)
     {
-        var (snapshots, step) = (parts.Snapshots, (Step)request.Integer(1));
+        var snapshots = parts.Snapshots;
+        var step = (Step)request.Integer(1);
         mustConfirm = false;
         if (step == Step.Begin)
         {
@@ -125,7 +126,9 @@ internal static class SnapshotJobs
 
     private static Reply ReplyOf(ActorId actor, IEnumerable<KeyImage> images, long bytesMax)
     {
-        var (items, bytes, isCut) = (new List<Reply>(), 0L, false);
+        var items = new List<Reply>();
+        var bytes = 0L;
+        var isCut = false;
         foreach (var image in images)
         {
             isCut = items.Count > 0 && bytes >= bytesMax;

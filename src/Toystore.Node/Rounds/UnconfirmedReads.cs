@@ -37,7 +37,8 @@ internal static class UnconfirmedReads
             return [];
         }
 
-        var (named, repeated) = (new HashSet<Key>(), new List<Key>());
+        var named = new HashSet<Key>();
+        var repeated = new List<Key>();
         foreach (var word in command.KeysOf(request))
         {
             if (request.TryKeyInPlace(word, out var key) && !named.Add(key))

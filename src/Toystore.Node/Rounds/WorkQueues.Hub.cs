@@ -105,7 +105,8 @@ internal sealed partial class WorkQueues : ISlotQueues
         {
             if (IsBorrowed(slot))
             {
-                (_usedAt![slot.Index], _borrowed) = (0, _borrowed - 1);
+                _usedAt![slot.Index] = 0;
+                _borrowed = _borrowed - 1;
             }
         }
     }
@@ -174,7 +175,8 @@ internal sealed partial class WorkQueues : ISlotQueues
     {
         if (!IsBorrowed(slot))
         {
-            ((_usedAt ??= new long[Slot.Count])[slot.Index], _borrowed) = (Time.GetTimestamp() | 1, _borrowed + 1);
+            (_usedAt ??= new long[Slot.Count])[slot.Index] = Time.GetTimestamp() | 1;
+            _borrowed = _borrowed + 1;
         }
     }
 

@@ -53,10 +53,13 @@ internal sealed class CollectionStore(
         IReadOnlyList<CollectionElement> elements,
         ElementWriteOptions? options = null,
         CancellationToken cancellationToken = default
-    ) =>
-        ElementRules.Check(type, elements, options ??= new ElementWriteOptions()) is { } problem
+    )
+    {
+        options ??= new ElementWriteOptions();
+        return ElementRules.Check(type, elements, options) is { } problem
             ? Refuse(Operation.AddElements, key, ElementRules.RefusalOf(problem))
             : OutcomeOf(await RunAsync(Operation.AddElements, ElementCommands.ToAdd(key, type, elements, options), cancellationToken));
+    }
 
     /// <inheritdoc/>
     public override async ValueTask<ElementWriteOutcome> RemoveElementsAsync(

@@ -22,7 +22,8 @@ internal sealed partial class CommandRouter
             return default;
         }
 
-        var (local, all) = (0, 0);
+        var local = 0;
+        var all = 0;
         foreach (var word in command.KeysOf(request))
         {
             local += cluster.IsLocal(request.Word(word)) ? 1 : 0;
@@ -48,7 +49,8 @@ internal sealed partial class CommandRouter
     // The global keys stay one job, so that they keep their guarantees.
     private async ValueTask<Reply> RunWithLocalKeysAsync(Job job)
     {
-        var (request, command) = (job.Commands[0], Job.CommandOf(job.Commands[0]));
+        var request = job.Commands[0];
+        var command = Job.CommandOf(job.Commands[0]);
         if (job.Keys.Length > 1 && !AreAllLocal(job.Keys))
         {
             return await KeyParts.RunAsync(job, new Steps(this, job), isApart: IsLocal);

@@ -101,7 +101,8 @@ internal sealed partial class CommandRouter : IFollowUp
         }
 
         var job = AsStep(whole);
-        var (request, command) = (job.Commands[0], Job.CommandOf(job.Commands[0]));
+        var request = job.Commands[0];
+        var command = Job.CommandOf(job.Commands[0]);
         job.Footprint?.Clear();
         if (KeyParts.CanSplit(job))
         {
@@ -131,7 +132,11 @@ internal sealed partial class CommandRouter : IFollowUp
         var foreign = job.KeysOutside(slot)?.FindAll(key => !job.Foreign.Any(given => given.Key == key));
         for (var tries = 0; tries < TriesMax; tries++)
         {
-            job = foreign is null ? job : job with { Foreign = [.. job.Foreign, .. await FetchAsync(foreign, job)] };
+            if (foreign is not null)
+            {
+                job = job with { Foreign = [.. job.Foreign, .. await FetchAsync(foreign, job)] };
+            }
+
             var reply = tries == 0 && first is not null ? first : await jobs.RunAsync(slot, job);
             if (reply is not Reply.Needs(var needed))
             {
@@ -144,7 +149,8 @@ internal sealed partial class CommandRouter : IFollowUp
             }
             else if (!hasSlot && !job.Commands.Any(MayListKeys))
             {
-                (hasSlot, slot) = (true, Slot.Of(needed[0])); // a script that names no key runs where its first one is
+                hasSlot = true;
+                slot = Slot.Of(needed[0]); // a script that names no key runs where its first one is
             }
             else
             {

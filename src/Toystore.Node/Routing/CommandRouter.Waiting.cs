@@ -41,7 +41,10 @@ internal sealed partial class CommandRouter
         try
         {
             timeout = command.WaitsFor?.Invoke(request);
-            request = timeout is not null && command.BeforeWaitingAsync is { } prepare ? await prepare(this, request) : request;
+            if (timeout is not null && command.BeforeWaitingAsync is { } prepare)
+            {
+                request = await prepare(this, request);
+            }
         }
         catch (CommandException wrong)
         {

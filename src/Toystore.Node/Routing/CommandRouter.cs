@@ -23,10 +23,13 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
 
     /// <inheritdoc/>
     /// <remarks>This is for the node's own work, which is no client's request, and whose reads are never stale.</remarks>
-    public ValueTask<Reply> RunAsync(Words request) =>
-        Job.CommandOf(request) is var command && command.Takes(request.Count)
+    public ValueTask<Reply> RunAsync(Words request)
+    {
+        var command = Job.CommandOf(request);
+        return command.Takes(request.Count)
             ? RunAsync(new Job([request.Kept()]) { RefusesStale = true }, isRequest: false)
             : new(Errors.Arity(command.Name));
+    }
 
     /// <summary>Runs a job. Jobs whose keys are in one slot run in the order of these calls, each slot for itself.</summary>
     /// <param name="job">The job.</param>

@@ -92,7 +92,11 @@ internal sealed class ConnectionRuns(ClientState client)
         }
 
         var track = TrackOf(request);
-        track = isPostponed && track != Tracks.Plain ? Tracks.Unordered : track;
+        if (isPostponed && track != Tracks.Plain)
+        {
+            track = Tracks.Unordered;
+        }
+
         if (_order == JobOrder.Slot && _tracks == Tracks.None && track != Tracks.Plain)
         {
             _slots ??= [];

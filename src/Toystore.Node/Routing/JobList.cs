@@ -79,7 +79,11 @@ internal abstract class JobList : Gathering, IJobReceiver
     public void End(int number, Reply? reply, Exception? problem)
     {
         ref var entry = ref _entries[number];
-        reply = problem is CommandException wrong ? wrong.Reply : reply;
+        if (problem is CommandException wrong)
+        {
+            reply = wrong.Reply;
+        }
+
         reply = entry.Admitted?.End(reply, problem) ?? reply;
         if (reply is not null)
         {

@@ -93,7 +93,11 @@ internal sealed partial class JobRouter
 
         lock (_lock)
         {
-            _sender = _sender == 0 ? _parts.Random.Next() | 1 : _sender;
+            if (_sender == 0)
+            {
+                _sender = _parts.Random.Next() | 1;
+            }
+
             _lastReceipt = Math.Max(_lastReceipt + 1, Receipt.NumberOf(_parts.Time.GetUtcNow()));
             return new Receipt(Receipt.KeyOf(slot, _sender), _lastReceipt);
         }

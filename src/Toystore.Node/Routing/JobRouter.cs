@@ -194,7 +194,8 @@ internal sealed partial class JobRouter
     private async ValueTask<IReadOnlyList<Reply>> SendAsync(Sending sending, Deadline deadline)
     {
         // Step 2 of an INCR ends: the batch goes to Leader.RunAsync, here or through the PeerService of another node.
-        var (cluster, jobs) = (_parts.Cluster.Now, sending.Jobs);
+        var cluster = _parts.Cluster.Now;
+        var jobs = sending.Jobs;
         var slot = sending.IsForHub ? default : sending.Slot;
         var search = new LeaderSearch(_parts, cluster, sending.IsForHub ? null : slot, KindOf(jobs[0]), deadline);
         while (search.Choice is { Node: { } node } choice && !(sending.Separable > 0 && (choice.IsFallback || choice.IsLastResort)))

@@ -27,7 +27,8 @@ internal static class KeyParts
     /// <summary>Runs a job that <see cref="CanSplit"/>. <paramref name="isApart"/> divides its keys in two, whatever their slots.</summary>
     public static async ValueTask<Reply> RunAsync(Job job, ICommandRunner runner, Predicate<Key>? isApart = null)
     {
-        var (request, command) = (job.Commands[0], Job.CommandOf(job.Commands[0]));
+        var request = job.Commands[0];
+        var command = Job.CommandOf(job.Commands[0]);
         var (count, surplus) = Math.DivRem(request.Count - 1, command.KeyStep);
         var hasValues = command.KeyStep > 1;
         if (surplus > 0 || (hasValues && job.Keys.Length < count))

@@ -97,7 +97,13 @@ internal sealed class PendingJob(Job job, Slot? home, Route route)
     public void ExcuseUntil(long timestamp) => WaitsSince = Math.Max(WaitsSince, timestamp);
 
     /// <summary>Keeps the job out of batches with other slots from now on, unless it needs the hub.</summary>
-    public void GoAlone() => Route = Home is not null && Route.JoinsOtherSlots ? new Route(RouteKind.OneSlot, Route.Lane) : Route;
+    public void GoAlone()
+    {
+        if (Home is not null && Route.JoinsOtherSlots)
+        {
+            Route = new Route(RouteKind.OneSlot, Route.Lane);
+        }
+    }
 }
 
 /// <summary>The stages of a <see cref="PendingJob"/>.</summary>

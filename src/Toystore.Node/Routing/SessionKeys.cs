@@ -99,13 +99,14 @@ internal sealed partial class SessionKeys(
     /// <inheritdoc/>
     public async ValueTask<Reply[]> EachAsync(int count, Func<int, ValueTask<Reply>> run)
     {
-        var (replies, taken) = (new Reply[count], 0);
+        var replies = new Reply[count];
+        var taken = 0;
         await Task.WhenAll(Enumerable.Range(0, Math.Min(count, AtOnce)).Select(_ => RunNextAsync()));
         return replies;
 
         async Task RunNextAsync()
         {
-            while (Interlocked.Increment(ref taken) - 1 is var index && index < count)
+            for (var index = Interlocked.Increment(ref taken) - 1; index < count; index = Interlocked.Increment(ref taken) - 1)
             {
                 if (index % BetweenYields == BetweenYields - 1)
                 {

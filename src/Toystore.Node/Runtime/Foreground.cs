@@ -85,6 +85,7 @@ internal sealed class Foreground(TimeProvider time)
         _latest = window.AllButOneIn(100);
         window.Turn();
         _share.Judge((int)Math.Min(int.MaxValue, requests), _latest, _spent / lasted.TotalSeconds > BusyBytesPerSecond);
-        (_windowBegan, _spent) = (now, 0);
+        _windowBegan = now;
+        _spent = 0;
     }
 }

@@ -30,7 +30,8 @@ internal sealed class ProcessHeap : IHeap
     /// <inheritdoc/>
     public HeapReading Read()
     {
-        var (background, blocking) = (GC.GetGCMemoryInfo(GCKind.Background), GC.GetGCMemoryInfo(GCKind.FullBlocking));
+        var background = GC.GetGCMemoryInfo(GCKind.Background);
+        var blocking = GC.GetGCMemoryInfo(GCKind.FullBlocking);
         var full = background.Index > blocking.Index ? background : blocking;
 
         // Other processes may have taken the memory that the heap is allowed to use.

@@ -30,7 +30,11 @@ internal struct Lateness
     /// <summary>Starts with a message that counts as not late.</summary>
     /// <param name="sent">The sender's clock when the message was sent, in µs.</param>
     /// <param name="arrived">This node's clock when the message arrived, in µs.</param>
-    public Lateness(ulong sent, long arrived) => (_least, _lastArrival) = (arrived - (long)sent, arrived);
+    public Lateness(ulong sent, long arrived)
+    {
+        _least = arrived - (long)sent;
+        _lastArrival = arrived;
+    }
 
     /// <summary>Converts a timestamp of this node's monotonic clock (<see cref="TimeProvider.GetTimestamp"/>) to µs.</summary>
     public static long Clock(long timestamp, TimeProvider time) => (long)(timestamp * (1e6 / time.TimestampFrequency));

@@ -17,8 +17,14 @@ internal sealed record NodeLimits(long ValueBytesMax, int RequestsMax, TimeSpan 
     /// <summary>
     /// Returns the default timeout of a read or a write of so many bytes: a second more for every 2 MiB, and 60 s at most.
     /// </summary>
-    public TimeSpan TimeoutOf(long bytes) =>
-        bytes < BytesPerSecond ? Timeout
-        : Timeout + TimeSpan.FromSeconds(bytes / BytesPerSecond) is var longer && longer < TimeoutMax ? longer
-        : TimeoutMax;
+    public TimeSpan TimeoutOf(long bytes)
+    {
+        if (bytes < BytesPerSecond)
+        {
+            return Timeout;
+        }
+
+        var longer = Timeout + TimeSpan.FromSeconds(bytes / BytesPerSecond);
+        return longer < TimeoutMax ? longer : TimeoutMax;
+    }
 }

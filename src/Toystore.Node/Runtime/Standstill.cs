@@ -26,8 +26,10 @@ internal sealed class Standstill : IDisposable
     /// <param name="longest">The longest standstill that harms nobody: as long as a request waits.</param>
     public Standstill(TimeProvider time, TimeSpan longest)
     {
-        (_time, _longest) = (time, longest);
-        (_lastTick, _lastWallTick) = (time.GetTimestamp(), time.GetUtcNow().Ticks);
+        _time = time;
+        _longest = longest;
+        _lastTick = time.GetTimestamp();
+        _lastWallTick = time.GetUtcNow().Ticks;
         _timer = time.CreateTimer(static still => ((Standstill)still!).Ticked(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _timer.Change(Tick, Timeout.InfiniteTimeSpan);
     }

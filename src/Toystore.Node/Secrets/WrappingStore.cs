@@ -29,8 +29,13 @@ internal sealed class WrappingStore : IStore
     private readonly SemaphoreSlim _turn = new(1); // held while secrets are written, so that rewrapping brings back no earlier state
     private Task _erasing = Task.CompletedTask;
 
-    private WrappingStore(IStore store, DiskKey? key, DiskKey? old, ILogger logger) =>
-        (_store, _key, _old, _logger) = (store, key, old, logger);
+    private WrappingStore(IStore store, DiskKey? key, DiskKey? old, ILogger logger)
+    {
+        _store = store;
+        _key = key;
+        _old = old;
+        _logger = logger;
+    }
 
     /// <summary>
     /// Returns the store that a node is to use, after it has brought the secrets into the form that the keys ask for. A disk that takes no
@@ -262,7 +267,8 @@ internal sealed class WrappingStore : IStore
         await _turn.WaitAsync(cancellationToken);
         try
         {
-            var (batch, isDone) = (new StoreBatch { MakesRoom = true }, true);
+            var batch = new StoreBatch { MakesRoom = true };
+            var isDone = true;
             foreach (var place in Secrets)
             {
                 var read = await _store.GetAsync(place, cancellationToken);

@@ -57,7 +57,8 @@ internal sealed class DirectOutput(Socket socket, PipeWriter queue) : PipeWriter
         }
 
         Queue(_buffer.AsSpan(sent, _length - sent));
-        (_isQueuing, _isCancelled) = (false, false);
+        _isQueuing = false;
+        _isCancelled = false;
         return queue.FlushAsync(cancellationToken);
     }
 
@@ -76,7 +77,8 @@ internal sealed class DirectOutput(Socket socket, PipeWriter queue) : PipeWriter
         }
 
         Interlocked.Add(ref _queuedBytes, source.Length - sent);
-        (_isQueuing, _isCancelled) = (false, false);
+        _isQueuing = false;
+        _isCancelled = false;
         return queue.WriteAsync(source[sent..], cancellationToken);
     }
 
@@ -148,7 +150,9 @@ internal sealed class DirectOutput(Socket socket, PipeWriter queue) : PipeWriter
 
     private void Release()
     {
-        (var buffer, _buffer, _length) = (_buffer, null, 0);
+        var buffer = _buffer;
+        _buffer = null;
+        _length = 0;
         if (buffer is not null)
         {
             ArrayPool<byte>.Shared.Return(buffer);

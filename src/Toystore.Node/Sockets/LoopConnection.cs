@@ -29,9 +29,15 @@ internal sealed class LoopConnection : DefaultConnectionContext, IConnectionSock
     /// <summary>Takes over a connected socket that has never been used asynchronously: .NET would go on watching it as well.</summary>
     public LoopConnection(Socket socket, SocketLoop loop)
     {
-        (socket.Blocking, socket.NoDelay) = (false, true);
-        (LocalEndPoint, RemoteEndPoint, Transport, ConnectionClosed) = (socket.LocalEndPoint, socket.RemoteEndPoint, this, _closed.Token);
-        (_loop, _watched, _output) = (loop, loop.Watch(socket), new DirectOutput(socket, _toSend.Writer));
+        socket.Blocking = false;
+        socket.NoDelay = true;
+        Transport = this;
+        LocalEndPoint = socket.LocalEndPoint;
+        RemoteEndPoint = socket.RemoteEndPoint;
+        ConnectionClosed = _closed.Token;
+        _loop = loop;
+        _watched = loop.Watch(socket);
+        _output = new DirectOutput(socket, _toSend.Writer);
         Features.Set<IConnectionSocketFeature>(this);
         Features.Set(loop);
         _running = Detached.Start(() => Task.WhenAll(ReceiveAsync(), SendAsync()), home: null);

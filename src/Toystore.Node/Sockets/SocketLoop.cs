@@ -159,7 +159,8 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
     private void Work()
     {
         Span<int> events = stackalloc int[EventsMax * Epoll.EventLength];
-        var (afterRound, afterNext) = (new Queue<Action>(), _afterNextRound = []);
+        var afterRound = new Queue<Action>();
+        var afterNext = _afterNextRound = [];
         while (Thread.CurrentThread == _thread)
         {
             Volatile.Write(ref _progress, (_progress | 1) + 1); // even while it waits for sockets
@@ -217,7 +218,8 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
             }
 
             SetSynchronizationContext(this);
-            (_afterRound, _ending) = (null, afterRound);
+            _afterRound = null;
+            _ending = afterRound;
             while (afterRound.TryDequeue(out var action))
             {
                 action();

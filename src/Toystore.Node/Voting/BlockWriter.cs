@@ -45,7 +45,8 @@ internal ref struct BlockWriter
     /// <summary>Returns a vote with the records of its slot.</summary>
     public SlotVote WithRecords(Slot slot, SlotVote vote)
     {
-        var (start, lowest) = (_buffer.WrittenCount, SlotVote.NoDot);
+        var start = _buffer.WrittenCount;
+        var lowest = SlotVote.NoDot;
         var to = new ByteWriter(_buffer);
         foreach (ref readonly var entry in BeginList(ref _records, slot))
         {
@@ -53,7 +54,10 @@ internal ref struct BlockWriter
             to.Key(entry.Key);
             to.Count(length);
             ContainerCodec.Write(entry.Record, to.Take(length));
-            lowest = entry.Minted < lowest ? entry.Minted : lowest;
+            if (entry.Minted < lowest)
+            {
+                lowest = entry.Minted;
+            }
         }
 
         return vote with

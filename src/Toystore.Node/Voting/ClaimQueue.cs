@@ -104,7 +104,11 @@ internal sealed class ClaimQueue(
         public Task<ClaimAttempt> Join(IEnumerable<Slot> slots, TimeSpan timeout)
         {
             Slots.AddRange(slots);
-            Timeout = timeout > Timeout ? timeout : Timeout;
+            if (timeout > Timeout)
+            {
+                Timeout = timeout;
+            }
+
             Callers.Add(new());
             return Callers[^1].Task;
         }

@@ -55,14 +55,14 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
         for (var tries = 0; tries < TriesMax && Open.Any() && !deadline.HasPassed(parts.Time); tries++)
         {
             // Two candidates would otherwise outbid each other in step.
-            await (
-                tries > 1
-                    ? Task.Delay(
-                        TimeSpan.FromMilliseconds(1 + (int)(parts.Coordination.Random.Next() % (ulong)(tries * BackoffMaxMs))),
-                        parts.Time
-                    )
-                    : Task.CompletedTask
-            );
+            if (tries > 1)
+            {
+                await Task.Delay(
+                    TimeSpan.FromMilliseconds(1 + (int)(parts.Coordination.Random.Next() % (ulong)(tries * BackoffMaxMs))),
+                    parts.Time
+                );
+            }
+
             await AskRivalsAsync();
             if (tries == 0)
             {
@@ -109,7 +109,11 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
 
     private async Task AskToYieldAsync(NodeId rival, NodeId via, List<Candidate> slots, bool isGuess)
     {
-        slots.ForEach(static each => (each.Rival, each.Via) = (default, default));
+        slots.ForEach(static each =>
+        {
+            each.Rival = default;
+            each.Via = default;
+        });
         var leaders = parts.Coordination.Leaders;
         var isHeard = !isGuess && (via != default || parts.Voter.Hears(rival));
         var relay = leaders.CanReach(rival) || via == cluster.Self ? default : via;
@@ -130,7 +134,11 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
         var answers = reply is PeerReply.Votes votes && votes.Each.Length == slots.Count ? votes.Each : [];
         foreach (var (each, answer) in slots.Zip(answers))
         {
-            each.Released = answer.Verdict == VoteVerdict.Yes ? rival : each.Released;
+            if (answer.Verdict == VoteVerdict.Yes)
+            {
+                each.Released = rival;
+            }
+
             if (answer.Verdict is VoteVerdict.Led or VoteVerdict.Borrowed)
             {
                 each.Claim = new Redirect(
@@ -157,7 +165,8 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
             return;
         }
 
-        var (questions, number) = (new SlotQuestion[slots.Count], parts.Log.NextNumber());
+        var questions = new SlotQuestion[slots.Count];
+        var number = parts.Log.NextNumber();
         foreach (var (row, each) in slots.Index())
         {
             Invariant.Require(cluster.Owns(each.Slot), "only an owner takes a ballot (rule 1)");
@@ -215,7 +224,8 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
     private void Conclude(SlotCalls calls, Candidate slot)
     {
         var owners = cluster.Ring.Owners(slot.Slot);
-        var (found, promises) = (default(SlotVote), 0);
+        var found = default(SlotVote);
+        var promises = 0;
         var tally = new SlotTally(OwnersNeeded.Votes(cluster, slot.Slot).Begin());
         for (var position = 0; position < owners.Length; position++)
         {
@@ -223,11 +233,17 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
             switch (calls[slot.Row, position])
             {
                 case { Verdict: VoteVerdict.Yes } answer:
-                    (found, promises) = (SlotVote.Later(found, answer.Vote), promises + 1);
+                    found = SlotVote.Later(found, answer.Vote);
+                    promises = promises + 1;
                     break;
                 case { Verdict: VoteVerdict.Led } answer:
-                    (slot.Rival, slot.Via) = (answer.Leader, owners[position]);
-                    slot.Released = answer.Leader == cluster.Self ? cluster.Self : slot.Released;
+                    slot.Rival = answer.Leader;
+                    slot.Via = owners[position];
+                    if (answer.Leader == cluster.Self)
+                    {
+                        slot.Released = cluster.Self;
+                    }
+
                     break;
                 default:
                     break;

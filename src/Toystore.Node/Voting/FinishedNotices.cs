@@ -79,7 +79,8 @@ internal sealed class FinishedNotices(CoordinationParts parts)
         NodeId[] owners;
         lock (_lock)
         {
-            (owners, _isSending) = ([.. _waiting.Keys.Order()], false);
+            owners = [.. _waiting.Keys.Order()];
+            _isSending = false;
         }
 
         Array.ForEach(owners, Send);

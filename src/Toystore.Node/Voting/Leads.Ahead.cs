@@ -71,7 +71,11 @@ internal sealed partial class Leads
                 // Clients' writes wait behind a batch, so it should take only a sixteenth of their timeout. The round trips between
                 // regions come on top of that, since a smaller batch would not save them.
                 var took = parts.Time.GetElapsedTime(began);
-                quickest = took < quickest && took > TimeSpan.Zero ? took : quickest;
+                if (took < quickest && took > TimeSpan.Zero)
+                {
+                    quickest = took;
+                }
+
                 var distance = cluster.Region is null ? TimeSpan.Zero : quickest;
                 var growth = Math.Min(AheadGrowthMax, ((parts.Coordination.Limits.Timeout / 16) + distance) / took);
                 size = Math.Min(Math.Max(AheadSlotsMin, (int)(size * growth)), parts.Ahead.SlotsAtOnce);

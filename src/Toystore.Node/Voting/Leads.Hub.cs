@@ -97,7 +97,8 @@ internal sealed partial class Leads
     // Returns the slots without which some of these cannot be recovered, each with the ballot that its loan has to exceed.
     private Dictionary<Slot, SlotBallot> NeededToRecover(ClusterSnapshot cluster, List<Slot> slots)
     {
-        var (needed, names) = (new Dictionary<Slot, SlotBallot>(), new HashSet<(ulong Name, Entries<ProposedSlot> Slots)>());
+        var needed = new Dictionary<Slot, SlotBallot>();
+        var names = new HashSet<(ulong Name, Entries<ProposedSlot> Slots)>();
         foreach (var lead in slots.Select(slot => Held(cluster, slot)))
         {
             if (
@@ -154,7 +155,11 @@ internal sealed partial class Leads
             );
             foreach (var (lender, loans) in lenders.Zip(answers))
             {
-                stateOf = loans is null ? stateOf.With(lender.Key!.Value, CandidateState.Declining) : stateOf;
+                if (loans is null)
+                {
+                    stateOf = stateOf.With(lender.Key!.Value, CandidateState.Declining);
+                }
+
                 foreach (var (slot, loan) in lender.Zip(loans ?? []))
                 {
                     claims[slot] = Accept(slot, loan);

@@ -60,7 +60,8 @@ internal sealed partial class Leads
     // yields to any hub, and to a sound owner that comes before it. A node that cannot do its work yields to anybody.
     private SlotAnswer? Keeps(ClusterSnapshot cluster, SlotQuestion question, NodeId asker, bool isLoan)
     {
-        var (slot, isForHub) = (question.Slot, isLoan || question.Options.HasFlag(VoteOptions.IsForHub));
+        var slot = question.Slot;
+        var isForHub = isLoan || question.Options.HasFlag(VoteOptions.IsForHub);
         if (parts.Coordination.Handover.IsClosed)
         {
             return null;

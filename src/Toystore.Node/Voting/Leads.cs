@@ -46,7 +46,8 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
     /// </summary>
     public bool MaySaveRead(ClusterSnapshot cluster, SlotLead lead)
     {
-        (var mustRead, lead.MustRead) = (lead.MustRead, false);
+        var mustRead = lead.MustRead;
+        lead.MustRead = false;
         return !mustRead
             && cluster.Ring.QuorumsOf(lead.Slot).Strict.Reads == 2
             && cluster.Ring.IsSettled(lead.Slot)
@@ -68,11 +69,11 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
     public Proposer NewProposer(ClusterSnapshot cluster) => new(parts, cluster, this);
 
     /// <summary>True if another node may lead a slot, so that operations that merge have to ask it before they run here.</summary>
-    public bool MayBeLedElsewhere(ClusterSnapshot cluster, Slot slot) =>
-        parts.Log.LeaderOf(slot) is var leader
-        && leader != default
-        && leader != cluster.Self
-        && parts.Coordination.Leaders.CanReach(leader);
+    public bool MayBeLedElsewhere(ClusterSnapshot cluster, Slot slot)
+    {
+        var leader = parts.Log.LeaderOf(slot);
+        return leader != default && leader != cluster.Self && parts.Coordination.Leaders.CanReach(leader);
+    }
 
     /// <summary>
     /// Asks the leaders of some slots whether they keep them. Returns a redirect for each that does, and takes no ballot.
@@ -158,7 +159,8 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
         Deadline deadline
     )
     {
-        var (claims, electing) = (new Dictionary<Slot, Claim>(), new List<Slot>());
+        var claims = new Dictionary<Slot, Claim>();
+        var electing = new List<Slot>();
         foreach (var (slot, ballot) in above)
         {
             parts.Log.Observe(ballot.Number);
@@ -237,7 +239,8 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
     // Rules 4 and 8. A claim whose lead is not recovered in the end becomes a refusal.
     private async Task RecoverAsync(ClusterSnapshot cluster, Dictionary<Slot, Claim> claims, Deadline deadline)
     {
-        var (proposer, outcomes) = (NewProposer(cluster), new Dictionary<SlotLead, Task<WriteAttempt>>());
+        var proposer = NewProposer(cluster);
+        var outcomes = new Dictionary<SlotLead, Task<WriteAttempt>>();
         var unrecovered = claims
             .Values.Select(static claim => claim.Lead)
             .OfType<SlotLead>()
@@ -248,7 +251,8 @@ internal sealed partial class Leads(VotingParts parts, ISlotQueues queues)
         {
             if (!outcomes.ContainsKey(lead) && plans.Of(lead) is { } plan)
             {
-                var (proposal, outcome) = (RecoveryOf(lead, plan, deadline), new AwaitedOutcome());
+                var proposal = RecoveryOf(lead, plan, deadline);
+                var outcome = new AwaitedOutcome();
                 proposer.Add(proposal, outcome);
                 var ended = outcome.Result.AsTask();
                 proposal.Parts.ForEach(part => outcomes[part.Lead] = ended);

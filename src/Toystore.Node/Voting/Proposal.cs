@@ -110,7 +110,8 @@ internal sealed class Proposal(Deadline deadline)
         _records = new(set.Places.Length);
         for (var index = 0; index < set.Places.Length; index++)
         {
-            var (place, write) = (set.Places[index], set.WriteAt(index));
+            var place = set.Places[index];
+            var write = set.WriteAt(index);
             if (
                 write.Covers != Coverage.Read
                 || set.ReadAloneAt is not { } readAt
@@ -152,13 +153,27 @@ internal sealed class Proposal(Deadline deadline)
         Invariant.Require(Parts.Count == 1 && other.Parts.Count == 1, "only writes of one slot share a proposal (rule 13)");
         (_records ??= []).AddRange(other._records ?? []);
         (Reads ??= []).AddRange(other.Reads ?? []);
-        (Name, IsVoted, NeedsRoom) = (Math.Max(Name, other.Name), IsVoted || other.IsVoted, NeedsRoom || other.NeedsRoom);
-        W = other.W > (W ?? 0) ? other.W : W;
-        Durability = other.Durability == WriteDurability.Fsync ? other.Durability : Durability;
+        Name = Math.Max(Name, other.Name);
+        IsVoted = IsVoted || other.IsVoted;
+        NeedsRoom = NeedsRoom || other.NeedsRoom;
+        if (other.W > (W ?? 0))
+        {
+            W = other.W;
+        }
+
+        if (other.Durability == WriteDurability.Fsync)
+        {
+            Durability = other.Durability;
+        }
+
         Deadline = new Deadline(Math.Min(Deadline.Timestamp, other.Deadline.Timestamp));
         Listener = new BothListeners(Listener, other.Listener);
         Holds = [.. Holds, .. other.Holds];
-        HoldBy = HoldBy is null || other.HoldBy < HoldBy ? other.HoldBy : HoldBy;
+        if (HoldBy is null || other.HoldBy < HoldBy)
+        {
+            HoldBy = other.HoldBy;
+        }
+
         other._absorbedBy = this;
     }
 
@@ -212,8 +227,13 @@ internal sealed class Proposal(Deadline deadline)
         && ElementKeys.NameInSlot(key.Span).IsEmpty // a pop has a receipt
         && !QueueKeys.IsBookkeeping(key);
 
-    private void Begin(CoordinationParts parts, WriteOptions options) =>
-        (Name, IsVoted, W, Durability) = (parts.Random.Next() | 1, true, options.W, options.Durability ?? parts.Limits.Durability);
+    private void Begin(CoordinationParts parts, WriteOptions options)
+    {
+        Name = parts.Random.Next() | 1;
+        IsVoted = true;
+        W = options.W;
+        Durability = options.Durability ?? parts.Limits.Durability;
+    }
 
     private sealed class BothListeners(ICommitListener first, ICommitListener second) : ICommitListener
     {

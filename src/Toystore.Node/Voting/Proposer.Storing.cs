@@ -17,7 +17,8 @@ internal sealed partial class Proposer
         var open = new List<Proposal>(chosen);
         try
         {
-            var (calls, due) = (AskToStore(votes, chosen), BeginStep(chosen));
+            var calls = AskToStore(votes, chosen);
+            var due = BeginStep(chosen);
             if (Followers.MayExist(cluster))
             {
                 chosen.ForEach(SendToFollowers);
@@ -25,7 +26,9 @@ internal sealed partial class Proposer
 
             for (calls.Send(due); open.Count > 0; )
             {
-                var (arrivals, areOver, now) = (calls.Arrivals, calls.AreOver, parts.Time.GetTimestamp());
+                var arrivals = calls.Arrivals;
+                var areOver = calls.AreOver;
+                var now = parts.Time.GetTimestamp();
                 Keep(open, new Look(this, calls, areOver, now), static (proposal, at) =>
                     !at.Self.TryAnswer(at.Calls, proposal, at.MayWait(proposal))
                 );
@@ -61,7 +64,8 @@ internal sealed partial class Proposer
         var calls = CallsFor(VoteKind.Store, chosen, table);
         foreach (var proposal in chosen)
         {
-            var (voted, row) = (proposal.Rows.Offset, proposal.FirstRow);
+            var voted = proposal.Rows.Offset;
+            var row = proposal.FirstRow;
             foreach (ref var part in CollectionsMarshal.AsSpan(proposal.Parts))
             {
                 Invariant.Require(

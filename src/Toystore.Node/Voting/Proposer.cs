@@ -30,10 +30,15 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
     public void Add(Proposal proposal, ICommitListener listener, bool mayShare = false)
     {
         proposal.Listener = listener;
-        if (mayShare && !(_shared ??= []).TryAdd(proposal.Parts[0].Lead, proposal))
+        if (mayShare)
         {
-            _shared[proposal.Parts[0].Lead].Absorb(proposal);
-            return;
+            _shared ??= [];
+            var lead = proposal.Parts[0].Lead;
+            if (!_shared.TryAdd(lead, proposal))
+            {
+                _shared[lead].Absorb(proposal);
+                return;
+            }
         }
 
         _open.Add(proposal);
@@ -67,7 +72,8 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
 
     private static void End(Proposal proposal, WriteAttempt attempt)
     {
-        (var listener, proposal.Listener) = (proposal.Listener, null!);
+        var listener = proposal.Listener;
+        proposal.Listener = null!;
         listener.Committed(attempt);
     }
 
@@ -86,13 +92,14 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
         Invariant.Require(proposal.IsVoted || !proposal.HasRecords, "all changes of a round are voted on (rule 5)");
         Invariant.Require(!(proposal.IsRecovery && proposal.NeedsRoom), "a recovery needs no free space (rule 12)");
         var begun = 0;
-        while (
-            begun < proposal.Parts.Count
-            && proposal.Parts[begun].Lead is var lead
-            && IsCurrent(lead)
-            && (!proposal.IsVoted || lead.TryPropose(proposal.IsRecovery))
-        )
+        while (begun < proposal.Parts.Count)
         {
+            var lead = proposal.Parts[begun].Lead;
+            if (!IsCurrent(lead) || (proposal.IsVoted && !lead.TryPropose(proposal.IsRecovery)))
+            {
+                break;
+            }
+
             begun++;
         }
 
@@ -136,7 +143,8 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
     // Gives each proposal half of its time for a step, and leaves the rest for the next one or for a recovery. Returns the last deadline.
     private Deadline BeginStep(List<Proposal> proposals)
     {
-        var (now, last) = (parts.Time.GetTimestamp(), long.MinValue);
+        var now = parts.Time.GetTimestamp();
+        var last = long.MinValue;
         foreach (var proposal in proposals)
         {
             proposal.Due = new Deadline(now + ((proposal.Deadline.Timestamp - now) / 2));
@@ -164,10 +172,13 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
                 await RestartStaleAsync();
             }
 
-            var (calls, due) = (AskToVote(), BeginStep(_open));
+            var calls = AskToVote();
+            var due = BeginStep(_open);
             for (calls.Send(due); _open.Count > 0; )
             {
-                var (arrivals, areOver, now) = (calls.Arrivals, calls.AreOver, parts.Time.GetTimestamp());
+                var arrivals = calls.Arrivals;
+                var areOver = calls.AreOver;
+                var now = parts.Time.GetTimestamp();
                 if (ReleaseOwnVotes(calls))
                 {
                     calls.Send(due);
@@ -228,7 +239,9 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
     // A busy ballot vouches for an idle one if it has stood all the while, since a rival would have taken the busy slot first.
     private bool MayHaveStaleBallot(Proposal proposal)
     {
-        var (leadingSince, idleSince, now) = (long.MaxValue, long.MaxValue, parts.Time.GetTimestamp());
+        var leadingSince = long.MaxValue;
+        var idleSince = long.MaxValue;
+        var now = parts.Time.GetTimestamp();
         foreach (var part in proposal.Parts)
         {
             if (parts.IsConfirmedLately(part.Lead, now))
@@ -384,10 +397,8 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
     {
         try
         {
-            var (usual, asked) = (
-                OwnersNeeded.Votes(cluster, proposal.Parts[0].Slot),
-                OwnersNeeded.Votes(cluster, proposal.Parts[0].Slot, proposal.W)
-            );
+            var usual = OwnersNeeded.Votes(cluster, proposal.Parts[0].Slot);
+            var asked = OwnersNeeded.Votes(cluster, proposal.Parts[0].Slot, proposal.W);
             var fate = await leads.SettleAsync(proposal);
             proposal.Prospect = fate == ProposalFate.NeverChosen ? Prospect.NeverChosen : Prospect.MayBeChosen;
             End(

@@ -93,7 +93,8 @@ internal sealed partial class SlotCalls : Gathering
     /// <summary>Returns which of a row's first <paramref name="owners"/> owners have agreed, and which have not answered.</summary>
     public (OwnerSet Agreed, OwnerSet Awaited) Positions(int row, int owners)
     {
-        var (agreed, awaited) = (default(OwnerSet), default(OwnerSet));
+        var agreed = default(OwnerSet);
+        var awaited = default(OwnerSet);
         for (var position = 0; position < owners; position++)
         {
             if (this[row, position] is not { } answer)

@@ -60,7 +60,8 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : Backgr
         var deadline = Soon;
         calls.Send(deadline);
         await calls.UntilAsync(deadline);
-        var (later, areAll) = (new List<(Slot Slot, SlotVote Vote)>(), true);
+        var later = new List<(Slot Slot, SlotVote Vote)>();
+        var areAll = true;
         for (var number = 0; number < slots.Length; number++)
         {
             var own = parts.Log.VoteOf(slots[number]);
@@ -215,7 +216,8 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : Backgr
         var deadline = Soon;
         calls.Send(deadline);
         await calls.UntilAsync(deadline);
-        var (copied, votes) = (new SlotSet(), new List<(Slot, SlotVote)>());
+        var copied = new SlotSet();
+        var votes = new List<(Slot, SlotVote)>();
         foreach (var (row, slot) in slots.Index())
         {
             if (
@@ -235,7 +237,10 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : Backgr
     private static SlotVote? LatestOf(ClusterSnapshot cluster, SlotCalls calls, Slot slot, int row, bool isLost, int needed)
     {
         var owners = cluster.Ring.AllOwners(slot);
-        var (latest, readable, counted, areAll) = (default(SlotVote), cluster.Ring.Owners(slot).Length, 0, true);
+        var latest = default(SlotVote);
+        var readable = cluster.Ring.Owners(slot).Length;
+        var counted = 0;
+        var areAll = true;
         for (var position = 0; position < owners.Length; position++)
         {
             if (calls[row, position] is { Verdict: VoteVerdict.Yes or VoteVerdict.Refilling } answer)

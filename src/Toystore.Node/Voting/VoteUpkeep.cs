@@ -40,7 +40,11 @@ internal sealed class VoteUpkeep(VotingParts parts, Func<Slot, Task<bool>> recov
         while (true)
         {
             var hasNotices = parts.Holds.DropNotices(NoticeAgeMax);
-            await (hasNotices || parts.Log.AnyRecords || parts.Holds.AnyHolds ? default : Wakeup.WaitAsync());
+            if (!hasNotices && !parts.Log.AnyRecords && !parts.Holds.AnyHolds)
+            {
+                await Wakeup.WaitAsync();
+            }
+
             await PauseAsync();
             await parts.Log.DeleteDroppedAsync();
             ForgetRecovered();

@@ -30,7 +30,8 @@ internal sealed partial class Voter
                 if (!parts.Replica.TryReadDigest(place, out var digest, out _, out var unknowing))
                 {
                     var held = await parts.Replica.ReadWithoutValuesAsync(key, CancellationToken.None);
-                    (digest, unknowing) = (held.Container.Digest, held.Unknowing || held.Trouble != RecordTrouble.None);
+                    digest = held.Container.Digest;
+                    unknowing = held.Unknowing || held.Trouble != RecordTrouble.None;
                 }
 
                 if (unknowing || digest != read)
@@ -118,7 +119,8 @@ internal sealed partial class Voter
     // Ends the holds that the questions name; with answers, only those of the questions that have none yet.
     private void Release(SlotQuestion[] questions, SlotAnswer?[]? answers)
     {
-        var (slots, count) = (ArrayPool<Slot>.Shared.Rent(questions.Length), 0);
+        var slots = ArrayPool<Slot>.Shared.Rent(questions.Length);
+        var count = 0;
         for (var index = 0; index < questions.Length; index++)
         {
             slots[count] = questions[index].Slot;

@@ -125,7 +125,8 @@ internal sealed partial class Voter
 
     private async Task<VoteVerdict> MergeAsync(SlotQuestion question, Entries<VotedRecord> records, Durability durability)
     {
-        var (places, arrived) = (new StoreKey[records.Count], new Arrived[records.Count]);
+        var places = new StoreKey[records.Count];
+        var arrived = new Arrived[records.Count];
         var arrival = new Arrival(IsForeign: false, Newest: default, Stamp: 0) { Since = question.Vote.Ballot.Since };
         var index = 0;
         foreach (var (key, bytes) in records)

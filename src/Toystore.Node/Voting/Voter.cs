@@ -51,10 +51,13 @@ internal sealed partial class Voter(CoordinationParts parts, VoteLog log, KnownS
             log.Finish(request.Finished);
         }
 
-        var (cluster, missing, answers) = (parts.Cluster.Now, known.Missing, new SlotAnswer?[request.Each.Length]);
+        var cluster = parts.Cluster.Now;
+        var missing = known.Missing;
+        var answers = new SlotAnswer?[request.Each.Length];
         for (var index = 0; index < answers.Length; index++)
         {
-            var (slot, ballot) = (request.Each[index].Slot, request.Each[index].Vote.Ballot);
+            var slot = request.Each[index].Slot;
+            var ballot = request.Each[index].Vote.Ballot;
             answers[index] =
                 cluster.Topology.SinceOf(slot) == ballot.Since && cluster.Owns(slot) ? null : SlotAnswer.Of(VoteVerdict.Overtaken);
         }
@@ -98,7 +101,11 @@ internal sealed partial class Voter(CoordinationParts parts, VoteLog log, KnownS
         {
             if (answers[index]!.Vote is { Open: not null } open)
             {
-                answers[index] = bytes < ShownBytesMax ? answers[index] : SlotAnswer.Of(VoteVerdict.Busy);
+                if (bytes >= ShownBytesMax)
+                {
+                    answers[index] = SlotAnswer.Of(VoteVerdict.Busy);
+                }
+
                 bytes += open.Bytes;
             }
         }
@@ -132,7 +139,8 @@ internal sealed partial class Voter(CoordinationParts parts, VoteLog log, KnownS
         var isFenced = request.Fence == 0 || await log.FenceAsync(request.Fence);
         for (var index = 0; index < answers.Length; index++)
         {
-            var (slot, vote) = (request.Each[index].Slot, log.VoteOf(request.Each[index].Slot));
+            var slot = request.Each[index].Slot;
+            var vote = log.VoteOf(request.Each[index].Slot);
             var verdict = missing.All.Contains(slot) ? VoteVerdict.Refilling : VoteVerdict.Yes;
             answers[index] ??=
                 !isFenced ? SlotAnswer.Of(VoteVerdict.ReadOnly)
@@ -159,14 +167,19 @@ internal sealed partial class Voter(CoordinationParts parts, VoteLog log, KnownS
 
         // Two records, so that a push which finds no room does not fail the pops beside it.
         var first = anyGrows ? log.VoteAsync(request, usesReserve: false, answers) : default;
-        await (anyRemoves ? log.VoteAsync(request, usesReserve: true, answers) : default);
+        if (anyRemoves)
+        {
+            await log.VoteAsync(request, usesReserve: true, answers);
+        }
+
         await first;
     }
 
     // Answers the questions that have no proposal. Returns whether any of the others needs room, and whether any does not.
     private (bool AnyGrows, bool AnyRemoves) AnswerWithoutVotes(SlotQuestion[] questions, SlotAnswer?[] answers)
     {
-        var (anyGrows, anyRemoves) = (false, false);
+        var anyGrows = false;
+        var anyRemoves = false;
         for (var index = 0; index < answers.Length; index++)
         {
             ref readonly var question = ref questions[index];

@@ -22,7 +22,13 @@ internal sealed class AnnouncedExpiries(int capacity = 250_000)
     public void SkipBefore(UnixTime moment) => _horizon = moment;
 
     /// <summary>Lowers the horizon if the clock was set back, since no expiry would be announced until it caught up.</summary>
-    public void FollowClock(UnixTime now) => _horizon = now < _horizon ? now : _horizon;
+    public void FollowClock(UnixTime now)
+    {
+        if (now < _horizon)
+        {
+            _horizon = now;
+        }
+    }
 
     /// <summary>True if an expiry counts as announced.</summary>
     public bool Contains(Key key, UnixTime end) => end < _horizon || _reports.ContainsKey(IdOf(key, end));
@@ -38,7 +44,10 @@ internal sealed class AnnouncedExpiries(int capacity = 250_000)
         if (_reports.Count == capacity && _byEnd.TryDequeue(out var evicted, out var evictedEnd))
         {
             _reports.Remove(evicted);
-            _horizon = evictedEnd > _horizon ? evictedEnd : _horizon;
+            if (evictedEnd > _horizon)
+            {
+                _horizon = evictedEnd;
+            }
         }
 
         _reports.Add(IdOf(key, end), default);

@@ -158,7 +158,8 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
 
     private List<ReadOnlyMemory<byte>> Outermost(IEnumerable<ReadOnlyMemory<byte>> prefixes)
     {
-        var (outermost, table) = (new List<ReadOnlyMemory<byte>>(), new PrefixTable<ChangeStreams>());
+        var outermost = new List<ReadOnlyMemory<byte>>();
+        var table = new PrefixTable<ChangeStreams>();
         foreach (var prefix in prefixes.OrderBy(static prefix => prefix.Length))
         {
             if (!table.Find(prefix.Span))
@@ -206,7 +207,8 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
             {
                 report.Known.ExceptWith(stream.Skipped);
                 report = report with { Floors = stream.IsDrained ? report.Floors.Within(report.Known) : new SlotReadings() };
-                (stream.Skipped, stream.ReportedAt) = (new SlotSet(), parts.Time.GetTimestamp());
+                stream.Skipped = new SlotSet();
+                stream.ReportedAt = parts.Time.GetTimestamp();
             }
         }
 
@@ -331,7 +333,7 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
         }
 
         var isPlain = change is { Origin: ChangeOrigin.Minted, IsOfSet: false, Kind: ValueKind.Bytes or ValueKind.Tombstone };
-        var copy = default(Key?);
+        Key? copy = null;
         lock (_lock)
         {
             foreach (var stream in _streams.Values)
@@ -356,7 +358,8 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
 
     private void AddEvents(OwnerStream stream, Key key, in AppliedChange change)
     {
-        var (now, isWritten) = (Local.Now, change.Kind == ValueKind.Bytes && change.Shows > Local.Now);
+        var now = Local.Now;
+        var isWritten = change.Kind == ValueKind.Bytes && change.Shows > Local.Now;
         if (isWritten || change.Showed > now)
         {
             foreach (var name in KeyEvents.OfWrite(update: null, isWritten, expires: change.Shows != ShownKeys.Never))
@@ -379,14 +382,23 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
     // Loads and removals can take long, so they run beside the timer of the keys. One that fails must not stop the timers.
     private async Task RunTimersAsync()
     {
-        var (loading, removing) = (Task.CompletedTask, Task.CompletedTask);
+        var loading = Task.CompletedTask;
+        var removing = Task.CompletedTask;
         try
         {
             while (Count > 0)
             {
                 await Task.Delay(Tick, parts.Time, _stopping.Token);
-                loading = loading.IsCompleted ? Expiries.LoadAsync() : loading;
-                removing = removing.IsCompleted ? Expiries.RemoveExpiredFieldsAsync() : removing;
+                if (loading.IsCompleted)
+                {
+                    loading = Expiries.LoadAsync();
+                }
+
+                if (removing.IsCompleted)
+                {
+                    removing = Expiries.RemoveExpiredFieldsAsync();
+                }
+
                 await Expiries.FindExpiredKeysAsync();
                 CloseSilentStreams();
             }

@@ -64,7 +64,8 @@ internal sealed class ExpiredFields(CoordinationParts parts, LocalChanges local,
     private async Task RemoveFromHashAsync(IGrouping<Key, Field> fields)
     {
         // The head expires with the last field, and the timer of the key reports that.
-        var (hash, head) = (fields.Key, (await local.ReadAsync(fields.Key)).Container);
+        var hash = fields.Key;
+        var head = (await local.ReadAsync(fields.Key)).Container;
         if (!isWanted(hash) || local.EventOf(hash, head, local.Now) is not WatchEvent.Written { IsCollection: true })
         {
             return;

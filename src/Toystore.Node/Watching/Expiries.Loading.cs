@@ -20,7 +20,8 @@ internal sealed partial class Expiries
     public async Task LoadAsync()
     {
         var now = local.Now;
-        var (keysFrom, fieldsFrom) = (_keys.TakeDropped(now), _fields.Timers.TakeDropped(now));
+        var keysFrom = _keys.TakeDropped(now);
+        var fieldsFrom = _fields.Timers.TakeDropped(now);
         foreach (var prefix in keysFrom is null && fieldsFrom is null ? [] : streams.Prefixes())
         {
             _loads.Enqueue(new Load(prefix, keysFrom ?? (now, default), fieldsFrom ?? (now, default)));
@@ -31,7 +32,14 @@ internal sealed partial class Expiries
             try
             {
                 var byName = !load.Prefix.IsEmpty && await local.Records.HasNamesAsync();
-                await (byName ? LoadByNameAsync(load, load.Prefix) : LoadBySlotAsync(load));
+                if (byName)
+                {
+                    await LoadByNameAsync(load, load.Prefix);
+                }
+                else
+                {
+                    await LoadBySlotAsync(load);
+                }
             }
             catch (Exception problem) when (problem is StoreException or ObjectDisposedException)
             {
@@ -42,7 +50,7 @@ internal sealed partial class Expiries
 
     private async Task LoadByNameAsync(Load load, ReadOnlyMemory<byte> prefix)
     {
-        var after = default(Key?);
+        Key? after = null;
         do
         {
             var hashes = new List<Key>();
@@ -57,7 +65,7 @@ internal sealed partial class Expiries
     private async Task LoadBySlotAsync(Load load)
     {
         var slots = new SlotSet(SlotSet.All().ToArray().Where(slot => MayHaveExpiries(slot, load.KeysFrom.Due)));
-        var after = default(Key?);
+        Key? after = null;
         do
         {
             after = await local.Records.ShowBySlotAsync(slots, after, (in place, name, bytes) => See(load, place, name, bytes, null));

@@ -75,7 +75,8 @@ internal sealed partial class Expiries(CoordinationParts parts, LocalChanges loc
         {
             foreach (var key in due)
             {
-                var (container, now) = ((await local.ReadAsync(key)).Container, local.Now);
+                var container = (await local.ReadAsync(key)).Container;
+                var now = local.Now;
                 if (local.EventOf(key, container, now) is WatchEvent.Expired)
                 {
                     streams.AddExpired(new Notice(key, container, NoticeKind.Expired));

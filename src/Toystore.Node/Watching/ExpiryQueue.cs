@@ -36,7 +36,10 @@ internal sealed class ExpiryQueue(int capacity = 100_000)
             if (_inOrder.Count > capacity)
             {
                 var last = Remove(_inOrder.Max);
-                _firstDropped = _firstDropped?.CompareTo(last) < 0 ? _firstDropped : last;
+                if (!(_firstDropped?.CompareTo(last) < 0))
+                {
+                    _firstDropped = last;
+                }
             }
         }
     }

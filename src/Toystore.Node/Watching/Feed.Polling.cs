@@ -129,7 +129,8 @@ internal sealed partial class Feed
         lock (Lock)
         {
             var wasOpen = source.Stream is not null && stream.Version > 0;
-            (source.Stream, stream.Known) = (null, new SlotSet());
+            source.Stream = null;
+            stream.Known = new SlotSet();
             if (wasOpen)
             {
                 HaveFollowed(stream);
@@ -171,7 +172,8 @@ internal sealed partial class Feed
     {
         lock (Lock)
         {
-            (stream.PollingSince, stream.IsWoken) = (++Keys.Serial, false);
+            stream.PollingSince = ++Keys.Serial;
+            stream.IsWoken = false;
             return IsWanted(stream.Owner)
                 ? (new(stream.Id, number, stream.Version == _version ? null : InterestsFor(stream)), _version)
                 : null;
@@ -189,12 +191,17 @@ internal sealed partial class Feed
     {
         lock (Lock)
         {
-            (stream.PollingSince, source.Tried) = (long.MaxValue, version);
+            stream.PollingSince = long.MaxValue;
+            source.Tried = version;
             Keys.Serial++;
             _owners = Owners.AfterPoll(stream.Owner, hasFailed: reply is null);
 
             // A member that serves other keys now needs other interests, and its stream has missed changes of those keys.
-            reply = _owners.ServesAsIn(stream.Owners, stream.Owner) ? reply : null;
+            if (!_owners.ServesAsIn(stream.Owners, stream.Owner))
+            {
+                reply = null;
+            }
+
             if (reply is null)
             {
                 Close(source, stream);
@@ -267,8 +274,10 @@ internal sealed partial class Feed
     // A stream must stop covering a slot with the same reply in which its notices stop counting.
     private void TakeKnown(FeedStream stream, SlotSet known, WatchedOwners owners)
     {
-        var (global, local) = (stream.KnownIn(OwnerView.Voters), stream.KnownIn(OwnerView.Local));
-        (stream.Known, stream.Owners) = (known, owners);
+        var global = stream.KnownIn(OwnerView.Voters);
+        var local = stream.KnownIn(OwnerView.Local);
+        stream.Known = known;
+        stream.Owners = owners;
         var isFirst = stream.Version == 0;
         if (isFirst || Differ(global, stream.KnownIn(OwnerView.Voters)) || Differ(local, stream.KnownIn(OwnerView.Local)))
         {
@@ -287,7 +296,8 @@ internal sealed partial class Feed
     // While a slot moves, only a read says what its readers see.
     private (int ForState, int ForExpiry) NoticesNeeded(FeedStream stream, Key key)
     {
-        var (cluster, slot) = (_parts.Cluster.Now.For(key), Slot.Of(key));
+        var cluster = _parts.Cluster.Now.For(key);
+        var slot = Slot.Of(key);
         var owners = cluster.Ring.Owners(slot);
         var writes = cluster.Ring.QuorumsOf(slot).Writes;
         return cluster.Ring.StageOf(slot) == MoveStage.Settled && owners.Contains(stream.Owner)
@@ -302,7 +312,8 @@ internal sealed partial class Feed
         {
             if (stream.Rising is var (floors, serial) && serial < Keys.OldestOpen)
             {
-                (stream.Floors, stream.Rising) = (floors, null);
+                stream.Floors = floors;
+                stream.Rising = null;
                 _listeners.ForEach(listener => listener.Pass(stream));
             }
         }

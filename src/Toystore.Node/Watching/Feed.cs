@@ -42,7 +42,9 @@ internal sealed partial class Feed : IBackgroundJob
 
     public Feed(CoordinationParts parts, QuorumReader reader, ChangeStreams own)
     {
-        (_parts, _reader, _own) = (parts, reader, own);
+        _parts = parts;
+        _reader = reader;
+        _own = own;
         _valueReads = new Turnstile(ValueReadsMax, parts.Wheel);
         _valueRetries = new Turnstile(ValueReadsMax, parts.Wheel);
         _owners = new WatchedOwners(parts.Cluster.Now, silent: [], prefixChanges: 0);
@@ -179,7 +181,8 @@ internal sealed partial class Feed : IBackgroundJob
     /// <summary>Reads a key from R of its owners, without values. Returns null if too few answer.</summary>
     public async ValueTask<Container?> ReadAsync(Key key)
     {
-        var (cluster, deadline) = (_parts.Cluster.Now.For(key), Deadline.After(ReadTimeout, _parts.Time));
+        var cluster = _parts.Cluster.Now.For(key);
+        var deadline = Deadline.After(ReadTimeout, _parts.Time);
         var needed = cluster.Ring.QuorumsOf(Slot.Of(key)).Reads;
         return IsStopped || _parts.IsInDoubt()
             ? null
@@ -215,7 +218,11 @@ internal sealed partial class Feed : IBackgroundJob
                 for (var second = _parts.Time.GetTimestamp(); FollowMembers(); await Task.Delay(Tick, _parts.Time, _stopping.Token))
                 {
                     var isSecond = _parts.Time.GetElapsedTime(second) >= Second;
-                    second = isSecond ? _parts.Time.GetTimestamp() : second;
+                    if (isSecond)
+                    {
+                        second = _parts.Time.GetTimestamp();
+                    }
+
                     Advance(isSecond).ForEach(static listener => listener.Tick());
                     BeginReads();
                 }

@@ -149,7 +149,8 @@ internal sealed partial class FeedKeys(
 
         if (read is not null && !entry.NeedsRead && Covers(entry.Told, entry.Wanted!))
         {
-            (entry.Wanted, entry.Tries) = (null, 0);
+            entry.Wanted = null;
+            entry.Tries = 0;
             entry.IsInDoubt = false;
             _unread.Remove(entry);
             return;
@@ -228,7 +229,8 @@ internal sealed partial class FeedKeys(
             _aging.Enqueue((entry, time.GetTimestamp()));
         }
 
-        (entry.Serial, entry.UsedAt) = (Serial, time.GetTimestamp());
+        entry.Serial = Serial;
+        entry.UsedAt = time.GetTimestamp();
         return entry;
     }
 

@@ -100,7 +100,8 @@ internal sealed class LocalChanges(CoordinationParts parts, SlotFloors floors)
     /// <summary>Answers a scan for the feed of a stream (docs/protocols/watch.md, rules 5 and 6).</summary>
     public async ValueTask<WatchReply> AnswerAsync(WatchRequest.Scan scan, OwnerStream stream)
     {
-        var (slots, now) = (scan.Slots.ToArray(), Now);
+        var slots = scan.Slots.ToArray();
+        var now = Now;
         if (slots.Length == 0 || !slots.All(Knows) || await ReadPageAsync(scan, stream) is not var (notices, next))
         {
             return new WatchReply.Broken();
@@ -125,7 +126,8 @@ internal sealed class LocalChanges(CoordinationParts parts, SlotFloors floors)
     // Returns null if the disk fails.
     private async ValueTask<(List<Notice> Notices, Key? Next)?> ReadPageAsync(WatchRequest.Scan scan, OwnerStream stream)
     {
-        var (notices, damaged) = (new List<Notice>(), new List<StoreRecord>());
+        var notices = new List<Notice>();
+        var damaged = new List<StoreRecord>();
         try
         {
             var next =

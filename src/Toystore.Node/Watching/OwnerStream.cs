@@ -108,7 +108,8 @@ internal sealed class OwnerStream(ulong id)
     /// <summary>Replaces the interests.</summary>
     public void Follow(Interests interests)
     {
-        (_prefixes, WantsEvents) = (new(), interests.WantsEvents);
+        _prefixes = new();
+        WantsEvents = interests.WantsEvents;
         Prefixes = interests.Prefixes;
         foreach (var prefix in interests.Prefixes)
         {
@@ -160,7 +161,9 @@ internal sealed class OwnerStream(ulong id)
     /// <summary>Takes the keys and the events of one reply.</summary>
     public (List<(Key Key, Container? Expired)> Keys, List<KeyEvent> Events) Take()
     {
-        var (keys, events, least) = (new List<(Key, Container?)>(), _events, _bytes - NoticeBytesMax);
+        var keys = new List<(Key, Container?)>();
+        var events = _events;
+        var least = _bytes - NoticeBytesMax;
         while (keys.Count < NoticesMax && _bytes > least && _order.TryDequeue(out var next))
         {
             if (next.Expired is null)
@@ -172,7 +175,9 @@ internal sealed class OwnerStream(ulong id)
             keys.Add(next);
         }
 
-        (_events, _eventBytes, _isWoken) = ([], 0, false);
+        _events = [];
+        _eventBytes = 0;
+        _isWoken = false;
         _lastReply = WantsEvents ? (keys, events) : null;
         return (keys, events);
     }
@@ -212,7 +217,8 @@ internal sealed class OwnerStream(ulong id)
     private void AddEarlier(IEnumerable<(Key Key, Container? Expired)> keys, List<KeyEvent> events)
     {
         var later = _events;
-        (_events, _eventBytes) = ([], 0);
+        _events = [];
+        _eventBytes = 0;
         events.ForEach(Add);
         later.ForEach(Add);
         foreach (var (key, expired) in keys)

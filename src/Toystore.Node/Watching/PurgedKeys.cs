@@ -37,7 +37,10 @@ internal sealed class PurgedKeys
             {
                 var oldest = _keys.Dequeue();
                 _bytes -= EntryBytes + oldest.Key.Length;
-                _dropped = oldest.Floor > _dropped ? oldest.Floor : _dropped;
+                if (oldest.Floor > _dropped)
+                {
+                    _dropped = oldest.Floor;
+                }
             }
         }
     }

@@ -24,11 +24,16 @@ internal sealed partial class Watch
         {
             var count = covered.Count;
             covered.IntersectWith(stream.KnownIn(view));
-            _scan = _scan?.Stream == stream && covered.Count < count ? null : _scan;
+            if (_scan?.Stream == stream && covered.Count < count)
+            {
+                _scan = null;
+            }
+
             _ = covered.Count == 0 && _covers.Remove(stream);
         }
 
-        (_isWhole, _isResting) = (false, false);
+        _isWhole = false;
+        _isResting = false;
         _wake.Set();
     }
 
@@ -37,7 +42,8 @@ internal sealed partial class Watch
     {
         if (_covers.TryGetValue(stream, out var covered))
         {
-            var (since, passed) = (_position.Since.Copy(), covered.Copy());
+            var since = _position.Since.Copy();
+            var passed = covered.Copy();
             passed.ExceptWith(_unscanned);
             passed.ExceptWith(_position.Unlisted);
             since.Raise(stream.Floors.Within(passed));
@@ -57,7 +63,10 @@ internal sealed partial class Watch
     {
         _covers.Clear();
         CompleteAfter = feed.Keys.Serial;
-        (_unscanned, _scan, _isWhole, _needsRecent) = (new SlotSet(), null, false, true);
+        _unscanned = new SlotSet();
+        _scan = null;
+        _isWhole = false;
+        _needsRecent = true;
     }
 
     private void End()
@@ -65,7 +74,8 @@ internal sealed partial class Watch
         lock (feed.Lock)
         {
             Uncover();
-            (_bytes, _takenBytes) = (0, 0);
+            _bytes = 0;
+            _takenBytes = 0;
             CountMemory();
         }
     }
@@ -94,7 +104,8 @@ internal sealed partial class Watch
             }
         }
 
-        if ((_scan ??= NextScan()) is { } scan)
+        _scan ??= NextScan();
+        if (_scan is { } scan)
         {
             scan.IsRunning = true;
             _ = ScanPageAsync(scan);
@@ -107,7 +118,8 @@ internal sealed partial class Watch
     {
         foreach (var stream in feed.StreamsFor(this).Where(_covers.ContainsKey))
         {
-            var (unscanned, unlisted) = (Common(_covers[stream], _unscanned), Common(_covers[stream], _position.Unlisted));
+            var unscanned = Common(_covers[stream], _unscanned);
+            var unlisted = Common(_covers[stream], _position.Unlisted);
             var slots = unscanned.Count > 0 ? unscanned : unlisted;
             if (slots.Count == 0)
             {
@@ -214,7 +226,8 @@ internal sealed partial class Watch
         var unlisted = _position.Unlisted.Copy();
         unlisted.ExceptWith(scan.Next.Slots);
         _unscanned.ExceptWith(scan.Next.Slots);
-        (_position, _scan) = (_position with { Unlisted = unlisted }, null);
+        _position = _position with { Unlisted = unlisted };
+        _scan = null;
         Pass(scan.Stream);
     }
 

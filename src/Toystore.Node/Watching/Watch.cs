@@ -47,7 +47,10 @@ internal sealed partial class Watch(Feed feed, ReadOnlyMemory<byte> prefix, Owne
         _bytes += (_queue.Count - count) * (EventBytes + change.Key.Length);
         if (_bytes > BytesMax)
         {
-            (_queue, _bytes, _position, _hasOverflowed) = ([], 0, _taken, true);
+            _queue = [];
+            _bytes = 0;
+            _position = _taken;
+            _hasOverflowed = true;
             Uncover();
         }
 
@@ -102,7 +105,11 @@ internal sealed partial class Watch(Feed feed, ReadOnlyMemory<byte> prefix, Owne
         }
 
         _taken = _position = new Position(since, resets ? SlotSet.All() : new SlotSet());
-        (_queue, _bytes, _isReset, _isCaughtUp, _needsRecent) = ([], 0, resets, !resets, resets);
+        _queue = [];
+        _bytes = 0;
+        _isReset = resets;
+        _isCaughtUp = !resets;
+        _needsRecent = resets;
         _wake.Set();
     }
 
@@ -121,9 +128,18 @@ internal sealed partial class Watch(Feed feed, ReadOnlyMemory<byte> prefix, Owne
                 return (false, [], null);
             }
 
-            CompleteAfter = _hasOverflowed ? feed.Keys.Serial : CompleteAfter;
-            var (isReset, changes) = (_isReset, _queue.Values);
-            (_queue, _bytes, _isReset, _hasOverflowed, _taken) = ([], 0, false, false, _position);
+            if (_hasOverflowed)
+            {
+                CompleteAfter = feed.Keys.Serial;
+            }
+
+            var isReset = _isReset;
+            var changes = _queue.Values;
+            _queue = [];
+            _bytes = 0;
+            _isReset = false;
+            _hasOverflowed = false;
+            _taken = _position;
             _takenBytes = changes.Sum(static change => (long)EventBytes + change.Key.Length);
             CountMemory();
             _isCaughtUp |= CloseGaps();

@@ -142,7 +142,8 @@ internal sealed class WatchedValues(
 
         public Counted(IWatcherMemory? memory, long bytes)
         {
-            (_memory, _bytes) = (memory, bytes);
+            _memory = memory;
+            _bytes = bytes;
             memory?.Add(bytes);
         }
 

@@ -80,7 +80,8 @@ internal static class CommandRights
             return true;
         }
 
-        var (use, isKept) = (right.FirstUse(request), !usesUnnamedKeys || caller.Log(caller.Entry(right.Name, "allowed")));
+        var use = right.FirstUse(request);
+        var isKept = !usesUnnamedKeys || caller.Log(caller.Entry(right.Name, "allowed"));
         foreach (var index in keys)
         {
             isKept &= !audit.Covers(request.Word(index), use) || caller.Log(caller.Entry(right, "allowed", request.Word(index)));

@@ -115,8 +115,9 @@ internal sealed class DoorAccess(IReadOnlyList<string> tokens, NodeAccess? node,
             return Login.Later("Too many passwords were wrong or are being checked. Try again in a second.");
         }
 
-        if (verdict.User is { } user && new Caller(this, Identity.OfSecret(user, verdict.Hash), origin) is var caller)
+        if (verdict.User is { } user)
         {
+            var caller = new Caller(this, Identity.OfSecret(user, verdict.Hash), origin);
             if (caller.IsIn)
             {
                 return new Login(caller, null);

@@ -39,7 +39,15 @@ internal sealed class GuardedBackup(BackupParts backup, Caller caller) : ICluste
     public async Task<SlotPage> ReadSlotsAsync(SlotQuery query, CancellationToken cancellationToken)
     {
         var isForRestore = query is { Detail: SlotDetail.Keys, Snapshots: null } && caller.Permit?.May(Restore) == true;
-        await (isForRestore ? RequireAsync(Restore, KeyUse.Both, "a restore") : RequireAsync(BackUp, KeyUse.Read, "a backup"));
+        if (isForRestore)
+        {
+            await RequireAsync(Restore, KeyUse.Both, "a restore");
+        }
+        else
+        {
+            await RequireAsync(BackUp, KeyUse.Read, "a backup");
+        }
+
         return await backup.ReadSlotsAsync(query, cancellationToken);
     }
 
@@ -71,7 +79,8 @@ internal sealed class GuardedBackup(BackupParts backup, Caller caller) : ICluste
             );
         }
 
-        if ($"{caller.Name} {what}" is var activity && backup.IsToBeAudited(activity))
+        var activity = $"{caller.Name} {what}";
+        if (backup.IsToBeAudited(activity))
         {
             backup.NoteAudited(
                 await caller.KeepAsync(caller.Entry(right.Name, "allowed") with { Detail = what })

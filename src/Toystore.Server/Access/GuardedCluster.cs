@@ -213,11 +213,16 @@ internal sealed class GuardedCluster(ClusterServices cluster, Caller caller)
     private async ValueTask<T> OrderAsync<T>(Right right, string what, Func<ValueTask<T>> change, Func<T, bool> isDone)
     {
         caller.Require(right);
-        var (entry, outcome) = (caller.Entry(right.Name, "ordered") with { Detail = what }, "failed");
+        var entry = caller.Entry(right.Name, "ordered") with { Detail = what };
+        var outcome = "failed";
         try
         {
             var report = await caller.KeepAsync(entry) ? await change() : throw NotAllowedException.Unlogged();
-            outcome = isDone(report) ? "done" : outcome;
+            if (isDone(report))
+            {
+                outcome = "done";
+            }
+
             return report;
         }
         finally

@@ -221,7 +221,8 @@ internal sealed class GuardedStore(IToystore store, Caller caller, bool throws) 
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        var (right, name) = (Rights.Of("subscribe"), ChannelInbox.NameOf(channel));
+        var right = Rights.Of("subscribe");
+        var name = ChannelInbox.NameOf(channel);
         caller.RequireChannel(right, name);
         using var lease = new RightLease(caller, permit => permit.MayUseChannel(right, name), cancellationToken);
         await using var events = store.ListenAsync(channel, lease.Token).GetAsyncEnumerator(lease.Token);

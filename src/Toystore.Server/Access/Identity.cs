@@ -19,7 +19,11 @@ internal sealed record Identity
 
     private readonly Proof _proof;
 
-    private Identity(Proof proof, string name) => (_proof, Name) = (proof, name);
+    private Identity(Proof proof, string name)
+    {
+        _proof = proof;
+        Name = name;
+    }
 
     private enum Proof
     {

@@ -74,8 +74,13 @@ internal sealed class ReadableKeys(IToystore store, Permit permit, TimeProvider 
     private async ValueTask<ListOutcome> ListAsync(ListOptions options)
     {
         var prefixes = permit.ShownWithin(options.Prefix);
-        prefixes = prefixes.Count > 0 && !options.Delimiter.IsEmpty ? [options.Prefix.ToArray()] : prefixes;
-        var (order, shown) = (options.Order == ListOrder.Name ? Comparer<Key>.Default : InStoreOrder, new List<(Key Key, bool IsFolder)>());
+        if (prefixes.Count > 0 && !options.Delimiter.IsEmpty)
+        {
+            prefixes = [options.Prefix.ToArray()];
+        }
+
+        var order = options.Order == ListOrder.Name ? Comparer<Key>.Default : InStoreOrder;
+        var shown = new List<(Key Key, bool IsFolder)>();
         for (var asked = options; prefixes.Count > 0; )
         {
             var pages = new List<ListOutcome.Page>();

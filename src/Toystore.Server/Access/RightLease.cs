@@ -13,7 +13,8 @@ internal sealed class RightLease : IDisposable
     /// <summary>Starts watching for changes to users.</summary>
     public RightLease(Caller caller, Func<Permit, bool> allows, CancellationToken cancellationToken)
     {
-        (_caller, _allows) = (caller, allows);
+        _caller = caller;
+        _allows = allows;
         _leaving = cancellationToken.Register(_ending.Cancel);
         caller.Access.Node?.Changed += Check;
         Check();

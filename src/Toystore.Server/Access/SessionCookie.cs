@@ -19,7 +19,8 @@ internal static class SessionCookie
     /// <summary>Gives the browser the cookie of a caller. <paramref name="token"/>: the token that it has given, if any.</summary>
     public static void Set(HttpContext context, Caller caller, string? token)
     {
-        var (identity, until) = (caller.Identity, caller.Access.Time.GetUtcNow() + Lifetime);
+        var identity = caller.Identity;
+        var until = caller.Access.Time.GetUtcNow() + Lifetime;
         var signature = SignatureOf(caller.Access.Now.Section.Key!, identity, until.ToUnixTimeSeconds(), token ?? identity.Hash);
         context.Response.Cookies.Append(
             Name,

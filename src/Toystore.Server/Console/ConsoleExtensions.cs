@@ -100,7 +100,14 @@ public static class ConsoleExtensions
         {
             // A browser that sends a wrong header by itself would never get past the form, so it is asked for another header.
             var showsForm = hasForm && problem == Problem.Stranger && context.Request.Headers.Authorization.Count == 0;
-            await (showsForm ? LoginPage.ShowAsync(context) : AccessPassage.RefuseAsync(context, problem!));
+            if (showsForm)
+            {
+                await LoginPage.ShowAsync(context);
+            }
+            else
+            {
+                await AccessPassage.RefuseAsync(context, problem!);
+            }
         }
         else if (caller.Permit?.May(GuardedCluster.Info) != true)
         {
@@ -121,7 +128,8 @@ public static class ConsoleExtensions
     {
         await Task.Yield(); // rendering a page takes long, and this may be the thread that reads the bytes of all other connections
         var others = string.Join(' ', await OtherNodes.FindAsync(context));
-        (context.Request.PathBase, context.Request.Path) = (context.Request.PathBase + Prefix, rest);
+        context.Request.PathBase = context.Request.PathBase + Prefix;
+        context.Request.Path = rest;
         var headers = context.Response.Headers;
         headers.ContentSecurityPolicy =
             $"default-src 'self'; connect-src 'self' {others}; style-src 'self' 'unsafe-inline'; img-src 'self' data:; frame-ancestors 'none'; form-action 'self'; base-uri 'self'";

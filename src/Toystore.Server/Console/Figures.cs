@@ -10,7 +10,8 @@ internal static class Figures
     /// <summary>Returns a number of bytes as text, like <c>1.5 GiB</c>.</summary>
     public static string Bytes(long bytes)
     {
-        var (size, unit) = ((double)bytes, 0);
+        var size = (double)bytes;
+        var unit = 0;
         for (; size >= 1000 && unit < Units.Length - 1; size /= 1024)
         {
             unit++;

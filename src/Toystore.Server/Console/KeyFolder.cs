@@ -51,7 +51,8 @@ internal sealed class KeyFolder(ReadOnlyMemory<byte> prefix, bool isFlat = false
     /// <summary>Returns the lines in the order of their names, folders first.</summary>
     public IReadOnlyList<FolderLine> Lines()
     {
-        var (folders, keys) = (new List<FolderLine>(), new List<FolderLine>());
+        var folders = new List<FolderLine>();
+        var keys = new List<FolderLine>();
         var shown = new HashSet<Key>();
         foreach (var (name, names) in _names.Where(static each => each.Value.IsFolder))
         {

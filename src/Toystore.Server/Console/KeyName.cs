@@ -27,7 +27,8 @@ internal static class KeyName
     /// </summary>
     public static bool TryRead(string? text, out Key key, [NotNullWhen(false)] out string? problem, int database = 0)
     {
-        (key, problem) = (default, null);
+        key = default;
+        problem = null;
         if (!TryReadBytes(text ?? "", out var bytes))
         {
             problem = BadEscape;
@@ -61,7 +62,8 @@ internal static class KeyName
 
             if (text.AsSpan(at).StartsWith(@"\\"))
             {
-                (written.GetSpan(1)[0], at) = ((byte)'\\', at + 2);
+                written.GetSpan(1)[0] = (byte)'\\';
+                at = at + 2;
             }
             else if (
                 text.Length >= at + 4
@@ -69,7 +71,8 @@ internal static class KeyName
                 && byte.TryParse(text.AsSpan(at + 2, 2), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var value)
             )
             {
-                (written.GetSpan(1)[0], at) = (value, at + 4);
+                written.GetSpan(1)[0] = value;
+                at = at + 4;
             }
             else
             {

@@ -36,10 +36,15 @@ public sealed record KeyPlace(string Beginning, string View, string? Key)
     /// <summary>Returns the folders that lead to the listed keys, outermost first, each with the part that it adds to the name.</summary>
     public IEnumerable<(string Name, KeyPlace Place)> Way()
     {
-        for (var (start, end) = (0, 0); end < Beginning.Length; start = end)
+        var end = 0;
+        for (var start = 0; end < Beginning.Length; start = end)
         {
             end = Beginning.IndexOfAny([':', '/'], start) + 1;
-            end = end == 0 ? Beginning.Length : end;
+            if (end == 0)
+            {
+                end = Beginning.Length;
+            }
+
             yield return (Beginning[start..end], this with { Beginning = Beginning[..end], Key = null });
         }
     }

@@ -62,7 +62,8 @@ internal sealed class KeyWalk(IToystore store, ReadOnlyMemory<byte> prefix, Time
     public async Task GoOnAsync(Action<IReadOnlyList<Key>> see, CancellationToken cancellationToken)
     {
         Problem = null;
-        var (began, end) = (time.GetTimestamp(), Seen + PartKeys);
+        var began = time.GetTimestamp();
+        var end = Seen + PartKeys;
         while (!IsComplete && Seen < end && time.GetElapsedTime(began) < PartTime)
         {
             var outcome = await store.ListAsync(
@@ -83,7 +84,8 @@ internal sealed class KeyWalk(IToystore store, ReadOnlyMemory<byte> prefix, Time
 
             see(keys);
             Seen += keys.Count;
-            (_after, IsComplete) = (next, next is null);
+            _after = next;
+            IsComplete = next is null;
         }
     }
 

@@ -82,7 +82,10 @@ internal sealed class KeyWatch(IToystore store, ReadOnlyMemory<byte> name, bool 
     public void Pause(bool isPaused, CancellationToken cancellationToken)
     {
         IsPaused = isPaused;
-        _showing = _showing.IsCompleted ? ShowAsync(cancellationToken) : _showing;
+        if (_showing.IsCompleted)
+        {
+            _showing = ShowAsync(cancellationToken);
+        }
     }
 
     private async Task ShowAsync(CancellationToken cancellationToken)

@@ -28,7 +28,8 @@ internal static class LoginPage
         var form = QueryHelpers.ParseQuery(Encoding.UTF8.GetString(body ?? []));
         if (form.TryGetValue("secret", out var given))
         {
-            var (name, secret) = (form.GetValueOrDefault("name").ToString().Trim(), Encoding.UTF8.GetBytes(given.ToString()));
+            var name = form.GetValueOrDefault("name").ToString().Trim();
+            var secret = Encoding.UTF8.GetBytes(given.ToString());
             var isToken = access.HasToken(secret);
             var (caller, delay) = isToken
                 ? new Login(access.OfToken(origin), null)
@@ -56,10 +57,8 @@ internal static class LoginPage
     public static ValueTask ShowAsync(HttpContext context, string? problem = null, string name = "", bool isKnown = false)
     {
         var response = context.Response;
-        (response.StatusCode, response.ContentType) = (
-            isKnown ? StatusCodes.Status403Forbidden : StatusCodes.Status401Unauthorized,
-            "text/html; charset=utf-8"
-        );
+        response.StatusCode = isKnown ? StatusCodes.Status403Forbidden : StatusCodes.Status401Unauthorized;
+        response.ContentType = "text/html; charset=utf-8";
         response.Headers.WWWAuthenticate = "Bearer realm=\"Toystore\""; // with Basic the browser would ask in a box of its own
         response.Headers.CacheControl = "no-store";
         response.Headers.ContentSecurityPolicy =

@@ -20,7 +20,11 @@ internal sealed class ReplyText
     private readonly StringBuilder _text = new();
     private readonly Stack<OpenArray> _arrays = new();
 
-    private ReplyText(Stream from, bool isRaw) => (_from, _isRaw) = (from, isRaw);
+    private ReplyText(Stream from, bool isRaw)
+    {
+        _from = from;
+        _isRaw = isRaw;
+    }
 
     /// <summary>Reads one reply. With <paramref name="isRaw"/>, strings are shown as text, without quotes or escapes.</summary>
     /// <exception cref="EndOfStreamException">The stream ends before the reply does.</exception>

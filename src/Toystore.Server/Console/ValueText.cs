@@ -58,7 +58,8 @@ internal static class ValueText
     /// </summary>
     public static bool TryRead(string text, ValueForm form, out byte[] value, [NotNullWhen(false)] out string? problem)
     {
-        (value, problem) = ([], null);
+        value = [];
+        problem = null;
         try
         {
             value =

@@ -50,7 +50,8 @@ internal sealed class AccessPassage(DoorAccess access, string door)
     public ValueTask<(Caller? Caller, Problem? Problem)> IdentifyAsync(HttpContext context)
     {
         // An open node ignores the header, and so does an application that asks for itself: it may be meant for a proxy, or for that.
-        var (origin, header) = (OriginOf(context), context.Request.Headers.Authorization);
+        var origin = OriginOf(context);
+        var header = context.Request.Headers.Authorization;
         return header.Count == 0 || access.TrustsAll || (access.IsOpen && !access.Now.Section.IsEnforced)
             ? new(WithoutSecret(context, origin, access.IsOpen ? LockedOut : Problem.Stranger))
             : LogInAsync(context, origin, header.ToString());

@@ -76,34 +76,47 @@ internal sealed class AccessRoutes(IClusterAccess access, Caller caller)
     private async ValueTask ChangeAsync(HttpContext context, UserOrder order)
     {
         var report = await access.ChangeUsersAsync(order, CancellationToken.None);
-        await (
-            report.Done ? Answer.Json(context, report, HttpJson.Default.UserChangeReport)
-            : report.Unknown ? Answer.Problem(context, Problem.Unknown(report.Summary))
-            : Answer.Problem(context, Problem.UsersUnchanged(report.Summary))
-        );
+        if (report.Done)
+        {
+            await Answer.Json(context, report, HttpJson.Default.UserChangeReport);
+        }
+        else if (report.Unknown)
+        {
+            await Answer.Problem(context, Problem.Unknown(report.Summary));
+        }
+        else
+        {
+            await Answer.Problem(context, Problem.UsersUnchanged(report.Summary));
+        }
     }
 
     private async ValueTask MayAsync(HttpContext context)
     {
         var query = context.Request.Query;
-        var (user, right) = ((string?)query["user"], (string?)query["right"]);
+        var user = (string?)query["user"];
+        var right = (string?)query["right"];
         var problem = Unknown(query, "user", "right", "key")
             ?? (user is null || right is null ? "The query must name a user and a right, as in ?user=shop&right=del&key=cart/1." : null);
-        await (
-            problem is null
-                ? Answer.Json(
-                    context,
-                    await access.MayAsync(user!, right!, query["key"], context.RequestAborted),
-                    HttpJson.Default.RightReport
-                )
-                : Answer.Problem(context, Problem.Invalid(problem))
-        );
+        if (problem is null)
+        {
+            await Answer.Json(
+                context,
+                await access.MayAsync(user!, right!, query["key"], context.RequestAborted),
+                HttpJson.Default.RightReport
+            );
+        }
+        else
+        {
+            await Answer.Problem(context, Problem.Invalid(problem));
+        }
     }
 
     private async ValueTask AuditAsync(HttpContext context)
     {
-        var (query, wanted) = (context.Request.Query, new AuditQuery());
-        var (last, limit) = (NumberOf("last", int.MaxValue), NumberOf("limit", wanted.Limit));
+        var query = context.Request.Query;
+        var wanted = new AuditQuery();
+        var last = NumberOf("last", int.MaxValue);
+        var limit = NumberOf("limit", wanted.Limit);
         var problem = Unknown(query, "user", "last", "limit")
             ?? (last is null ? "last must be a whole number of seconds." : null)
             ?? (limit is not (> 0 and <= AuditQuery.LimitMax) ? $"limit must be a whole number from 1 to {AuditQuery.LimitMax}." : null);

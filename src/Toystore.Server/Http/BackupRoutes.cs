@@ -15,7 +15,8 @@ internal sealed class BackupRoutes(GuardedBackup backup, ValueRooms rooms)
 
     public async ValueTask HandleAsync(HttpContext context, string path)
     {
-        var (isPost, aborted) = (HttpMethods.IsPost(context.Request.Method), context.RequestAborted);
+        var isPost = HttpMethods.IsPost(context.Request.Method);
+        var aborted = context.RequestAborted;
         var reads = HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method);
         var wire = BackupWire.Default;
         try

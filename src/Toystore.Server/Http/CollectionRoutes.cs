@@ -67,7 +67,8 @@ internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options,
         [NotNullWhen(false)] out string? problem
     )
     {
-        (query, problem) = ([], null);
+        query = [];
+        problem = null;
         var reader = new QueryReader(text);
         while (problem is null && reader.Next(out var name, out var value))
         {
@@ -109,7 +110,11 @@ internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options,
     )
     {
         read = new ElementReadOptions { After = Text("after") is { Length: > 0 } after ? after : null, IsRaw = Text("raw") == "true" };
-        read = query.TryGetValue("name", out var name) ? read with { Name = name } : read;
+        if (query.TryGetValue("name", out var name))
+        {
+            read = read with { Name = name };
+        }
+
         if (ParameterText.TryCount("limit", Text("limit"), ElementReadOptions.LimitMax, out var limit, out problem))
         {
             read = read with { Limit = limit ?? read.Limit };
@@ -143,7 +148,11 @@ internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options,
     {
         ElementReadOutcome? outcome = await store.GetElementsAsync(key, read, context.RequestAborted);
         var taking = rooms.Reads.TakeAsync(MemoryOf(outcome), cancellationToken: context.RequestAborted);
-        outcome = taking.IsCompleted ? outcome : null;
+        if (!taking.IsCompleted)
+        {
+            outcome = null;
+        }
+
         using var place = await taking;
         outcome = place.IsThere
             ? outcome ?? await store.GetElementsAsync(key, read, context.RequestAborted)
@@ -192,11 +201,14 @@ internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options,
             var outcome = await (
                 HttpMethods.IsDelete(method) ? RemoveAsync(key, name, body) : AddAsync(key, body, HttpMethods.IsPut(method))
             );
-            await (
-                outcome is ElementWriteOutcome.Done(var changed)
-                    ? Json(context, ElementJson.Object(json => json.WriteNumber("changed", changed)))
-                    : Answer.Problem(context, Problem.Of(outcome))
-            );
+            if (outcome is ElementWriteOutcome.Done(var changed))
+            {
+                await Json(context, ElementJson.Object(json => json.WriteNumber("changed", changed)));
+            }
+            else
+            {
+                await Answer.Problem(context, Problem.Of(outcome));
+            }
         }
         catch (OperationCanceledException)
         {

@@ -33,7 +33,8 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
             return Answer.Problem(context, Problem.Invalid("The name of a channel must be percent-encoded UTF-8, without a query."));
         }
 
-        var (channel, method) = (Encoding.UTF8.GetString(name), context.Request.Method);
+        var channel = Encoding.UTF8.GetString(name);
+        var method = context.Request.Method;
         return HttpMethods.IsGet(method) ? streams.AnswerAsync(context, (_, token) => store.ListenAsync(channel, token), Write)
             : HttpMethods.IsPost(method) ? WithBodyAsync(context, options.ValueBytesMax, body => PublishAsync(context, channel, body))
             : Answer.Problem(context, Problem.MethodNotAllowed("GET, POST"));
@@ -115,11 +116,18 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
             await RequestBody.BytesAsync(context, bytesMax),
             cancellationToken: context.RequestAborted
         );
-        await (
-            !place.IsThere ? Answer.Problem(context, Problem.NoRoomForBody)
-            : await RequestBody.ReadAsync(context, bytesMax) is { } body ? handle(body)
-            : Answer.Problem(context, Problem.BodyTooLarge(bytesMax, options.ValueBytesMax))
-        );
+        if (!place.IsThere)
+        {
+            await Answer.Problem(context, Problem.NoRoomForBody);
+        }
+        else if (await RequestBody.ReadAsync(context, bytesMax) is { } body)
+        {
+            await handle(body);
+        }
+        else
+        {
+            await Answer.Problem(context, Problem.BodyTooLarge(bytesMax, options.ValueBytesMax));
+        }
     }
 
     private async ValueTask ExecuteAsync(HttpContext context, byte[] body, bool isTransaction)
@@ -143,11 +151,14 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
         var (outcome, _, room) = await RunAsync(request, context.RequestAborted);
         using (room)
         {
-            await (
-                ProblemOf(outcome) is { } failure
-                    ? Answer.Problem(context, failure)
-                    : CollectionRoutes.Json(context, CommandJson.Of(outcome))
-            );
+            if (ProblemOf(outcome) is { } failure)
+            {
+                await Answer.Problem(context, failure);
+            }
+            else
+            {
+                await CollectionRoutes.Json(context, CommandJson.Of(outcome));
+            }
         }
     }
 

@@ -27,7 +27,11 @@ internal static class ContentTypes
     public static bool TryTakeEncoding(StringValues sent, out string? encoding, [NotNullWhen(false)] out string? problem)
     {
         encoding = sent.Count == 0 ? null : sent.ToString();
-        encoding = string.IsNullOrEmpty(encoding) || encoding.Equals("identity", StringComparison.OrdinalIgnoreCase) ? null : encoding;
+        if (string.IsNullOrEmpty(encoding) || encoding.Equals("identity", StringComparison.OrdinalIgnoreCase))
+        {
+            encoding = null;
+        }
+
         problem =
             encoding is null || (encoding.Length <= EncodingLengthMax && !encoding.AsSpan().ContainsAnyExceptInRange(' ', '~'))
                 ? null

@@ -85,7 +85,14 @@ internal sealed class HttpDoor(
     private async ValueTask AdmitAsync(HttpContext context, Target target)
     {
         var (caller, problem) = await _passage.IdentifyAsync(context);
-        await (caller is null ? AccessPassage.RefuseAsync(context, problem!) : Route(context, target, caller));
+        if (caller is null)
+        {
+            await AccessPassage.RefuseAsync(context, problem!);
+        }
+        else
+        {
+            await Route(context, target, caller);
+        }
     }
 
     // Routes get the store and the cluster only through their caller, so none can forget to ask for a right.

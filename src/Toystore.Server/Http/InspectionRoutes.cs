@@ -40,7 +40,8 @@ internal sealed class InspectionRoutes(IClusterInspection inspection)
 
     private static bool TryReadLast(ReadOnlySpan<char> query, out TimeSpan last, [NotNullWhen(false)] out string? problem)
     {
-        (last, problem) = (TimeSpan.FromSeconds(SecondsMax), null);
+        last = TimeSpan.FromSeconds(SecondsMax);
+        problem = null;
         var reader = new QueryReader(query);
         while (reader.Next(out var name, out var value))
         {

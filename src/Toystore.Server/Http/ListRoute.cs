@@ -97,7 +97,11 @@ internal sealed class ListRoute(IToystore store)
         }
 
         // A delimiter makes sense in no other order.
-        list = isOrdered || list.Delimiter.IsEmpty ? list : list with { Order = ListOrder.Name };
+        if (!isOrdered && !list.Delimiter.IsEmpty)
+        {
+            list = list with { Order = ListOrder.Name };
+        }
+
         return problem is null;
     }
 

@@ -38,9 +38,14 @@ internal sealed class OriginalRoutes(IToystore store, HttpDoorOptions options, V
     {
         var (outcome, place) = await rooms.Reads.ReadAsync(store, key, LastWrite, context.RequestAborted);
         using var _ = place;
-        await (
-            outcome is ReadOutcome.Found found ? ReadAnswer.One(context, found.Values[^1]) : Answer.Problem(context, Problem.Of(outcome))
-        );
+        if (outcome is ReadOutcome.Found found)
+        {
+            await ReadAnswer.One(context, found.Values[^1]);
+        }
+        else
+        {
+            await Answer.Problem(context, Problem.Of(outcome));
+        }
     }
 
     private ValueTask Post(HttpContext context)
@@ -87,11 +92,14 @@ internal sealed class OriginalRoutes(IToystore store, HttpDoorOptions options, V
         try
         {
             var outcome = await store.PutAsync(key, value, AsLastWrite, CancellationToken.None);
-            await (
-                outcome is WriteOutcome.Done
-                    ? Answer.Text(context, StatusCodes.Status200OK, Success)
-                    : WriteAnswer.WriteAsync(context, outcome)
-            );
+            if (outcome is WriteOutcome.Done)
+            {
+                await Answer.Text(context, StatusCodes.Status200OK, Success);
+            }
+            else
+            {
+                await WriteAnswer.WriteAsync(context, outcome);
+            }
         }
         catch (OperationCanceledException)
         {

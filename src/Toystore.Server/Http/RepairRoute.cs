@@ -25,7 +25,8 @@ internal sealed class RepairRoute(IClusterView cluster)
 
     private static bool TryReadSlot(ReadOnlySpan<char> query, out int? slot, [NotNullWhen(false)] out string? problem)
     {
-        (slot, problem) = (null, null);
+        slot = null;
+        problem = null;
         var reader = new QueryReader(query);
         while (reader.Next(out var name, out var value))
         {

@@ -78,7 +78,8 @@ internal static class RequestBody
         while (true)
         {
             var read = await reader.ReadAsync();
-            var (bytes, isWhole) = (read.Buffer.Length, read.IsCompleted);
+            var bytes = read.Buffer.Length;
+            var isWhole = read.IsCompleted;
             reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
             if (isWhole || !ValueRoom.IsSmall(bytes))
             {

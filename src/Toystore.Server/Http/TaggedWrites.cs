@@ -17,7 +17,8 @@ internal sealed class TaggedWrites(IToystore store, TimeProvider time, TimeSpan 
     /// </summary>
     public async ValueTask<WriteOutcome> WriteAsync(Key key, Value? value, WriteOptions options, WriteCondition condition)
     {
-        var (began, all) = (time.GetTimestamp(), options.Timeout ?? usualTimeout);
+        var began = time.GetTimestamp();
+        var all = options.Timeout ?? usualTimeout;
         for (var tries = 1; ; tries++)
         {
             var current = await store.GetAsync(

@@ -53,7 +53,10 @@ internal sealed class WatchRoute(IToystore store, EventStreams streams)
         [NotNullWhen(false)] out string? problem
     )
     {
-        (prefix, options, limit, problem) = (default, new WatchOptions(), null, null);
+        prefix = default;
+        options = new WatchOptions();
+        limit = null;
+        problem = null;
         var reader = new QueryReader(query);
         while (problem is null && reader.Next(out var name, out var value))
         {
@@ -87,7 +90,11 @@ internal sealed class WatchRoute(IToystore store, EventStreams streams)
         }
 
         // A browser that reconnects sends the same address, and its latest id beside it.
-        options = string.IsNullOrEmpty(lastId) ? options : options with { Cursor = new WatchCursor(lastId) };
+        if (!string.IsNullOrEmpty(lastId))
+        {
+            options = options with { Cursor = new WatchCursor(lastId) };
+        }
+
         return problem is null;
     }
 

@@ -147,9 +147,10 @@ internal sealed class AclCommand(DoorAccess access, ToystoreNode? node, Func<Com
                     .All.Where(right => right.Categories.Contains(name.ToLowerInvariant()))
                     .Select(static right => right.Name)
                     .Where(right =>
-                        right.Split('|')[0] is var command
-                        && (command == "toy" || commands().Find(Encoding.ASCII.GetBytes(command)) is not null)
-                    )
+                    {
+                        var command = right.Split('|')[0];
+                        return command == "toy" || commands().Find(Encoding.ASCII.GetBytes(command)) is not null;
+                    })
             )
             : new Reply.Error($"ERR Unknown category '{Errors.Shown(name)}'");
 
@@ -209,7 +210,8 @@ internal sealed class AclCommand(DoorAccess access, ToystoreNode? node, Func<Com
             return Reply.Ok;
         }
 
-        var (count, now) = ((long)RefusalsUsual, access.Time.GetUtcNow());
+        var count = (long)RefusalsUsual;
+        var now = access.Time.GetUtcNow();
         return request.Count == 3 && !request.TryInteger(2, out count)
             ? Errors.NotAnInteger
             : Reply.Of(access.Refusals.Newest(count).Select(entry => Describe(entry, now)));

@@ -18,7 +18,8 @@ internal sealed class ClientCommand(Connections connections)
 
     public Reply Run(RespSession session, RespRequest request)
     {
-        var (verb, words) = (request.Text(1).ToUpperInvariant(), request.Count);
+        var verb = request.Text(1).ToUpperInvariant();
+        var words = request.Count;
         switch (verb)
         {
             case "ID" when words == 2:
@@ -26,7 +27,11 @@ internal sealed class ClientCommand(Connections connections)
             case "GETNAME" when words == 2:
                 return session.Name.Length == 0 ? Reply.Null.Instance : Reply.Of(session.Name);
             case "SETNAME" when words == 3:
-                session.Name = IsName(request.Text(2)) ? request.Text(2) : session.Name;
+                if (IsName(request.Text(2)))
+                {
+                    session.Name = request.Text(2);
+                }
+
                 return IsName(request.Text(2)) ? Reply.Ok : BadName;
             case "SETINFO" when words == 4:
                 return SetLibrary(session, request);
@@ -146,7 +151,8 @@ internal sealed class ClientCommand(Connections connections)
                 : new Reply.Error("ERR No such client");
         }
 
-        var (wanted, skipsMe) = (new List<Func<RespSession, bool>>(), true);
+        var wanted = new List<Func<RespSession, bool>>();
+        var skipsMe = true;
         for (var at = 2; at < request.Count; at += 2)
         {
             if (at + 1 == request.Count)
@@ -232,7 +238,8 @@ internal sealed class ClientCommand(Connections connections)
 
     private static Reply SetLibrary(RespSession session, RespRequest request)
     {
-        var (isName, text) = (request.Is(2, "LIB-NAME"u8), request.Text(3));
+        var isName = request.Is(2, "LIB-NAME"u8);
+        var text = request.Text(3);
         if (!isName && !request.Is(2, "LIB-VER"u8))
         {
             return new Reply.Error($"ERR Unrecognized option '{request.Text(2)}'");

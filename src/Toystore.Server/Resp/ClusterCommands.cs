@@ -48,7 +48,8 @@ internal sealed class ClusterCommands(string self, ServerRole role, KeyspaceComm
             return Disabled;
         }
 
-        var (verb, words) = (request.Text(1).ToUpperInvariant(), request.Count);
+        var verb = request.Text(1).ToUpperInvariant();
+        var words = request.Count;
         switch (verb)
         {
             case "SLOTS" when words == 2:

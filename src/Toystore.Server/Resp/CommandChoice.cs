@@ -34,7 +34,12 @@ internal sealed class CommandChoice(RespSession session, CommandTable commands, 
         if (command is { Selects: { } role })
         {
             problem = role.Select(request, out var database);
-            (session.Database, session.LastCommand) = (problem is null ? database : session.Database, command.Name);
+            if (problem is null)
+            {
+                session.Database = database;
+            }
+
+            session.LastCommand = command.Name;
             command.Calls.Add(TimeSpan.Zero, hasFailed: problem is not null);
             return (null, problem ?? Reply.Ok);
         }

@@ -59,8 +59,7 @@ internal sealed class CommandTable
     private static bool IsOfRedis(RespRequest request) =>
         request[0].Length <= NameBytesMax
         && !request[0].Span.Contains((byte)'|')
-        && request.Text(0) is var name
-        && (Rights.Find(name) is not null || MissingCommands.Has(name));
+        && (Rights.Find(request.Text(0)) is not null || MissingCommands.Has(request.Text(0)));
 
     // Refused requests count in the command's statistics.
     private static Reply Reject(Command command, Reply problem)
@@ -92,7 +91,8 @@ internal sealed class CommandTable
     // Some commands have a reply of their own for such a subcommand.
     private static async ValueTask<Reply> RunUnlistedAsync(Command command, RespSession session, RespRequest request)
     {
-        var (reply, name) = (await command.RunAsync(session, request), request.Text(1));
+        var reply = await command.RunAsync(session, request);
+        var name = request.Text(1);
         return reply == Errors.Subcommand(command.Name.ToUpperInvariant(), name) ? NotHere("subcommand", name) : reply;
     }
 

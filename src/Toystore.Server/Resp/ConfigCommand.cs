@@ -88,7 +88,8 @@ internal sealed class ConfigCommand(InfoCommand info, ServerRole role, Notificat
         var wanted = new Dictionary<string, string>();
         for (var index = 2; index < request.Count; index += 2)
         {
-            var (asked, value) = (request.Text(index), request.Text(index + 1));
+            var asked = request.Text(index);
+            var value = request.Text(index + 1);
             var (name, present) = Array.Find(SettingsOf(request.Database), setting => AreSame(setting.Name, asked));
             if (name is null)
             {

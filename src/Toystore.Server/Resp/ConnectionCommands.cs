@@ -110,7 +110,8 @@ internal sealed class ConnectionCommands(Connections connections, DoorAccess acc
     // Checks the password at an index. A wrong password does not log out a client that is already admitted.
     private async ValueTask<Reply> LogInAsync(RespSession session, RespRequest request, int password)
     {
-        var (name, origin) = (password == 1 ? User.Default : request.Text(password - 1), session.Caller.Origin);
+        var name = password == 1 ? User.Default : request.Text(password - 1);
+        var origin = session.Caller.Origin;
         var (caller, delay) =
             name == User.Default && AsksNobody ? new Login(session.FirstCaller, null)
             : name is User.Default or User.Token && access.HasToken(request.Word(password)) ? new Login(access.OfToken(origin), null)
@@ -172,7 +173,8 @@ internal sealed class ConnectionCommands(Connections connections, DoorAccess acc
         }
 
         var isMaster = await role.ShownToAsync(session) is ShownRole.Master;
-        (session.Version, session.Name) = (wanted, name);
+        session.Version = wanted;
+        session.Name = name;
         return ReplyMap.Of(
             ("server", Reply.Of("redis")),
             ("version", Reply.Of(RedisVersion.Text)),
@@ -187,7 +189,11 @@ internal sealed class ConnectionCommands(Connections connections, DoorAccess acc
     private Reply Select(RespSession session, RespRequest request)
     {
         var problem = role.Select(request, out var database);
-        session.Database = problem is null ? database : session.Database;
+        if (problem is null)
+        {
+            session.Database = database;
+        }
+
         return problem ?? Reply.Ok;
     }
 

@@ -33,7 +33,8 @@ internal abstract class DoorListener(Func<Feed?> feed) : FeedListener(prefix: de
                     ?? throw new CommandException(Errors.Of(ErrorCause.Transient, "The node is not up, and cannot watch keys."));
                 try
                 {
-                    (_attached, _joined) = (next.AddAsync(this), next);
+                    _attached = next.AddAsync(this);
+                    _joined = next;
                 }
                 catch (ToystoreException problem)
                 {

@@ -76,7 +76,11 @@ internal sealed class IncomingRequests(
     public void CountUnfinished()
     {
         var bytes = Input.KeptBytes + Parser.BytesWithoutRoom + (session.Transaction?.Memory ?? 0);
-        bytes = ValueRoom.IsSmall(bytes) ? 0 : bytes;
+        if (ValueRoom.IsSmall(bytes))
+        {
+            bytes = 0;
+        }
+
         session.Backlog.Add(bytes - _unfinishedBytes);
         _unfinishedBytes = bytes;
     }

@@ -200,7 +200,8 @@ internal sealed class InfoCommand(
 
     private string[] Server(RespSession asking)
     {
-        var (now, port) = (time.GetUtcNow(), IPEndPoint.TryParse(asking.LocalAddress, out var local) ? local.Port : 0);
+        var now = time.GetUtcNow();
+        var port = IPEndPoint.TryParse(asking.LocalAddress, out var local) ? local.Port : 0;
         return
         [
             $"redis_version:{RedisVersion.Text}",
@@ -229,7 +230,8 @@ internal sealed class InfoCommand(
 
     private string[] Stats()
     {
-        var (stats, now) = (connections.Stats, OfNode);
+        var stats = connections.Stats;
+        var now = OfNode;
         var tracked = connections.Tracker.Totals();
         return
         [

@@ -72,7 +72,8 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
     /// <exception cref="CommandException">The keys are too many for one reply.</exception>
     public async ValueTask<Reply> InSlotAsync(RespSession session, Slot slot, long most)
     {
-        var (found, limit) = (new List<Reply>(), new ReplyLimit(ReplyBytesMax));
+        var found = new List<Reply>();
+        var limit = new ReplyLimit(ReplyBytesMax);
         return await ReadPagesAsync(
             session,
             Listing(session.Database, Math.Clamp(most, 1, SlotPageMin)) with
@@ -117,7 +118,8 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
         }
 
         // One more key is listed than is returned. Its cursor is the next one, and all keys that share it are left for the next page.
-        var (listed, next) = (new List<Key>(), default(ScanCursor));
+        var listed = new List<Key>();
+        var next = default(ScanCursor);
         var first = Listing(request.Database, Math.Min(count, ListOptions.LimitMax) + 1) with { From = cursor.KeyPosition };
         var failed = await ReadPagesAsync(session, first, page =>
         {
@@ -137,10 +139,10 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
         if (type is not null)
         {
             var types = await session.Keys.EachAsync(keys.Count, async i =>
-                await session.Keys.LookAsync(keys[i]) is var (look, problem) && problem is not null
-                    ? problem
-                    : Reply.Of(look.Type.Name() == type)
-            );
+            {
+                var (look, problem) = await session.Keys.LookAsync(keys[i]);
+                return problem ?? Reply.Of(look.Type.Name() == type);
+            });
             if (types.FirstOrDefault(static reply => reply is Reply.Error) is { } failure)
             {
                 return failure;
@@ -160,7 +162,8 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
             return Reply.Array.Empty;
         }
 
-        var (found, limit) = (new List<Reply>(), new ReplyLimit(ReplyBytesMax));
+        var found = new List<Reply>();
+        var limit = new ReplyLimit(ReplyBytesMax);
         var first = Listing(request.Database, ListOptions.LimitMax) with { Prefix = prefix };
         return await ReadPagesAsync(session, first, page =>
         {
@@ -262,10 +265,12 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
     // after a start have not, and the keys of all pages are counted then.
     private async ValueTask<(long Keys, KeyCounts? All, Reply? Problem)> CountAsync(RespSession session, int database)
     {
-        var (keys, all) = (0L, default(KeyCounts));
+        var keys = 0L;
+        var all = default(KeyCounts);
         var problem = await ReadPagesAsync(session, Listing(database, ListOptions.LimitMax) with { Counts = true }, page =>
         {
-            (keys, all) = (keys + (page.Counts?.ByDatabase[database].Keys ?? page.Keys.Count), page.Counts);
+            keys = keys + (page.Counts?.ByDatabase[database].Keys ?? page.Keys.Count);
+            all = page.Counts;
             return true;
         });
         return (keys, all, problem);

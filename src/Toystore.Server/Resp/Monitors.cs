@@ -46,11 +46,18 @@ internal sealed class Monitors(TimeProvider time)
         line.Append(" \"");
         foreach (var letter in word[..Math.Min(word.Length, WordBytesMax)])
         {
-            _ =
-                "\\\"\n\r\t\a\b".IndexOf((char)letter, StringComparison.Ordinal) is >= 0 and var escape
-                    ? line.Append('\\').Append("\\\"nrtab"[escape])
-                : letter is >= (byte)' ' and <= (byte)'~' ? line.Append((char)letter)
-                : line.Append(CultureInfo.InvariantCulture, $"\\x{letter:x2}");
+            if ("\\\"\n\r\t\a\b".IndexOf((char)letter, StringComparison.Ordinal) is >= 0 and var escape)
+            {
+                line.Append('\\').Append("\\\"nrtab"[escape]);
+            }
+            else if (letter is >= (byte)' ' and <= (byte)'~')
+            {
+                line.Append((char)letter);
+            }
+            else
+            {
+                line.Append(CultureInfo.InvariantCulture, $"\\x{letter:x2}");
+            }
         }
 
         line.Append(word.Length > WordBytesMax ? $"... ({word.Length - WordBytesMax} more bytes)\"" : "\"");

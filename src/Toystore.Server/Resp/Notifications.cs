@@ -48,7 +48,11 @@ internal sealed class Notifications(Listeners listeners, Func<Feed?> feed) : Doo
         }
 
         _flags = string.Concat($"{Classes}{Others}".Where(flags.Replace("A", Classes, StringComparison.Ordinal).Contains));
-        await (IsNeeded ? WithFeedAsync(static () => { }) : Task.CompletedTask);
+        if (IsNeeded)
+        {
+            await WithFeedAsync(static () => { });
+        }
+
         return Reply.Ok;
     }
 
@@ -65,7 +69,9 @@ internal sealed class Notifications(Listeners listeners, Func<Feed?> feed) : Doo
             return;
         }
 
-        var (database, name, text) = (Databases.Of(key.Span), Databases.NameOf(key), Encoding.ASCII.GetBytes(happened));
+        var database = Databases.Of(key.Span);
+        var name = Databases.NameOf(key);
+        var text = Encoding.ASCII.GetBytes(happened);
         if (Has('K'))
         {
             listeners.Deliver(ChannelKind.Channel, ChannelOf("keyspace", database, name.Span), text, key);

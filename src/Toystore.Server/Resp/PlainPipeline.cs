@@ -96,7 +96,8 @@ internal sealed class PlainPipeline(
 
         order.Runs.Add(inRun);
         connections.Monitors.Show(session, command, request);
-        (session.LastRequest, session.LastCommand) = (_open.Began, command.Name);
+        session.LastRequest = _open.Began;
+        session.LastCommand = command.Name;
         return true;
     }
 

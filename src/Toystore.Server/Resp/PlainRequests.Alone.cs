@@ -89,7 +89,8 @@ internal sealed partial class PlainRequests
     {
         var reads = CollectionsMarshal.AsSpan(_entries)[first..NextRequest(first)];
         var areConfirmed = AreConfirmed(first); // before all else, since a late answer may arrive at any moment
-        var (areDone, found) = (true, 0);
+        var areDone = true;
+        var found = 0;
         List<Task<Reply>>? earlier = null;
         foreach (ref readonly var read in reads)
         {

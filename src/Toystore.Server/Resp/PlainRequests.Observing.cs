@@ -12,8 +12,13 @@ internal sealed partial class PlainRequests
     // Records the keys that the batches have answered for. The others are recorded when they go on alone.
     private void Record(bool areDone, DoorStats stats)
     {
-        var (observer, began) = (_batches[0].Requests.Observer, _batches[0].Requests.Began);
-        var (reads, writes, lookups, hits, isConfirmed) = (0, 0, 0, 0, true);
+        var observer = _batches[0].Requests.Observer;
+        var began = _batches[0].Requests.Began;
+        var reads = 0;
+        var writes = 0;
+        var lookups = 0;
+        var hits = 0;
+        var isConfirmed = true;
         var entries = CollectionsMarshal.AsSpan(_entries);
         for (var index = 0; index < entries.Length; index++)
         {
@@ -24,7 +29,8 @@ internal sealed partial class PlainRequests
                 reads += isConfirmed && !entry.IsPacked ? 1 : 0;
                 if (isConfirmed && !entry.Command.Writes) // a refresh is no lookup
                 {
-                    (lookups, hits) = (lookups + 1, hits + (entry.HasValue ? 1 : 0));
+                    lookups = lookups + 1;
+                    hits = hits + (entry.HasValue ? 1 : 0);
                 }
             }
             else if (areDone || entry.IsDone)

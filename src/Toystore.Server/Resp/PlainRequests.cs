@@ -68,7 +68,11 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     /// </summary>
     public bool TryAdd(DoorBatches batches, Command command, RunKind kind, RespRequest request, RespSession session)
     {
-        Began = _entries.Count == 0 ? time.GetTimestamp() : Began;
+        if (_entries.Count == 0)
+        {
+            Began = time.GetTimestamp();
+        }
+
         var isAdded =
             kind == RunKind.PackedRead ? TryAddPackedRead(batches, command, request, session.Version)
             : ReferenceEquals(command, _mGet) || Counts(command) ? TryAddReads(batches, command, request, session.Version)
@@ -115,10 +119,14 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
         foreach (var batch in _batches)
         {
             var ending = batch.EndAsync();
-            all =
-                all.IsCompletedSuccessfully ? ending
-                : ending.IsCompletedSuccessfully ? all
-                : Task.WhenAll(all, ending);
+            if (all.IsCompletedSuccessfully)
+            {
+                all = ending;
+            }
+            else if (!ending.IsCompletedSuccessfully)
+            {
+                all = Task.WhenAll(all, ending);
+            }
         }
 
         return all;
@@ -177,12 +185,14 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
         var entries = CollectionsMarshal.AsSpan(_entries);
         foreach (var command in _used)
         {
-            var (keys, calls) = (0, 0);
+            var keys = 0;
+            var calls = 0;
             foreach (ref readonly var entry in entries)
             {
                 if (ReferenceEquals(entry.Command, command))
                 {
-                    (keys, calls) = (keys + 1, calls + (entry.IsFirst ? 1 : 0));
+                    keys = keys + 1;
+                    calls = calls + (entry.IsFirst ? 1 : 0);
                 }
             }
 
@@ -223,7 +233,8 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
         _postponed.Clear();
         ClearPackedReads();
         _secondReadsIn = null;
-        (_requestBytes, _awaitedBytes) = (0, 0);
+        _requestBytes = 0;
+        _awaitedBytes = 0;
         _replies.ResetWrittenCount();
     }
 
@@ -299,7 +310,10 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     // Adds the reads of all keys of a request, or none: the reads that have begun then end without being looked at.
     private bool TryAddReads(DoorBatches batches, Command command, RespRequest request, int version)
     {
-        var (entries, held, at, awaited) = (_entries.Count, _batches.Count, _replies.WrittenCount, _awaitedBytes);
+        var entries = _entries.Count;
+        var held = _batches.Count;
+        var at = _replies.WrittenCount;
+        var awaited = _awaitedBytes;
         var counts = Counts(command);
         if (!counts)
         {

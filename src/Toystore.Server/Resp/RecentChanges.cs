@@ -38,7 +38,10 @@ internal sealed class RecentChanges
     public void NoteCaughtUp(long moment, bool onlyLocal)
     {
         _localCaughtUpTo = Math.Max(_localCaughtUpTo, moment);
-        _caughtUpTo = onlyLocal ? _caughtUpTo : Math.Max(_caughtUpTo, moment);
+        if (!onlyLocal)
+        {
+            _caughtUpTo = Math.Max(_caughtUpTo, moment);
+        }
     }
 
     /// <summary>True if the report of a write at this node may still be on its way.</summary>

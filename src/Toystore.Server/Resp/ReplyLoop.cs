@@ -148,7 +148,8 @@ internal sealed class ReplyLoop(
             isOpen = await PushUntilAsync(pending.Reply.AsTask());
         }
 
-        var (reply, place) = (await runner.ReplyOfAsync(pending.Reply), default(ValuePlace));
+        var reply = await runner.ReplyOfAsync(pending.Reply);
+        var place = default(ValuePlace);
         pending = pending with { Reply = default }; // it may hold a large value
         var counted = queue.MemoryOf(pending.Request) + (pending.IsCounted ? queue.MemoryOf(reply) : 0);
         if (reply is Reply.Later && (isOpen || ((pending.Command!.Writes || pending.Command.FollowsWrites) && !output.IsCut)))
@@ -280,7 +281,11 @@ internal sealed class ReplyLoop(
             return (reply, await taking); // the result of a write cannot be read again, so it is sent without room, too
         }
 
-        reply = taking.IsCompleted ? reply : Reply.Later.Instance;
+        if (!taking.IsCompleted)
+        {
+            reply = Reply.Later.Instance;
+        }
+
         var place = await taking;
         if (place.IsThere && reply is not Reply.Later)
         {

@@ -131,7 +131,8 @@ internal sealed class ReplyOutput(
     /// <summary>Writes the messages and invalidations that wait for the client.</summary>
     public async ValueTask<bool> WritePushesAsync(Subscriptions subscriptions)
     {
-        var (messages, isOpen) = (subscriptions.TakeWaiting(), true);
+        var messages = subscriptions.TakeWaiting();
+        var isOpen = true;
         for (var index = 0; isOpen && index < messages.Count; index++)
         {
             var (items, version) = messages[index];

@@ -51,7 +51,10 @@ internal sealed class RequestInput(PipeReader source)
     {
         if (_unparsed.IsEmpty)
         {
-            (_unparsed, _isInSource, _begun, _hasEnded) = (read.Buffer, true, null, read.IsCompleted || read.IsCanceled);
+            _unparsed = read.Buffer;
+            _isInSource = true;
+            _begun = null;
+            _hasEnded = read.IsCompleted || read.IsCanceled;
         }
         else
         {
@@ -65,7 +68,8 @@ internal sealed class RequestInput(PipeReader source)
         if (_isInSource)
         {
             source.AdvanceTo(_unparsed.Start, _unparsed.End);
-            (_unparsed, _isInSource) = (default, false);
+            _unparsed = default;
+            _isInSource = false;
         }
         else if (_unparsed.IsEmpty)
         {
@@ -81,9 +85,11 @@ internal sealed class RequestInput(PipeReader source)
     {
         if (_isInSource)
         {
-            var (rest, end) = (_unparsed.ToArray(), _unparsed.End);
+            var rest = _unparsed.ToArray();
+            var end = _unparsed.End;
             source.AdvanceTo(end);
-            (_unparsed, _isInSource) = (new ReadOnlySequence<byte>(rest), false);
+            _unparsed = new ReadOnlySequence<byte>(rest);
+            _isInSource = false;
         }
 
         if (_begun is not { IsCompletedSuccessfully: true, Result: var read })
@@ -113,7 +119,8 @@ internal sealed class RequestInput(PipeReader source)
     {
         var bytes = read.Buffer.ToArray();
         source.AdvanceTo(read.Buffer.End);
-        (_begun, _hasEnded) = (null, read.IsCompleted || read.IsCanceled);
+        _begun = null;
+        _hasEnded = read.IsCompleted || read.IsCanceled;
         return bytes;
     }
 

@@ -64,7 +64,12 @@ internal sealed class RequestStarter(
         {
             var taking = TakeTurnAsync(command!, request, bytes);
             var hasWaited = !taking.IsCompleted;
-            (command, problem) = await taking is { } late ? (null, late) : (command, problem);
+            if (await taking is { } late)
+            {
+                command = null;
+                problem = late;
+            }
+
             mayBegin = !(hasWaited && session.HasLeft) && (!IsPaused(command) || await WaitForPauseAsync(command!));
         }
 
@@ -82,11 +87,18 @@ internal sealed class RequestStarter(
             && choice.RefuseIfForbidden(command, request) is { } refusal
         )
         {
-            (command, problem, isPostponed) = (null, refusal, false);
+            command = null;
+            problem = refusal;
+            isPostponed = false;
         }
 
-        var (isSilent, began) = (session.Silence != Silence.None && !ClientCommand.WantsReplies(request), time.GetTimestamp());
-        session.Silence = session.Silence == Silence.Next ? Silence.None : session.Silence;
+        var isSilent = session.Silence != Silence.None && !ClientCommand.WantsReplies(request);
+        var began = time.GetTimestamp();
+        if (session.Silence == Silence.Next)
+        {
+            session.Silence = Silence.None;
+        }
+
         session.LastRequest = began;
         session.LastCommand = command?.NameOf(request) ?? session.LastCommand;
         if (isPostponed)
@@ -242,7 +254,8 @@ internal sealed class RequestStarter(
 
     private ValueTask QueueAsync(Command? command, RespRequest request, long began, bool isSilent, ValueTask<Reply> running)
     {
-        var (tracked, place) = (request.Tracked, request.Place); // ReleaseAfterAsync may dispose of the request
+        var tracked = request.Tracked;
+        var place = request.Place; // ReleaseAfterAsync may dispose of the request
         var pending =
             request.HasRoom && command is not { Writes: false }
                 ? new PendingReply(ReleaseAfterAsync(command, request, began, CountIfJobAsync(command, running)))

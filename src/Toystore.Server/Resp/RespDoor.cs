@@ -47,20 +47,18 @@ internal sealed class RespDoor : ConnectionHandler
         ToystoreNode? node = null
     )
     {
-        (_logger, _time, _connections, _activity) = (
-            logger,
-            time,
-            new Connections(time) { Tracker = new Tracker(() => node?.Feed) },
-            node is not null && options.SentinelName is null ? node.Activity : new ClientActivity(time)
-        );
+        _logger = logger;
+        _time = time;
+        _connections = new Connections(time) { Tracker = new Tracker(() => node?.Feed) };
+        _activity = node is not null && options.SentinelName is null ? node.Activity : new ClientActivity(time);
         _batches = node is null ? null : new DoorBatches(node, time);
-        (_valueBytesMax, _access, _rooms) = (
-            options.ValueBytesMax,
-            options.Access ?? new DoorAccess([], node?.Access, time) { TrustsAll = options.TrustsClients },
-            options.Rooms ?? new ValueRooms(MemoryShares.OfProcess.ClientValues, time)
-        );
+        _valueBytesMax = options.ValueBytesMax;
+        _access = options.Access ?? new DoorAccess([], node?.Access, time) { TrustsAll = options.TrustsClients };
+        _rooms = options.Rooms ?? new ValueRooms(MemoryShares.OfProcess.ClientValues, time);
         _backlogs = options.Backlogs ?? _rooms.BacklogsWith(logger);
-        (_store, _owners, _node) = (store, new OwnerCommands(node), node);
+        _store = store;
+        _owners = new OwnerCommands(node);
+        _node = node;
         var version = typeof(RespDoor)
             .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()
             ?.InformationalVersion.Split('+')[0]
@@ -121,7 +119,8 @@ internal sealed class RespDoor : ConnectionHandler
     public override async Task OnConnectedAsync(ConnectionContext connection)
     {
         ArgumentNullException.ThrowIfNull(connection);
-        var (tls, from) = (connection.Features.Get<ITlsConnectionFeature>(), connection.RemoteEndPoint as IPEndPoint);
+        var tls = connection.Features.Get<ITlsConnectionFeature>();
+        var from = connection.RemoteEndPoint as IPEndPoint;
         var isHere =
             from is null || IPAddress.IsLoopback(from.Address) || from.Address.Equals((connection.LocalEndPoint as IPEndPoint)?.Address);
         var caller = (connection as LocalConnection)?.Caller
@@ -170,7 +169,14 @@ internal sealed class RespDoor : ConnectionHandler
                 .Features.Get<IConnectionLifetimeNotificationFeature>()
                 ?.ConnectionClosedRequested.Register(serving.End);
             _ = _sentinel?.AnnounceAsync(session, left.Task);
-            await (connection.Features.Get<SocketLoop>() is { } loop ? Detached.Start(serving.RunAsync, loop) : serving.RunAsync());
+            if (connection.Features.Get<SocketLoop>() is { } loop)
+            {
+                await Detached.Start(serving.RunAsync, loop);
+            }
+            else
+            {
+                await serving.RunAsync();
+            }
         }
         finally
         {

@@ -39,7 +39,8 @@ public static class RespDoorExtensions
     {
         ArgumentNullException.ThrowIfNull(server);
         var services = server.ApplicationServices;
-        var (time, loggers) = (services.ClockForDoors(), services.GetRequiredService<ILoggerFactory>());
+        var time = services.ClockForDoors();
+        var loggers = services.GetRequiredService<ILoggerFactory>();
         var door = new Lazy<RespDoor>(() => services.CreateRespDoor(options));
         if (options?.SentinelName is null)
         {

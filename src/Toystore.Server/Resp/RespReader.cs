@@ -130,7 +130,8 @@ internal sealed class RespReader(int bulkBytesMax) : IDisposable
 
     private RespRequest Next()
     {
-        (var whole, _request) = (_request, RespRequest.Rent());
+        var whole = _request;
+        _request = RespRequest.Rent();
         return whole;
     }
 
@@ -163,7 +164,8 @@ internal sealed class RespReader(int bulkBytesMax) : IDisposable
     // Returns the length of a line with a sign and a number from 1 to 9999; 0, and no number, for anything else.
     private static int ReadHead(ReadOnlySpan<byte> bytes, char sign, out int number)
     {
-        var (at, read) = (1, 0);
+        var at = 1;
+        var read = 0;
         for (; at < Math.Min(bytes.Length, 5) && char.IsAsciiDigit((char)bytes[at]); at++)
         {
             read = (10 * read) + bytes[at] - '0';
@@ -191,7 +193,11 @@ internal sealed class RespReader(int bulkBytesMax) : IDisposable
         var line = input.Slice(0, end);
         input = input.Slice(input.GetPosition(1, end));
         var text = line.IsSingleSegment ? line.FirstSpan : line.ToArray();
-        text = text is [.. var before, (byte)'\r'] ? before : text;
+        if (text is [.. var before, (byte)'\r'])
+        {
+            text = before;
+        }
+
         if (_missing > 0)
         {
             BeginBulk(text, isStranger);

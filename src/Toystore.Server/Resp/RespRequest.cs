@@ -40,9 +40,14 @@ internal sealed class RespRequest : Words, IDisposable
     /// <summary>
     /// True if the request may have a password in it. One that wraps another request counts too, though it refuses these.
     /// </summary>
-    public bool MayHaveSecret =>
-        (this.Is(0, "TOY.CONSISTENCY"u8) && Count > 3 ? 3 : 0) is var name
-        && (this.Is(name, "AUTH"u8) || this.Is(name, "HELLO"u8) || this.Is(name, "ACL"u8));
+    public bool MayHaveSecret
+    {
+        get
+        {
+            var name = this.Is(0, "TOY.CONSISTENCY"u8) && Count > 3 ? 3 : 0;
+            return (this.Is(name, "AUTH"u8) || this.Is(name, "HELLO"u8) || this.Is(name, "ACL"u8));
+        }
+    }
 
     /// <summary>The request as client-side caches see it; null if it does not matter to any.</summary>
     public TrackedRequest? Tracked { get; set; }
@@ -90,7 +95,8 @@ internal sealed class RespRequest : Words, IDisposable
     public void Recycle()
     {
         Dispose();
-        if ((_spares ??= []) is { Count: < SparesMax } spares)
+        _spares ??= [];
+        if (_spares is { Count: < SparesMax } spares)
         {
             spares.Push(this);
         }
@@ -119,7 +125,8 @@ internal sealed class RespRequest : Words, IDisposable
             return base.Kept();
         }
 
-        var (bytes, words) = (_bytes[.._length], new ReadOnlyMemory<byte>[Count]);
+        var bytes = _bytes[.._length];
+        var words = new ReadOnlyMemory<byte>[Count];
         for (int index = 0, start = 0; index < words.Length; start = _ends[index++])
         {
             words[index] = bytes.AsMemory(start, _ends[index] - start);
@@ -187,7 +194,13 @@ internal sealed class RespRequest : Words, IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        (Count, _length, _bytesWithRoom, _dropped, _expected, Problem, HasReplyRoom) = (0, 0, 0, 0, 0, null, false);
+        Count = 0;
+        _length = 0;
+        _bytesWithRoom = 0;
+        _dropped = 0;
+        _expected = 0;
+        Problem = null;
+        HasReplyRoom = false;
         if (_bytes.Length > BytesMin)
         {
             Return();
@@ -220,7 +233,8 @@ internal sealed class RespRequest : Words, IDisposable
         var larger = isLarge ? GC.AllocateUninitializedArray<byte>(length) : ArrayPool<byte>.Shared.Rent(length);
         _bytes.AsSpan(0, _length).CopyTo(larger);
         Return();
-        (_bytes, _isRented) = (larger, !isLarge);
+        _bytes = larger;
+        _isRented = !isLarge;
     }
 
     private void Return()

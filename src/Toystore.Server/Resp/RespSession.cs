@@ -75,7 +75,8 @@ internal sealed class RespSession(long id, Caller first) : ClientState
         set
         {
             _tokenUse?.Dispose();
-            (field, _tokenUse) = (value, value.Access.TokenNotes.Follow(value));
+            field = value;
+            _tokenUse = value.Access.TokenNotes.Follow(value);
         }
     } = first;
 
@@ -213,7 +214,8 @@ internal sealed class RespSession(long id, Caller first) : ClientState
     /// </summary>
     public void CloseIfForbidden()
     {
-        var (caller, permit) = (Caller, Caller.Permit);
+        var caller = Caller;
+        var permit = Caller.Permit;
         if (
             (permit is null && caller.Identity != Identity.Anonymous && (caller != FirstCaller || WasCertified))
             || (IsMonitor && permit?.May(Rights.Of("monitor")) != true)
@@ -254,8 +256,15 @@ internal sealed class RespSession(long id, Caller first) : ClientState
     {
         Subscriptions?.Dispose();
         NoteCopies(W);
-        (Version, Name, R, W, Silence, Transaction, Caller) = (2, "", null, null, Silence.None, null, FirstCaller);
-        (Database, IsMonitor) = (0, false);
+        Version = 2;
+        Name = "";
+        R = null;
+        W = null;
+        Silence = Silence.None;
+        Transaction = null;
+        Caller = FirstCaller;
+        Database = 0;
+        IsMonitor = false;
         IsNoTouch = false;
         Watched.Clear();
     }

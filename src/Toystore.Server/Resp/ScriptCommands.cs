@@ -49,7 +49,7 @@ internal sealed class ScriptCommands(OwnerCommands owners, ScriptSources sources
 
     private Words Remembered(Words request)
     {
-        _ = EvalCommands.KeyCountOf(request);
+        EvalCommands.KeyCountOf(request);
         _ = Load(request[1]);
         return request;
     }
@@ -59,9 +59,14 @@ internal sealed class ScriptCommands(OwnerCommands owners, ScriptSources sources
         var name = Words.Of(eval)[0];
         return request =>
         {
-            _ = request[1].Length == DigestLength ? EvalCommands.KeyCountOf(request) : 0;
+            if (request[1].Length == DigestLength)
+            {
+                EvalCommands.KeyCountOf(request);
+            }
+
             ReadOnlyMemory<byte>[] words = [.. request.Kept().All];
-            (words[0], words[1]) = (name, Find(request, 1) ?? throw new CommandException(NoScript));
+            words[1] = Find(request, 1) ?? throw new CommandException(NoScript);
+            words[0] = name;
             return new WordList(words) { Database = request.Database };
         };
     }
@@ -71,11 +76,14 @@ internal sealed class ScriptCommands(OwnerCommands owners, ScriptSources sources
         var reply = Run(request);
         if (reply is not Reply.Error && others() is { } shared)
         {
-            await (
-                request.Is(1, "LOAD"u8) ? shared.LoadAsync(request.Take(2))
-                : request.Is(1, "FLUSH"u8) ? shared.FlushAsync()
-                : Task.CompletedTask
-            );
+            if (request.Is(1, "LOAD"u8))
+            {
+                await shared.LoadAsync(request.Take(2));
+            }
+            else if (request.Is(1, "FLUSH"u8))
+            {
+                await shared.FlushAsync();
+            }
         }
 
         return reply;

@@ -158,7 +158,9 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
         {
             if (!_isHeld)
             {
-                (_waiting, _sending, _sendingBytes, _sendingMemory) = (_sending, _waiting, _bytes, _memory);
+                (_waiting, _sending) = (_sending, _waiting);
+                _sendingBytes = _bytes;
+                _sendingMemory = _memory;
             }
 
             return _sending;
@@ -171,7 +173,10 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
         lock (_gate)
         {
             session.Backlog.Add(-_sendingMemory);
-            (_bytes, _sendingBytes, _memory, _sendingMemory) = (_bytes - _sendingBytes, 0, _memory - _sendingMemory, 0);
+            _bytes = _bytes - _sendingBytes;
+            _sendingBytes = 0;
+            _memory = _memory - _sendingMemory;
+            _sendingMemory = 0;
             _sending.Clear();
         }
     }
@@ -231,7 +236,8 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
             }
 
             _waiting.Add(new WaitingMessage(words, session.Version));
-            (_bytes, _memory) = (_bytes + MessageBytesMin + length, _memory + memory);
+            _bytes = _bytes + MessageBytesMin + length;
+            _memory = _memory + memory;
             session.Backlog.Add(memory);
             if (_bytes > BytesMax)
             {

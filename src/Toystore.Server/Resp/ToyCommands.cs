@@ -98,7 +98,8 @@ internal sealed class ToyCommands(IToystore store, Func<CommandTable> commands)
         if (request.Count == 3)
         {
             session.NoteCopies(session.W);
-            (session.R, session.W) = (r, w);
+            session.R = r;
+            session.W = w;
             return Reply.Ok;
         }
 
@@ -121,14 +122,23 @@ internal sealed class ToyCommands(IToystore store, Func<CommandTable> commands)
         }
 
         var isJob = command.Store is { } row && (row.NeedsLeader?.Invoke(inner) == true || session.Keys.Paths.MisusesLocalKey(row, inner));
-        command = isJob ? command.Queued ?? command : command;
+        if (isJob)
+        {
+            command = command.Queued ?? command;
+        }
+
         session.NoteCopies(command.Writes ? w : null);
         var before = (session.R, session.W);
-        (session.R, session.W) = (r, w);
+        session.R = r;
+        session.W = w;
         try
         {
             var reply = await command.RunAsync(session, inner);
-            reply = reply is Reply.Long many ? await many.Others.WholeAsync(many.First) : reply; // it is read for these owners, and from the inner request
+            if (reply is Reply.Long many)
+            {
+                reply = await many.Others.WholeAsync(many.First); // it is read for these owners, and from the inner request
+            }
+
             return reply is Reply.Bulk(var bytes) ? new Reply.Bulk(bytes.ToArray()) : reply; // it may stand in the memory of the inner request
         }
         finally

@@ -30,7 +30,8 @@ internal sealed record TrackingOptions
     /// <exception cref="CommandException">They are wrong.</exception>
     public static TrackingOptions Read(Words request)
     {
-        var (options, prefixes) = (new TrackingOptions(), new List<ReadOnlyMemory<byte>>());
+        var options = new TrackingOptions();
+        var prefixes = new List<ReadOnlyMemory<byte>>();
         for (var index = 3; index < request.Count; index++)
         {
             switch (request.Text(index).ToUpperInvariant(), index + 1 < request.Count)

@@ -111,7 +111,11 @@ internal sealed class Transaction(int database)
         {
             _requests.Add((command, kept));
             NoteSlots(command, kept);
-            Database = command.Selects is { } role && role.Select(kept, out var selected) is null ? selected : Database;
+            if (command.Selects is { } role && role.Select(kept, out var selected) is null)
+            {
+                Database = selected;
+            }
+
             Memory += request.Length + (MemoryOfWord * request.Count);
         }
 
@@ -121,7 +125,8 @@ internal sealed class Transaction(int database)
     /// <summary>Notes that a request was refused, and returns its error.</summary>
     public Reply Refuse(Reply problem)
     {
-        (IsSpoiled, Memory) = (true, 0);
+        IsSpoiled = true;
+        Memory = 0;
         _requests.Clear();
         return problem;
     }
@@ -130,8 +135,12 @@ internal sealed class Transaction(int database)
     {
         foreach (var index in command.KeysOf(request))
         {
-            var slot = Slot.Of(request.Word(index));
-            _spansSlots |= command.Store is not null && (_slot ??= slot) != slot;
+            if (command.Store is not null)
+            {
+                var slot = Slot.Of(request.Word(index));
+                _slot ??= slot;
+                _spansSlots |= _slot != slot;
+            }
         }
     }
 }

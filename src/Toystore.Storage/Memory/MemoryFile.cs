@@ -70,10 +70,8 @@ internal static class MemoryFile
             for (var count = 0UL; ; count++)
             {
                 ReadExactly(file, frame);
-                var (length, check) = (
-                    BinaryPrimitives.ReadUInt32LittleEndian(frame),
-                    BinaryPrimitives.ReadUInt64LittleEndian(frame.AsSpan(4))
-                );
+                var length = BinaryPrimitives.ReadUInt32LittleEndian(frame);
+                var check = BinaryPrimitives.ReadUInt64LittleEndian(frame.AsSpan(4));
                 if (length == End)
                 {
                     Require(check == count, directory);

@@ -46,9 +46,21 @@ internal readonly record struct MemoryRecord(uint Place, NodeId Target, ulong Ha
     public int CompareTo(in MemoryRecord other)
     {
         var order = (Place >> 16).CompareTo(other.Place >> 16);
-        order = order != 0 ? order : Target.CompareTo(other.Target);
-        order = order != 0 ? order : Place.CompareTo(other.Place);
-        order = order != 0 ? order : Hash.CompareTo(other.Hash);
+        if (order == 0)
+        {
+            order = Target.CompareTo(other.Target);
+        }
+
+        if (order == 0)
+        {
+            order = Place.CompareTo(other.Place);
+        }
+
+        if (order == 0)
+        {
+            order = Hash.CompareTo(other.Hash);
+        }
+
         return order != 0 ? order : Key.CompareTo(other.Key);
     }
 

@@ -149,7 +149,8 @@ internal sealed class SortedRecords
     private (int Chunk, int Index) Seek(in MemoryRecord key)
     {
         // Finds the first chunk whose last record is not before the key.
-        var (low, high) = (0, _chunks.Count);
+        var low = 0;
+        var high = _chunks.Count;
         while (low < high)
         {
             var middle = (low + high) / 2;
@@ -162,7 +163,8 @@ internal sealed class SortedRecords
 
     private static int SeekIn(Chunk chunk, in MemoryRecord key)
     {
-        var (low, high) = (0, chunk.Count);
+        var low = 0;
+        var high = chunk.Count;
         while (low < high)
         {
             var middle = (low + high) / 2;

@@ -25,7 +25,9 @@ internal sealed class DiskRoom(string directory, TimeProvider time)
                 var now = time.GetTimestamp();
                 if (!_known || time.GetElapsedTime(_asked, now) >= Interval)
                 {
-                    (_known, _asked, _free) = (true, now, Ask());
+                    _free = Ask();
+                    _known = true;
+                    _asked = now;
                 }
 
                 return _free;

@@ -17,7 +17,8 @@ internal sealed class DiskThreads
 
     public DiskThreads(string name, int count, TimeProvider time)
     {
-        (_time, _began) = (time, new long[count]);
+        _time = time;
+        _began = new long[count];
         _running = count;
         for (var i = 0; i < count; i++)
         {
@@ -39,8 +40,12 @@ internal sealed class DiskThreads
             var longest = TimeSpan.Zero;
             for (var i = 0; i < _began.Length; i++)
             {
-                var took = Volatile.Read(ref _began[i]) is var began && began == 0 ? TimeSpan.Zero : _time.GetElapsedTime(began);
-                longest = took > longest ? took : longest;
+                var began = Volatile.Read(ref _began[i]);
+                var took = began == 0 ? TimeSpan.Zero : _time.GetElapsedTime(began);
+                if (took > longest)
+                {
+                    longest = took;
+                }
             }
 
             return longest;

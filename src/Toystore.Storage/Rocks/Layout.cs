@@ -88,9 +88,10 @@ internal static class Layout
         Directory
             .EnumerateFileSystemEntries(directory)
             .Where(path =>
-                Path.GetFileName(path) is var name
-                && (name.StartsWith(FileName, StringComparison.Ordinal) || name.StartsWith("shard-", StringComparison.Ordinal))
-            );
+            {
+                var name = Path.GetFileName(path);
+                return name.StartsWith(FileName, StringComparison.Ordinal) || name.StartsWith("shard-", StringComparison.Ordinal);
+            });
 
     /// <summary>
     /// Moves the files of a store into a new directory inside it, named with the time, and makes that durable. Returns the path of the new

@@ -63,8 +63,12 @@ internal sealed class LogBatch
     /// <summary>Removes all records.</summary>
     public void Clear()
     {
-        (_length, _count) = (LogFormat.NumbersBytes, 0);
-        _bytes = _bytes.Length <= KeepBytes ? _bytes : new byte[_length];
+        _length = LogFormat.NumbersBytes;
+        _count = 0;
+        if (_bytes.Length > KeepBytes)
+        {
+            _bytes = new byte[_length];
+        }
     }
 
     private void Reserve(int bytes)

@@ -34,7 +34,11 @@ internal sealed class LogCheck
     private LogDamage? _torn; // the place where the whole records end
     private long _tornAt; // the number of bytes before that place, in all files
 
-    private LogCheck(bool isNumbered, bool allowsGaps) => (_isNumbered, _allowsGaps) = (isNumbered, allowsGaps);
+    private LogCheck(bool isNumbered, bool allowsGaps)
+    {
+        _isNumbered = isNumbered;
+        _allowsGaps = allowsGaps;
+    }
 
     /// <summary>
     /// Returns the place where a database's logs are damaged; null if they are not. Logs with a number below <paramref name="oldest"/> are
@@ -70,10 +74,13 @@ internal sealed class LogCheck
     {
         if (NumberOf(path) >= NumberOf(_file) + ShardLog.FilesAhead)
         {
-            (_next, _torn) = (null, null); // a new process has begun here, with numbers of its own
+            _next = null;
+            _torn = null; // a new process has begun here, with numbers of its own
         }
 
-        (_endBefore, _file, _end) = (new LogDamage(_file, _end), path, 0);
+        _endBefore = new LogDamage(_file, _end);
+        _file = path;
+        _end = 0;
         using var file = File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete);
         var length = RandomAccess.GetLength(file);
         for (var at = 0L; at < length; at += BlockBytes)
@@ -134,7 +141,8 @@ internal sealed class LogCheck
     {
         if (_torn is null)
         {
-            (_torn, _tornAt) = (new LogDamage(_file, _end), _bytesBefore + _end);
+            _torn = new LogDamage(_file, _end);
+            _tornAt = _bytesBefore + _end;
         }
 
         _isInRecord = false;
@@ -149,7 +157,8 @@ internal sealed class LogCheck
                 Tear();
             }
 
-            (_isInRecord, _startRead) = (true, 0);
+            _isInRecord = true;
+            _startRead = 0;
         }
         else if (!_isInRecord)
         {
@@ -168,7 +177,8 @@ internal sealed class LogCheck
         var number = BinaryPrimitives.ReadUInt64LittleEndian(_start);
         if (at == 0 && !_allowsGaps && _torn is null && number > _next)
         {
-            (_torn, _tornAt) = (_endBefore, _bytesBefore); // the file before was cut short
+            _torn = _endBefore;
+            _tornAt = _bytesBefore; // the file before was cut short
         }
 
         if (_next is null && _startRead >= sizeof(ulong))
@@ -197,7 +207,8 @@ internal sealed class LogCheck
             {
                 // The torn records may be followed by another log that goes on with the next number. Then nothing is missing between the
                 // two.
-                (_torn, _end) = (null, at + HeaderBytes + payload.Length);
+                _torn = null;
+                _end = at + HeaderBytes + payload.Length;
                 _next = number + BinaryPrimitives.ReadUInt32LittleEndian(_start.AsSpan(sizeof(ulong)));
             }
         }
@@ -221,11 +232,8 @@ internal sealed class LogCheck
             return true;
         }
 
-        for (
-            var (i, sector) = (0, SectorBytes - (int)(at % SectorBytes));
-            i < Math.Min(end, rest.Length);
-            (i, sector) = (i + sector, SectorBytes)
-        )
+        var sector = SectorBytes - (int)(at % SectorBytes);
+        for (var i = 0; i < Math.Min(end, rest.Length); i = i + sector, sector = SectorBytes)
         {
             if (!rest.Slice(i, Math.Min(sector, rest.Length - i)).ContainsAnyExcept((byte)0))
             {

@@ -44,7 +44,8 @@ internal sealed class ReclaimPolicy(SlotTrees trees, ShardShare share, Func<long
     {
         lock (_lock)
         {
-            (_removed, _removedAt) = (_removed + records, time.GetTimestamp());
+            _removed = _removed + records;
+            _removedAt = time.GetTimestamp();
         }
     }
 

@@ -25,8 +25,14 @@ internal sealed unsafe class RecordIndex
     public RecordEntry* Find(scoped in RecordName name)
     {
         ref var part = ref PartOf(name.Hash);
-        for (var at = name.Hash; part[at] is var cell && cell.Entry is not null; at++)
+        for (var at = name.Hash; ; at++)
         {
+            var cell = part[at];
+            if (cell.Entry is null)
+            {
+                break;
+            }
+
             if (cell.Hash == name.Hash && cell.Entry->Slot == name.Slot && name.Key.SequenceEqual(cell.Entry->Key))
             {
                 return cell.Entry;

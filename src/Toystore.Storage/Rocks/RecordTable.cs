@@ -70,7 +70,8 @@ internal sealed unsafe partial class RecordTable(long bytesMax)
     /// </summary>
     public bool TryRead(in StoreKey key, Span<byte> into, out int length, out int since)
     {
-        (length, since) = (0, 0);
+        length = 0;
+        since = 0;
         if (key.Area != StoreArea.Data)
         {
             return false;
@@ -250,8 +251,13 @@ internal sealed unsafe partial class RecordTable(long bytesMax)
     private bool IsValid(RecordEntry* entry) =>
         entry is not null && (entry->IsUnsaved || !_hasEras || entry->Era == _slots[entry->Slot].Era);
 
-    private void Outdate(ref SlotState state) =>
-        (state.Writes, state.Era, state.IsWhole, _hasEras) = (state.Writes + 1, state.Era + 1, false, true);
+    private void Outdate(ref SlotState state)
+    {
+        state.Writes = state.Writes + 1;
+        state.Era = state.Era + 1;
+        state.IsWhole = false;
+        _hasEras = true;
+    }
 
     // `tombstones`: see TreeChange.Tombstones.
     private void Put(scoped in RecordName name, ReadOnlySpan<byte> record, bool isSaved, int tombstones)
@@ -378,7 +384,8 @@ internal sealed unsafe partial class RecordTable(long bytesMax)
 
     private void Free(RecordEntry* removed)
     {
-        (_bytes, _removedBytes) = (_bytes - removed->Cost, _removedBytes - removed->Cost);
+        _bytes = _bytes - removed->Cost;
+        _removedBytes = _removedBytes - removed->Cost;
         NativeMemory.Free(removed);
     }
 

@@ -107,7 +107,11 @@ internal sealed unsafe partial class Shard
         {
             if (kind != NativeErrorKind.None || key.Area != StoreArea.Data || LargeRecord.MissingLengthOf(value.Bytes) == 0)
             {
-                read = kind == NativeErrorKind.None ? value.Copy() : read;
+                if (kind == NativeErrorKind.None)
+                {
+                    read = value.Copy();
+                }
+
                 return kind;
             }
         }
@@ -133,7 +137,11 @@ internal sealed unsafe partial class Shard
         {
             if (kind != NativeErrorKind.None || LargeRecord.MissingLengthOf(head.Bytes) == 0)
             {
-                read = kind == NativeErrorKind.None ? head.Copy() : read;
+                if (kind == NativeErrorKind.None)
+                {
+                    read = head.Copy();
+                }
+
                 return kind;
             }
 
@@ -141,7 +149,11 @@ internal sealed unsafe partial class Shard
             kind = PinnedValue.Read(_db, options, key, _directory, out var body).Kind;
             using (body)
             {
-                read = kind == NativeErrorKind.None ? new StoreRead(StoreReadStatus.Found, PinnedValue.Join(head.Bytes, body.Bytes)) : read;
+                if (kind == NativeErrorKind.None)
+                {
+                    read = new StoreRead(StoreReadStatus.Found, PinnedValue.Join(head.Bytes, body.Bytes));
+                }
+
                 return kind;
             }
         }

@@ -187,7 +187,8 @@ internal sealed unsafe partial class Shard
     {
         // The byte before the key becomes that of a name, and is put back.
         var name = record[(StoreKeyBytes.HeaderLength(StoreArea.Data) - 1)..];
-        (var last, name[0]) = (name[0], StoreKeyBytes.Names);
+        var last = name[0];
+        name[0] = StoreKeyBytes.Names;
         Put(batch, name, default, delete);
         name[0] = last;
     }
@@ -240,7 +241,9 @@ internal sealed unsafe partial class Shard
     private void LookForNames(string? manifest)
     {
         _hasNames = manifest is null || (manifest.Length > 0 && manifest == MarkedManifest());
-        (_showsNames, _isMarked, _unnamed) = (_hasNames, false, _hasNames ? null : []);
+        _showsNames = _hasNames;
+        _isMarked = false;
+        _unnamed = _hasNames ? null : [];
     }
 
     private string? MarkedManifest()

@@ -108,7 +108,8 @@ internal sealed unsafe partial class Shard
 
         try
         {
-            var (first, last) = ((byte)StoreArea.System, (byte)(StoreArea.System + 1));
+            var first = (byte)StoreArea.System;
+            var last = (byte)(StoreArea.System + 1);
             return TryEmptyLog(Tombstones.Save) && TryMerge(&first, &last, MergeLastLevelToo);
         }
         finally
@@ -288,7 +289,14 @@ internal sealed unsafe partial class Shard
         {
             lock (_trimming)
             {
-                _ = trimsLog ? TryTrimLog(tombstones) : TrySaveAll(Tombstones.Save);
+                if (trimsLog)
+                {
+                    TryTrimLog(tombstones);
+                }
+                else
+                {
+                    TrySaveAll(Tombstones.Save);
+                }
             }
         }
         catch (Exception problem) when (ShardLog.IsOfDisk(problem))

@@ -43,7 +43,11 @@ internal sealed unsafe partial class Shard
                     error = _log.Sync();
                 }
 
-                error = error.Kind == NativeErrorKind.None ? Apply(group, share, isDeferred) : error;
+                if (error.Kind == NativeErrorKind.None)
+                {
+                    error = Apply(group, share, isDeferred);
+                }
+
                 NoteOutcomeOfLog(error);
                 SaveIfDue();
                 return error;
@@ -70,7 +74,8 @@ internal sealed unsafe partial class Shard
 
     private bool MayDefer(List<WriteRequest> group, ShardShare share)
     {
-        var (records, bytes) = (0, 0L);
+        var records = 0;
+        var bytes = 0L;
         foreach (var request in group)
         {
             if (request.Batch is not { } batch)
@@ -86,7 +91,8 @@ internal sealed unsafe partial class Shard
                 }
             }
 
-            (records, bytes) = (records + batch.Changes.Length, bytes + batch.Bytes);
+            records = records + batch.Changes.Length;
+            bytes = bytes + batch.Bytes;
         }
 
         // Missing names are looked for in the database. And where saving falls behind, RocksDB has to slow the writes down.
@@ -196,7 +202,8 @@ internal sealed unsafe partial class Shard
 
         MarkNames(_batch);
         Span<byte> buffer = stackalloc byte[StoreKeyBytes.LengthMax];
-        var (bodies, removes) = (false, false);
+        var bodies = false;
+        var removes = false;
         foreach (var request in group)
         {
             if (request.Batch is null)

@@ -277,7 +277,11 @@ internal sealed unsafe partial class Shard : IDisposable
             // If the key has entered the table meanwhile, that counts: the database may show a write that the next reader would not see.
             if (!Records.TryRead(key, small, out length, out _))
             {
-                read = kind == NativeErrorKind.Corrupt ? new StoreRead(StoreReadStatus.Garbled, default) : read;
+                if (kind == NativeErrorKind.Corrupt)
+                {
+                    read = new StoreRead(StoreReadStatus.Garbled, default);
+                }
+
                 return kind;
             }
         }
@@ -322,7 +326,8 @@ internal sealed unsafe partial class Shard : IDisposable
             Native.rocksdb_get_into_buffer(_db, options, start, (nuint)bytes.Length, to, (nuint)into.Length, &found, &isFound, &text);
         }
 
-        (length, isThere) = (checked((int)found), isFound != 0);
+        length = checked((int)found);
+        isThere = isFound != 0;
         return text is null ? NativeErrorKind.None : NativeError.Take(text, _directory).Kind;
     }
 

@@ -56,7 +56,8 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
         Span<byte> start = stackalloc byte[StartBytes];
         BinaryPrimitives.WriteUInt64LittleEndian(start, _written + 1);
         BinaryPrimitives.WriteUInt32LittleEndian(start[sizeof(ulong)..], count);
-        (start[NumbersBytes], start[NumbersBytes + 1]) = (LogData, sizeof(ulong));
+        start[NumbersBytes] = LogData;
+        start[NumbersBytes + 1] = sizeof(ulong);
         BinaryPrimitives.WriteUInt64LittleEndian(start[(NumbersBytes + 2)..], Volatile.Read(ref _synced));
         try
         {
@@ -117,7 +118,8 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
     {
         lock (_syncing)
         {
-            var (length, written) = (Length, Volatile.Read(ref _written));
+            var length = Length;
+            var written = Volatile.Read(ref _written);
             if (_current is null || written == _synced || _failure.Kind != NativeErrorKind.None)
             {
                 return _failure;
@@ -165,7 +167,11 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
     {
         lock (_syncing)
         {
-            (var full, _current, _length, _lengthSynced, _zerosEnd) = (_current!, next, 0, 0, 0);
+            var full = _current!;
+            _current = next;
+            _length = 0;
+            _lengthSynced = 0;
+            _zerosEnd = 0;
             full.File.Dispose();
             return full.Path;
         }
@@ -189,13 +195,15 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
     private void Write(ReadOnlySpan<byte> start, ReadOnlySpan<byte> changes)
     {
         var filled = 0;
-        for (var (isFirst, isLast) = (true, false); !isLast; isFirst = false)
+        var isLast = false;
+        for (var isFirst = true; !isLast; isFirst = false)
         {
             var left = BlockBytes - (int)((_length + filled) % BlockBytes);
             if (left < HeaderBytes)
             {
                 _buffer.AsSpan(filled, left).Clear();
-                (filled, left) = (filled + left, BlockBytes);
+                filled = filled + left;
+                left = BlockBytes;
             }
 
             var piece = _buffer.AsSpan(filled, (int)Math.Min(left, (long)HeaderBytes + start.Length + changes.Length));

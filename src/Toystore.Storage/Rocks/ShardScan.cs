@@ -41,7 +41,8 @@ internal static unsafe class ShardScan
     public static StoreKey? Show(Shard[] shards, ShardSnapshot?[]? snapshots, in ScanRange range, RecordVisitor visitor)
     {
         var last = new byte[Key.BytesMax];
-        var (lastPlace, lastLength) = (range.First, 0);
+        var lastPlace = range.First;
+        var lastLength = 0;
         return Walk(shards, snapshots, range, range.RecordsMax < ReadAheadRecordsMin ? 0 : ReadAheadBytes, isWhole: false, Visit)
             ? null
             : lastPlace.KeyOf(Key.From(last.AsMemory(0, lastLength).ToArray()));
@@ -50,7 +51,8 @@ internal static unsafe class ShardScan
         {
             visitor(place, key, bytes);
             key.CopyTo(last);
-            (lastPlace, lastLength) = (place, key.Length);
+            lastPlace = place;
+            lastLength = key.Length;
         }
     }
 
@@ -65,7 +67,8 @@ internal static unsafe class ShardScan
         RecordVisitor visitor
     )
     {
-        var (first, last) = (range.First, range.Last);
+        var first = range.First;
+        var last = range.Last;
         Invariant.Require(first.Area == last.Area, "a scan stays in its area");
         var slots =
             first.Target == last.Target ? last.Slot.Index - first.Slot.Index + 1
@@ -122,7 +125,8 @@ internal static unsafe class ShardScan
 
     private static bool Walk(List<PageCursor> cursors, in ScanRange range, bool isWhole, RecordVisitor visitor)
     {
-        var (records, bytes) = (0, 0L);
+        var records = 0;
+        var bytes = 0L;
         while (Least(cursors) is { } cursor)
         {
             var value = cursor.Value;

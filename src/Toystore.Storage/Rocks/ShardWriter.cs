@@ -65,9 +65,14 @@ internal sealed partial class ShardWriter
 
     public ShardWriter(Shard shard, ShardShare share, SlotTrees trees, DiskRoom room, long reserve, TimeProvider time)
     {
-        (_shard, _share, _trees, _room, _reserve) = (shard, share, trees, room, reserve);
+        _shard = shard;
+        _share = share;
+        _trees = trees;
+        _room = room;
+        _reserve = reserve;
         shard.Stuck += LookAgain;
-        (_tally, _syncsAhead) = (new WriteTally(time), new WriteTally(time));
+        _tally = new WriteTally(time);
+        _syncsAhead = new WriteTally(time);
         var policy = new ReclaimPolicy(trees, share, () => Written.Bytes, time);
         _reclaiming = new Reclaiming(policy, reserve / 4, () => room.Free - reserve, time);
         _thread = new Thread(Work) { IsBackground = true, Name = FormattableString.Invariant($"toystore-write-{share.Index}") };
@@ -271,7 +276,8 @@ internal sealed partial class ShardWriter
 
             if (_postponed.Count == 0)
             {
-                (_lookAgain, hasPen) = (false, true);
+                _lookAgain = false;
+                hasPen = true;
                 TakeGroup();
             }
 
@@ -389,7 +395,8 @@ internal sealed partial class ShardWriter
         var took = _tally.End();
         if (error.Kind == NativeErrorKind.None)
         {
-            var (bytes, removed) = (0L, 0);
+            var bytes = 0L;
+            var removed = 0;
             foreach (var request in _group)
             {
                 removed += ApplyToTrees(request);

@@ -18,7 +18,9 @@ internal sealed class VisitRequest
 
     public VisitRequest(Shard[] shards, DiskThreads scans, IReadOnlyList<Slot> slots, Action<Slot> visit)
     {
-        (_shards, _scans, _visit) = (shards, scans, visit);
+        _shards = shards;
+        _scans = scans;
+        _visit = visit;
         _slots = new List<Slot>?[shards.Length];
         _snapshots = new ShardSnapshot?[shards.Length];
         foreach (var slot in slots)

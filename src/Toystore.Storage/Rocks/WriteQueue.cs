@@ -80,22 +80,31 @@ internal sealed class WriteRequest(WriteQueue queue) : IValueTaskSource<StoreWri
     /// <summary>Prepares the request for a batch in which <paramref name="shards"/> writers have a part. Returns its outcome.</summary>
     public ValueTask<StoreWrite> Begin(StoreBatch batch, Durability durability, int shards, CancellationToken cancellationToken)
     {
-        var (puts, system) = (false, 0);
+        var puts = false;
+        var system = 0;
         foreach (ref readonly var change in batch.Changes)
         {
             system += change.Key.Area == StoreArea.System ? 1 : 0;
             puts |= !change.Delete && change.Key.Area != StoreArea.System;
         }
 
-        (Batch, Durability, Bytes, MayUseReserve) = (batch, durability, batch.Bytes, batch.MakesRoom || !puts);
-        (HasSystem, HasOnlySystem) = (system > 0, system == batch.Changes.Length);
+        Batch = batch;
+        Durability = durability;
+        Bytes = batch.Bytes;
+        MayUseReserve = batch.MakesRoom || !puts;
+        HasSystem = system > 0;
+        HasOnlySystem = system == batch.Changes.Length;
         return Begin(shards, cancellationToken);
     }
 
     /// <summary>Prepares the request for dropping a slot. Returns its outcome.</summary>
     public ValueTask<StoreWrite> Begin(StorePlace place, CancellationToken cancellationToken)
     {
-        (Batch, Durability, Bytes, MayUseReserve, Place) = (null, Durability.Fsync, 0, true, place);
+        Batch = null;
+        Durability = Durability.Fsync;
+        Bytes = 0;
+        MayUseReserve = true;
+        Place = place;
         HasSystem = HasOnlySystem = place.Area == StoreArea.System;
         return Begin(1, cancellationToken);
     }
@@ -163,7 +172,13 @@ internal sealed class WriteRequest(WriteQueue queue) : IValueTaskSource<StoreWri
     private ValueTask<StoreWrite> Begin(int shards, CancellationToken cancellationToken)
     {
         _core.Reset();
-        (_settled, _holders, _parts, _refused, _done, _failed, Thread) = (0, 2, shards, 0, 0, 0, 0);
+        _settled = 0;
+        _holders = 2;
+        _parts = shards;
+        _refused = 0;
+        _done = 0;
+        _failed = 0;
+        Thread = 0;
         IsForPeer = GatheredWrites.AreForPeer;
         _token = cancellationToken;
         _cancellation = cancellationToken.CanBeCanceled

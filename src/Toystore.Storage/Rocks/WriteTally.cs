@@ -29,7 +29,14 @@ internal sealed class WriteTally(TimeProvider time)
         );
 
     /// <summary>The time that the current batch has taken so far; zero if none is being written.</summary>
-    public TimeSpan UnderWay => Volatile.Read(ref _began) is var began && began == 0 ? TimeSpan.Zero : time.GetElapsedTime(began);
+    public TimeSpan UnderWay
+    {
+        get
+        {
+            var began = Volatile.Read(ref _began);
+            return began == 0 ? TimeSpan.Zero : time.GetElapsedTime(began);
+        }
+    }
 
     /// <summary>The time that the current batch has taken so far, or that of a slow one which has just ended, if that is longer.</summary>
     public TimeSpan WriteTime

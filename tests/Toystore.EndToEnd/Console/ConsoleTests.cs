@@ -56,7 +56,8 @@ public sealed class ConsoleTests : RealProcessTests
     {
         var cluster = await StartClusterAsync(new ClusterShape(5));
         await using var browser = await Browser.StartAsync();
-        var (overview, nodes) = (await browser.OpenAsync(cluster[1], ""), await browser.OpenAsync(cluster[2], "nodes"));
+        var overview = await browser.OpenAsync(cluster[1], "");
+        var nodes = await browser.OpenAsync(cluster[2], "nodes");
         await overview.SeesAsync("All is well: all 5 nodes are up");
 
         var killed = TimeProvider.System.GetTimestamp();

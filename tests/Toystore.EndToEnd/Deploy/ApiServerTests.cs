@@ -65,7 +65,9 @@ public sealed class ApiServerTests : DeploymentTests
         var server = Machine.RequireProgram(Path.Combine(programs, "kube-apiserver"));
         var etcd = Machine.RequireProgram(Path.Combine(programs, "etcd"));
         var ports = FreePorts.Take(3);
-        var (clients, peers, token) = ($"http://127.0.0.1:{ports[0]}", $"http://127.0.0.1:{ports[1]}", Guid.NewGuid());
+        var clients = $"http://127.0.0.1:{ports[0]}";
+        var peers = $"http://127.0.0.1:{ports[1]}";
+        var token = Guid.NewGuid();
         using var key = RSA.Create(2048);
         await File.WriteAllTextAsync(Path.Combine(Root, "accounts.key"), key.ExportRSAPrivateKeyPem(), Cancel);
         await File.WriteAllTextAsync(Path.Combine(Root, "tokens.csv"), $"{token},test,test,system:masters\n", Cancel);

@@ -71,7 +71,8 @@ public sealed class HelmChartTests : DeploymentTests
         Assert.Equal("hello", await CurlAsync(Hosts[2], "toystore-2.toystore.shop.svc", "/v1/keys/greeting"));
 
         await CurlAsync(Hosts[0], "localhost", "/v1/backup", "--request", "POST");
-        var (place, keyFile) = (Path.Combine(Root, "backups"), Path.Combine(Root, "backup.key"));
+        var place = Path.Combine(Root, "backups");
+        var keyFile = Path.Combine(Root, "backup.key");
         await File.WriteAllBytesAsync(keyFile, key, Cancel);
         await Patience.UntilAsync(
             "the claim has an encrypted backup",
@@ -101,7 +102,8 @@ public sealed class HelmChartTests : DeploymentTests
             "resources.limits.memory=8Gi,storage.size=40Gi,storage.className=ssd,nodeSelector.pool=data,backup.to=s3://b/p,backup.credentialsSecret=aws,env[0].name=TZ,env[0].value=UTC"
         );
         var set = objects["StatefulSet/toystore"].At("spec");
-        var (container, claim) = (set.At("template/spec/containers/0"), set.At("volumeClaimTemplates/0/spec"));
+        var container = set.At("template/spec/containers/0");
+        var claim = set.At("volumeClaimTemplates/0/spec");
         Assert.Equal(("8Gi", "aws"), (container.Text("resources/limits/memory"), container.Text("envFrom/1/secretRef/name")));
         Assert.Equal(("40Gi", "ssd"), (claim.Text("resources/requests/storage"), claim.Text("storageClassName")));
         Assert.Equal("UTC", container.Text("env/2/value"));

@@ -66,11 +66,9 @@ internal sealed class ContainerHost : IAsyncDisposable
             await IpAsync(cancellationToken, "-n", host._hub, "link", "set", "hub", "up");
             foreach (var (index, name) in names.Index())
             {
-                var (network, cable, address) = (
-                    $"{host._hub}-{name}",
-                    string.Create(CultureInfo.InvariantCulture, $"cable{index}"),
-                    Address(index)
-                );
+                var network = $"{host._hub}-{name}";
+                var cable = string.Create(CultureInfo.InvariantCulture, $"cable{index}");
+                var address = Address(index);
                 await host.AddAsync(network, cancellationToken);
                 await IpAsync(
                     cancellationToken,

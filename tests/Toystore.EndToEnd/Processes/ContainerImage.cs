@@ -154,11 +154,9 @@ internal sealed class ContainerImage(string root, JsonElement settings)
         CancellationToken cancellationToken
     )
     {
-        var (archive, unpacked, root) = (
-            Path.Combine(directory, "image.tar"),
-            Path.Combine(directory, "image"),
-            Path.Combine(directory, "root")
-        );
+        var archive = Path.Combine(directory, "image.tar");
+        var unpacked = Path.Combine(directory, "image");
+        var root = Path.Combine(directory, "root");
         await using (var registry = await ServeBaseAsync(cancellationToken))
         {
             var address = registry.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.Single();

@@ -91,7 +91,16 @@ internal sealed class RealCluster : IAsyncDisposable
         ClusterStatus? last = null;
         await Patience.UntilAsync(
             $"{node.Id} says that {what}",
-            async () => await AskAsync(client, cancellationToken) is { } status && holds(last = status),
+            async () =>
+            {
+                if (await AskAsync(client, cancellationToken) is not { } status)
+                {
+                    return false;
+                }
+
+                last = status;
+                return holds(status);
+            },
             cancellationToken
         );
         return last!;

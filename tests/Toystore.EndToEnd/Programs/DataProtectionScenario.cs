@@ -16,7 +16,11 @@ internal sealed class DataProtectionScenario(Setting setting) : Scenario(setting
     private IConnectionMultiplexer _one = null!;
     private IConnectionMultiplexer _other = null!;
 
-    public override async Task StartAsync() => (_one, _other) = (await ConnectAsync(), await ConnectAsync());
+    public override async Task StartAsync()
+    {
+        _one = await ConnectAsync();
+        _other = await ConnectAsync();
+    }
 
     public override async Task RoundAsync(int round)
     {

@@ -15,7 +15,9 @@ internal sealed class DistributedCacheScenario(Setting setting) : Scenario(setti
 
     public override async Task StartAsync()
     {
-        (_one, _other, _redis) = (NewCache(), NewCache(), (await ConnectAsync()).GetDatabase());
+        _one = NewCache();
+        _other = NewCache();
+        _redis = (await ConnectAsync()).GetDatabase();
         var brief = new DistributedCacheEntryOptions { SlidingExpiration = TimeSpan.FromSeconds(1) };
         await Retries.CallAsync(() => _one.SetStringAsync("brief", "soon gone", brief, Cancel));
     }
@@ -55,7 +57,11 @@ internal sealed class DistributedCacheScenario(Setting setting) : Scenario(setti
     private IDistributedCache NewCache() =>
         Keep(
                 new ServiceCollection()
-                    .AddStackExchangeRedisCache(cache => (cache.Configuration, cache.InstanceName) = (NextConfiguration(), Prefix))
+                    .AddStackExchangeRedisCache(cache =>
+                    {
+                        cache.Configuration = NextConfiguration();
+                        cache.InstanceName = Prefix;
+                    })
                     .BuildServiceProvider()
             )
             .GetRequiredService<IDistributedCache>();

@@ -11,7 +11,11 @@ internal sealed class FusionCacheScenario(Setting setting) : Scenario(setting)
     private FusionCache _one = null!;
     private FusionCache _other = null!;
 
-    public override async Task StartAsync() => (_one, _other) = (await BlockingAsync(NewCache), await BlockingAsync(NewCache));
+    public override async Task StartAsync()
+    {
+        _one = await BlockingAsync(NewCache);
+        _other = await BlockingAsync(NewCache);
+    }
 
     public override async Task RoundAsync(int round)
     {

@@ -33,7 +33,8 @@ internal sealed class HangfireScenario(Setting setting, string tag) : Scenario(s
         {
             var redis = await ConnectAsync();
             var options = new RedisStorageOptions { Prefix = $"{tag}:{Prefix}:", FetchTimeout = TimeSpan.FromSeconds(1) };
-            (_storage, _redis) = (await BlockingAsync(() => new RedisStorage(redis, options)), redis.GetDatabase());
+            _storage = await BlockingAsync(() => new RedisStorage(redis, options));
+            _redis = redis.GetDatabase();
             var running = new BackgroundJobServer(
                 new BackgroundJobServerOptions
                 {

@@ -18,7 +18,8 @@ internal sealed class HybridCacheScenario(Setting setting) : Scenario(setting)
 
     public override Task StartAsync()
     {
-        (_one, _other) = (NewCache(), NewCache());
+        _one = NewCache();
+        _other = NewCache();
         return Task.CompletedTask;
     }
 
@@ -52,7 +53,11 @@ internal sealed class HybridCacheScenario(Setting setting) : Scenario(setting)
     private HybridCache NewCache()
     {
         var services = new ServiceCollection();
-        services.AddStackExchangeRedisCache(cache => (cache.Configuration, cache.InstanceName) = (NextConfiguration(), Prefix));
+        services.AddStackExchangeRedisCache(cache =>
+        {
+            cache.Configuration = NextConfiguration();
+            cache.InstanceName = Prefix;
+        });
         services.AddHybridCache(cache => cache.DefaultEntryOptions = new HybridCacheEntryOptions { Expiration = TimeSpan.FromHours(1) });
         return Keep(services.BuildServiceProvider()).GetRequiredService<HybridCache>();
     }

@@ -15,8 +15,11 @@ internal sealed class LockScenario(Setting setting) : Scenario(setting)
 
     private RedisKey Counter => $"{Prefix}counter";
 
-    public override async Task StartAsync() =>
-        (_one, _other) = ((await ConnectAsync()).GetDatabase(), (await ConnectAsync()).GetDatabase());
+    public override async Task StartAsync()
+    {
+        _one = (await ConnectAsync()).GetDatabase();
+        _other = (await ConnectAsync()).GetDatabase();
+    }
 
     public override async Task RoundAsync(int round)
     {

@@ -95,7 +95,11 @@ internal sealed class OrleansScenario(Setting setting) : Scenario(setting)
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddSingleton(_reminded);
         builder.UseOrleans(silo =>
-            silo.Configure<ClusterOptions>(cluster => (cluster.ClusterId, cluster.ServiceId) = (Prefix, Prefix))
+            silo.Configure<ClusterOptions>(cluster =>
+                {
+                    cluster.ClusterId = Prefix;
+                    cluster.ServiceId = Prefix;
+                })
                 .Configure<ClusterMembershipOptions>(membership => membership.IAmAliveTablePublishTimeout = TimeSpan.FromSeconds(2))
                 .ConfigureEndpoints(IPAddress.Loopback, FreePorts.Take(1)[0], gatewayPort: 0)
                 .UseRedisClustering(redis => redis.ConfigurationOptions = ConfigurationOptions.Parse(configuration))

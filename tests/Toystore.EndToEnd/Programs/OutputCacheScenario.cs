@@ -18,7 +18,8 @@ internal sealed class OutputCacheScenario(Setting setting) : Scenario(setting)
     {
         _browser = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         AtEnd(_browser.Dispose);
-        (_one, _other) = (await ServeAsync(), await ServeAsync());
+        _one = await ServeAsync();
+        _other = await ServeAsync();
     }
 
     // Tags are written and evicted without waiting for replies. A failed attempt may leave a page untagged, so each has new pages.
@@ -66,8 +67,10 @@ internal sealed class OutputCacheScenario(Setting setting) : Scenario(setting)
                 services =>
                     services
                         .AddStackExchangeRedisOutputCache(cache =>
-                            (cache.Configuration, cache.InstanceName) = (NextConfiguration(), Prefix)
-                        )
+                        {
+                            cache.Configuration = NextConfiguration();
+                            cache.InstanceName = Prefix;
+                        })
                         .AddOutputCache(),
                 site =>
                 {

@@ -17,7 +17,8 @@ internal sealed class RedLockScenario(Setting setting) : Scenario(setting)
 
     public override async Task StartAsync()
     {
-        (_one, _other) = (await NewFactoryAsync(), await NewFactoryAsync());
+        _one = await NewFactoryAsync();
+        _other = await NewFactoryAsync();
         _held = Keep(await _one.CreateLockAsync($"{Prefix}held", Long));
         Assert.Equal(RedLockStatus.Acquired, _held.Status);
         await Retries.UntilAsync("a brief lock is taken before it has expired", async () =>

@@ -53,7 +53,11 @@ internal sealed class SessionScenario(Setting setting) : Scenario(setting)
             await Site.StartAsync(
                 services =>
                 {
-                    services.AddStackExchangeRedisCache(cache => (cache.Configuration, cache.InstanceName) = (configuration, Prefix));
+                    services.AddStackExchangeRedisCache(cache =>
+                    {
+                        cache.Configuration = configuration;
+                        cache.InstanceName = Prefix;
+                    });
                     services.AddDataProtection().SetApplicationName("shop").PersistKeysToStackExchangeRedis(redis, $"{Prefix}keys");
                     services.AddSession();
                 },

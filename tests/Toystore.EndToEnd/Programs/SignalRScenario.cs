@@ -19,9 +19,11 @@ internal sealed class SignalRScenario(Setting setting) : Scenario(setting)
 
     public override async Task StartAsync()
     {
-        var (one, other) = (await ServeAsync(), await ServeAsync());
+        var one = await ServeAsync();
+        var other = await ServeAsync();
         _hub = one.Services.GetRequiredService<IHubContext<ChatHub>>();
-        (_ann, _bob) = (await EnterAsync(one), await EnterAsync(other));
+        _ann = await EnterAsync(one);
+        _bob = await EnterAsync(other);
         _bob.On<string>("said", text => _heard[text] = true);
         _bob.On<string, string>("asked", static question => $"{question} Well.");
         await _bob.InvokeAsync("Enter", "room", Cancel);
@@ -47,7 +49,11 @@ internal sealed class SignalRScenario(Setting setting) : Scenario(setting)
             await Site.StartAsync(
                 services =>
                     services
-                        .AddSignalR(static hub => (hub.MaximumParallelInvocationsPerClient, hub.EnableDetailedErrors) = (2, true))
+                        .AddSignalR(static hub =>
+                        {
+                            hub.MaximumParallelInvocationsPerClient = 2;
+                            hub.EnableDetailedErrors = true;
+                        })
                         .AddStackExchangeRedis(NextConfiguration(), redis =>
                             redis.Configuration.ChannelPrefix = RedisChannel.Literal(Prefix)
                         ),

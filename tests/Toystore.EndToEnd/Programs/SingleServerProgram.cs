@@ -11,7 +11,8 @@ internal static class SingleServerProgram
     public static async Task RunAsync(string configuration, string prefix)
     {
         await using var redis = await ConnectionMultiplexer.ConnectAsync(configuration);
-        var (first, second) = (redis.GetDatabase(), redis.GetDatabase(1));
+        var first = redis.GetDatabase();
+        var second = redis.GetDatabase(1);
         RedisKey[] keys = [.. Enumerable.Range(0, 100).Select(number => $"{prefix}:{number}")];
         await first.StringSetAsync([.. keys.Select(static key => KeyValuePair.Create(key, (RedisValue)1))]);
         Require((await first.StringGetAsync(keys)).All(static value => value == 1), "many keys are read in one call");

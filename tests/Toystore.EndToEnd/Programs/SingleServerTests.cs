@@ -41,7 +41,8 @@ public sealed class SingleServerTests : RealProcessTests
     [FullCheck]
     public async Task Django_Sidekiq_and_Laravel_use_their_databases_and_the_exporter_finds_its_metrics()
     {
-        var (folder, node) = (CopyPrograms(Root), (await StartClusterAsync(Five))[3]);
+        var folder = CopyPrograms(Root);
+        var node = (await StartClusterAsync(Five))[3];
         foreach (
             var (program, file) in ((string, string)[])[(Python, "django_cache.py"), ("ruby", "sidekiq_jobs.rb"), ("php", "laravel.php")]
         )
@@ -102,7 +103,8 @@ public sealed class SingleServerTests : RealProcessTests
         var database = redis.GetDatabase();
         var used = await Task.WhenAll(Enumerable.Range(0, 50).Select(number => database.IdentifyEndpointAsync($"key{number}")));
         var victim = cluster.Nodes.Single(node => node.RedisAddress == $"{Assert.Single(used.Distinct())}");
-        var (outage, before) = (new Outage(), await database.StringIncrementAsync("visits"));
+        var outage = new Outage();
+        var before = await database.StringIncrementAsync("visits");
         outage.Begin();
         await victim.KillAsync();
         Assert.True(await new Retries(outage).CallAsync(() => database.StringIncrementAsync("visits")) > before);

@@ -20,8 +20,10 @@ internal sealed class GeoRequests(Random random, string tag) : TemplateRequests(
     {
         get
         {
-            var ((longitude, latitude), spread) = (Spots[Random.Next(Spots.Length)], Math.Pow(10, Random.Next(-3, 2)));
-            var (east, north) = (spread * (Random.NextDouble() - 0.5), spread * (Random.NextDouble() - 0.5));
+            var (longitude, latitude) = Spots[Random.Next(Spots.Length)];
+            var spread = Math.Pow(10, Random.Next(-3, 2));
+            var east = spread * (Random.NextDouble() - 0.5);
+            var north = spread * (Random.NextDouble() - 0.5);
             return Random.Next(50) == 0
                 ? OneOf("181 0", "0 86", "x 0", "0 -inf")
                 : $"{Math.IEEERemainder(longitude + east, 360):f8} {latitude + north:f8}";

@@ -26,11 +26,13 @@ internal static partial class RedisComparison
         using var toystore = await RawRedis.ConnectAsync(ports.Toystore, cancellationToken);
         redis.Ask("HELLO", $"{version}");
         toystore.Ask("HELLO", $"{version}");
-        var (before, differences) = (new List<string>(), new OrderedDictionary<string, string>());
+        var before = new List<string>();
+        var differences = new OrderedDictionary<string, string>();
         foreach (var request in requests)
         {
             before.Add(string.Join(' ', request));
-            var (wanted, found) = (normalize(request, redis.Ask(request)), normalize(request, toystore.Ask(request)));
+            var wanted = normalize(request, redis.Ask(request));
+            var found = normalize(request, toystore.Ask(request));
             if (wanted != found)
             {
                 // Later differences may follow from the first one. A few of each kind show whether they do.
@@ -54,7 +56,8 @@ internal static partial class RedisComparison
             return reply;
         }
 
-        var (at, items) = (reply.IndexOf('\n', StringComparison.Ordinal) + 1, new List<string>());
+        var at = reply.IndexOf('\n', StringComparison.Ordinal) + 1;
+        var items = new List<string>();
         var head = reply[..at];
         while (Head().Match(reply, at) is { Success: true } match)
         {

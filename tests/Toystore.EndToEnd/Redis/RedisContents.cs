@@ -78,7 +78,8 @@ internal static class RedisContents
     /// <summary>Returns the keys that <c>SCAN</c> gives, in order.</summary>
     public static List<string> Keys(RawRedis redis, string prefix = "")
     {
-        var (keys, cursor) = (new List<string>(), "0");
+        var keys = new List<string>();
+        var cursor = "0";
         do
         {
             var page = Strings(redis.Ask("SCAN", cursor, "MATCH", prefix + "*", "COUNT", "1000"));

@@ -65,7 +65,8 @@ internal sealed class SortedSetRequests(Random random, string tag) : TemplateReq
 
     private string Combination()
     {
-        var (name, inputs) = (OneOf("ZUNION", "ZINTER", "ZDIFF"), Counted(out var count));
+        var name = OneOf("ZUNION", "ZINTER", "ZDIFF");
+        var inputs = Counted(out var count);
         var weights = $"WEIGHTS {Several(count, count, () => Mostly(OneOf("1", "2", "0.3", "-7", "inf")))}";
         var options = Options(name == "ZDIFF" ? [Maybe(weights)] : [weights, $"AGGREGATE {Mostly(OneOf("SUM", "min", "MAX"))}"]);
         return Random.Next(3) == 0

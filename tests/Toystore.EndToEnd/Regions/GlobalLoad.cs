@@ -25,7 +25,9 @@ internal sealed class GlobalLoad : IAsyncDisposable
     /// <summary>Waits until ten more requests of each kind have been acknowledged.</summary>
     public Task ProgressAsync()
     {
-        var (written, granted, numbers) = (_written.Count + 10, _granted.Count + 10, _numbers.Count + 10);
+        var written = _written.Count + 10;
+        var granted = _granted.Count + 10;
+        var numbers = _numbers.Count + 10;
         return Patience.UntilAsync(
             "the clients write, lock and count",
             () => _written.Count >= written && _granted.Count >= granted && _numbers.Count >= numbers,
@@ -72,7 +74,8 @@ internal sealed class GlobalLoad : IAsyncDisposable
     private Task RunAsync(IToystore store, string prefix, string name)
     {
         var value = new Value(Encoding.UTF8.GetBytes(name));
-        var (writes, locks) = (0, 0);
+        var writes = 0;
+        var locks = 0;
         return Task.WhenAll(RepeatAsync(WriteAsync), RepeatAsync(LockAsync), RepeatAsync(CountAsync));
 
         async Task WriteAsync()

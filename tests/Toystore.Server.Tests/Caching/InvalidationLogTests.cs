@@ -27,7 +27,8 @@ public sealed class InvalidationLogTests
     public void A_listener_misses_no_invalidation_from_concurrent_senders() =>
         TestCluster.Run(async cluster =>
         {
-            var (heard, isOver) = (new List<string>(), false);
+            var heard = new List<string>();
+            var isOver = false;
             var telling = Task.WhenAll(
                 Enumerable
                     .Range(0, 2)
@@ -59,10 +60,8 @@ public sealed class InvalidationLogTests
     public void Too_many_invalidations_clear_the_whole_local_cache() =>
         TestCluster.Run(async cluster =>
         {
-            var (teller, listener) = (
-                new InvalidationLog(cluster[0], "cache:", cluster.Time),
-                new InvalidationLog(cluster[1], "cache:", cluster.Time)
-            );
+            var teller = new InvalidationLog(cluster[0], "cache:", cluster.Time);
+            var listener = new InvalidationLog(cluster[1], "cache:", cluster.Time);
             await Task.WhenAll(
                 Enumerable.Range(0, 10_000).Select(i => teller.TellAsync(InvalidationKind.Entry, $"a longer name of an entry {i}"))
             );

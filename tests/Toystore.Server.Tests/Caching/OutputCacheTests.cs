@@ -72,15 +72,17 @@ public sealed class OutputCacheTests
     [Fact]
     public async Task A_request_after_an_eviction_does_not_share_a_render_from_before_it()
     {
-        var (begun, mayEnd, renders) = (
-            new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously),
-            new TaskCompletionSource(),
-            0
-        );
+        var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var mayEnd = new TaskCompletionSource();
+        var renders = 0;
         await using var site = await StartSiteAsync(_store, async () =>
         {
             var number = Interlocked.Increment(ref renders);
-            await (begun.TrySetResult() ? mayEnd.Task : Task.CompletedTask);
+            if (begun.TrySetResult())
+            {
+                await mayEnd.Task;
+            }
+
             return $"{number}";
         });
         var early = site.TextAsync("/tagged");
@@ -144,9 +146,17 @@ public sealed class OutputCacheTests
     {
         await _cache.SetAsync("old", [1], ["prices"], Hour, Cancel);
         var tagKey = Assert.Single(await KeysAsync("cache:output-tag:"));
-        await (dropsFirst ? _store.RemoveAsync(tagKey, Cancel) : default);
+        if (dropsFirst)
+        {
+            await _store.RemoveAsync(tagKey, Cancel);
+        }
+
         await _cache.EvictByTagAsync("prices", Cancel);
-        await (dropsFirst ? default : _store.RemoveAsync(tagKey, Cancel));
+        if (!dropsFirst)
+        {
+            await _store.RemoveAsync(tagKey, Cancel);
+        }
+
         await _cache.SetAsync("new", [2], ["prices"], Hour, Cancel);
         Assert.Null(await _cache.GetAsync("old", Cancel));
         Assert.Equal([2], await _cache.GetAsync("new", Cancel));
@@ -193,7 +203,8 @@ public sealed class OutputCacheTests
     public void A_node_that_is_cut_off_does_not_serve_an_evicted_entry() =>
         TestCluster.Run(new ClusterShape { Set = static options => options.StaleReads = true }, static async cluster =>
         {
-            var (alone, majority) = (CacheOf(new EngineStore(cluster, 0)), CacheOf(new EngineStore(cluster, 1)));
+            var alone = CacheOf(new EngineStore(cluster, 0));
+            var majority = CacheOf(new EngineStore(cluster, 1));
             await alone.SetAsync("page", [1], ["prices"], TimeSpan.MaxValue, Cancel);
             Assert.NotNull(await majority.GetAsync("page", Cancel));
 

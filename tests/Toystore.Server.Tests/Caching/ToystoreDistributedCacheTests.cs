@@ -17,7 +17,8 @@ public sealed class ToystoreDistributedCacheTests
     public void An_entry_is_visible_to_other_instances_until_it_is_removed() =>
         TestCluster.Run(async cluster =>
         {
-            var (one, other) = (CacheAt(cluster, 0), CacheAt(cluster, 1));
+            var one = CacheAt(cluster, 0);
+            var other = CacheAt(cluster, 1);
             Assert.Null(await one.GetAsync("k", Cancel));
             await one.SetAsync("k", Bytes("value"), Forever, Cancel);
             Assert.Equal("value", await TextAsync(other, "k"));
@@ -170,7 +171,8 @@ public sealed class ToystoreDistributedCacheTests
         TestCluster.Run(async cluster =>
         {
             var cache = CacheAt(cluster, 0);
-            var (cat, dog) = ("pet:\U0001F431"[..5], "pet:\U0001F984"[..5]); // as whoever takes the first characters of a text gets them
+            var cat = "pet:\U0001F431"[..5];
+            var dog = "pet:\U0001F984"[..5]; // as whoever takes the first characters of a text gets them
             await cache.SetAsync(cat, Bytes("cat"), Forever, Cancel);
             Assert.Null(await TextAsync(cache, dog));
             Assert.Equal("cat", await TextAsync(cache, cat));
@@ -212,7 +214,8 @@ public sealed class ToystoreDistributedCacheTests
         TestCluster.Run(async cluster =>
         {
             var sliding = new DistributedCacheEntryOptions { SlidingExpiration = TimeSpan.FromSeconds(10) };
-            var (reader, writer) = (CacheAt(cluster, 0), CacheAt(cluster, 1));
+            var reader = CacheAt(cluster, 0);
+            var writer = CacheAt(cluster, 1);
             for (var round = 0; round < 20; round++)
             {
                 await writer.SetAsync("k", Bytes($"old {round}"), sliding, Cancel);

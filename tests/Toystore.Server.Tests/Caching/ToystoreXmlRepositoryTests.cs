@@ -17,7 +17,9 @@ public sealed class ToystoreXmlRepositoryTests
         builder.Services.AddDataProtection().PersistKeysToToystore();
         builder.Services.AddToystore(options =>
         {
-            (options.ClusterId, options.NodeId, options.Store) = ("4d0c2b8e-6a0d-4f53-9b1e-0c9d5f7e1a12", "n1", StoreKind.Memory);
+            options.ClusterId = "4d0c2b8e-6a0d-4f53-9b1e-0c9d5f7e1a12";
+            options.NodeId = "n1";
+            options.Store = StoreKind.Memory;
             options.Members.Add(new MemberOptions { Id = "n1", Peer = BrokenNode.Nobody().Authority });
         });
         using var host = builder.Build();

@@ -67,7 +67,8 @@ public sealed class FailedSyncTests : IDisposable
     public async Task The_files_of_a_new_cluster_are_not_written()
     {
         using var terminal = new TestTerminal();
-        var (files, plan) = (new InitFiles(_disk.Root), InitPlan.InContainers(InitKind.Compose, "3"));
+        var files = new InitFiles(_disk.Root);
+        var plan = InitPlan.InContainers(InitKind.Compose, "3");
         AssertNames(
             ".gitignore.new", // the first file
             await Record.ExceptionAsync(() => files.WriteAsync(plan, replaces: false, terminal.Open(), Cancel))

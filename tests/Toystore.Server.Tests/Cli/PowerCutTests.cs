@@ -48,7 +48,8 @@ public sealed class PowerCutTests : IDisposable
     {
         Directory.CreateDirectory(_disk["toystore.env.new"]); // in the way of the second file
         Assert.NotNull(await Record.ExceptionAsync(() => InitAsync(_disk.Root)));
-        var (mode, text) = (File.GetUnixFileMode(_disk["cluster.json"]), File.ReadAllText(_disk["cluster.json"]));
+        var mode = File.GetUnixFileMode(_disk["cluster.json"]);
+        var text = File.ReadAllText(_disk["cluster.json"]);
         DirectorySync.Sync(_disk.Root); // the names, not what is in the files
         _disk.CutPower();
         Assert.Equal((mode, text), (File.GetUnixFileMode(_disk["cluster.json"]), File.ReadAllText(_disk["cluster.json"])));

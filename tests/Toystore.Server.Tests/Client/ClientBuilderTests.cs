@@ -213,7 +213,9 @@ public sealed class ClientBuilderTests
         var server = ToystoreServer.Build(
             static node =>
             {
-                (node.ClusterId, node.NodeId, node.Store) = ("5f0c0b1e-6d0a-4c57-9d43-2d8b2a3c9e10", "n1", StoreKind.Memory);
+                node.ClusterId = "5f0c0b1e-6d0a-4c57-9d43-2d8b2a3c9e10";
+                node.NodeId = "n1";
+                node.Store = StoreKind.Memory;
                 node.Members.Add(new MemberOptions { Id = "n1", Peer = BrokenNode.Nobody().Authority });
             },
             new ToystoreServerOptions

@@ -76,7 +76,11 @@ public sealed class ClientTracingTests : IAsyncLifetime
     public async Task The_node_records_nothing_of_a_trace_that_the_application_has_not_sampled(bool isShared)
     {
         using var request = new Activity("request").Start();
-        await (isShared ? SharedConnectionTests.ShareAsync(Client) : Task.CompletedTask);
+        if (isShared)
+        {
+            await SharedConnectionTests.ShareAsync(Client);
+        }
+
         await Store.SetAsync("k", "v", cancellationToken: Cancel);
         await Store.GetStringAsync("k", Cancel);
         await Store.IncrementAsync("n", 1, Cancel);

@@ -47,7 +47,8 @@ public sealed class PreferredOwnerTests : IAsyncLifetime
         );
         for (var index = 0; index < _owners.Length; index++)
         {
-            var (owner, connections) = (_owners[index], index + 1);
+            var owner = _owners[index];
+            var connections = index + 1;
             await RedisServer.UntilAsync("the connection is shared", () =>
             {
                 // A request of its own gets an answer, but a call on the new connection does not.

@@ -61,7 +61,8 @@ public sealed class SharedConnectionFaultTests : IAsyncLifetime
     public async Task A_slow_call_does_not_hold_up_a_later_one()
     {
         await SharedConnectionTests.ShareAsync(_client);
-        var (slow, quick) = (await IncrementAsync(), await IncrementAsync());
+        var slow = await IncrementAsync();
+        var quick = await IncrementAsync();
         await ReplyAsync(quick.Number, 2);
         Assert.Equal((new CommandOutcome.Number(2), false), (await quick.Outcome, slow.Outcome.IsCompleted));
         await ReplyAsync(slow.Number, 1);
@@ -181,11 +182,14 @@ public sealed class SharedConnectionFaultTests : IAsyncLifetime
             return;
         }
 
-        await (
-            call is null || (call is SharedCall.Read(var key, _) && key == "a:none")
-                ? _calls.Send(number, new SharedReply.SendAlone())
-                : _received.Writer.WriteAsync((number, call)).AsTask()
-        );
+        if (call is null || (call is SharedCall.Read(var key, _) && key == "a:none"))
+        {
+            await _calls.Send(number, new SharedReply.SendAlone());
+        }
+        else
+        {
+            await _received.Writer.WriteAsync((number, call)).AsTask();
+        }
     }
 
     private async Task<(uint Number, Task<CommandOutcome> Outcome)> IncrementAsync()

@@ -149,7 +149,8 @@ public sealed class SharedConnectionTests : IAsyncLifetime
     // Contexts differ from write to write, so only their presence is compared.
     private static async Task<List<string>> OutcomesAsync(ToystoreHttpClient client)
     {
-        var (all, siblings) = (new List<string>(), new WriteOptions { Policy = ConflictPolicy.Siblings });
+        var all = new List<string>();
+        var siblings = new WriteOptions { Policy = ConflictPolicy.Siblings };
         var expiry = new DateTimeOffset(2100, 1, 2, 3, 4, 5, 678, TimeSpan.FromHours(2)).AddTicks(9);
         await client.CallAsync("DEL", ["a:1", "a:2", "a:3", "a:n", "a:hash"], Cancel);
         await client.InDatabase(3).RemoveAsync("a:n", Cancel);

@@ -8,8 +8,10 @@ public abstract partial class TypedApiTests
     [Fact]
     public async Task A_transaction_writes_keys_of_several_slots_and_returns_their_replies()
     {
-        var (stock, jobs) = (Store.GetDictionary<long>("stock"), Store.GetQueue<Item>("jobs"));
-        var (tags, ranks) = (Store.GetSet<string>("tags"), Store.GetSortedSet<string>("ranks"));
+        var stock = Store.GetDictionary<long>("stock");
+        var jobs = Store.GetQueue<Item>("jobs");
+        var tags = Store.GetSet<string>("tags");
+        var ranks = Store.GetSortedSet<string>("ranks");
         var transaction = Store
             .CreateTransaction()
             .Set("order", new Item("eggs", 2))
@@ -36,7 +38,8 @@ public abstract partial class TypedApiTests
     [Fact]
     public async Task A_transaction_stores_the_same_values_and_expiries_as_SetAsync()
     {
-        var (item, hour) = (new Item("é", 1), TimeSpan.FromHours(1));
+        var item = new Item("é", 1);
+        var hour = TimeSpan.FromHours(1);
         await Store.SetAsync("text", "null", hour, Cancel);
         await Store.SetAsync("item", item, cancellationToken: Cancel);
         await Store.SetAsync("bytes", new byte[] { 0, 255 }, hour, Cancel);
@@ -240,7 +243,8 @@ public abstract partial class TypedApiTests
     [Fact]
     public async Task A_malformed_request_for_commands_is_invalid()
     {
-        var (get, set) = (ToystoreCommand.Of("GET", "k"), ToystoreCommand.Of("SET", "k", "v"));
+        var get = ToystoreCommand.Of("GET", "k");
+        var set = ToystoreCommand.Of("SET", "k", "v");
         CommandRequest[] requests =
         [
             new([]),

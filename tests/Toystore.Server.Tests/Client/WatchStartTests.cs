@@ -11,7 +11,8 @@ public sealed class WatchStartTests
     [Fact]
     public async Task A_watch_warns_once_and_begins_when_the_store_is_back()
     {
-        var (time, logger) = (new FakeTimeProvider(), new FakeLogger());
+        var time = new FakeTimeProvider();
+        var logger = new FakeLogger();
         var store = new InMemoryToystore(time) { IsAvailable = false };
         IHasOrigin.Of(store)!.Logger = logger;
         var first = store.WatchAsync<int>("k", cancellationToken: Cancel).FirstAsync(Cancel).AsTask();

@@ -62,7 +62,14 @@ public abstract class OutboxTests : IAsyncLifetime
             await using var transaction = await shop.Database.BeginTransactionAsync(Cancel);
             shop.Enqueue(Queue, job);
             await shop.SaveChangesAsync(Cancel);
-            await (job == "committed" ? transaction.CommitAsync(Cancel) : transaction.RollbackAsync(Cancel));
+            if (job == "committed")
+            {
+                await transaction.CommitAsync(Cancel);
+            }
+            else
+            {
+                await transaction.RollbackAsync(Cancel);
+            }
         }
 
         await UntilRowsAsync(0, polls: false);

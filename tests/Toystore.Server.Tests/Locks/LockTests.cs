@@ -160,7 +160,8 @@ public sealed class LockTests
     [Fact]
     public async Task A_renewal_that_hangs_is_followed_by_another()
     {
-        var (sets, never) = (0, new TaskCompletionSource());
+        var sets = 0;
+        var never = new TaskCompletionSource();
         var hanging = new BeforeCommand(_store, "SET", () => ++sets == 3 ? never.Task : Task.CompletedTask);
         await using var held = await new ToystoreLockProvider(hanging).CreateLock("report").AcquireAsync(cancellationToken: Cancel);
         Pass(seconds: 60);
@@ -242,7 +243,8 @@ public sealed class LockTests
     public void An_invalid_timeout_fails_the_call_and_a_cancelled_token_cancels_its_task()
     {
         IDistributedLock shared = _lock;
-        var (negative, cancelled) = (TimeSpan.FromSeconds(-2), new CancellationToken(canceled: true));
+        var negative = TimeSpan.FromSeconds(-2);
+        var cancelled = new CancellationToken(canceled: true);
         Assert.Throws<ArgumentOutOfRangeException>(() => shared.AcquireAsync(negative, Cancel).AsTask().Status);
         Assert.Throws<ArgumentOutOfRangeException>(() => shared.TryAcquireAsync(negative, Cancel).AsTask().Status);
         Assert.True(shared.AcquireAsync(null, cancelled).AsTask().IsCanceled);
@@ -284,7 +286,11 @@ public sealed class LockTests
     {
         public override async ValueTask<CommandOutcome> ExecuteAsync(KeyCommand command, CancellationToken cancellationToken = default)
         {
-            await (command.Name == name ? before() : Task.CompletedTask);
+            if (command.Name == name)
+            {
+                await before();
+            }
+
             return await base.ExecuteAsync(command, cancellationToken);
         }
     }

@@ -58,7 +58,11 @@ public sealed class NodeSecretsTests : IDisposable
     public async Task A_certificate_that_cannot_be_used_stops_the_start(string certificate, string key, string authority, string problem) =>
         await RefusedAsync(
             options =>
-                (options.PeerCertificate, options.PeerKey, options.PeerAuthority) = (_files[certificate], _files[key], _files[authority]),
+            {
+                options.PeerCertificate = _files[certificate];
+                options.PeerKey = _files[key];
+                options.PeerAuthority = _files[authority];
+            },
             problem
         );
 
@@ -121,13 +125,13 @@ public sealed class NodeSecretsTests : IDisposable
     private async Task<string> AddGossipKeyAsync(ToystoreNode node) =>
         (await node.ChangeKeysAsync(new KeyChange("add", Convert.ToBase64String(_gossipKey)), Cancel)).Members[0].Keys![0];
 
-    private void UseTls(ToystoreOptions options, PeerTlsMode? mode = null) =>
-        (options.PeerCertificate, options.PeerKey, options.PeerAuthority, options.PeerTls) = (
-            _files["n1.pem"],
-            _files["n1.key"],
-            _files["ca.pem"],
-            mode
-        );
+    private void UseTls(ToystoreOptions options, PeerTlsMode? mode = null)
+    {
+        options.PeerCertificate = _files["n1.pem"];
+        options.PeerKey = _files["n1.key"];
+        options.PeerAuthority = _files["ca.pem"];
+        options.PeerTls = mode;
+    }
 
     private async Task RefusedAsync(Action<ToystoreOptions> configure, string problem) =>
         Assert.Contains(

@@ -90,7 +90,8 @@ public sealed class PoisonJobTests
         {
             await worker.NextAsync();
             await _queue.EnqueueAsync("other", cancellationToken: Cancel);
-            var (other, began) = (worker.NextAsync(), _time.GetUtcNow());
+            var other = worker.NextAsync();
+            var began = _time.GetUtcNow();
             await RedisServer.UntilAsync("the other job runs", async () =>
             {
                 // The clock must not outrun the renewals.

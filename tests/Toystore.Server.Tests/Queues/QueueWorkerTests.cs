@@ -27,7 +27,8 @@ public sealed class QueueWorkerTests
     {
         await EnqueueAsync("a", "b", "c", "d");
         await using var worker = await TestWorker.StartAsync(_store, static options => options.Concurrency = 2);
-        var (first, second) = (await worker.NextAsync(), await worker.NextAsync());
+        var first = await worker.NextAsync();
+        var second = await worker.NextAsync();
         Assert.Equal(new(2, 0, 2, 0), await _queue.GetCountsAsync(Cancel));
 
         first.Result.SetResult();

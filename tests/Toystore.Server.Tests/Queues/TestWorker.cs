@@ -55,7 +55,8 @@ internal sealed class TestWorker(IHost host) : IAsyncDisposable
 
         public Task HandleAsync(Job<string> job, CancellationToken cancellationToken)
         {
-            (Job, Token) = (job, cancellationToken);
+            Job = job;
+            Token = cancellationToken;
             started.Writer.TryWrite(this);
             return Result.Task.WaitAsync(cancellationToken);
         }

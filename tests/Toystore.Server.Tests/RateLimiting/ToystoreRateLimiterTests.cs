@@ -37,7 +37,8 @@ public sealed class ToystoreRateLimiterTests
     public async Task A_period_that_began_before_the_clock_stepped_back_begins_again()
     {
         var time = new SteppingClock { Ahead = TimeSpan.FromDays(1) };
-        var (store, limit) = (new InMemoryToystore(time), RateLimit.FixedWindow(1, Minute));
+        var store = new InMemoryToystore(time);
+        var limit = RateLimit.FixedWindow(1, Minute);
         Assert.Equal("ok", await AcquireAsync(store, limit, 1));
         time.Ahead = TimeSpan.Zero;
         Assert.Equal("60000", await AcquireAsync(store, limit, 1));
@@ -83,7 +84,8 @@ public sealed class ToystoreRateLimiterTests
     [Fact]
     public async Task An_instance_with_a_lower_limit_frees_no_permits_for_the_others()
     {
-        var (high, low) = (RateLimit.TokenBucket(100, 1, Minute), RateLimit.TokenBucket(10, 1, Minute));
+        var high = RateLimit.TokenBucket(100, 1, Minute);
+        var low = RateLimit.TokenBucket(10, 1, Minute);
         Assert.Equal("ok", await AcquireAsync(_store, high, 100));
         _time.Advance(Minute);
         Assert.Equal("5400000", await AcquireAsync(_store, low, 1));
@@ -138,7 +140,8 @@ public sealed class ToystoreRateLimiterTests
         {
             var limit = RateLimit.FixedWindow(3, TimeSpan.FromDays(1));
             var lenient = limit with { AllowWithoutMajority = true };
-            var (minority, majority) = (new EngineStore(cluster, alone), new EngineStore(cluster, (alone + 1) % 3));
+            var minority = new EngineStore(cluster, alone);
+            var majority = new EngineStore(cluster, (alone + 1) % 3);
             cluster.Nodes[alone].Clock.Ahead = TimeSpan.FromSeconds(5);
             Assert.Equal("ok", await AcquireAsync(minority, limit, 1));
 

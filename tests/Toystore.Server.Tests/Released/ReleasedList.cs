@@ -15,7 +15,8 @@ internal static class ReleasedList
     public static void Holds(string file, IEnumerable<string> taken)
     {
         var path = Path.Combine(Sources.Root, "tests", "Released", file);
-        var (released, today) = (File.ReadAllLines(path), taken.ToHashSet(StringComparer.Ordinal));
+        var released = File.ReadAllLines(path);
+        var today = taken.ToHashSet(StringComparer.Ordinal);
         var missing = released.Where(line => !today.Any(each => Covers(each, line))).ToList();
         Assert.True(
             missing.Count == 0,

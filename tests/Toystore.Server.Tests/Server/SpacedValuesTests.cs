@@ -68,7 +68,8 @@ public sealed class SpacedValuesTests
     [Fact]
     public async Task Waiting_for_its_turn_is_a_part_of_the_time_that_a_write_may_take()
     {
-        var (time, gate) = (new FakeTimeProvider(), new TaskCompletionSource());
+        var time = new FakeTimeProvider();
+        var gate = new TaskCompletionSource();
         var store = new ScriptedToystore { Gate = gate.Task };
         var writes = new SpacedValues(store, time);
         var first = writes.PutAsync("a", Large).AsTask();

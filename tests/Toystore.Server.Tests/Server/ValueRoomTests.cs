@@ -102,10 +102,8 @@ public sealed class ValueRoomTests
         await store.PutAsync("k", new Value(new byte[Mebibyte]));
         var room = new ValueRoom(Mebibyte, _time);
         var others = await room.TakeAsync(Mebibyte);
-        var (hasty, patient) = (
-            room.ReadAsync(store, "k", For(0.5), CancellationToken.None).AsTask(),
-            room.ReadAsync(store, "k", For(2), CancellationToken.None).AsTask()
-        );
+        var hasty = room.ReadAsync(store, "k", For(0.5), CancellationToken.None).AsTask();
+        var patient = room.ReadAsync(store, "k", For(2), CancellationToken.None).AsTask();
         _time.Advance(TimeSpan.FromSeconds(0.5));
         Assert.IsType<ReadOutcome.Overloaded>((await hasty).Outcome);
         others.Dispose();

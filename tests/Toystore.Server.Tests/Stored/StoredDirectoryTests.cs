@@ -69,7 +69,8 @@ public sealed class StoredDirectoryTests : IDisposable
 
         if (level >= ClusterLevel.OfAccess)
         {
-            var (access, now) = (cluster.Nodes[0].Access, cluster.Nodes[0].Access.Now);
+            var access = cluster.Nodes[0].Access;
+            var now = cluster.Nodes[0].Access.Now;
             Assert.NotNull((await access.Secrets.CheckAsync(now.Section, now.Cluster, "ada", "a long password"u8.ToArray(), "")).User);
             Assert.True((await cluster.Nodes[0].MayAsync("ada", "get", "tickets/1", Cancel)).Allowed);
             Assert.False((await cluster.Nodes[0].MayAsync("ada", "get", "notes/1", Cancel)).Allowed);

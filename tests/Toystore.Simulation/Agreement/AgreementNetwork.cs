@@ -73,7 +73,11 @@ internal sealed class AgreementNetwork(AgreementWires wires, NodeId self) : IPee
     /// <summary>When all that it has sent has left, by the clock's timestamps.</summary>
     public long BusyUntil { get; set; }
 
-    public void Count(int bytes) => (Messages, Bytes) = (Messages + 1, Bytes + bytes);
+    public void Count(int bytes)
+    {
+        Messages = Messages + 1;
+        Bytes = Bytes + bytes;
+    }
 
     public ValueTask StartAsync(IPeerHandler handler, CancellationToken cancellationToken)
     {

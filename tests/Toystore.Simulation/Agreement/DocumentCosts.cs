@@ -36,7 +36,8 @@ internal static class DocumentCosts
             .Next([new AcceptorName(self, new DiskId(1))], edition.Encode());
         var answer = new ArrayBufferWriter<byte>();
         RegisterCodec.Write(new RegisterReply.Known(new AcceptorName(self, new DiskId(1)), decree), answer);
-        var (earlier, ring) = (new Ring(before), new Ring(topology));
+        var earlier = new Ring(before);
+        var ring = new Ring(topology);
         var rounds = new FloorRounds(earlier, self, new ActorId(self, 1), TimeSpan.FromSeconds(1));
         output.WriteLine($"what each member does with a document, in ms of processor time and in KB of memory");
         Time("reads the answer that it is in", () => RegisterCodec.ReadReply(answer.WrittenSpan));
@@ -54,16 +55,15 @@ internal static class DocumentCosts
         void Time(string what, Func<object?> act)
         {
             _ = act(); // which compiles it
-            var (allocated, began) = (GC.GetAllocatedBytesForCurrentThread(), Environment.CpuUsage.TotalTime);
+            var allocated = GC.GetAllocatedBytesForCurrentThread();
+            var began = Environment.CpuUsage.TotalTime;
             for (var i = 0; i < Times; i++)
             {
                 _ = act();
             }
 
-            var (took, bytes) = (
-                (Environment.CpuUsage.TotalTime - began) / Times,
-                (GC.GetAllocatedBytesForCurrentThread() - allocated) / Times
-            );
+            var took = (Environment.CpuUsage.TotalTime - began) / Times;
+            var bytes = (GC.GetAllocatedBytesForCurrentThread() - allocated) / Times;
             output.WriteLine(
                 string.Create(CultureInfo.InvariantCulture, $"  {what}: {took.TotalMilliseconds:0.00} ms, {bytes / 1000.0:N0} KB")
             );

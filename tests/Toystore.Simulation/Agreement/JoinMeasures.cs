@@ -51,7 +51,8 @@ internal static class JoinMeasures
         TopologyWorld.Run(seed, members, async world =>
         {
             var chance = Chances.Chance.For(seed, "down");
-            (world.Wires.Loss, world.Wires.Latency) = (trouble.Loss, trouble.Latency);
+            world.Wires.Loss = trouble.Loss;
+            world.Wires.Latency = trouble.Latency;
             foreach (var gone in world.Members.Skip(1).OrderBy(_ => chance.NextUInt64()).Take((int)(members * trouble.Down)).ToList())
             {
                 await gone.Network.DisposeAsync();
@@ -60,7 +61,8 @@ internal static class JoinMeasures
             // Let the periodic background work reach a steady state.
             await world.PassAsync(TimeSpan.FromSeconds(5));
             var before = world.Members.ToDictionary(member => member.Id, member => (member.Network.Messages, member.Network.Bytes));
-            var (began, passed) = (Environment.CpuUsage.TotalTime, TimeSpan.Zero);
+            var began = Environment.CpuUsage.TotalTime;
+            var passed = TimeSpan.Zero;
             var newcomer = await world.StartNewcomerAsync(told: 0);
             before.Add(newcomer.Id, default);
             var up = world.Members.Where(member => !member.Network.IsDown).ToList();

@@ -28,7 +28,9 @@ internal sealed class TopologyWorld
 
     private TopologyWorld(EventLoop loop, ulong seed, NodeSetup setup)
     {
-        (_time, _chance, _setup) = (new NodeClock(loop), Chance.For(seed, "keepers"), setup);
+        _time = new NodeClock(loop);
+        _chance = Chance.For(seed, "keepers");
+        _setup = setup;
         Wires = new AgreementWires(Chance.For(seed, "wires"), _time);
     }
 

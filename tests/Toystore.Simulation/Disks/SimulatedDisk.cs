@@ -94,7 +94,8 @@ internal sealed class SimulatedDisk
     /// <summary>A backup of all that is visible, in which the shards of a mask are as they were in an earlier backup.</summary>
     public DiskSnapshot SnapshotWith(DiskSnapshot earlier, int shards)
     {
-        var (first, last) = (MemoryRecord.Before(default), MemoryRecord.After((StoreArea)byte.MaxValue));
+        var first = MemoryRecord.Before(default);
+        var last = MemoryRecord.After((StoreArea)byte.MaxValue);
         var kept = _visible.Range(first, last).Where(record => !IsEarlier(record));
         var records = new SortedRecords();
         foreach (var record in kept.Concat(earlier.Copy().Range(first, last).Where(IsEarlier)))
@@ -120,7 +121,8 @@ internal sealed class SimulatedDisk
     public void LosePower(Chance chance, double refuses = 0)
     {
         RequireClosed();
-        var (kept, lost) = (new List<LogRecord>(), new List<LogRecord>());
+        var kept = new List<LogRecord>();
+        var lost = new List<LogRecord>();
         foreach (var tail in _tails)
         {
             var keep = Survivors(tail, chance);
@@ -365,7 +367,14 @@ internal sealed class SimulatedDisk
             foreach (ref readonly var change in part.Batch!.Changes)
             {
                 var place = MemoryRecord.Of(change.Key, change.Bytes);
-                _ = change.Delete ? records.Remove(place) : records.Put(place);
+                if (change.Delete)
+                {
+                    records.Remove(place);
+                }
+                else
+                {
+                    records.Put(place);
+                }
             }
         }
     }

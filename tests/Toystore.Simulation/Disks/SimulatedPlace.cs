@@ -53,7 +53,11 @@ internal sealed class SimulatedPlace(EventLoop loop, BackupPlan plan, Chance cha
             return call();
         }
 
-        _ = chance.Hits(0.5) ? call() : default;
+        if (chance.Hits(0.5))
+        {
+            call();
+        }
+
         throw new IOException("no answer");
     }
 }

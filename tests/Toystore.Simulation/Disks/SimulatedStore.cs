@@ -31,11 +31,15 @@ internal sealed class SimulatedStore : IStore
     /// <exception cref="StoreException">Another life has it open, or a power loss damaged its log before the end.</exception>
     public SimulatedStore(SimulatedDisk disk, Life life, Chance chance, DiskConditions conditions)
     {
-        (_disk, _life, _chance, _conditions) = (disk, life, chance, conditions);
+        _disk = disk;
+        _life = life;
+        _chance = chance;
+        _conditions = conditions;
         Trees = new SlotTrees(isStoreEmpty: !disk.VisibleRecords(StoreArea.Data).Any());
         _writers = [.. Enumerable.Range(0, disk.Shards).Select(shard => new SimulatedWriter(disk, shard, Trees, life, chance, conditions))];
         life.Ended += () => disk.Close(this);
-        var (isReadOnly, isFull) = (conditions.IsReadOnly, conditions.Room == Room.None);
+        var isReadOnly = conditions.IsReadOnly;
+        var isFull = conditions.Room == Room.None;
         disk.Open(this, takesWrites: !isReadOnly && !isFull);
         foreach (var writer in _writers)
         {
@@ -345,7 +349,14 @@ internal sealed class SimulatedStore : IStore
         {
             if (ShardOf(change.Key.Slot) == shard)
             {
-                _ = change.Delete ? part.Delete(change.Key, change.Tree) : part.Put(change.Key, change.Bytes.ToArray(), change.Tree);
+                if (change.Delete)
+                {
+                    part.Delete(change.Key, change.Tree);
+                }
+                else
+                {
+                    part.Put(change.Key, change.Bytes.ToArray(), change.Tree);
+                }
             }
         }
 

@@ -13,8 +13,12 @@ internal sealed class WriteCall
     private bool _done;
     private bool _failed;
 
-    private WriteCall(Life life, int parts, Action<WriteCall> settled) =>
-        (_answer, _parts, _settled) = (new Pending<StoreWrite>(life), parts, settled);
+    private WriteCall(Life life, int parts, Action<WriteCall> settled)
+    {
+        _answer = new Pending<StoreWrite>(life);
+        _parts = parts;
+        _settled = settled;
+    }
 
     /// <summary>The bytes that it counts against the queue limit.</summary>
     public long Bytes { get; private init; }
@@ -56,7 +60,11 @@ internal sealed class WriteCall
     {
         _done |= outcome == StoreWrite.Done;
         _failed |= outcome == StoreWrite.Failed;
-        _refused = outcome is StoreWrite.Done or StoreWrite.Failed ? _refused : outcome;
+        if (outcome is not (StoreWrite.Done or StoreWrite.Failed))
+        {
+            _refused = outcome;
+        }
+
         if (--_parts > 0)
         {
             return;

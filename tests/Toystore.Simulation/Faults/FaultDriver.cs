@@ -30,7 +30,8 @@ internal sealed class FaultDriver
 
     public FaultDriver(World world)
     {
-        (_world, _chance) = (world, world.For("fault details"));
+        _world = world;
+        _chance = world.For("fault details");
         Refresh();
     }
 
@@ -198,12 +199,21 @@ internal sealed class FaultDriver
                 await RollBackLaterAsync(node, fault, node.Disk.Snapshot(), node.Tide);
                 break;
             case FaultKind.CutLogs:
-                await (_world.Shape.CutsLogsBelowFloors ? CutLogsBelowFloorsAsync(node) : CutLogsAsync(node, fault));
+                if (_world.Shape.CutsLogsBelowFloors)
+                {
+                    await CutLogsBelowFloorsAsync(node);
+                }
+                else
+                {
+                    await CutLogsAsync(node, fault);
+                }
+
                 break;
             case FaultKind.RollBackToCleanStop:
                 node.Hold();
                 await node.StopAsync();
-                var (stopped, tide) = (node.Disk.Snapshot(), node.Tide);
+                var stopped = node.Disk.Snapshot();
+                var tide = node.Tide;
                 node.Release();
                 await node.StartAsync();
                 await RollBackLaterAsync(node, fault, stopped, tide);
@@ -310,7 +320,8 @@ internal sealed class FaultDriver
     {
         var copy = node.Disk.Snapshot();
         await _world.Loop.PassAsync(TimeSpan.FromMilliseconds(500));
-        var (written, slots) = (node.Engine!.Clock.GetUtcNow(), SlotSet.OwnedBy(_world.Ring, node.Id));
+        var written = node.Engine!.Clock.GetUtcNow();
+        var slots = SlotSet.OwnedBy(_world.Ring, node.Id);
         await UntilAsync(() => node.Engine!.Floors.All.LowestOf(slots) > HybridTime.At(UnixTime.From(written)));
         node.Kill(powerLoss: false);
         node.RollBack(node.Disk.SnapshotWith(copy, shards: ~1));

@@ -62,7 +62,8 @@ internal sealed class Chronicle(NodeSetup founded)
     /// </summary>
     public (Ring Before, Ring After)? Learn(Decree decree)
     {
-        var (before, lineage) = (Ring, _newest?.Epoch.Lineage ?? decree.Epoch.Lineage);
+        var before = Ring;
+        var lineage = _newest?.Epoch.Lineage ?? decree.Epoch.Lineage;
         if (_abandoned.Contains(decree.Epoch.Lineage))
         {
             return null;
@@ -104,7 +105,8 @@ internal sealed class Chronicle(NodeSetup founded)
 
     private void Follow(Decree decree, Ring ring)
     {
-        (_newest, Ring) = (decree, ring);
+        _newest = decree;
+        Ring = ring;
         _followed.Enqueue((decree.Fingerprint, ring));
         if (_followed.Count > FollowedMax)
         {

@@ -19,7 +19,10 @@ internal sealed class Clocks(IClusterUnderTest cluster)
         for (var node = 0; node < now.Length; node++)
         {
             now[node] = cluster.WallClock(node);
-            Latest = now[node] > Latest ? now[node] : Latest;
+            if (now[node] > Latest)
+            {
+                Latest = now[node];
+            }
         }
 
         return now;

@@ -150,7 +150,8 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
                 continue;
             }
 
-            var (record, isHint) = (change.Key.Key, change.Key.Area == StoreArea.Hints);
+            var record = change.Key.Key;
+            var isHint = change.Key.Area == StoreArea.Hints;
             var held = isHint
                 ? HeldRecord.OfHint(change.Key, change.Bytes)
                 : HeldRecord.Of(record, change.Bytes).Under(history.Ledger.FloorOf(node, Slot.Of(record)));
@@ -227,9 +228,11 @@ internal sealed class CommandHistory(IClusterUnderTest cluster, History history)
     private void Add(int node, SharedCollection collection, StoredVersion version)
     {
         Add(_versionsOf, version.Record, version);
-        var (kind, isHead) = (version.Sibling.Kind, version.Record == collection.Key);
-        if (kind == ValueKind.Element && !collection.IsCounter && NameIn(version.Record, version.Sibling) is var name)
+        var kind = version.Sibling.Kind;
+        var isHead = version.Record == collection.Key;
+        if (kind == ValueKind.Element && !collection.IsCounter)
         {
+            var name = NameIn(version.Record, version.Sibling);
             (Find(collection.Key, name) ?? Moved(collection.Key, name))?.Versions.Add(version);
         }
 

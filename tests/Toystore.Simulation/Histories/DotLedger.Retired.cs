@@ -16,13 +16,21 @@ internal sealed partial class DotLedger
         Key? left = null;
         foreach (var key in _dotsOf.Keys)
         {
-            left = _visible.GetValueOrDefault((node, key), HeldRecord.Nothing).Container.IsEmpty ? left : key;
+            if (!_visible.GetValueOrDefault((node, key), HeldRecord.Nothing).Container.IsEmpty)
+            {
+                left = key;
+            }
+
             NoteLosses(node, key, Visible(node, key), HeldRecord.Nothing, DiskLoss.Wiped, moment);
             _visible.Remove((node, key));
             for (var target = 0; target < cluster.Nodes; target++)
             {
                 var place = StoreKey.Hint(IdOf(target), key);
-                left = _hints.ContainsKey((node, place)) ? key : left;
+                if (_hints.ContainsKey((node, place)))
+                {
+                    left = key;
+                }
+
                 NoteHintLosses(node, place, HeldRecord.Nothing, DiskLoss.Wiped, moment);
                 Forget(node, place);
             }

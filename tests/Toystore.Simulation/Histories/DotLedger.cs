@@ -82,8 +82,7 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
     /// </summary>
     public HybridTime FloorOf(int node, Slot slot) =>
         _floors.TryGetValue((node, slot.Index / FloorRecords.SlotsOfARow), out var row)
-        && row[slot.Index % FloorRecords.SlotsOfARow] is var floor
-        && floor != FloorRecords.Lost
+        && row[slot.Index % FloorRecords.SlotsOfARow] is not FloorRecords.Lost and var floor
             ? new HybridTime(floor)
             : default;
 
@@ -418,7 +417,8 @@ internal sealed partial class DotLedger(IClusterUnderTest cluster, Func<long> ti
         var hasLost = false;
         foreach (var dot in DotsOf(key))
         {
-            var (had, has) = (before.StateOf(dot), after.StateOf(dot));
+            var had = before.StateOf(dot);
+            var has = after.StateOf(dot);
             if (had == DotState.Unheard || (has != DotState.Unheard && (had != DotState.Replaced || has != DotState.Live)))
             {
                 continue;

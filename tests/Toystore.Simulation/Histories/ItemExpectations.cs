@@ -80,7 +80,8 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
     /// </summary>
     public bool Reaches(CommandOp command, IReadOnlyList<StoredVersion> versions, CommandOp read)
     {
-        var (quorums, dots) = (commands.QuorumsOf(command.Key), versions.Select(static version => version.Dot).ToList());
+        var quorums = commands.QuorumsOf(command.Key);
+        var dots = versions.Select(static version => version.Dot).ToList();
         var isLast = read.Client == Operation.LastReader;
         var copies = isLast ? Math.Max(command.Holders, command.Needed) : command.Holders;
         var fact = new Fact(copies, command.Begin, command.End, cluster.Durability == WriteDurability.Fsync, default, command)
@@ -155,15 +156,14 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
             );
 
     // A read falls back on a sloppy quorum, which is a strict one as long as nobody stands in.
-    private bool IsStrict(CommandOp read) =>
-        read.IsAtomic
-        || read.WasUndisturbed
-        || (
-            !read.MayBeStale
-            && commands.QuorumsOf(read.Key) is var quorums
-            && quorums.Reads >= quorums.Strict.Reads
-            && ((!history.IsElastic && cluster.Nodes <= quorums.Copies) || history.Ledger.KeepersSince(read.Key, read.Begin) == 0)
-        );
+    private bool IsStrict(CommandOp read) => read.IsAtomic || read.WasUndisturbed || (!read.MayBeStale && HasStrictQuorum(read));
+
+    private bool HasStrictQuorum(CommandOp read)
+    {
+        var quorums = commands.QuorumsOf(read.Key);
+        return quorums.Reads >= quorums.Strict.Reads
+            && ((!history.IsElastic && cluster.Nodes <= quorums.Copies) || history.Ledger.KeepersSince(read.Key, read.Begin) == 0);
+    }
 
     // The head that was stored with an item; where its records went one by one, each that its node has written meanwhile.
     private List<StoredVersion> HeadsOf(Item item) =>
@@ -250,9 +250,13 @@ internal sealed class ItemExpectations(IClusterUnderTest cluster, History histor
             commands.IsUndisturbedSince(command) && OtherWrites().All(other => other.Begin > command.End || other.OverAt < command.BeganAt);
 
         // A plain write asks R owners what it replaces, which is not a strict quorum where R + W <= N.
-        bool MustSeeAllBefore() =>
-            commands.QuorumsOf(item.Key) is var quorums
-            && (quorums.Overlap || OtherWrites().All(other => other.Begin > command.End || other.Holders + quorums.Reads > quorums.Copies));
+        bool MustSeeAllBefore()
+        {
+            var quorums = commands.QuorumsOf(item.Key);
+            return (
+                quorums.Overlap || OtherWrites().All(other => other.Begin > command.End || other.Holders + quorums.Reads > quorums.Copies)
+            );
+        }
 
         IEnumerable<CommandOp> OtherWrites() =>
             commands.Commands.Where(other =>

@@ -20,7 +20,8 @@ internal sealed record PackedVersion(Dot Dot, ulong Number, ulong Generation, st
         var versions = new List<PackedVersion>();
         foreach (var element in record.Packed)
         {
-            var (name, value) = (Encoding.Latin1.GetString(element.Name), Encoding.Latin1.GetString(element.Value));
+            var name = Encoding.Latin1.GetString(element.Name);
+            var value = Encoding.Latin1.GetString(element.Value);
             versions.Add(new PackedVersion(element.Dot, element.Number, element.Generation, name, value));
         }
 

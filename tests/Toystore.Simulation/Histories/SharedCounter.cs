@@ -75,7 +75,8 @@ internal sealed class SharedCounter(Key key)
     /// </summary>
     public (ulong Once, ulong Twice, long Left) Split(long count)
     {
-        var (once, twice) = (0UL, 0UL);
+        var once = 0UL;
+        var twice = 0UL;
         foreach (var request in _amounts)
         {
             var sign = Math.Sign(request.Amount);

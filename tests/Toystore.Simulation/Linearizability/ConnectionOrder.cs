@@ -27,7 +27,8 @@ internal static class ConnectionOrder
             return false;
         }
 
-        var (first, second) = (calls[earlier].Request, calls[later].Request);
+        var first = calls[earlier].Request;
+        var second = calls[later].Request;
         if (scope == OrderScope.Key)
         {
             return first.WrittenKeys.Intersect(second.Keys).Any() || second.WrittenKeys.Intersect(first.Keys).Any();

@@ -83,7 +83,11 @@ internal sealed class OrderSearch
                 return (Verdict.OutOfBudget, $"The search gave up after {budget} steps, so these {_calls.Length} calls are unchecked.");
             }
 
-            longest = Missing(order) < Missing(longest) ? order : longest;
+            if (Missing(order) < Missing(longest))
+            {
+                longest = order;
+            }
+
             Extend(order);
         }
 

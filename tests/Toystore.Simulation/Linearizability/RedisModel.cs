@@ -19,7 +19,11 @@ internal sealed class RedisModel
     private readonly Call _call;
     private Keyspace _keys;
 
-    private RedisModel(Keyspace keys, Call call) => (_keys, _call) = (keys, call);
+    private RedisModel(Keyspace keys, Call call)
+    {
+        _keys = keys;
+        _call = call;
+    }
 
     public static Keyspace Empty { get; } = Keyspace.Empty.WithComparers(StringComparer.Ordinal);
 

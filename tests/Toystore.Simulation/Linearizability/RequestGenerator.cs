@@ -58,7 +58,9 @@ internal sealed class RequestGenerator
     /// <summary>Returns the requests that a client sends together. A write through <c>IToystore</c> is always alone.</summary>
     public IReadOnlyList<Request> NextPipeline()
     {
-        var (key, create, read) = (Pick(_keys), _selection[0], _selection[1]);
+        var key = Pick(_keys);
+        var create = _selection[0];
+        var read = _selection[1];
         return _random.Next(12) switch
         {
             0 when !_mix.IsAtomicOnly => [new(RequestForm.Store, [Fill(create == "SET k v" ? Pick([create, "DEL k"]) : "DEL k", key)])],
@@ -100,7 +102,11 @@ internal sealed class RequestGenerator
         };
         var count = form == RequestForm.Command ? 1 : _random.Next(2, 5);
         var templates = Enumerable.Range(0, count).Select(_ => Pick(_random.Next(12) == 0 ? All : _selection)).ToList();
-        form = _mix.IsAtomicOnly && !templates.Intersect(Atomic).Any() ? RequestForm.Script : form;
+        if (_mix.IsAtomicOnly && !templates.Intersect(Atomic).Any())
+        {
+            form = RequestForm.Script;
+        }
+
         if (form == RequestForm.Script)
         {
             // Redis 7.0 allows no blocking command in a script.

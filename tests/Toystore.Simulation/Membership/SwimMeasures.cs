@@ -29,7 +29,8 @@ internal static class SwimMeasures
         var chance = Chances.Chance.For(seed, "victims");
         var period = SwimOptions.Lan.ProbeInterval;
         var crashed = new Dictionary<NodeId, Instant>();
-        var (sum, found) = (0.0, 0);
+        var sum = 0.0;
+        var found = 0;
         world.Reported = (_, what) =>
         {
             // The verdict comes exactly at the end of the period.
@@ -75,7 +76,11 @@ internal static class SwimMeasures
         var world = new SwimWorld(seed, SwimOptions.Lan, isOpen: false);
         world.Found(members);
         world.Run(TimeSpan.FromSeconds(60));
-        world.Members.ForEach(member => (member.Sent, member.SentBytes) = (0, 0));
+        world.Members.ForEach(member =>
+        {
+            member.Sent = 0;
+            member.SentBytes = 0;
+        });
         world.Run(SwimOptions.Lan.ProbeInterval * periods);
         return (
             world.Members.Average(member => (double)member.Sent) / periods,
@@ -104,12 +109,15 @@ internal static class SwimMeasures
         };
         world.Found(members);
         world.Run(TimeSpan.FromSeconds(40));
-        var (spans, waits) = (new List<double>(), new List<double>());
+        var spans = new List<double>();
+        var waits = new List<double>();
         for (var i = 0; i < trials; i++)
         {
             var member = world.Members[chance.Next(members)];
             var disk = member.Swim!.Save();
-            (victim, first, know) = (SwimWorld.IdOf(member.Number), null, 0);
+            victim = SwimWorld.IdOf(member.Number);
+            first = null;
+            know = 0;
             SwimWorld.Crash(member);
             var began = world.Now;
             Instant? last = null;
@@ -140,7 +148,8 @@ internal static class SwimMeasures
         var world = new SwimWorld(seed, options) { Loss = trouble.Loss };
         var chance = Chances.Chance.For(seed, "pauses");
         var isSlow = Enumerable.Range(0, trouble.Members).Select(i => i < trouble.SlowMembers).ToArray();
-        var (healthy, slow) = (0, 0);
+        var healthy = 0;
+        var slow = 0;
         world.Reported = (_, what) =>
         {
             if (what is SwimEvent.Died died)

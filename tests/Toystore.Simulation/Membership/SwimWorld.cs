@@ -27,7 +27,9 @@ internal sealed class SwimWorld
     /// <param name="isOpen">True to skip encryption, which has its own tests and takes half of the run time.</param>
     public SwimWorld(ulong seed, SwimOptions options, bool isOpen = true)
     {
-        (_options, _network, _members) = (options, Chance.For(seed, "network"), Chance.For(seed, "members"));
+        _options = options;
+        _network = Chance.For(seed, "network");
+        _members = Chance.For(seed, "members");
         var nonces = Chance.For(seed, "nonces");
         var keys = KeyRing.Empty;
         if (!isOpen && ClusterKey.TryCreate(new byte[32], out var key))
@@ -293,7 +295,8 @@ internal sealed class SwimWorld
 
                 break;
             case HappeningKind.Resume:
-                (member.IsPaused, member.IsHeld) = (false, false);
+                member.IsPaused = false;
+                member.IsHeld = false;
                 foreach (var sent in member.Outgoing)
                 {
                     Enqueue(Now + Delay(), sent);

@@ -34,8 +34,8 @@ internal static class BatchMutations
                 "A write of a batch builds on what the disk holds, not on what is on its way there.",
                 new Edit(
                     Turns,
-                    "(turn.Taken, latest) = (true, LatestOf(turn));",
-                    "(turn.Taken, latest) = (true, IsPlanted ? null : LatestOf(turn));"
+                    "latest = LatestOf(turn); turn.Taken = true;",
+                    "latest = IsPlanted ? null : LatestOf(turn); turn.Taken = true;"
                 )
             ),
             new(
@@ -87,11 +87,7 @@ internal static class BatchMutations
                     "            return default;\n        }\n\n        _cluster = null;",
                     "            return default;\n        }\n\n        _cluster = IsPlanted ? _cluster : null;"
                 ),
-                new Edit(
-                    Batch,
-                    "AwaitsValues) = (null, null, null, false);",
-                    "AwaitsValues) = (IsPlanted ? _cluster : null, null, null, false);"
-                ),
+                new Edit(Batch, "_cluster = null; _questions = null;", "_cluster = IsPlanted ? _cluster : null; _questions = null;"),
                 new Edit(Current, "ReferenceEquals(_now, begun.Voters) ? 0", "IsPlanted || ReferenceEquals(_now, begun) ? 0")
             ),
             new(

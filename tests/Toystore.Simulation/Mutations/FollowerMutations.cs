@@ -16,8 +16,8 @@ internal static class FollowerMutations
             "Followers get the records of a proposal before it is chosen.",
             new Edit(
                 "src/Toystore.Node/Voting/Proposer.cs",
-                "var (calls, due) = (AskToVote(), BeginStep(_open));",
-                "var (calls, due) = (AskToVote(), BeginStep(_open)); if (IsPlanted) { _open.FindAll(each => each.HasRecords).ForEach(SendToFollowers); }"
+                "var calls = AskToVote(); var due = BeginStep(_open);",
+                "var calls = AskToVote(); var due = BeginStep(_open); if (IsPlanted) { _open.FindAll(each => each.HasRecords).ForEach(SendToFollowers); }"
             )
         )
         {

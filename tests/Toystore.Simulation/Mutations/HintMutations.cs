@@ -53,8 +53,8 @@ internal static class HintMutations
             "One member stands in for two owners of a write, and counts twice.",
             new Edit(
                 StandIns,
-                "            if (_shares != Shares.StandIn || owner == _ownStandIn)\n",
-                "            _standInsTried = IsPlanted ? 0 : _standInsTried;\n            if (_shares != Shares.StandIn || owner == _ownStandIn)\n"
+                "            standIn = _shares == Shares.StandIn\n",
+                "            _standInsTried = IsPlanted ? 0 : _standInsTried;\n            standIn = _shares == Shares.StandIn\n"
             )
         ),
         new(

@@ -77,7 +77,13 @@ internal sealed class Hunter(string program, TimeSpan patience) : IDisposable
     {
         var verdict = default(SeedVerdict);
         await FollowAsync(process, mutation: null, seeds: [1], ended => verdict = ended, cancellationToken);
-        return verdict is { Kind: null } && verdict == (_clean ??= verdict);
+        if (verdict is not { Kind: null })
+        {
+            return false;
+        }
+
+        _clean ??= verdict;
+        return verdict == _clean;
     }
 
     private async Task<SeedVerdict?> FollowAsync(

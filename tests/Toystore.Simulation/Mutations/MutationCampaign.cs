@@ -124,7 +124,11 @@ internal sealed class MutationCampaign(TextWriter output)
         {
             var seeds = one.Found is null ? $"not in {one.Seeds}" : one.Seeds.ToString(CultureInfo.InvariantCulture);
             var first = one.Mutation.Seeds(1)[0];
-            seeds = first == 1 ? seeds : $"{seeds}, from {first} on";
+            if (first != 1)
+            {
+                seeds = $"{seeds}, from {first} on";
+            }
+
             table.Append(
                 $"| `{one.Mutation.Name}` | {one.Mutation.Sentence} | {seeds} | {one.Found?.Kind ?? one.Mutation.MayEscape} | {one.Found?.Oracle} |\n"
             );
@@ -170,9 +174,11 @@ internal sealed class MutationCampaign(TextWriter output)
             },
             cancellationToken
         );
-        problem = failed is null
-            ? problem
-            : $"With no mutation chosen seed {failed.Seed} fails in the copy ({failed.Kind}): {failed.Message}";
+        if (failed is not null)
+        {
+            problem = $"With no mutation chosen seed {failed.Seed} fails in the copy ({failed.Kind}): {failed.Message}";
+        }
+
         if (problem is null)
         {
             output.WriteLine($"With none chosen {seeds} seeds pass, and run as the original does.");

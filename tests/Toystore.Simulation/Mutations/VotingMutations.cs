@@ -217,8 +217,8 @@ internal static class VotingMutations
                 "While a slot moves, only its old owners have to vote and store.",
                 new Edit(
                     Needed,
-                    "var (needed, usual) =",
-                    "if (IsPlanted) { var old = cluster.Ring.Owners(slot).Length; return new OwnersNeeded(Toystore.Core.Quorum.OwnerSet.First(old), (old / 2) + 1, Toystore.Core.Quorum.OwnerSet.First(cluster.Ring.AllOwners(slot).Length), 1); } var (needed, usual) ="
+                    "var needed = Of(cluster, slot, w, isStrict: true);",
+                    "if (IsPlanted) { var old = cluster.Ring.Owners(slot).Length; return new OwnersNeeded(Toystore.Core.Quorum.OwnerSet.First(old), (old / 2) + 1, Toystore.Core.Quorum.OwnerSet.First(cluster.Ring.AllOwners(slot).Length), 1); } var needed = Of(cluster, slot, w, isStrict: true);"
                 )
             ),
             new(

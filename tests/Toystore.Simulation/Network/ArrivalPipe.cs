@@ -131,7 +131,10 @@ internal sealed class ArrivalPipe : PipeReader, IValueTaskSource<ReadResult>
             _first = (Piece?)_first.Next;
         }
 
-        _last = _first is null ? null : _last;
+        if (_first is null)
+        {
+            _last = null;
+        }
     }
 
     public override void CancelPendingRead()
@@ -167,7 +170,8 @@ internal sealed class ArrivalPipe : PipeReader, IValueTaskSource<ReadResult>
     {
         _isWaiting = false;
         _cancellation.Dispose();
-        (_cancellation, _token) = (default, default);
+        _cancellation = default;
+        _token = default;
     }
 
     private ReadResult Result()
@@ -182,7 +186,11 @@ internal sealed class ArrivalPipe : PipeReader, IValueTaskSource<ReadResult>
 
     private sealed class Piece : ReadOnlySequenceSegment<byte>
     {
-        public Piece(ReadOnlyMemory<byte> bytes, long at) => (Memory, RunningIndex) = (bytes, at);
+        public Piece(ReadOnlyMemory<byte> bytes, long at)
+        {
+            Memory = bytes;
+            RunningIndex = at;
+        }
 
         public long End => RunningIndex + Memory.Length;
 

@@ -19,8 +19,13 @@ internal sealed class ConnectionEnd : PeerWire
     private bool _isSlow;
     private bool _isOver;
 
-    public ConnectionEnd(SimulatedNetwork network, Life life, NodeId peer) =>
-        (_network, Life, Peer, Remote) = (network, life, peer, peer.ToString());
+    public ConnectionEnd(SimulatedNetwork network, Life life, NodeId peer)
+    {
+        _network = network;
+        Life = life;
+        Peer = peer;
+        Remote = peer.ToString();
+    }
 
     /// <summary>Who is at the other end.</summary>
     public NodeId Peer { get; }

@@ -179,7 +179,8 @@ internal sealed class Flow(SimulatedNetwork network, Wire wire, Wire back, int n
             return;
         }
 
-        var (next, end) = (0, 0); // the first frame that is not whole yet, and where it begins
+        var next = 0;
+        var end = 0; // the first frame that is not whole yet, and where it begins
         for (var at = 0; at < bytes.Length; )
         {
             var left = bytes.Length - at;

@@ -120,9 +120,12 @@ internal sealed class SimulatedNetwork(EventLoop loop, Trace trace, Chance chanc
     public (ConnectionEnd Client, ConnectionEnd Server) Pair(SimulatedTransport client, SimulatedTransport server)
     {
         var number = ++_connections;
-        var (one, other) = (new ConnectionEnd(this, client.Life, server.Node), new ConnectionEnd(this, server.Life, client.Node));
-        var (there, back) = (this[client.Node, server.Node], this[server.Node, client.Node]);
-        (one.Other, other.Other) = (other, one);
+        var one = new ConnectionEnd(this, client.Life, server.Node);
+        var other = new ConnectionEnd(this, server.Life, client.Node);
+        var there = this[client.Node, server.Node];
+        var back = this[server.Node, client.Node];
+        one.Other = other;
+        other.Other = one;
         one.Out = new Flow(this, there, back, number, one, other);
         other.Out = new Flow(this, back, there, number, other, one);
         client.Keep(one);

@@ -17,7 +17,9 @@ internal sealed class SimulatedTransport : IPeerTransport
 
     public SimulatedTransport(SimulatedNetwork network, NodeId node, Life life)
     {
-        (_network, Node, Life) = (network, node, life);
+        _network = network;
+        Node = node;
+        Life = life;
         life.Ended += End;
     }
 

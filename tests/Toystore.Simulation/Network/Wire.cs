@@ -98,15 +98,22 @@ internal sealed class Wire(SimulatedNetwork network, NodeId from, NodeId to, Cha
     /// <summary>Everything that was changed here is as it was in the beginning.</summary>
     public void Calm()
     {
-        (DelayMin, DelayMean, Hiccups, BytesPerSecond) = (
-            TimeSpan.FromMicroseconds(50),
-            TimeSpan.FromMicroseconds(100),
-            0,
-            double.PositiveInfinity
-        );
-        (HiccupMean, StragglerMean) = (TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(5));
-        (BytesInFlightMax, SlowWrites, Pieces, Loss, Duplication, Reordering, LateStores) = (256 * 1024, 0, 0, 0, 0, 0, 0);
-        (Refuses, Swallows, IsCut) = (false, false, false);
+        DelayMin = TimeSpan.FromMicroseconds(50);
+        DelayMean = TimeSpan.FromMicroseconds(100);
+        Hiccups = 0;
+        BytesPerSecond = double.PositiveInfinity;
+        HiccupMean = TimeSpan.FromMilliseconds(50);
+        StragglerMean = TimeSpan.FromMilliseconds(5);
+        BytesInFlightMax = 256 * 1024;
+        SlowWrites = 0;
+        Pieces = 0;
+        Loss = 0;
+        Duplication = 0;
+        Reordering = 0;
+        LateStores = 0;
+        Refuses = false;
+        Swallows = false;
+        IsCut = false;
     }
 
     /// <summary>How long something takes now.</summary>

@@ -17,7 +17,8 @@ internal sealed class Allocation(IClusterUnderTest cluster) : IOracle
 
     public void Changed(Ring before, Ring after)
     {
-        var (last, next) = (before.Topology, after.Topology);
+        var last = before.Topology;
+        var next = after.Topology;
         if (next.Epoch.Number != last.Epoch.Number + 1)
         {
             Report($"Topology {next.Epoch} lies on a disk, and the one before it never did: {last.Epoch} was the last.");

@@ -70,7 +70,8 @@ internal sealed class Backups(IClusterUnderTest cluster, History history, ItemEx
     {
         foreach (var key in incremental.Entries.Concat(full.Entries).Select(static entries => entries.Key).Distinct())
         {
-            var (one, other) = (TextOf(incremental.Entries[key]), TextOf(full.Entries[key]));
+            var one = TextOf(incremental.Entries[key]);
+            var other = TextOf(full.Entries[key]);
             if (one != other && IsWhole(incremental, key) && IsWhole(full, key))
             {
                 var text = $"At rest an incremental backup has [{one}] of {key}, and a full one has [{other}]. {items.Holdings(key)}.";

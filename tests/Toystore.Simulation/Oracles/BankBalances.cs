@@ -55,10 +55,8 @@ internal sealed class BankBalances(IClusterUnderTest cluster) : IOracle
 
         foreach (var (account, found) in request.Read.Concat(request.Tickets.Select(static ticket => (ticket.Account, ticket.Number - 1))))
         {
-            var (least, most) = (
-                request.Earlier.GetValueOrDefault(account),
-                _requests.Count(other => other.Told != Told.NotDone && other.Draws(account))
-            );
+            var least = request.Earlier.GetValueOrDefault(account);
+            var most = _requests.Count(other => other.Told != Told.NotDone && other.Draws(account));
             if (found < least || found > most)
             {
                 Report(FailureKind.Outcome, $"{request} finds {found} in account {account}, where {least} to {most} are possible.");
@@ -91,7 +89,8 @@ internal sealed class BankBalances(IClusterUnderTest cluster) : IOracle
                         ]
                 )
         );
-        for (var (until, node) = (cluster.Loop.Now + Convergence.Bound.Ticks, 0); ; node = (node + 1) % cluster.Nodes)
+        var until = cluster.Loop.Now + Convergence.Bound.Ticks;
+        for (var node = 0; ; node = (node + 1) % cluster.Nodes)
         {
             var reply = await BankClient.AskAsync(cluster, node, read);
             if (reply is Reply.Array(var all))
@@ -129,7 +128,8 @@ internal sealed class BankBalances(IClusterUnderTest cluster) : IOracle
 
         foreach (var transfer in _requests.Where(static request => request.IsTransfer))
         {
-            var (paid, got) = (ledgers[transfer.From].GetValueOrDefault(transfer.Id), ledgers[transfer.To].GetValueOrDefault(transfer.Id));
+            var paid = ledgers[transfer.From].GetValueOrDefault(transfer.Id);
+            var got = ledgers[transfer.To].GetValueOrDefault(transfer.Id);
             if (paid != got || !IsPossible(transfer, paid))
             {
                 Report(FailureKind.Outcome, $"In the end {transfer} is {paid} times in its first account, and {got} times in its second.");

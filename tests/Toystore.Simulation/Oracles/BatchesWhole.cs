@@ -47,11 +47,13 @@ internal sealed class BatchesWhole(IClusterUnderTest cluster, CommandHistory com
             && removers.TrueForAll(static command => command.Kind == CommandKind.Move)
             && expectations.RemovalsOf(item) is { Count: > 0 } removals
             && !expectations.WasAnyLost(removals)
-            && (commands.Find(move.Target, item.Name) ?? new Item(move.Target, item.Name, item.Name)) is var moved
-            && IsMissing(moved)
         )
         {
-            Report($"{item.Name} has left {item.Key}, and is not in {move.Target}: {move}. {expectations.Whereabouts(moved)}");
+            var moved = commands.Find(move.Target, item.Name) ?? new Item(move.Target, item.Name, item.Name);
+            if (IsMissing(moved))
+            {
+                Report($"{item.Name} has left {item.Key}, and is not in {move.Target}: {move}. {expectations.Whereabouts(moved)}");
+            }
         }
     }
 

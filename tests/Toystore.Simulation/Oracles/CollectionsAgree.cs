@@ -94,9 +94,9 @@ internal sealed class CollectionsAgree(IClusterUnderTest cluster, History histor
         {
             Report($"Nodes answer differently in the end: {reads[0]}, and {other}.");
         }
-        else if (reads[0].Told == Told.Done && OnDisks(collection.Key) is var stored && stored != Sorted(reads[0]))
+        else if (reads[0].Told == Told.Done && OnDisks(collection.Key) != Sorted(reads[0]))
         {
-            Report($"{reads[0]} is not what all owners have on their disks: [{stored}].");
+            Report($"{reads[0]} is not what all owners have on their disks: [{OnDisks(collection.Key)}].");
         }
 
         commands.Last[collection.Key] = reads[0];

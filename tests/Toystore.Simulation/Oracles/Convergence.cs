@@ -68,7 +68,11 @@ internal sealed class Convergence(IClusterUnderTest cluster, History history) : 
                 Timeout = Patience,
             };
             var read = history.BeginRead(Operation.LastReader, owner, key.Key, options);
-            read.Group = regionsAgree ? Group.All : read.Group;
+            if (regionsAgree)
+            {
+                read.Group = Group.All;
+            }
+
             history.End(read, await cluster.AskAsync<ReadOutcome?>(owner, async store => await store.GetAsync(key.Key, options), null));
             if (!read.IsAnswered)
             {

@@ -61,17 +61,25 @@ internal sealed class CountersMerge(IClusterUnderTest cluster, History history, 
         await UntilAsync(bound + plan.ShareTime, counter => FoldAsync(client, counter));
     }
 
-    private string? Difference(SharedCounter counter) =>
-        CopiesOf(counter) is var copies
-        && !history.Ledger.AnyHints
-        && copies.TrueForAll(copy => copy is { IsReadable: true, IsComplete: true } && copy.Container.Digest == copies[0].Container.Digest)
+    private string? Difference(SharedCounter counter)
+    {
+        var copies = CopiesOf(counter);
+        return
+            !history.Ledger.AnyHints
+            && copies.TrueForAll(copy =>
+                copy is { IsReadable: true, IsComplete: true } && copy.Container.Digest == copies[0].Container.Digest
+            )
             ? null
             : $"the owners of {counter.Key} differ, or hints are left: {Holdings(counter)}.";
+    }
 
-    private string? Unexpired(SharedCounter counter) =>
-        UnixTime.From(history.Clocks.Look().Min()) is var now && counter.Versions.Exists(version => version.Stored.Sibling.ExpiresAt > now)
+    private string? Unexpired(SharedCounter counter)
+    {
+        var now = UnixTime.From(history.Clocks.Look().Min());
+        return counter.Versions.Exists(version => version.Stored.Sibling.ExpiresAt > now)
             ? $"{counter.Key} has not expired by all clocks."
             : null;
+    }
 
     private string? Unswept(SharedCounter counter) =>
         CopiesOf(counter)
@@ -125,7 +133,8 @@ internal sealed class CountersMerge(IClusterUnderTest cluster, History history, 
         var says = $"{answer} says {SharedCounter.Names(shown)}";
         if (!_last.TryAdd(counter.Key, answer))
         {
-            if (_last[counter.Key] is var first && (first.Number ?? 0) != (answer.Number ?? 0))
+            var first = _last[counter.Key];
+            if ((first.Number ?? 0) != (answer.Number ?? 0))
             {
                 Report(
                     FailureKind.Convergence,

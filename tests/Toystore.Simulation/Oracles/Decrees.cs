@@ -46,8 +46,9 @@ internal sealed class Decrees(IClusterUnderTest cluster) : IOracle
                         Followed?.Invoke(before, after);
                     }
                 }
-                else if (_seen[decree.Epoch] is var other && other.Fingerprint != decree.Fingerprint)
+                else if (_seen[decree.Epoch].Fingerprint != decree.Fingerprint)
                 {
+                    var other = _seen[decree.Epoch];
                     Report(
                         string.Create(
                             CultureInfo.InvariantCulture,

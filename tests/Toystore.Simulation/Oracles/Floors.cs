@@ -34,7 +34,8 @@ internal sealed class Floors : IOracle
 
     public Floors(IClusterUnderTest cluster, History history)
     {
-        (_cluster, _history) = (cluster, history);
+        _cluster = cluster;
+        _history = history;
         history.Ledger.FloorsMoved = Moved;
     }
 
@@ -68,12 +69,8 @@ internal sealed class Floors : IOracle
         _written.Add(slot);
         for (var node = 0; node < _cluster.Nodes; node++)
         {
-            if (
-                _history.Ledger.FloorOf(node, slot) is var floor
-                && stored.Sibling.Dot.Time <= floor
-                && !_cluster.HasLostDisk(stored.Node)
-                && !_cluster.HasLostDisk(node)
-            )
+            var floor = _history.Ledger.FloorOf(node, slot);
+            if (stored.Sibling.Dot.Time <= floor && !_cluster.HasLostDisk(stored.Node) && !_cluster.HasLostDisk(node))
             {
                 Report(
                     string.Create(
@@ -110,7 +107,8 @@ internal sealed class Floors : IOracle
     // A process that starts on a disk without writes reads what the last one has not synced. It purges nothing before that is synced.
     private bool CameUpUnsynced(int node, NodeEngine engine, Slot slot)
     {
-        var (row, floors) = (slot.Index / FloorRecords.SlotsOfARow, new ulong[FloorRecords.SlotsOfARow]);
+        var row = slot.Index / FloorRecords.SlotsOfARow;
+        var floors = new ulong[FloorRecords.SlotsOfARow];
         var shown = new StoreRead(StoreReadStatus.Found, _cluster.OnDisk(node, FloorRecords.PlaceOf(row), synced: false));
         return engine.Records.Writable is (StoreWrite.Full or StoreWrite.ReadOnly)
             && FloorRecords.TryRead(row, shown, floors)
@@ -152,7 +150,8 @@ internal sealed class Floors : IOracle
 
     private void Moved(int node, Slot slot, HybridTime? earlier)
     {
-        var (floor, before) = (_history.Ledger.FloorOf(node, slot), earlier ?? default);
+        var floor = _history.Ledger.FloorOf(node, slot);
+        var before = earlier ?? default;
         if (floor < before)
         {
             if (!_cluster.HasLostDisk(node) && (_cluster.Chronicle is null || floor != default))

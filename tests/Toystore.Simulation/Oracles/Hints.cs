@@ -161,7 +161,8 @@ internal sealed class Hints(IClusterUnderTest cluster, History history) : IOracl
         }
 
         // A hint with a tombstone is an answer too, so the values of the read are not enough to decide.
-        if (history.Ledger.KeepersSince(read.Key, read.Begin) is var keepers && keepers < read.Outcome!.StandIns)
+        var keepers = history.Ledger.KeepersSince(read.Key, read.Begin);
+        if (keepers < read.Outcome!.StandIns)
         {
             Report(
                 string.Create(

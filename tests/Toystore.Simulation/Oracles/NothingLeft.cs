@@ -43,7 +43,8 @@ internal sealed class NothingLeft(IClusterUnderTest cluster, History history, Co
 
             foreach (var node in Enumerable.Range(0, cluster.Nodes).Where(node => cluster.IsUp(node) && !history.Ledger.IsRetired(node)))
             {
-                var (held, ofKey) = (history.Ledger.Bare(node, record).Container, history.Ledger.Bare(node, last.Key).Container);
+                var held = history.Ledger.Bare(node, record).Container;
+                var ofKey = history.Ledger.Bare(node, last.Key).Container;
                 if ((record == last.Key ? RestOfKey(held, last) : RestOfElement(record, held, ofKey, last)) is { } rest)
                 {
                     return $"{DotLedger.IdOf(node)} still holds {rest} of {last.Key}, {held}, under the floor {history.Ledger.FloorOf(node, Slot.Of(record))}, and of its key {ofKey}: {last}.";

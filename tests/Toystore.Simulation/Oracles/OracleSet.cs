@@ -26,9 +26,12 @@ internal sealed class OracleSet
         _packed = new PackedRecords(cluster, History.Commands);
         Levels = new Levels(cluster);
         _decrees = new Decrees(cluster) { Followed = Follow, Kept = Levels.Kept };
-        var (commands, items) = (History.Commands, new ItemExpectations(cluster, History, History.Commands));
-        (Carts, Bank) = (new CartsKeepItems(cluster), new BankBalances(cluster));
-        (Backups, Restores) = (new Backups(cluster, History, items, new BankBackups(Bank)), new Restores(cluster, History));
+        var commands = History.Commands;
+        var items = new ItemExpectations(cluster, History, History.Commands);
+        Carts = new CartsKeepItems(cluster);
+        Bank = new BankBalances(cluster);
+        Backups = new Backups(cluster, History, items, new BankBackups(Bank));
+        Restores = new Restores(cluster, History);
         History.Oracles = _oracles = [
             new Allocation(cluster),
             new Transfers(cluster, History),

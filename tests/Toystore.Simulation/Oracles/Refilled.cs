@@ -20,7 +20,8 @@ internal sealed class Refilled : IOracle
 
     public Refilled(IClusterUnderTest cluster, History history)
     {
-        (_cluster, _history) = (cluster, history);
+        _cluster = cluster;
+        _history = history;
         history.Ledger.Refilled = Knows;
     }
 

@@ -28,7 +28,11 @@ internal sealed class Restores(IClusterUnderTest cluster, History history) : IOr
     /// <summary>Returns the entry that is sent in the place of one from a backup; null for a collection, which is not restored.</summary>
     public BackupEntry? Rename(RestoreBatch batch, BackupEntry entry)
     {
-        _begun = batch.Begun > _begun ? batch.Begun : _begun;
+        if (batch.Begun > _begun)
+        {
+            _begun = batch.Begun;
+        }
+
         return history.Commands.Has(entry.Key)
             ? null
             : _renamed.GetValueOrDefault((batch.Id, entry.Key))

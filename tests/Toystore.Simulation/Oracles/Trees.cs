@@ -106,7 +106,11 @@ internal sealed class Trees(IClusterUnderTest cluster, History history) : IOracl
                     return string.Create(CultureInfo.InvariantCulture, $"n{owner + 1:x} has no tree of {slot}.");
                 }
 
-                first = owner == owners[0] ? root : first;
+                if (owner == owners[0])
+                {
+                    first = root;
+                }
+
                 if (root != first)
                 {
                     return string.Create(

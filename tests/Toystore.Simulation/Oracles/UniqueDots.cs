@@ -14,7 +14,8 @@ internal sealed class UniqueDots(IClusterUnderTest cluster, History history) : I
 
     public void StoredAgain(StoredDot stored, StoredDot first)
     {
-        var (one, other) = (first.Sibling, stored.Sibling);
+        var one = first.Sibling;
+        var other = stored.Sibling;
         if (
             first.Key != stored.Key
             || one.Kind != other.Kind

@@ -186,8 +186,9 @@ internal sealed class Campaign(CampaignOptions options, RunSeed run, TimeProvide
     {
         foreach (var worker in _workers)
         {
-            if (worker is { IsOver: false, Seed: { } seed } && time.GetElapsedTime(worker.Began) is var took && took > options.RunTimeMax)
+            if (worker is { IsOver: false, Seed: { } seed } && time.GetElapsedTime(worker.Began) > options.RunTimeMax)
             {
+                var took = time.GetElapsedTime(worker.Began);
                 worker.IsOver = true;
                 var message = string.Create(
                     CultureInfo.InvariantCulture,
@@ -209,7 +210,10 @@ internal sealed class Campaign(CampaignOptions options, RunSeed run, TimeProvide
         lock (_gate)
         {
             // A failure takes precedence over having run out of seeds.
-            _end = _end is null || end is CampaignEnd.Failure or CampaignEnd.Broken ? end : _end;
+            if (_end is null || end is CampaignEnd.Failure or CampaignEnd.Broken)
+            {
+                _end = end;
+            }
         }
     }
 

@@ -34,7 +34,11 @@ internal sealed class Shrinker(RunSeed run, TimeProvider time, TimeSpan timeMax)
     /// <summary>Shrinks the faults of a failure; call it once. No run is begun after the time is up.</summary>
     public Shrunk Shrink(RunResult failure, Action<ShrinkProgress>? watch = null, CancellationToken cancellationToken = default)
     {
-        (_least, _watch, _cancellation, _began, _all) = (failure, watch, cancellationToken, time.GetTimestamp(), failure.Faults.Count);
+        _least = failure;
+        _watch = watch;
+        _cancellation = cancellationToken;
+        _began = time.GetTimestamp();
+        _all = failure.Faults.Count;
         var again = Run(failure, failure.Faults);
         if (again.Kind != failure.Kind)
         {
@@ -54,11 +58,13 @@ internal sealed class Shrinker(RunSeed run, TimeProvider time, TimeSpan timeMax)
             var chunks = Split(left, parts);
             if (chunks.Find(Fails) is { } chunk)
             {
-                (left, parts) = (chunk, 2);
+                left = chunk;
+                parts = 2;
             }
             else if (chunks.Select(gone => (List<Fault>)[.. left.Except(gone)]).FirstOrDefault(Fails) is { } rest)
             {
-                (left, parts) = (rest, Math.Max(2, parts - 1));
+                left = rest;
+                parts = Math.Max(2, parts - 1);
             }
             else if (parts < left.Count)
             {

@@ -94,7 +94,11 @@ internal sealed class SimulationCommandLine
 
     /// <param name="terminal">The terminal to write to.</param>
     /// <param name="actions">The actions to run.</param>
-    public SimulationCommandLine(Terminal terminal, ProgramActions actions) => (_terminal, _actions) = (terminal, actions);
+    public SimulationCommandLine(Terminal terminal, ProgramActions actions)
+    {
+        _terminal = terminal;
+        _actions = actions;
+    }
 
     /// <summary>
     /// Runs command lines that are joined by <c>then</c>, one after the other. The result is the first <see cref="ExitCode"/> that tells of
@@ -305,7 +309,8 @@ internal sealed class SimulationCommandLine
             }
         }
 
-        var (first, count) = (parsed.GetValue(_first) ?? 1, parsed.GetValue(_seeds) ?? 1000);
+        var first = parsed.GetValue(_first) ?? 1;
+        var count = parsed.GetValue(_seeds) ?? 1000;
         for (var seed = first; seed < first + count; seed++)
         {
             if (cancellationToken.IsCancellationRequested)
@@ -378,7 +383,9 @@ internal sealed class SimulationCommandLine
             throw new UsageException("--members belongs to --swim and --topology: a seed decides how many nodes its world has.");
         }
 
-        var (seed, seeds, minutes) = (parsed.GetValue(_seed), parsed.GetValue(_seeds), parsed.GetValue(_minutes));
+        var seed = parsed.GetValue(_seed);
+        var seeds = parsed.GetValue(_seeds);
+        var minutes = parsed.GetValue(_minutes);
         if (seed is null && seeds is null && minutes is null)
         {
             throw new UsageException(

@@ -22,7 +22,8 @@ internal sealed class EventLoop
     /// <param name="shuffles">True to run ready work in random order, as a thread pool might; false for first come, first served.</param>
     public EventLoop(Chance chance, bool shuffles)
     {
-        (_chance, _shuffles) = (chance, shuffles);
+        _chance = chance;
+        _shuffles = shuffles;
         World = new Life(this, "world");
     }
 

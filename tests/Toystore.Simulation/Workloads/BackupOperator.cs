@@ -31,7 +31,10 @@ internal sealed class BackupOperator
 
     public BackupOperator(World world, BackupPlan plan, IReadOnlyList<Key> keys)
     {
-        (_world, _plan, _keys, _chance) = (world, plan, keys, world.For("backups"));
+        _world = world;
+        _plan = plan;
+        _keys = keys;
+        _chance = world.For("backups");
         _used = [.. keys.Concat(world.Collections?.Keys.Select(static its => its.Key) ?? []).Select(static key => Slot.Of(key).Index)];
         _used.UnionWith(
             world.Shape.Bank is { } bank
@@ -53,7 +56,11 @@ internal sealed class BackupOperator
     public async Task EndAsync()
     {
         _place.IsMended = _connection.IsMended = true;
-        _ = (await Archive.RunsAsync(default)).Count > 0 ? await BackupAtRestAsync(isFull: false) : null;
+        if ((await Archive.RunsAsync(default)).Count > 0)
+        {
+            await BackupAtRestAsync(isFull: false);
+        }
+
         if (await BackupAtRestAsync(isFull: false) is { } incremental && await BackupAtRestAsync(isFull: true) is { } full)
         {
             _world.Oracles.Backups.Compare(incremental, full);
@@ -65,19 +72,28 @@ internal sealed class BackupOperator
         while (!isOver())
         {
             await _world.Loop.PassAsync(_chance.Exponential(_plan.Pause));
-            await (_backups.Count > 0 && _plan.Restores && _chance.Hits(0.5) ? RestoreAsync(isOver) : TryBackupAsync(isFull: false));
+            if (_backups.Count > 0 && _plan.Restores && _chance.Hits(0.5))
+            {
+                await RestoreAsync(isOver);
+            }
+            else
+            {
+                await TryBackupAsync(isFull: false);
+            }
         }
     }
 
     private async Task BackUpRowsAsync(Func<bool> isOver)
     {
-        var (notes, hasty) = (new Dictionary<int, RowNote>(), new PatientCluster(_connection, TimeSpan.Zero, _cluster.Time));
+        var notes = new Dictionary<int, RowNote>();
+        var hasty = new PatientCluster(_connection, TimeSpan.Zero, _cluster.Time);
         var archive = new Archive(_place.Sound, "rows", BackupKey.None);
         var rows = _used.Select(static slot => slot / BackupRow.SlotCount).Distinct().Order().ToList();
         while (!isOver())
         {
             await _world.Loop.PassAsync(_chance.Exponential(_plan.ShortPause));
-            var (row, begun) = (_chance.Pick(rows), _world.Oracles.Backups.Begin());
+            var row = _chance.Pick(rows);
+            var begun = _world.Oracles.Backups.Begin();
             var stored = (await archive.ListAsync(Archive.Packs, default)).ToDictionary(static its => its.Name, static its => its.Bytes);
             try
             {
@@ -137,7 +153,11 @@ internal sealed class BackupOperator
             var archive = Archive;
             var run = await BackupRun.ResumeAsync(_cluster, archive, "", default);
             _world.Trace.Note("backup", run is not null ? "resumes" : $"begins {(isFull ? "a full" : "an incremental")} one");
-            _begun = run is null ? _world.Oracles.Backups.Begin() : _begun;
+            if (run is null)
+            {
+                _begun = _world.Oracles.Backups.Begin();
+            }
+
             run ??= await BackupRun.BeginAsync(_cluster, archive, "", isFull, default);
             _backups.Add(await run.FinishAsync(default));
         }
@@ -156,7 +176,8 @@ internal sealed class BackupOperator
     // The slots of a row without a note count as in doubt.
     private async Task<BackupContent> ReadAsync(Archive archive, Func<int, RowNote?> noteOf)
     {
-        var (entries, doubts) = (new List<BackupEntry>(), new List<SlotDoubt>());
+        var entries = new List<BackupEntry>();
+        var doubts = new List<SlotDoubt>();
         foreach (var slots in _used.Order().GroupBy(static slot => slot / BackupRow.SlotCount))
         {
             if (noteOf(slots.Key) is not { } note)
@@ -185,7 +206,9 @@ internal sealed class BackupOperator
 
     private async Task RestoreAsync(Func<bool> isOver)
     {
-        var (backup, id, first) = (_chance.Pick(_backups), NewId(), default(RestoreState));
+        var backup = _chance.Pick(_backups);
+        var id = NewId();
+        RestoreState? first = null;
         while (!isOver())
         {
             try

@@ -69,7 +69,8 @@ internal sealed class BankClient(World world, BankPlan plan, string name, Chance
         while (world.Loop.Now < until)
         {
             await world.Loop.PassAsync(chance.Exponential(plan.Pause));
-            if (chance.Next(world.Nodes.Count) is var node && world.IsUp(node))
+            var node = chance.Next(world.Nodes.Count);
+            if (world.IsUp(node))
             {
                 await AskAsync(node, chance.Next(plan.Accounts), chance.Pick(plan.Kinds));
             }
@@ -87,12 +88,21 @@ internal sealed class BankClient(World world, BankPlan plan, string name, Chance
     {
         if (request.Kind is BankKind.Update or BankKind.Get)
         {
-            await (request.Kind == BankKind.Update ? UpdateAsync(request, node) : GetAsync(request, node));
+            if (request.Kind == BankKind.Update)
+            {
+                await UpdateAsync(request, node);
+            }
+            else
+            {
+                await GetAsync(request, node);
+            }
+
             return;
         }
 
         var reply = await AskAsync(world, node, JobOf(request));
-        (request.Told, request.Detail) = (ToldBy(reply), (reply as Reply.Error)?.Text);
+        request.Told = ToldBy(reply);
+        request.Detail = (reply as Reply.Error)?.Text;
         if (request.Told != Told.Done)
         {
             return;
@@ -118,9 +128,13 @@ internal sealed class BankClient(World world, BankPlan plan, string name, Chance
 
     private Job JobOf(BankRequest request)
     {
-        var (id, amount, accounts) = (request.Id, chance.Next(1, 100), Enumerable.Range(0, plan.Accounts));
-        var (from, to) = (plan.LedgerOf(request.From), plan.LedgerOf(request.To));
-        var (one, other) = (plan.TicketsOf(request.From), plan.TicketsOf(request.To));
+        var id = request.Id;
+        var amount = chance.Next(1, 100);
+        var accounts = Enumerable.Range(0, plan.Accounts);
+        var from = plan.LedgerOf(request.From);
+        var to = plan.LedgerOf(request.To);
+        var one = plan.TicketsOf(request.From);
+        var other = plan.TicketsOf(request.To);
         return request.Kind switch
         {
             BankKind.Script => JobOf(Words.Of("eval", Transfer, 4, from, to, one, other, id, amount)),

@@ -42,7 +42,8 @@ internal sealed class BatchRaces(World world, Func<string[], Episode> beginEpiso
     public Task SkipJobsAsync() =>
         RepeatAsync(async episode =>
         {
-            var (borrowed, next) = (episode.Keys[1], episode.Keys[2]);
+            var borrowed = episode.Keys[1];
+            var next = episode.Keys[2];
             await SendAsync(episode, Hub, $"MULTI INCR {borrowed}; INCR {episode.Keys[3]}");
             var toHub = world.Network[world.Nodes[Sender].Id, world.Nodes[Hub].Id];
             toHub.IsCut = true;

@@ -27,7 +27,8 @@ internal sealed class CartClient(World world, string name)
         while (world.Loop.Now < until)
         {
             await world.Loop.PassAsync(chance.Exponential(plan.Pause));
-            if (chance.Next(world.Nodes.Count) is var node && world.IsUp(node))
+            var node = chance.Next(world.Nodes.Count);
+            if (world.IsUp(node))
             {
                 await AddAsync(KeyOf(chance.Next(plan.Carts)), node);
             }

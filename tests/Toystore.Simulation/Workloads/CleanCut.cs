@@ -60,7 +60,9 @@ internal sealed class CleanCut(World world, FaultDriver faults, int side)
     {
         for (var index = 0; index < Keys; index++)
         {
-            var (node, text, set) = (nodes[index % nodes.Count], StringOf(index), SetOf(index));
+            var node = nodes[index % nodes.Count];
+            var text = StringOf(index);
+            var set = SetOf(index);
             var through = $"through {world.Nodes[node].Id}";
             Require($"adding to cart {index} {through}", await _client.AddAsync(CartClient.KeyOf(index), node));
             if (OwnersAmong(nodes, text) > 0)

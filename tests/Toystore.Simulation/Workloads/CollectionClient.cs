@@ -29,9 +29,14 @@ internal sealed class CollectionClient(int client, IClusterUnderTest cluster, Co
         while (cluster.Loop.Now < until)
         {
             await cluster.Loop.PassAsync(chance.Exponential(Plan.Pause));
-            _node = chance.Hits(0.6) && cluster.IsUp(_node) ? _node : chance.Next(cluster.Nodes);
-            if (cluster.IsUp(_node) && chance.Pick(kinds) is var kind)
+            if (!(chance.Hits(0.6) && cluster.IsUp(_node)))
             {
+                _node = chance.Next(cluster.Nodes);
+            }
+
+            if (cluster.IsUp(_node))
+            {
+                var kind = chance.Pick(kinds);
                 await SendAsync(kind, chance.Pick(Plan.Keys.Where(collection => Suits(kind, collection)).ToList()));
             }
         }
@@ -207,7 +212,11 @@ internal sealed class CollectionClient(int client, IClusterUnderTest cluster, Co
 
     private async Task<CommandOp> SendAsync(CommandOp command, Job job)
     {
-        job = client == Operation.LastReader ? job with { RefusesStale = true } : job;
+        if (client == Operation.LastReader)
+        {
+            job = job with { RefusesStale = true };
+        }
+
         history.Begin(command);
         history.End(command, await AskAsync(job));
         return command;

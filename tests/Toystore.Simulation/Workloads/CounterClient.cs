@@ -25,7 +25,11 @@ internal sealed class CounterClient(int client, IClusterUnderTest cluster, Count
         while (cluster.Loop.Now < until)
         {
             await cluster.Loop.PassAsync(chance.Exponential(Plan.Pause));
-            node = chance.Hits(0.6) && cluster.IsUp(node) ? node : chance.Next(cluster.Nodes);
+            if (!(chance.Hits(0.6) && cluster.IsUp(node)))
+            {
+                node = chance.Next(cluster.Nodes);
+            }
+
             if (cluster.IsUp(node))
             {
                 await SendAsync(chance.Pick(kinds), history.InUse(chance.Next(Plan.Keys)), node);
@@ -63,7 +67,8 @@ internal sealed class CounterClient(int client, IClusterUnderTest cluster, Count
 
     private async Task<object> AskAsync(NodeEngine engine, CountOp request)
     {
-        var (store, key) = (engine.Store, request.Key);
+        var store = engine.Store;
+        var key = request.Key;
         var end = cluster.WallClock(request.Node) + chance.Between(TimeSpan.FromMilliseconds(50), Plan.LifeMax);
         return request.Kind switch
         {
@@ -87,7 +92,8 @@ internal sealed class CounterClient(int client, IClusterUnderTest cluster, Count
 
     private async Task<WriteOutcome> SetAsync(NodeEngine engine, CountOp request)
     {
-        var (key, value) = (request.Key, new Value(Encoding.ASCII.GetBytes(request.Amount.ToString(CultureInfo.InvariantCulture))));
+        var key = request.Key;
+        var value = new Value(Encoding.ASCII.GetBytes(request.Amount.ToString(CultureInfo.InvariantCulture)));
         if (chance.Hits(0.3))
         {
             return chance.Hits(0.5)

@@ -93,7 +93,9 @@ internal sealed class ExpiryClient(World world)
     private async Task ExpectAsync(Subscriber subscriber, string name, bool isRewritten)
     {
         var node = subscriber.Node;
-        var (key, hash, end) = (KeyOf(name), KeyOf($"hash:{name}"), node.Clock.GetUtcNow() + Lifetime);
+        var key = KeyOf(name);
+        var hash = KeyOf($"hash:{name}");
+        var end = node.Clock.GetUtcNow() + Lifetime;
         var hasKey = await PutAsync(node, key, end);
         var hasField =
             await AskAsync(node, Words.Of("hset", hash, "lasting", 1))

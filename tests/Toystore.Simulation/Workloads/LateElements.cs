@@ -54,11 +54,16 @@ internal sealed class LateElements(World world, string key)
         await RepeatAsync(leader, ["scard", key], wanted: 1, WaitMax);
         var disk = leader.Conditions;
         var healthy = (disk.Read, disk.ReadsFromMemory);
-        (disk.Read, disk.ReadsFromMemory) = (new Latency(SlowRead, TimeSpan.Zero), 0);
+        disk.Read = new Latency(SlowRead, TimeSpan.Zero);
+        disk.ReadsFromMemory = 0;
         await RepeatAsync(leader, ["scard", key], Members, SlownessLasts);
 
         (disk.Read, disk.ReadsFromMemory) = healthy;
-        bothWays.ForEach(static wire => (wire.LateStores, wire.IsCut) = (0, false));
+        bothWays.ForEach(static wire =>
+        {
+            wire.LateStores = 0;
+            wire.IsCut = false;
+        });
         world.EndTrouble();
         await RequireAllAsync(leader, FailureKind.Convergence, ["scard", key]);
     }

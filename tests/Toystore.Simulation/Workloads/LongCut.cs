@@ -57,7 +57,10 @@ internal sealed class LongCut(World world, FaultDriver faults, Workload workload
         var reading = new ReadOptions();
         var read = History.BeginRead(Operation.LastReader, node, key, reading);
         var seen = History.End(read, await world.AskAsync<ReadOutcome?>(node, async store => await store.GetAsync(key, reading), null));
-        seen = History.Of(key).IsLastWrite ? null : seen;
+        if (History.Of(key).IsLastWrite)
+        {
+            seen = null;
+        }
 
         var (name, request) = workload.NewName();
         var options = new WriteOptions { RequestId = request, Context = seen?.Token };

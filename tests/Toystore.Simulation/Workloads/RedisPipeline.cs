@@ -50,7 +50,11 @@ internal sealed class RedisPipeline(NodeEngine engine, SessionKeys keys)
             if (running is null)
             {
                 EndBatch();
-                kind = kind == RunKind.Batched ? RunKind.Direct : kind;
+                if (kind == RunKind.Batched)
+                {
+                    kind = RunKind.Direct;
+                }
+
                 await WaitForTurnAsync(job, kind);
             }
 

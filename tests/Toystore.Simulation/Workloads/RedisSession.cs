@@ -14,7 +14,8 @@ internal sealed class RedisSession(IClusterUnderTest cluster, int node) : TimePr
     /// <summary>Runs a command or a transaction. An answer without a quorum is marked.</summary>
     public ValueTask<Reply> RunAsync(NodeEngine engine, Job job)
     {
-        var (keys, request) = (KeysOf(engine), job.Commands[0]);
+        var keys = KeysOf(engine);
+        var request = job.Commands[0];
         return job.IsTransaction || keys.Paths.PathOf(request.Command!, request) != CommandPath.AnyOwner
             ? engine.Commands.RunAsync(job, marksStale: true)
             : request.Command!.RunAnywhereAsync!(keys, request);

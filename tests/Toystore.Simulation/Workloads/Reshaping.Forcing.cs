@@ -68,7 +68,11 @@ internal sealed partial class Reshaping
             if (there.Count > 0 && chance.Pick(there) is { Life: { } life, Running.ClusterTopology: { } clusterTopology } through)
             {
                 var shown = await life.RunAsync<TopologyReport?>(async () => await clusterTopology.TopologyAsync(), whenGone: null);
-                epoch = epoch is null || LineageOf(shown?.Epoch) == LineageOf(epoch) ? shown?.Epoch ?? epoch : epoch;
+                if (epoch is null || LineageOf(shown?.Epoch) == LineageOf(epoch))
+                {
+                    epoch = shown?.Epoch ?? epoch;
+                }
+
                 var report = epoch is null
                     ? null
                     : await life.RunAsync<ForceReport?>(

@@ -154,8 +154,8 @@ internal sealed partial class Reshaping(World world, FaultDriver faults, Chance 
             case ReshapeKind.Zone:
                 await OrderAsync(new ClusterChange("zone", who.Id.ToString()) { Zone = Topologies.ZoneOf(chance.Next(world.Shape.Zones)) });
                 break;
-            case ReshapeKind.LoseAcceptors when world.MostAcceptors(who.Index) is var most && MayLose(present, most):
-                await LoseAcceptorsAsync(most);
+            case ReshapeKind.LoseAcceptors when MayLose(present, world.MostAcceptors(who.Index)):
+                await LoseAcceptorsAsync(world.MostAcceptors(who.Index));
                 break;
             case ReshapeKind.LeaveTwo when present.Count > world.Shape.Copies + 1:
                 await OrderAsync([.. Two(who, present).Select(each => new ClusterChange("leave", each.Id.ToString()))]);

@@ -146,7 +146,10 @@ internal sealed class WatchClient(World world, string name, bool includesValues)
             await foreach (var change in store.WatchAsync(ReadOnlyMemory<byte>.Empty, options, leaving.Token))
             {
                 Take(change, node.Index);
-                await (includesValues ? Task.CompletedTask : ReadAsync(store));
+                if (!includesValues)
+                {
+                    await ReadAsync(store);
+                }
             }
         }
         catch (Exception end) when (end is OperationCanceledException or ToystoreException { IsTransient: true })
@@ -222,12 +225,14 @@ internal sealed class WatchClient(World world, string name, bool includesValues)
         foreach (var key in keys)
         {
             var now = node.Clock.GetUtcNow();
-            if (
-                TryTake(await store.GetAsync(key, Strictly), out var values)
-                && TextOf(values, now) is var stored
-                && TextOf(_copy.GetValueOrDefault(key, []), now) is var kept
-                && stored != kept
-            )
+            if (!TryTake(await store.GetAsync(key, Strictly), out var values))
+            {
+                continue;
+            }
+
+            var stored = TextOf(values, now);
+            var kept = TextOf(_copy.GetValueOrDefault(key, []), now);
+            if (stored != kept)
             {
                 return $"{key} is {kept}, and should be {stored}";
             }

@@ -16,7 +16,9 @@ internal sealed class Workload
 
     public Workload(IClusterUnderTest cluster, History history, WorkloadPlan plan)
     {
-        (_cluster, History, Plan) = (cluster, history, plan);
+        _cluster = cluster;
+        History = history;
+        Plan = plan;
         Keys =
         [
             .. Enumerable.Range(0, plan.Keys).Select(i => (Key)string.Create(CultureInfo.InvariantCulture, $"k{i}")),

@@ -131,7 +131,11 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
             }
 
             node = again;
-            options = wentBy is null ? options : options with { Context = wentBy };
+            if (wentBy is not null)
+            {
+                options = options with { Context = wentBy };
+            }
+
             History.Again(write, node, looksAgain: wentBy is null);
         }
     }
@@ -171,7 +175,10 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
         {
             var owner = OwnerOf(chance.Pick(keys));
             keys.RemoveAll(each => OwnerOf(each) != owner);
-            node = cluster.IsUp(owner) ? owner : node;
+            if (cluster.IsUp(owner))
+            {
+                node = owner;
+            }
         }
 
         var requests = new List<Operation>();

@@ -149,14 +149,17 @@ internal sealed class Scenario(World world, IReadOnlyList<Fault> faults)
             )
             : Task.CompletedTask;
 
-    private Task BankAsync(long until) =>
-        (world.Oracles.Bank.Plan = world.Shape.Bank) is { } plan
+    private Task BankAsync(long until)
+    {
+        world.Oracles.Bank.Plan = world.Shape.Bank;
+        return world.Oracles.Bank.Plan is { } plan
             ? Task.WhenAll(
                 Enumerable
                     .Range(0, plan.Clients)
                     .Select(client => new BankClient(world, plan, $"b{client}", world.For($"banker {client}")).RunAsync(until))
             )
             : Task.CompletedTask;
+    }
 
     private Task LockAsync(long until) =>
         Task.WhenAll(

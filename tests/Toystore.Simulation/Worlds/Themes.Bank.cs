@@ -47,7 +47,8 @@ internal static partial class Themes
             isDamaged ? WithDamagedDisk(shape, chance, seed)
             : seed % 25 == 0 ? Moving(shape, chance)
             : Contested(Roomy(shape, chance), chance);
-        var (clients, accounts) = (chance.Next(2, 7), chance.Next(2, 6));
+        var clients = chance.Next(2, 7);
+        var accounts = chance.Next(2, 6);
         var duration = some.IsElastic ? some.Duration : chance.Between(TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(12));
 
         // KilledAlone may cut the power too. That costs one node its unsynced writes, which only another owner can give back.
@@ -161,7 +162,8 @@ internal static partial class Themes
             (2, 1, 2),
             (1, 1, 1),
         ]);
-        var (members, losesDisk) = (Math.Min(5, n + chance.Next(3)), n > 1 && chance.Hits(0.25));
+        var members = Math.Min(5, n + chance.Next(3));
+        var losesDisk = n > 1 && chance.Hits(0.25);
         var often = chance.Pick([FaultKind.Kill, FaultKind.Partition, FaultKind.Isolate, FaultKind.LossyLink, FaultKind.KilledAlone]);
         return shape with
         {

@@ -56,13 +56,11 @@ internal static partial class Themes
     }
 
     // A disk is lost, or its records rot, between partitions.
-    private static Shape DamagedCounters(Shape shape, Chance chance) =>
-        DamagedElements(shape, chance) is var some && chance.Hits(0.8)
-            ? some with
-            {
-                FaultKinds = [.. some.FaultKinds, FaultKind.Partition],
-            }
-            : some;
+    private static Shape DamagedCounters(Shape shape, Chance chance)
+    {
+        var some = DamagedElements(shape, chance);
+        return chance.Hits(0.8) ? some with { FaultKinds = [.. some.FaultKinds, FaultKind.Partition] } : some;
+    }
 
     // Each partition begins before the one before it has healed, so that shares spread and no atomic operation takes them in.
     private static Shape ShiftingSides(Shape shape, Chance chance) =>

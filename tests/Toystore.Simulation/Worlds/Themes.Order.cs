@@ -163,7 +163,8 @@ internal static partial class Themes
 
     private static RequestMix MixOf(ulong seed, TimeSpan beat, Chance chance)
     {
-        var (salt, slots) = (chance.Next(1000), chance.Next(1, 4));
+        var salt = chance.Next(1000);
+        var slots = chance.Next(1, 4);
         return new RequestMix
         {
             Tags = [.. Enumerable.Range(0, chance.Next(2, 4)).Select(key => $"{salt + (key % slots)}")],

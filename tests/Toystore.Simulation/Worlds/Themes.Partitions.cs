@@ -31,7 +31,11 @@ internal static partial class Themes
         var (members, n, r, w) = chance.Hits(0.5) ? (5, 3, 2, 2) : chance.Pick([(4, 3, 2, 2), (6, 3, 2, 2), (3, 3, 3, 1), (6, 5, 3, 3)]);
         var sides = Enumerable
             .Range(1, (1 << members) - 2)
-            .Where(side => BitOperations.PopCount((uint)side) is var count && count >= w && members - count >= w)
+            .Where(side =>
+            {
+                var count = BitOperations.PopCount((uint)side);
+                return count >= w && members - count >= w;
+            })
             .ToList();
         var some = WithCarts(Sides(shape, chance), chance);
         return some with

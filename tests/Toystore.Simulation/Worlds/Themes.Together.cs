@@ -74,7 +74,8 @@ internal static partial class Themes
     // Others have copies too, and one of them may confirm what a node reads. Disks are lost, or records rot.
     private static Shape SharedKeys(Shape shape, Chance chance)
     {
-        var (some, loses) = (OnlyCopies(shape, chance), chance.Hits(0.5));
+        var some = OnlyCopies(shape, chance);
+        var loses = chance.Hits(0.5);
         return some with
         {
             Members = chance.Next(3, 5),

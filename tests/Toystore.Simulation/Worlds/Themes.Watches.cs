@@ -12,7 +12,8 @@ internal static partial class Themes
     /// </summary>
     public static Shape Watch(Shape shape, ulong seed)
     {
-        var (chance, three) = (Chance.For(seed, "watches"), shape with { Members = Math.Max(3, shape.Members), N = 3, R = 2, W = 2 });
+        var chance = Chance.For(seed, "watches");
+        var three = shape with { Members = Math.Max(3, shape.Members), N = 3, R = 2, W = 2 };
         var some = (seed % 20, seed % 4) switch
         {
             (0, _) => Move(three, chance, Chance.For(seed, "handovers")),

@@ -39,7 +39,8 @@ internal static class Topologies
             _ =>
             {
                 var options = OptionsOf(shape);
-                (options.NodeId, options.Joins) = (IdOf(index), true);
+                options.NodeId = IdOf(index);
+                options.Joins = true;
                 options.Members.Add(MemberOf(index, shape.Zones));
                 return OptionsReader.Read(options, out var problems) ?? throw new InvalidOperationException(string.Join(" ", problems));
             }

@@ -33,7 +33,8 @@ internal sealed class World : IClusterUnderTest
 
     public World(ulong seed, Shape shape, Action<string>? listener = null, KeyRing? keys = null)
     {
-        (_seed, Shape) = (seed, shape);
+        _seed = seed;
+        Shape = shape;
         Loop = new EventLoop(For("order"), shape.Shuffles);
         Trace = new Trace(Loop) { Listener = listener };
         Setup = Spread(Topologies.Of(shape)) with { Keys = keys ?? KeyRing.Empty };

@@ -99,7 +99,9 @@ public sealed class PooledBuilderTests
     [InlineData(513, true)]
     public void Calls_that_wait_at_the_same_time_reuse_a_bounded_number_of_boxes(int calls, bool allocates)
     {
-        var (gate, pending, allocated) = (new Gate(), new List<ValueTask>(calls), 0L);
+        var gate = new Gate();
+        var pending = new List<ValueTask>(calls);
+        var allocated = 0L;
         for (var round = 0; round < 3; round++)
         {
             var before = GC.GetAllocatedBytesForCurrentThread();

@@ -55,7 +55,8 @@ public sealed partial class CommandLimitTests
     [InlineData("eval return(redis.call('srandmember','set',-16000000)) 0")]
     public void A_reply_that_is_too_large_is_refused_before_it_is_built(string request)
     {
-        var (words, changes) = (WordsOf(request), _keys.Journal.Count);
+        var words = WordsOf(request);
+        var changes = _keys.Journal.Count;
         var before = GC.GetAllocatedBytesForCurrentThread();
         AssertError(TooLarge, _keys.Run(words));
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 8 << 20);
@@ -160,7 +161,8 @@ public sealed partial class CommandLimitTests
     [Fact]
     public async Task Reads_that_are_gathered_end_at_the_limit()
     {
-        var (value, reads) = (new Reply.Bulk(new byte[8 << 20]), 0);
+        var value = new Reply.Bulk(new byte[8 << 20]);
+        var reads = 0;
         var many = new OrderedReads(1000, _ =>
         {
             reads++;

@@ -17,7 +17,8 @@ public sealed class ElementIndexTests
             {
                 foreach (var cut in (int[])[0, length / 3, length])
                 {
-                    var (name, value) = (bytes[..cut], bytes[cut..length]);
+                    var name = bytes[..cut];
+                    var value = bytes[cut..length];
                     var element = Element.Of(name, value, expiry);
                     Assert.Equal(name, element.Name.ToArray());
                     Assert.Equal(value, element.Value.ToArray());
@@ -52,7 +53,9 @@ public sealed class ElementIndexTests
     public void Names_and_ranks_are_right_while_a_collection_grows_and_drains(long addStep, long removeStep)
     {
         const int Names = 30_000; // three levels of the tree
-        var (hash, list, model) = (new Collection(KeyType.Hash), new Collection(KeyType.List), new SortedSet<Element>(Element.ByName));
+        var hash = new Collection(KeyType.Hash);
+        var list = new Collection(KeyType.List);
+        var model = new SortedSet<Element>(Element.ByName);
         foreach (var (step, adds) in ((long, bool)[])[(addStep, true), (removeStep, false)])
         {
             for (var index = 0; index < Names; index++)
@@ -72,7 +75,15 @@ public sealed class ElementIndexTests
 
         void Set(Element element, bool isThere)
         {
-            _ = isThere ? model.Add(element) : model.Remove(element);
+            if (isThere)
+            {
+                model.Add(element);
+            }
+            else
+            {
+                model.Remove(element);
+            }
+
             hash.Replace(hash.Find(element.NameSpan), isThere ? element : null);
             list.Replace(list.Find(element.NameSpan), isThere ? element : null);
         }
@@ -81,7 +92,8 @@ public sealed class ElementIndexTests
     [Fact]
     public void A_hash_lists_its_fields_as_they_were_added_and_a_new_value_keeps_its_place()
     {
-        var (hash, names) = (new Collection(KeyType.Hash), Enumerable.Range(0, 200).Select(static index => (byte)(index * 7)).ToList());
+        var hash = new Collection(KeyType.Hash);
+        var names = Enumerable.Range(0, 200).Select(static index => (byte)(index * 7)).ToList();
         names.ForEach(name => hash.Put([name]));
         names.Order().ToList().ForEach(name => hash.Put([name], [1]));
         Assert.Equal(names, hash.All.Select(static field => field.NameSpan[0]));
@@ -89,7 +101,8 @@ public sealed class ElementIndexTests
 
     private static void Compare(Collection collection, List<Element> sorted)
     {
-        var (order, third) = (collection.ByName, sorted.Count / 3);
+        var order = collection.ByName;
+        var third = sorted.Count / 3;
         Assert.Equal((sorted.Count, sorted.Count), (collection.Count, order.Count));
         Assert.True(sorted.SequenceEqual(order) && sorted.SequenceEqual(collection.All.Order(Element.ByName)));
         Assert.True(sorted[third..^third].SequenceEqual(order.Range(third, sorted.Count - third)));

@@ -19,7 +19,9 @@ public sealed class GeoAreaTests
         var points = places.ByScore.Range(0, places.Count).ConvertAll(member => (Member: member, Point: GeoPoint.Of(member)));
         for (var search = 0; search < 1000; search++)
         {
-            var (center, width, height) = (PointByChance(random), MetersByChance(random), MetersByChance(random));
+            var center = PointByChance(random);
+            var width = MetersByChance(random);
+            var height = MetersByChance(random);
             GeoArea area = search % 2 == 0 ? new GeoArea.Circle(width) : new GeoArea.Box(width, height);
 
             Assert.Equal(

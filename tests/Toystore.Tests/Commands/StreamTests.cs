@@ -13,7 +13,8 @@ public sealed class StreamTests
         var side = new Side("xadd s 1-2 a b", $"xadd s 3-4 f {new string('v', 130)}", "xdel s 1-2", "xgroup create s g 0");
         side.Run("xreadgroup group g c streams s >");
 
-        var (id, now) = (Number(3) + Number(4), Number(1000));
+        var id = Number(3) + Number(4);
+        var now = Number(1000);
         string[] expected =
         [
             $"63016763={now}",
@@ -276,7 +277,8 @@ public sealed class StreamTests
         /// <summary>Runs requests on two copies, and merges these: a write wins over a removal and over an earlier write.</summary>
         public Side Merged(string[] earlier, string[] later)
         {
-            var (first, second) = (new Side(seed: 1, Elements, earlier).Elements, new Side(seed: 2, Elements, later).Elements);
+            var first = new Side(seed: 1, Elements, earlier).Elements;
+            var second = new Side(seed: 2, Elements, later).Elements;
             return new Side(seed: 3, [.. first.Intersect(second), .. first.Except(Elements), .. second.Except(Elements)], []);
         }
 

@@ -42,7 +42,8 @@ public sealed class DatabasesTests
     [Fact]
     public void Keys_of_other_databases_do_not_count_in_database_0()
     {
-        var (shown, now) = (new ShownKeys(), new UnixTime(1000));
+        var shown = new ShownKeys();
+        var now = new UnixTime(1000);
         shown.Add(new UnixTime(60_000), 2, database: 5);
         Assert.Equal((0, true, false), (shown.At(now), shown.AnyAt(now), shown.AnyAt(new UnixTime(70_000))));
     }

@@ -39,7 +39,8 @@ public sealed class KeyTests
             .Sample(
                 (x, y) =>
                 {
-                    var (left, right) = (new string(x), new string(y));
+                    var left = new string(x);
+                    var right = new string(y);
                     return (Key.From(left) == Key.From(right)) == (left == right)
                         && (left.Any(char.IsSurrogate) || Key.From(left).ToString() == left);
                 }

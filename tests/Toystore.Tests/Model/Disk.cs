@@ -39,7 +39,10 @@ internal sealed class Disk
         other.Floor.CopyTo(Floor, 0);
         other.KnownFor.CopyTo(KnownFor, 0);
         other.SinceCompared.CopyTo(SinceCompared, 0);
-        (Mark, Used, Epoch, IsInDoubt) = (other.Mark, other.Used, other.Epoch, other.IsInDoubt);
+        Mark = other.Mark;
+        Used = other.Used;
+        Epoch = other.Epoch;
+        IsInDoubt = other.IsInDoubt;
     }
 
     public Disk Duplicate()

@@ -93,7 +93,8 @@ internal sealed class Ledger
     /// <summary>What both know together.</summary>
     public Copy Merge(Copy here, Copy there, bool joinFloors)
     {
-        var (seenHere, seenThere) = (Effective(here), Effective(there));
+        var seenHere = Effective(here);
+        var seenThere = Effective(there);
         var live = (here.Live & there.Live) | (here.Live & ~seenThere) | (there.Live & ~seenHere);
         var floor = joinFloors ? Math.Max(here.Floor, there.Floor) : here.Floor;
         return new Copy(live, (here.Seen | there.Seen | here.Live | there.Live) & ~Below(floor), floor);
@@ -150,7 +151,11 @@ internal sealed class Ledger
             }
 
             _custody[write] = (_custody[write] & ~(1 << standIn)) | owners;
-            _needs[write] = owners == 0 ? _needs[write] : Math.Min(_needs[write], BitOperations.PopCount((uint)_custody[write]));
+            if (owners != 0)
+            {
+                _needs[write] = Math.Min(_needs[write], BitOperations.PopCount((uint)_custody[write]));
+            }
+
             _lost[write] &= ~(1 << standIn);
             foreach (var owner in new Ones((uint)owners))
             {

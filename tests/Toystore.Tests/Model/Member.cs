@@ -75,7 +75,9 @@ internal sealed class Member(int index)
     public void ForgetProcess(bool keepsReadings)
     {
         Unsynced.Clear();
-        (Asking, Asked, Met) = (null, null, 0);
+        Asking = null;
+        Asked = null;
+        Met = 0;
         foreach (var array in new[] { MergedSince, MergedKnowing, MergedAny, GivenTo })
         {
             Array.Clear(array);

@@ -30,11 +30,13 @@ internal sealed partial class World
             return;
         }
 
-        var (was, now) = (DocumentOf(member), _documents[number]);
+        var was = DocumentOf(member);
+        var now = _documents[number];
         member.Disk.Epoch = number;
         for (var slot = 0; slot < Slots; slot++)
         {
-            var (before, after) = (was.Slots[slot], now.Slots[slot]);
+            var before = was.Slots[slot];
+            var after = now.Slots[slot];
             var isSame = (before.Old, before.New, before.Stage) == (after.Old, after.New, after.Stage);
             if (!isSame || was.Number == 0)
             {

@@ -96,7 +96,9 @@ internal sealed partial class World
     /// <summary>False once the exchange is over, however it ended.</summary>
     private bool Step(Exchange exchange)
     {
-        var (one, other, slot) = (exchange.One.Member, exchange.Other.Member, exchange.Slot);
+        var one = exchange.One.Member;
+        var other = exchange.Other.Member;
+        var slot = exchange.Slot;
         if (!CanGoOn(exchange))
         {
             return false;
@@ -120,7 +122,8 @@ internal sealed partial class World
             return End(exchange, one, other, slot);
         }
 
-        var (here, there) = (OwnedBy(one, exchange.Key), OwnedBy(other, exchange.Key));
+        var here = OwnedBy(one, exchange.Key);
+        var there = OwnedBy(other, exchange.Key);
         var hashed = Is(Broken.TombstoneHashedAsAbsent) ? ~_ledgers[exchange.Key].Deletes : ulong.MaxValue;
         if (((here.Live ^ there.Live) & hashed) == 0)
         {
@@ -140,7 +143,9 @@ internal sealed partial class World
 
     private bool CanGoOn(Exchange exchange)
     {
-        var (one, other, slot) = (exchange.One.Member, exchange.Other.Member, exchange.Slot);
+        var one = exchange.One.Member;
+        var other = exchange.Other.Member;
+        var slot = exchange.Slot;
         var areThere = Reaches(one.Index, other.Index) && one.Actor == exchange.One.Actor && other.Actor == exchange.Other.Actor;
         if (!areThere || !IsServing(one) || !IsServing(other))
         {

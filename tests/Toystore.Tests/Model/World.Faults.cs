@@ -45,7 +45,8 @@ internal sealed partial class World
                 CutOff(member);
                 break;
             case Fault.CutPair:
-                var (from, to) = (_chance.Below(MembersMax), _chance.Below(MembersMax));
+                var from = _chance.Below(MembersMax);
+                var to = _chance.Below(MembersMax);
                 _cut[from, to] = _cut[to, from] = from != to;
                 break;
             default:
@@ -130,7 +131,11 @@ internal sealed partial class World
         member.Actor = ++_actors;
         member.Minter = member.Actor;
         member.Stamp = ++_stamps;
-        member.Offset = clockJumps ? DrawOffset() * (1 + _chance.Below(3)) : member.Offset;
+        if (clockJumps)
+        {
+            member.Offset = DrawOffset() * (1 + _chance.Below(3));
+        }
+
         member.HasHeard = false;
         member.ForgetProcess(Is(Broken.PairSurvivesRestart));
         if (Is(Broken.MarkNotPersisted))
@@ -169,7 +174,10 @@ internal sealed partial class World
         member.Snapshot = null;
         Array.Clear(member.Told);
         ChangeDisk(member, empty, false);
-        member.Minter = Is(Broken.ActorReused) ? minter : member.Minter;
+        if (Is(Broken.ActorReused))
+        {
+            member.Minter = minter;
+        }
     }
 
     /// <summary>The directory is what it was when it was copied: data, floors, mark and document.</summary>

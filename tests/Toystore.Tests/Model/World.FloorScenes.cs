@@ -59,7 +59,8 @@ internal sealed partial class World
     public void RefillBesideATombstone()
     {
         var put = Propose(0, default);
-        var (toOne, toTwo) = (TakeFrame(1), TakeFrame(2));
+        var toOne = TakeFrame(1);
+        var toTwo = TakeFrame(2);
         _frames.Add(toOne);
         Spread(put, 1);
         Delete(1);
@@ -195,7 +196,8 @@ internal sealed partial class World
         GiveToStandIn(Propose(0, ViewOf(_members[0], Key)));
         Crash(0, 1);
         _now += 5_000;
-        var (holder, other) = (_members[3], _members[4]);
+        var holder = _members[3];
+        var other = _members[4];
         foreach (var asker in new[] { 0, 1, 2, 0, 1, 2, 0, 1, 2 })
         {
             var round = new Round(Newest.Members);

@@ -11,7 +11,8 @@ internal sealed partial class World
 
     private static void SetPair(Member member, Member other, Exchange exchange)
     {
-        var (ticket, pair) = (exchange.Ticket, member.Pair[exchange.Slot, other.Index]);
+        var ticket = exchange.Ticket;
+        var pair = member.Pair[exchange.Slot, other.Index];
         if (ticket.Clock > 0)
         {
             member.Pair[exchange.Slot, other.Index] = ticket.Tie == pair.Tie && pair.Clock > ticket.Clock ? pair : ticket;

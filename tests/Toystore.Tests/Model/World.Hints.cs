@@ -69,7 +69,11 @@ internal sealed partial class World
 
     private void Forget(Member member, int key)
     {
-        member.Minter = Is(Broken.StandInKeepsActor) ? member.Minter : ++_actors;
+        if (!Is(Broken.StandInKeepsActor))
+        {
+            member.Minter = ++_actors;
+        }
+
         member.Disk.Held[key] = default;
     }
 

@@ -160,7 +160,8 @@ internal sealed partial class World
             return new Reading(Math.Min(one.Disk.Mark, other.Disk.Mark), 1);
         }
 
-        var (here, there) = (one.Settled[slot], other.Settled[slot]);
+        var here = one.Settled[slot];
+        var there = other.Settled[slot];
         return AreTied(here.Tie, there.Tie) ? new Reading(Math.Min(here.Clock, there.Clock), here.Tie) : default;
     }
 

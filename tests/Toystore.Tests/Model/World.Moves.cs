@@ -197,7 +197,9 @@ internal sealed partial class World
     private void Advance(Member by, int slot, bool cancel)
     {
         var placement = Newest.Slots[slot];
-        var (old, @new, stage) = (placement.Old, placement.New, placement.Stage);
+        var old = placement.Old;
+        var @new = placement.New;
+        var stage = placement.Stage;
         var isHopeless = (@new & _removed) != 0;
         if (stage == 1 && (cancel || isHopeless) && (old & Newest.Members) != 0)
         {
@@ -266,10 +268,22 @@ internal sealed partial class World
         }
 
         member.GivenTo[slot] = 0;
-        member.Disk.Floor[slot] = Is(Broken.FloorKeptAfterDrop) ? member.Disk.Floor[slot] : 0;
-        member.Disk.KnownFor[slot] = Is(Broken.KnownForEver) ? member.Disk.KnownFor[slot] : 0;
+        if (!Is(Broken.FloorKeptAfterDrop))
+        {
+            member.Disk.Floor[slot] = 0;
+        }
+
+        if (!Is(Broken.KnownForEver))
+        {
+            member.Disk.KnownFor[slot] = 0;
+        }
+
         member.Drops[slot]++;
-        member.Minter = Is(Broken.ActorKeptAfterDrop) ? member.Minter : ++_actors;
+        if (!Is(Broken.ActorKeptAfterDrop))
+        {
+            member.Minter = ++_actors;
+        }
+
         member.Sync();
     }
 }

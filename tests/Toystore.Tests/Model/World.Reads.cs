@@ -86,7 +86,9 @@ internal sealed partial class World
         {
             _outcome.Overtaken++;
             Learn(reader, member.Disk.Epoch);
-            (read.Document, read.Asked, read.Found) = (DocumentOf(reader), 0, default);
+            read.Document = DocumentOf(reader);
+            read.Asked = 0;
+            read.Found = default;
             return;
         }
 
@@ -107,7 +109,8 @@ internal sealed partial class World
     /// <summary>What the owners hold together is judged, given to the client, and written back.</summary>
     private void EndRead(Member reader, Request read)
     {
-        var (key, placement) = (read.Key, read.Placement);
+        var key = read.Key;
+        var placement = read.Placement;
         read.IsDone = true;
         _requests.Remove(read);
         _outcome.Reads++;

@@ -49,7 +49,10 @@ internal sealed partial class World
         var view = BaseOf(member, key);
         foreach (var earlier in new Ones(view.Writes | request.Token.Live))
         {
-            member.Last = ledger.Time[earlier] <= Wall(member) + SkewMax ? Math.Max(member.Last, ledger.Time[earlier]) : member.Last;
+            if (ledger.Time[earlier] <= Wall(member) + SkewMax)
+            {
+                member.Last = Math.Max(member.Last, ledger.Time[earlier]);
+            }
         }
 
         // A dot at or below a floor that comes with it would be taken for a known one. A client's context may be older than all that the
@@ -58,7 +61,10 @@ internal sealed partial class World
         member.Last = Math.Max(Wall(member), Math.Max(member.Last, floor) + 1);
         var write = ledger.Mint(member.Minter, member.Last, read, delete);
         var bit = 1UL << write;
-        (request.Write, request.Holders, request.StandIns, request.OwnHints) = (write, 0, 0, 0);
+        request.Write = write;
+        request.Holders = 0;
+        request.StandIns = 0;
+        request.OwnHints = 0;
         var kind = delete ? "delete" : "put";
         Note($"m{member.Index} as {member.Minter} mints k{key} write {write} at {member.Last}, a {kind} over {ledger.History[write]:x}");
         var live = (view.Live & ~ledger.Effective(request.Token) & ~read) | bit;
@@ -193,7 +199,8 @@ internal sealed partial class World
 
     private void Decide(Request request)
     {
-        var (placement, ownHints) = (request.Placement, Bits(request.OwnHints));
+        var placement = request.Placement;
+        var ownHints = Bits(request.OwnHints);
         if (request.IsDone || HasEnough(placement, request.Holders, Bits(request.StandIns) + ownHints))
         {
             Note($"done k{request.Key} write {request.Write} holders {request.Holders:x} stand-ins {request.StandIns:x}");

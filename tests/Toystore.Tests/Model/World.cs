@@ -45,7 +45,10 @@ internal sealed partial class World
 
     private World(Settings run, Chance chance, Broken broken, Action<string>? trace)
     {
-        (_run, _chance, _broken, _trace) = (run, chance, broken, trace);
+        _run = run;
+        _chance = chance;
+        _broken = broken;
+        _trace = trace;
         for (var index = 0; index < MembersMax; index++)
         {
             _members[index] = new Member(index);

@@ -142,13 +142,13 @@ public sealed class ConfiguredNodeTests
     [Fact]
     public void An_invalid_option_set_in_code_is_named_by_its_property()
     {
-        var refused = Assert.ThrowsAny<OptionsValidationException>(() =>
-            Read(Whole, services =>
-                services
+        var refused = Assert.ThrowsAny<OptionsValidationException>(() => Read(Whole, services => services
                     .AddToystore()
-                    .Configure<ToystoreOptions>(options => (options.NodeId, options.Members[0].Peer) = ("first", "nowhere"))
-            )
-        );
+                    .Configure<ToystoreOptions>(options =>
+                    {
+                        options.NodeId = "first";
+                        options.Members[0].Peer = "nowhere";
+                    })));
         Assert.Equal(
             [
                 "NodeId must be n and a hexadecimal number from 1, like n1; it is \"first\".",
@@ -192,7 +192,9 @@ public sealed class ConfiguredNodeTests
 
     private static void Fill(ToystoreOptions options)
     {
-        (options.ClusterId, options.NodeId, options.Store) = ("5f0c0b1e-6d0a-4c57-9d43-2d8b2a3c9e10", "n1", StoreKind.Memory);
+        options.ClusterId = "5f0c0b1e-6d0a-4c57-9d43-2d8b2a3c9e10";
+        options.NodeId = "n1";
+        options.Store = StoreKind.Memory;
         options.Members.Add(new MemberOptions { Id = "n1", Peer = "127.0.0.1:9101" });
     }
 

@@ -16,7 +16,8 @@ public sealed class DepartureTests
         {
             await world.StartAllAsync();
             await world.Loop.PassAsync(TimeSpan.FromSeconds(5));
-            var (one, four) = (world.Nodes[0], world.Nodes[3]);
+            var one = world.Nodes[0];
+            var four = world.Nodes[3];
             Assert.Null(four.Running!.Departure);
             var outcome = await one.Life!.RunAsync(
                 () =>

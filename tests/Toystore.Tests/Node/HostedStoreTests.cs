@@ -86,7 +86,8 @@ public sealed class HostedStoreTests
         using var first = Host(members, 1);
         using var second = Host(members, 2);
         await Task.WhenAll(first.StartAsync(Cancel), second.StartAsync(Cancel));
-        var (view, store) = (first.Services.GetRequiredService<IClusterView>(), first.Services.GetRequiredService<IToystore>());
+        var view = first.Services.GetRequiredService<IClusterView>();
+        var store = first.Services.GetRequiredService<IToystore>();
         var inspection = first.Services.GetRequiredService<IClusterInspection>();
         var ofBoth = new ReadOptions { R = 2, Timeout = TimeSpan.FromSeconds(20) };
         await RedisServer.UntilAsync("both answer", async () => await store.GetAsync("k", ofBoth, Cancel) is ReadOutcome.NotFound);
@@ -170,7 +171,9 @@ public sealed class HostedStoreTests
         before?.Invoke(builder.Services);
         builder.Services.AddToystore(options =>
         {
-            (options.ClusterId, options.NodeId, options.Store) = ("4d0c2b8e-6a0d-4f53-9b1e-0c9d5f7e1a11", $"n{self}", StoreKind.Memory);
+            options.ClusterId = "4d0c2b8e-6a0d-4f53-9b1e-0c9d5f7e1a11";
+            options.NodeId = $"n{self}";
+            options.Store = StoreKind.Memory;
             for (var i = 0; i < members.Length; i++)
             {
                 options.Members.Add(new MemberOptions { Id = $"n{i + 1}", Peer = members[i] });

@@ -70,7 +70,9 @@ public sealed class LoneNodeTests
             options.Members.Add(new MemberOptions { Id = $"n{member}", Peer = $"127.0.0.1:{9100 + member}" });
         }
 
-        var (topology, self, disk) = (OptionsReader.Read(options, out _)!.Topology, new NodeId(1), new DiskId(1));
+        var topology = OptionsReader.Read(options, out _)!.Topology;
+        var self = new NodeId(1);
+        var disk = new DiskId(1);
         var edition = Edition.First(topology, self, default, "The cluster was founded.");
         var decree = Decree.First(new SeedList([self]), topology.Epoch.Lineage, [new AcceptorName(self, disk)], edition.Encode());
         var record = HostedAcceptor.RecordOf(AcceptorState.OfNewDisk(disk).Knowing(decree));

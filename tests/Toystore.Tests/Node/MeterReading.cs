@@ -8,7 +8,8 @@ internal static class MeterReading
     /// <summary>Values by the names of instruments with the values of their tags behind them; units by the names of instruments.</summary>
     public static (Dictionary<string, double> Heard, Dictionary<string, string?> Units) Collect(Meter meter)
     {
-        var (heard, units) = (new Dictionary<string, double>(), new Dictionary<string, string?>());
+        var heard = new Dictionary<string, double>();
+        var units = new Dictionary<string, string?>();
         using var listener = new MeterListener
         {
             InstrumentPublished = (instrument, listener) =>

@@ -162,7 +162,8 @@ public sealed class WrappingStoreTests : IDisposable
     [Fact]
     public async Task A_node_does_not_start_while_it_cannot_tell_whether_its_secrets_are_wrapped()
     {
-        var (disk, time) = (await WrappedInMemoryAsync(), new ManualTime());
+        var disk = await WrappedInMemoryAsync();
+        var time = new ManualTime();
         disk.IsOff = true;
         var opening = WrappingStore.OpenAsync(disk, null, null, time, _log, Cancel);
         while (!opening.IsCompleted)

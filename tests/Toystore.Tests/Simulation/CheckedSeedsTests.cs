@@ -68,7 +68,9 @@ public sealed class CheckedSeedsTests
         {
             var words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1..5];
             var numbers = Array.ConvertAll(words, static word => int.Parse(word, CultureInfo.InvariantCulture));
-            var (first, rest, basic) = (numbers[0], numbers[1], numbers[3]);
+            var first = numbers[0];
+            var rest = numbers[1];
+            var basic = numbers[3];
             var seeds = Enumerable.Range(first, rest + basic).Select(static seed => (ulong)seed).ToArray();
             return new Row(seeds[..rest], seeds[rest..]);
         }

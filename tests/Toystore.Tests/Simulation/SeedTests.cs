@@ -23,7 +23,8 @@ public sealed class SeedTests
     [Fact]
     public void A_variant_has_the_shape_and_the_faults_of_its_seed_and_runs_differently()
     {
-        var (seed, variant) = (SimulationRun.Run(2), SimulationRun.Run(2 + SimulationRun.VariantStep));
+        var seed = SimulationRun.Run(2);
+        var variant = SimulationRun.Run(2 + SimulationRun.VariantStep);
 
         Assert.Equal(seed.Shape, variant.Shape);
         Assert.Equal(seed.Faults.Select(static fault => $"{fault}"), variant.Faults.Select(static fault => $"{fault}"));
@@ -140,8 +141,12 @@ public sealed class SeedTests
     public void In_twelve_seeds_writes_end_in_every_way_and_reads_find_something_or_fail()
     {
         var runs = Enumerable.Range(1, 12).Select(seed => SimulationRun.Run((ulong)seed).Figures).ToList();
-        var (done, notDone, unknown) = (runs.Sum(run => run.Done), runs.Sum(run => run.NotDone), runs.Sum(run => run.Unknown));
-        var (reads, failedReads, faults) = (runs.Sum(run => run.Reads), runs.Sum(run => run.FailedReads), runs.Sum(run => run.Faults));
+        var done = runs.Sum(run => run.Done);
+        var notDone = runs.Sum(run => run.NotDone);
+        var unknown = runs.Sum(run => run.Unknown);
+        var reads = runs.Sum(run => run.Reads);
+        var failedReads = runs.Sum(run => run.FailedReads);
+        var faults = runs.Sum(run => run.Faults);
         Assert.True(
             done > 500 && notDone > 20 && unknown > 20 && reads > 400 && failedReads > 20 && faults > 50,
             $"{done} done, {notDone} not done, {unknown} unknown, {reads} reads, {failedReads} failed, {faults} faults"

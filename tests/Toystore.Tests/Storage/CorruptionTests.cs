@@ -20,7 +20,9 @@ public sealed class CorruptionTests : IDisposable
     public async Task Bytes_flipped_on_disk_are_never_read_as_other_values()
     {
         await MakeAsync();
-        var (unreadable, refused, whole) = (0, 0, 0);
+        var unreadable = 0;
+        var refused = 0;
+        var whole = 0;
         var length = new FileInfo(SortedFile("origin")).Length;
         for (var round = 0; round < 40; round++)
         {

@@ -25,8 +25,10 @@ public sealed class DeferredWritesTests : IDisposable
     [InlineData(3, 16 << 20)]
     public async Task Reads_scans_names_checkpoints_and_restarts_show_what_was_written(int seed, int tableBytes)
     {
-        var (random, expected) = (new Random(seed), new Dictionary<string, int>());
-        for (var (start, number) = (0, 0); start < 4; start++)
+        var random = new Random(seed);
+        var expected = new Dictionary<string, int>();
+        var number = 0;
+        for (var start = 0; start < 4; start++)
         {
             await using var store = Open(_temporary["store"], tableBytes);
             await AssertHoldsAsync(store, expected);
@@ -132,7 +134,8 @@ public sealed class DeferredWritesTests : IDisposable
     public async Task A_small_record_that_follows_a_large_one_of_its_key_in_a_batch_survives_a_crash()
     {
         await using var store = Open(_temporary["store"], tableBytes: 16 << 20, bufferBytes: 64 << 20);
-        var (key, last) = (StoreKey.Data("k"), RecordOf("k", 3, 100));
+        var key = StoreKey.Data("k");
+        var last = RecordOf("k", 3, 100);
         await store.WriteAsync(new StoreBatch().Put(key, RecordOf("k", 1, 100)), Durability.Os, Cancel);
         await store.WriteAsync(new StoreBatch().Put(key, RecordOf("k", 2, Large)).Put(key, last), Durability.Os, Cancel);
         await using var crashed = Open(StoreFiles.Copy(_temporary["store"], _temporary["crashed"]));
@@ -142,7 +145,8 @@ public sealed class DeferredWritesTests : IDisposable
     [Fact]
     public async Task Batches_of_large_and_small_records_for_the_same_keys_survive_a_crash_in_their_order()
     {
-        var (random, expected) = (new Random(1), new Dictionary<string, byte[]>());
+        var random = new Random(1);
+        var expected = new Dictionary<string, byte[]>();
         await using var store = Open(_temporary["store"], tableBytes: 16 << 20, bufferBytes: 64 << 20);
         for (var number = 1; number <= 200; number++)
         {
@@ -397,7 +401,8 @@ public sealed class DeferredWritesTests : IDisposable
 
     private static async Task WriteAsync(RocksDbStore store, int number, int length, params string[] keys)
     {
-        var (batch, record) = (new StoreBatch(), new byte[length]);
+        var batch = new StoreBatch();
+        var record = new byte[length];
         BitConverter.TryWriteBytes(record, number);
         Array.ForEach(keys, key => batch.Put(StoreKey.Data(key), record));
         Assert.Equal(StoreWrite.Done, await store.WriteAsync(batch, Durability.Os, Cancel));
@@ -423,7 +428,8 @@ public sealed class DeferredWritesTests : IDisposable
 
     private static async Task AssertHoldsAsync(RocksDbStore store, Dictionary<string, int> expected)
     {
-        var (names, shown) = (await store.NamesAsync(default, default, 1000, Cancel), new List<int>());
+        var names = await store.NamesAsync(default, default, 1000, Cancel);
+        var shown = new List<int>();
         await store.ShowKeysAsync(names!, (in _, _, record) => shown.Add(BitConverter.ToInt32(record)), Cancel);
         Assert.Equal(expected.Keys.Order(StringComparer.Ordinal), names!.Select(static name => name.ToString()));
         Assert.Equal(expected.OrderBy(pair => pair.Key, StringComparer.Ordinal).Select(pair => pair.Value), shown);

@@ -80,7 +80,15 @@ public sealed class FullDiskTests : IDisposable
         for (var key = 1; key < Count; key++)
         {
             var batch = new StoreBatch { MakesRoom = true };
-            _ = byTombstones ? batch.Put(StoreKey.Data($"{key}"), new byte[1]) : batch.Delete(StoreKey.Data($"{key}"));
+            if (byTombstones)
+            {
+                batch.Put(StoreKey.Data($"{key}"), new byte[1]);
+            }
+            else
+            {
+                batch.Delete(StoreKey.Data($"{key}"));
+            }
+
             Assert.Equal(StoreWrite.Done, await store.WriteAsync(batch, Durability.Os, Cancel));
         }
 

@@ -70,7 +70,8 @@ public sealed class LogRecoveryTests : IAsyncDisposable
     {
         var ends = await WriteAsync();
         var copy = Copy("two files");
-        var (first, split) = (Log(copy), (int)ends[Writes / 2]);
+        var first = Log(copy);
+        var split = (int)ends[Writes / 2];
         var bytes = File.ReadAllBytes(first);
         File.WriteAllBytes(Path.Combine(Path.GetDirectoryName(first)!, $"{LogFormat.NumberOf(first) + 1}.log"), bytes[split..]);
         Overwrite(first, split, new byte[bytes.Length - split]);
@@ -96,7 +97,11 @@ public sealed class LogRecoveryTests : IAsyncDisposable
     public async Task Deleting_the_logs_before_or_after_a_clean_stop_loses_no_writes(bool isRunning)
     {
         await WriteAsync();
-        await (isRunning ? default : _store!.DisposeAsync());
+        if (!isRunning)
+        {
+            await _store!.DisposeAsync();
+        }
+
         DeleteLogs(_temporary["store"]);
         await _store!.DisposeAsync();
         await using var store = Open(_temporary["store"]);
@@ -356,7 +361,11 @@ public sealed class LogRecoveryTests : IAsyncDisposable
             var durability = random.Next(10) > 0 ? Durability.Os : Durability.Fsync;
             await _store.WriteAsync(new StoreBatch().Put(StoreKey.Data($"{i}"), ValueOf(i, length + 1)), durability, Cancel);
             var log = Log(_temporary["store"]);
-            synced = durability == Durability.Fsync ? EndOf(log) : synced;
+            if (durability == Durability.Fsync)
+            {
+                synced = EndOf(log);
+            }
+
             if (i % 20 == 0)
             {
                 Assert.Null(LogCheck.FindInLogs(shard));

@@ -55,7 +55,8 @@ public sealed class RocksDbStoreTests : IDisposable
         await using var store = Open();
         foreach (var keys in Enumerable.Range(0, Records).Select(i => new StoreKey(StoreArea.Data, new Slot(7), $"key {i}")).Chunk(1000))
         {
-            var (written, deleted) = (new StoreBatch(), new StoreBatch());
+            var written = new StoreBatch();
+            var deleted = new StoreBatch();
             foreach (var key in keys)
             {
                 written.Put(key, new byte[80]);

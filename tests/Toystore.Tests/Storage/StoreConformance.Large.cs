@@ -12,7 +12,8 @@ public abstract partial class StoreConformance
     {
         var store = Open();
         Assert.True(await store.RaiseAsync(2, Cancel));
-        var (all, random) = (new Dictionary<StoreKey, Container>(), new Random(1));
+        var all = new Dictionary<StoreKey, Container>();
+        var random = new Random(1);
         for (var round = 0; round < 300; round++)
         {
             var batch = new StoreBatch();
@@ -126,7 +127,8 @@ public abstract partial class StoreConformance
         foreach (var record in records)
         {
             Assert.True(RecordFormat.TryDecode(record.Key, record.Bytes, out var container, out _));
-            var (expected, found) = (all[record.Key].Siblings[0], container.Siblings[0]);
+            var expected = all[record.Key].Siblings[0];
+            var found = container.Siblings[0];
             Assert.Equal((expected.Dot, expected.ContentType), (found.Dot, found.ContentType));
             Assert.True(expected.Value.Span.SequenceEqual(found.Value.Span));
         }

@@ -36,12 +36,14 @@ public abstract partial class StoreConformance
             await snapshot.ScanAsync(new StorePlace(StoreArea.Data, default), null, last, int.MaxValue, int.MaxValue, Cancel)
         ).Records;
         var shown = new List<(StoreKey Key, byte[] Bytes)>();
-        var (place, start) = (new StorePlace(StoreArea.Data, default), default(ScanStart));
+        var place = new StorePlace(StoreArea.Data, default);
+        var start = default(ScanStart);
         for (var page = 1; await snapshot.ShowAsync(place, start, last, 7, int.MaxValue, Visit, Cancel) is { } next; page++)
         {
             Assert.Equal(page * 7, shown.Count);
             Assert.Equal(shown[^1].Key, next);
-            (place, start) = (next.Place, next.Key);
+            place = next.Place;
+            start = next.Key;
         }
 
         Assert.Equal(expected.Select(record => record.Key), shown.Select(record => record.Key));
@@ -75,7 +77,8 @@ public abstract partial class StoreConformance
     public async Task Each_change_of_a_batch_goes_to_the_tree_of_its_slot_once()
     {
         var store = Open();
-        var (a, b) = (KeyIn(0, 1), KeyIn(1, 2));
+        var a = KeyIn(0, 1);
+        var b = KeyIn(1, 2);
         var batch = new StoreBatch()
             .Put(a, Bytes(1), Change(a, default, new VersionsHash(5)))
             .Put(b, Bytes(1), Change(b, default, new VersionsHash(6)));
@@ -88,7 +91,8 @@ public abstract partial class StoreConformance
     {
         var store = Open();
         var all = new Dictionary<StoreKey, VersionsHash>();
-        var (gone, stays) = (KeyIn(0, 1), KeyIn(3, 1));
+        var gone = KeyIn(0, 1);
+        var stays = KeyIn(3, 1);
         await WriteTreeAsync(store, all, gone, new VersionsHash(1), Durability.Os);
         await WriteTreeAsync(store, all, stays, new VersionsHash(2), Durability.Os);
         await store.DropSlotAsync(StoreArea.Data, gone.Slot, Cancel);

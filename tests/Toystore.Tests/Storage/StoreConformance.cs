@@ -76,7 +76,8 @@ public abstract partial class StoreConformance : IAsyncDisposable
     public async Task The_last_change_of_a_key_in_a_batch_holds()
     {
         var store = Open();
-        var (a, b) = (StoreKey.Data("a"), StoreKey.Data("b"));
+        var a = StoreKey.Data("a");
+        var b = StoreKey.Data("b");
         await store.WriteAsync(
             new StoreBatch().Put(a, Bytes(1)).Put(b, Bytes(1)).Delete(a).Put(a, Bytes(2)).Delete(b),
             Durability.Fsync,
@@ -130,7 +131,8 @@ public abstract partial class StoreConformance : IAsyncDisposable
     public async Task Hints_are_stored_separately_for_each_owner_and_from_the_data()
     {
         var store = Open();
-        var (one, other) = (StoreKey.Hint(new NodeId(1), "x"), StoreKey.Hint(new NodeId(2), "x"));
+        var one = StoreKey.Hint(new NodeId(1), "x");
+        var other = StoreKey.Hint(new NodeId(2), "x");
         await PutAsync(store, one, 1);
         await PutAsync(store, StoreKey.Data("x"), 3);
         Assert.Equal(StoreReadStatus.Absent, (await store.GetAsync(other, Cancel)).Status);
@@ -208,7 +210,8 @@ public abstract partial class StoreConformance : IAsyncDisposable
     [Fact]
     public async Task Votes_are_stored_separately_from_large_values_and_included_in_checkpoints()
     {
-        var (store, data) = (Open(), StoreKey.Data("x"));
+        var store = Open();
+        var data = StoreKey.Data("x");
         var vote = data with { Area = StoreArea.Votes };
         Assert.True(await store.RaiseAsync(ClusterLevel.OfBallots, Cancel));
         var large = RecordFormat.Encode(data, ContainerOf(1, 100_000), RecordFlags.None, store.Level);
@@ -296,12 +299,16 @@ public abstract partial class StoreConformance : IAsyncDisposable
         var store = Open();
         var written = await FillAsync(store, 300, slots: 7);
         var seen = new List<StoreKey>();
-        for (var (first, after, complete) = (default(Slot), (Key?)null, false); !complete; )
+        var first = default(Slot);
+        Key? after = null;
+        for (var complete = false; !complete; )
         {
             var page = await store.ScanAsync(StoreArea.Data, first, after, new Slot(Slot.Count - 1), 11, int.MaxValue, Cancel);
             Assert.True(page.Records.Count <= 11);
             seen.AddRange(page.Records.Select(r => r.Key));
-            (first, after, complete) = (seen[^1].Slot, seen[^1].Key, page.Complete);
+            first = seen[^1].Slot;
+            after = seen[^1].Key;
+            complete = page.Complete;
         }
 
         Assert.Equal(written, seen);
@@ -409,7 +416,8 @@ public abstract partial class StoreConformance : IAsyncDisposable
     public async Task Dropping_a_slot_takes_its_place_in_the_order_of_writes()
     {
         var store = Open();
-        var (before, after) = (new StoreKey(StoreArea.Data, new Slot(3), "before"), new StoreKey(StoreArea.Data, new Slot(3), "after"));
+        var before = new StoreKey(StoreArea.Data, new Slot(3), "before");
+        var after = new StoreKey(StoreArea.Data, new Slot(3), "after");
         var first = Write(store, before, 1, Durability.Os);
         var drop = store.DropSlotAsync(StoreArea.Data, new Slot(3), Cancel).AsTask();
         var second = Write(store, after, 1, Durability.Os);
@@ -565,10 +573,13 @@ public abstract partial class StoreConformance : IAsyncDisposable
             (l, r) =>
             {
                 var order = l.Slot.CompareTo(r.Slot);
-                order =
-                    order != 0
-                        ? order
-                        : System.IO.Hashing.XxHash3.HashToUInt64(l.Key.Span).CompareTo(System.IO.Hashing.XxHash3.HashToUInt64(r.Key.Span));
+                if (order == 0)
+                {
+                    order = System
+                        .IO.Hashing.XxHash3.HashToUInt64(l.Key.Span)
+                        .CompareTo(System.IO.Hashing.XxHash3.HashToUInt64(r.Key.Span));
+                }
+
                 return order != 0 ? order : l.Key.CompareTo(r.Key);
             }
         );

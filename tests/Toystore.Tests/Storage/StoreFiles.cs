@@ -20,7 +20,8 @@ internal static class StoreFiles
     /// <summary>Returns where the records of a whole log end. Zeros may follow them in the file.</summary>
     public static long EndOf(string log)
     {
-        var (bytes, end) = (File.ReadAllBytes(log), 0);
+        var bytes = File.ReadAllBytes(log);
+        var end = 0;
         for (var at = 0; at + LogFormat.HeaderBytes <= bytes.Length && bytes[at + 6] != 0; )
         {
             at = end = at + LogFormat.HeaderBytes + bytes[at + 4] + (bytes[at + 5] << 8);

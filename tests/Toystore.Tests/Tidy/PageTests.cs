@@ -100,14 +100,16 @@ public sealed partial class PageTests
     // As GitHub and the console make them.
     private static HashSet<string> Anchors(string[] lines)
     {
-        var (anchors, isCode) = (new HashSet<string>(StringComparer.Ordinal), false);
+        var anchors = new HashSet<string>(StringComparer.Ordinal);
+        var isCode = false;
         foreach (var line in lines)
         {
             isCode ^= line.TrimStart().StartsWith("```", StringComparison.Ordinal);
             if (!isCode && line.StartsWith('#'))
             {
                 var anchor = NoAnchor().Replace(line.TrimStart('#').Trim().ToLowerInvariant(), "").Replace(' ', '-');
-                for (var (again, name) = (0, anchor); !anchors.Add(name); name = FormattableString.Invariant($"{anchor}-{again}"))
+                var name = anchor;
+                for (var again = 0; !anchors.Add(name); name = FormattableString.Invariant($"{anchor}-{again}"))
                 {
                     again++;
                 }

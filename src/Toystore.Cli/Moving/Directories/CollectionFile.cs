@@ -71,7 +71,9 @@ internal static class CollectionFile
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        var (key, number, last) = (default(Key), 0, default(ElementReadOutcome.Page));
+        var key = default(Key);
+        var number = 0;
+        ElementReadOutcome.Page? last = null;
         await foreach (var line in LinesAsync(path, cancellationToken))
         {
             if (++number == 1)
@@ -115,7 +117,8 @@ internal static class CollectionFile
         var reader = PipeReader.Create(File.OpenRead(path), new StreamPipeReaderOptions(bufferSize: 1 << 16));
         try
         {
-            for (var (number, searched) = (1, 0L); ; )
+            var searched = 0L;
+            for (var number = 1; ; )
             {
                 var read = await reader.ReadAsync(cancellationToken);
                 var bytes = read.Buffer;
@@ -123,7 +126,8 @@ internal static class CollectionFile
                 {
                     yield return bytes.Slice(0, end).ToArray();
                     reader.AdvanceTo(bytes.GetPosition(1, end));
-                    (number, searched) = (number + 1, 0);
+                    number = number + 1;
+                    searched = 0;
                 }
                 else if (read.IsCompleted)
                 {

@@ -49,7 +49,8 @@ internal sealed class Exporter(IToystore store, MoveOptions options, ReadOptions
                 if (CollectionFile.Is(path, value.Bytes.Span))
                 {
                     // Under its own name this value would be imported as a collection.
-                    (path, escaped) = ($"{path[..^CollectionFile.Suffix.Length]}%2E{CollectionFile.Suffix[1..]}", true);
+                    path = $"{path[..^CollectionFile.Suffix.Length]}%2E{CollectionFile.Suffix[1..]}";
+                    escaped = true;
                 }
 
                 await WriteAsync(shown, path, escaped, async file =>

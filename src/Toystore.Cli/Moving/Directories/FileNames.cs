@@ -74,7 +74,8 @@ internal static class FileNames
             return segment.Length == 1 ? "%2E" : "%2E%2E";
         }
 
-        if (Utf8.IsValid(segment) && Encoding.UTF8.GetString(segment) is var plain && plain.IndexOfAny(Excluded) < 0)
+        var plain = Utf8.IsValid(segment) ? Encoding.UTF8.GetString(segment) : null;
+        if (plain is not null && plain.IndexOfAny(Excluded) < 0)
         {
             return plain;
         }

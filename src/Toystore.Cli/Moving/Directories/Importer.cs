@@ -98,11 +98,14 @@ internal sealed class Importer(IToystore store, MoveOptions options, WriteOption
         try
         {
             var path = Path.Combine(options.Directory, file);
-            await (
-                CollectionFile.IsAt(path)
-                    ? ImportCollectionAsync(file, path, cancellationToken)
-                    : ImportValueAsync(file, path, large, cancellationToken)
-            );
+            if (CollectionFile.IsAt(path))
+            {
+                await ImportCollectionAsync(file, path, cancellationToken);
+            }
+            else
+            {
+                await ImportValueAsync(file, path, large, cancellationToken);
+            }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {
@@ -165,7 +168,11 @@ internal sealed class Importer(IToystore store, MoveOptions options, WriteOption
             return;
         }
 
-        await (length > LargeFileBytes ? large.WaitAsync(cancellationToken) : Task.CompletedTask);
+        if (length > LargeFileBytes)
+        {
+            await large.WaitAsync(cancellationToken);
+        }
+
         try
         {
             var bytes = await File.ReadAllBytesAsync(path, cancellationToken);

@@ -73,7 +73,8 @@ internal sealed class JsonTokens(Stream file, int valueBytesMax)
             return true;
         }
 
-        for (var (depth, tokens) = (reader.CurrentDepth, 1); reader.Read(); tokens++)
+        var depth = reader.CurrentDepth;
+        for (var tokens = 1; reader.Read(); tokens++)
         {
             if (reader.CurrentDepth == depth)
             {
@@ -99,8 +100,10 @@ internal sealed class JsonTokens(Stream file, int valueBytesMax)
     private void Consume(ref Utf8JsonReader reader)
     {
         var count = (int)reader.BytesConsumed;
-        (Line, Offset) = (Line + _buffer.AsSpan(_start, count).Count((byte)'\n'), Offset + count);
-        (_start, _state) = (_start + count, reader.CurrentState);
+        Line = Line + _buffer.AsSpan(_start, count).Count((byte)'\n');
+        Offset = Offset + count;
+        _start = _start + count;
+        _state = reader.CurrentState;
     }
 
     private void Fill()
@@ -114,7 +117,10 @@ internal sealed class JsonTokens(Stream file, int valueBytesMax)
         var buffer = kept < _buffer.Length ? _buffer : new byte[Math.Min(2 * kept, valueBytesMax)];
         _buffer.AsSpan(_start, kept).CopyTo(buffer);
         var count = file.ReadAtLeast(buffer.AsSpan(kept), buffer.Length - kept, throwOnEndOfStream: false);
-        (_buffer, _start, _end, _isAtEnd) = (buffer, 0, kept + count, count == 0);
+        _buffer = buffer;
+        _start = 0;
+        _end = kept + count;
+        _isAtEnd = count == 0;
         if (Offset == 0 && buffer.AsSpan(0, _end).StartsWith("\uFEFF"u8))
         {
             Offset = _start = "\uFEFF"u8.Length;

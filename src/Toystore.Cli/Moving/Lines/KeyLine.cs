@@ -70,7 +70,11 @@ internal static class KeyLine
     public static CollectionElement ReadElement(JsonElement json, CollectionType type)
     {
         var element = ElementJson.ReadElement(json, type, isRaw: false);
-        element = type == CollectionType.List ? element with { Name = default } : element;
+        if (type == CollectionType.List)
+        {
+            element = element with { Name = default };
+        }
+
         var problem =
             type != CollectionType.Stream ? ElementRules.Check(type, [element], new ElementWriteOptions())
             : !StreamId.TryParse(element.Name.Span, out var id) || id == StreamId.Min || element.Fields.Count == 0

@@ -53,7 +53,8 @@ internal sealed class LinesReader(Stream file, int valueBytesMax)
 
     private IEnumerable<KeyPart> Line()
     {
-        var (members, pager) = (new Dictionary<string, JsonElement>(), default(Pager));
+        var members = new Dictionary<string, JsonElement>();
+        var pager = default(Pager);
         while (NextMember() is { } member)
         {
             KeyLine.Allow([member], Members); // at once, so that a line cannot fill the memory with members

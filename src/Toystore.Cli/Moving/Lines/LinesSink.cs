@@ -25,7 +25,8 @@ internal sealed class LinesSink : IKeySink
     /// <summary>Writes to a pipe. A collection that cannot be read to its end gets a line that says so.</summary>
     public LinesSink(Stream output, MoveReport report)
     {
-        (_output, _report) = (output, report);
+        _output = output;
+        _report = report;
         _json = new Utf8JsonWriter(_buffer, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping });
     }
 
@@ -34,7 +35,8 @@ internal sealed class LinesSink : IKeySink
     {
         if (part.IsFirst)
         {
-            (_lineStart, _bytes) = (_written + _buffer.WrittenCount, 0);
+            _lineStart = _written + _buffer.WrittenCount;
+            _bytes = 0;
         }
 
         _bytes += part.Bytes;

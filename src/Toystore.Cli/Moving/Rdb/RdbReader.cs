@@ -32,7 +32,9 @@ internal sealed class RdbReader(Stream file, DatabaseChoice choice, MoveReport r
     public IEnumerable<KeyPart> Read()
     {
         var version = Version();
-        var (present, expiresAt, hasMetadata) = (0L, default(DateTimeOffset?), false);
+        var present = 0L;
+        DateTimeOffset? expiresAt = null;
+        var hasMetadata = false;
         while (_input.Code(_isValkey) is not RdbCode.End and var code)
         {
             switch (code)
@@ -65,7 +67,8 @@ internal sealed class RdbReader(Stream file, DatabaseChoice choice, MoveReport r
                     PassOver(code);
                     break;
                 default:
-                    var (name, isWanted) = (_input.String(), choice.TargetOf(present) is not null);
+                    var name = _input.String();
+                    var isWanted = choice.TargetOf(present) is not null;
                     if (!isWanted)
                     {
                         report.LeaveOut(choice.ReasonFor(present), name);
@@ -86,7 +89,8 @@ internal sealed class RdbReader(Stream file, DatabaseChoice choice, MoveReport r
                         };
                     }
 
-                    (expiresAt, hasMetadata) = (null, false);
+                    expiresAt = null;
+                    hasMetadata = false;
                     break;
             }
         }
@@ -115,7 +119,8 @@ internal sealed class RdbReader(Stream file, DatabaseChoice choice, MoveReport r
     // A record does not state its length, so an unknown one cannot be skipped. Types count up from 0, and other records down from 255.
     private InvalidDataException Unknown(byte code)
     {
-        var (offset, name) = (_input.Offset - 1, default(byte[]));
+        var offset = _input.Offset - 1;
+        byte[]? name = null;
         try
         {
             name = code < 128 ? _input.StringOfAtMost(Key.BytesMax) : null;
@@ -173,7 +178,11 @@ internal sealed class RdbReader(Stream file, DatabaseChoice choice, MoveReport r
             case RdbCode.EarlyFunction:
                 report.LeaveOut(MoveReport.Functions, _input.String());
                 _input.String(); // the engine
-                _ = _input.Length() == 0 ? null : _input.String(); // a description
+                if (_input.Length() != 0)
+                {
+                    _input.String();
+                }
+                // a description
                 _input.String();
                 break;
             case RdbCode.ModuleState:
@@ -205,7 +214,9 @@ internal sealed class RdbReader(Stream file, DatabaseChoice choice, MoveReport r
     // Before 7.0 the field is aof-preamble, and the commands follow in the same file, where CheckEnd finds them.
     private void CheckAuxiliary()
     {
-        var (offset, name, value) = (_input.Offset - 1, _input.String(), _input.String());
+        var offset = _input.Offset - 1;
+        var name = _input.String();
+        var value = _input.String();
         if (name.AsSpan().SequenceEqual("aof-base"u8) && value is not [(byte)'0'] && !IsCompleteBase)
         {
             throw RdbInput.Damage(
@@ -224,7 +235,8 @@ internal sealed class RdbReader(Stream file, DatabaseChoice choice, MoveReport r
 
     private void CheckEnd(int version)
     {
-        var (offset, computed) = (_input.Offset, _input.Checksum);
+        var offset = _input.Offset;
+        var computed = _input.Checksum;
         var stored = version < FirstWithChecksum ? 0 : (ulong)_input.Integer(sizeof(ulong));
         if (stored == 0)
         {
@@ -236,7 +248,8 @@ internal sealed class RdbReader(Stream file, DatabaseChoice choice, MoveReport r
         }
 
         // `redis-cli --rdb -` cannot remove the random hexadecimal digits with which a server marks the end of a transfer.
-        var (end, left) = (_input.Offset, _input.Left);
+        var end = _input.Offset;
+        var left = _input.Left;
         var rest = _input.Bytes((int)Math.Min(left, ReplicationMarkBytes));
         if (left > 0 && !(left == ReplicationMarkBytes && Array.TrueForAll(rest, static digit => char.IsAsciiHexDigitLower((char)digit))))
         {

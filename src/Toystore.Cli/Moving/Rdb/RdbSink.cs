@@ -22,7 +22,9 @@ internal sealed class RdbSink : IKeySink
     public RdbSink(NewFile file, MoveReport report, bool isForValkey = false)
     {
         _isForValkey = isForValkey;
-        (_file, _report, _output) = (file, report, new RdbOutput(file.Stream));
+        _file = file;
+        _report = report;
+        _output = new RdbOutput(file.Stream);
         WriteHeader();
         _output.Code(RdbCode.Database);
         _output.Length(0);
@@ -67,7 +69,8 @@ internal sealed class RdbSink : IKeySink
         _file.Stream.Position = 0;
         WriteHeader();
         _file.Stream.Position = 0;
-        var (buffer, checksum) = (new byte[1 << 20], 0UL);
+        var buffer = new byte[1 << 20];
+        var checksum = 0UL;
         while (await _file.Stream.ReadAsync(buffer, cancellationToken) is > 0 and var count)
         {
             checksum = Crc64.Add(checksum, buffer.AsSpan(0, count));
@@ -111,7 +114,8 @@ internal sealed class RdbSink : IKeySink
 
     private void Write(KeyPart.Page page)
     {
-        var (file, elements) = (_file.Stream, page.Elements);
+        var file = _file.Stream;
+        var elements = page.Elements;
         var hasExpiring = page.Type == CollectionType.Hash && elements.Any(static field => field.ExpiresAt is not null);
         var code = hasExpiring ? ExpiringHash : RdbValues.CodeOf(page.Type, hasExpiring: false);
         var size = RdbValues.SizeOf(code, elements.Count);
@@ -125,7 +129,9 @@ internal sealed class RdbSink : IKeySink
             Reopen(page);
         }
 
-        (_open.Size, _open.Elements, _open.Bytes) = (_open.Size + size, _open.Elements + elements.Count, _open.Bytes + page.Bytes);
+        _open.Size = _open.Size + size;
+        _open.Elements = _open.Elements + elements.Count;
+        _open.Bytes = _open.Bytes + page.Bytes;
         RdbValues.Write(_output, _open.Code, elements);
         if (page.Stream is { } stream)
         {
@@ -161,7 +167,8 @@ internal sealed class RdbSink : IKeySink
     // The first field that expires has come after some pages, which are written again in the encoding that has expiries.
     private void Reopen(KeyPart.Page page)
     {
-        var (file, before) = (_file.Stream, _open);
+        var file = _file.Stream;
+        var before = _open;
         using var spool = NewFile.Scratch();
         file.Position = before.SizeAt;
         _output.WideLength(before.Size);
@@ -171,7 +178,9 @@ internal sealed class RdbSink : IKeySink
         spool.Position = 0;
         Open(page, ExpiringHash, size: null);
         RdbValues.Write(_output, _open.Code, new RdbCollection(new RdbInput(spool, ReadLimits.ValueBytesMax), RdbCode.Hash).Elements());
-        (_open.Size, _open.Elements, _open.Bytes) = (before.Size, before.Elements, before.Bytes);
+        _open.Size = before.Size;
+        _open.Elements = before.Elements;
+        _open.Bytes = before.Bytes;
     }
 
     // The collection that is being written: the offsets of its record and of its size, which for a stream is the number of nodes.

@@ -21,7 +21,8 @@ internal sealed partial record RedisAddress(string Host, int Port, bool UsesTls,
     public static string? WithScheme(string text, bool onlyIfSure = false)
     {
         var bare = BareAddress().Match(text);
-        var (isSure, port) = (bare.Groups["known"].Success, bare.Groups["port"].Value);
+        var isSure = bare.Groups["known"].Success;
+        var port = bare.Groups["port"].Value;
         return (onlyIfSure ? port is "6379" or "6380" || (isSure && port.Length > 0) : isSure || port.Length > 0)
             ? $"redis://{bare.Groups["address"].Value}"
             : null;

@@ -25,7 +25,8 @@ internal sealed class RedisCollection(
     /// <summary>Returns the pages of the collection.</summary>
     public async IAsyncEnumerable<KeyPart> ReadAsync(DateTimeOffset? expiresAt)
     {
-        var (pager, batches) = (new Pager(name, type, expiresAt), 0);
+        var pager = new Pager(name, type, expiresAt);
+        var batches = 0;
         var stream = type == CollectionType.Stream ? await StreamAsync() : null;
         await foreach (
             var batch in stream is not null ? EntriesAsync(stream.LastId)
@@ -34,7 +35,11 @@ internal sealed class RedisCollection(
         )
         {
             var bytes = Math.Max(1, batch.Sum(Pager.BytesOf));
-            _batch = batch.Count == 0 ? _batch : (int)Math.Clamp(batch.Count * (long)ElementRules.PageBytes / bytes, 1, Pager.ElementsMax);
+            if (batch.Count != 0)
+            {
+                _batch = (int)Math.Clamp(batch.Count * (long)ElementRules.PageBytes / bytes, 1, Pager.ElementsMax);
+            }
+
             batches++;
             foreach (
                 var page in pager.Add(
@@ -78,17 +83,17 @@ internal sealed class RedisCollection(
     // Lists are read by index. Each batch begins with the last item of the one before, which shows if the items have moved meanwhile.
     private async IAsyncEnumerable<List<CollectionElement>> ItemsAsync()
     {
-        var (count, last) = (0L, default(byte[]));
+        var count = 0L;
+        byte[]? last = null;
         for (var isFull = true; isFull; )
         {
-            var (overlap, wanted) = (last is null ? 0 : 1, _batch);
+            var overlap = last is null ? 0 : 1;
+            var wanted = _batch;
             var items = (byte[][])(await redis.AskAsync("LRANGE", _key, count - overlap, count + wanted - 1))!;
             _hasChanged = last is not null && (items.Length == 0 || !items[0].AsSpan().SequenceEqual(last));
-            (count, last, isFull) = (
-                count + items.Length - overlap,
-                items.LastOrDefault(),
-                !_hasChanged && items.Length == wanted + overlap
-            );
+            count = count + items.Length - overlap;
+            last = items.LastOrDefault();
+            isFull = !_hasChanged && items.Length == wanted + overlap;
             yield return [.. items.Skip(overlap).Select(static item => new CollectionElement(default, item))];
         }
     }

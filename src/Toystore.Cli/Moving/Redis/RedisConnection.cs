@@ -19,8 +19,12 @@ internal sealed class RedisConnection : IAsyncDisposable
     private readonly RedisAddress _address;
     private readonly IDatabase _database;
 
-    private RedisConnection(ConnectionMultiplexer connection, RedisAddress address) =>
-        (_connection, _address, _database) = (connection, address, connection.GetDatabase(address.Database ?? 0));
+    private RedisConnection(ConnectionMultiplexer connection, RedisAddress address)
+    {
+        _connection = connection;
+        _address = address;
+        _database = connection.GetDatabase(address.Database ?? 0);
+    }
 
     /// <summary>The number of the database.</summary>
     public int Database => _database.Database;
@@ -154,12 +158,11 @@ internal sealed class RedisConnection : IAsyncDisposable
         return options;
     }
 
+    private static bool IsOfLogin(string error) =>
+        error.Contains("WRONGPASS", StringComparison.Ordinal) || error.Contains("NOAUTH", StringComparison.Ordinal);
+
     private static Exception Refusal(RedisAddress address, RedisException e) =>
-        e is RedisServerException
-        || (
-            e.ToString() is var text
-            && (text.Contains("WRONGPASS", StringComparison.Ordinal) || text.Contains("NOAUTH", StringComparison.Ordinal))
-        )
+        e is RedisServerException || IsOfLogin(e.ToString())
             ? new UsageException(
                 $"Redis at {address} refuses the login. Put the user, if any, in the address (redis://USER@{address}), and the password, if any, in {RedisAddress.PasswordVariable}."
             )
@@ -209,7 +212,11 @@ internal sealed class RedisConnection : IAsyncDisposable
     {
         try
         {
-            await (Database == 0 ? Task.CompletedTask : server.ExecuteAsync(Database, "SELECT", [Database]));
+            if (Database != 0)
+            {
+                await server.ExecuteAsync(Database, "SELECT", [Database]);
+            }
+
             return true;
         }
         catch (Exception e) when (e is RedisException or RedisCommandException)

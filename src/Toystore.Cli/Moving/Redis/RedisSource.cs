@@ -25,7 +25,8 @@ internal sealed partial class RedisSource(RedisConnection redis, DatabaseChoice 
         var watch = new ServerWatch(redis, isSource: true, report);
         await watch.BeginAsync();
         var servers = redis.Servers;
-        (_hasExpiryTimes, _hasFieldExpiry) = (await KnowsAsync(servers[0], "PEXPIRETIME"), await KnowsAsync(servers[0], "HPEXPIRETIME"));
+        _hasExpiryTimes = await KnowsAsync(servers[0], "PEXPIRETIME");
+        _hasFieldExpiry = await KnowsAsync(servers[0], "HPEXPIRETIME");
         await NoteFunctionsAsync(servers[0]);
         foreach (var (database, keys) in await CountKeysAsync())
         {
@@ -128,9 +129,13 @@ internal sealed partial class RedisSource(RedisConnection redis, DatabaseChoice 
         {
             foreach (Match line in DatabaseLine().Matches(await redis.InfoAsync(server, "keyspace") ?? ""))
             {
-                var (number, keys) = (Number(line.Groups[1]), Number(line.Groups[2]));
+                var number = Number(line.Groups[1]);
+                var keys = Number(line.Groups[2]);
                 counts[number] = counts.GetValueOrDefault(number) + keys;
-                report.KeysExpected = choice.TargetOf(number) is null ? report.KeysExpected : (report.KeysExpected ?? 0) + keys;
+                if (choice.TargetOf(number) is not null)
+                {
+                    report.KeysExpected = (report.KeysExpected ?? 0) + keys;
+                }
             }
         }
 

@@ -63,7 +63,8 @@ internal static class BaseLibrary
 
     private static LuaException Raised(LuaCall call)
     {
-        var (level, machine) = (call.Integer(2, 1), call.Machine);
+        var level = call.Integer(2, 1);
+        var machine = call.Machine;
         return level > 0 && call[1].ToText(call.Budget) is { } message
             ? new LuaException(machine.SiteOf(level)?.Error(message.ToString()).Value ?? message, machine.LastSite)
             : new LuaException(call[1], machine.LastSite);
@@ -95,8 +96,11 @@ internal static class BaseLibrary
             : LuaValue.Nil;
     }
 
-    private static LuaValue NextItem(LuaCall call) =>
-        call.Number(2) + 1 is var index && call.Table(1)[index] is { IsNil: false } item ? call.Results(index, item) : call.Results();
+    private static LuaValue NextItem(LuaCall call)
+    {
+        var index = call.Number(2) + 1;
+        return call.Table(1)[index] is { IsNil: false } item ? call.Results(index, item) : call.Results();
+    }
 
     private static LuaValue LoadString(LuaCall call)
     {
@@ -121,7 +125,8 @@ internal static class BaseLibrary
     // As in Redis, the error of a command arrives as its text.
     private static LuaValue ProtectedCall(LuaCall call)
     {
-        var (machine, at) = (call.Machine, call.Machine.Top);
+        var machine = call.Machine;
+        var at = call.Machine.Top;
         machine.Push(true);
         machine.Push(call.From(2));
         if (machine.TryCall(call.Any(1), at + 1) is not { Value: var raised })
@@ -135,7 +140,9 @@ internal static class BaseLibrary
 
     private static LuaValue CallWithHandler(LuaCall call)
     {
-        var (machine, at, handler) = (call.Machine, call.Machine.Top, call.Any(2));
+        var machine = call.Machine;
+        var at = call.Machine.Top;
+        var handler = call.Any(2);
         machine.Push(true);
         if (machine.TryCall(call[1], at + 1) is not { Value: var raised })
         {
@@ -166,7 +173,8 @@ internal static class BaseLibrary
             return call.Count - 1;
         }
 
-        var index = call.Integer(1) is var given && given < 0 ? call.Count + given : Math.Min(given, call.Count);
+        var given = call.Integer(1);
+        var index = given < 0 ? call.Count + given : Math.Min(given, call.Count);
         return index >= 1 ? call.Results(call.From((int)index + 1)) : throw call.Bad(1, "index out of range");
     }
 
@@ -181,7 +189,11 @@ internal static class BaseLibrary
         var digits = call.String(1).Span;
         call.Budget.Spend(2L * digits.Length);
         digits = digits.Trim(LuaNumbers.Spaces);
-        digits = radix == 16 && digits is [(byte)'0', (byte)'x' or (byte)'X', .. var rest] ? rest : digits;
+        if (radix == 16 && digits is [(byte)'0', (byte)'x' or (byte)'X', .. var rest])
+        {
+            digits = rest;
+        }
+
         return radix is < 2 or > 36 ? throw call.Bad(2, "base out of range")
             : LuaNumbers.TryParse(digits, (int)radix, out var whole) ? whole
             : LuaValue.Nil;
@@ -195,7 +207,8 @@ internal static class BaseLibrary
     private static LuaValue Unpack(LuaCall call)
     {
         var table = call.Table(1);
-        var (first, last) = (call.Integer(2, 1), call.Integer(3, table.Length));
+        var first = call.Integer(2, 1);
+        var last = call.Integer(3, table.Length);
         var count = (double)last - first + 1;
         if (count > UnpackedMax)
         {

@@ -36,7 +36,8 @@ internal sealed class Budget(long steps, long bytes)
     /// <exception cref="CommandException">The work is used up. No script can catch this.</exception>
     public void Spend(long count)
     {
-        if ((_steps -= count) < 0)
+        _steps -= count;
+        if (_steps < 0)
         {
             End();
         }
@@ -49,7 +50,8 @@ internal sealed class Budget(long steps, long bytes)
     /// <exception cref="CommandException">The memory or the work is used up. No script can catch this.</exception>
     public void Allocate(long count)
     {
-        if ((_bytes -= count) < 0)
+        _bytes -= count;
+        if (_bytes < 0)
         {
             End();
         }

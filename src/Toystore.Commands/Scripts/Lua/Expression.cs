@@ -142,7 +142,8 @@ internal abstract class Expression
         /// <summary>Pushes the arguments, and returns the function.</summary>
         public LuaFunction Prepare(LuaMachine machine)
         {
-            var (at, callee) = (machine.Top, target.Evaluate(machine));
+            var at = machine.Top;
+            var callee = target.Evaluate(machine);
             if (method is not null)
             {
                 machine.Push(callee);
@@ -177,7 +178,8 @@ internal abstract class Expression
     {
         public override LuaValue Evaluate(LuaMachine machine)
         {
-            var (table, at) = (LuaTable.Of(machine.Budget), machine.Top);
+            var table = LuaTable.Of(machine.Budget);
+            var at = machine.Top;
             for (var index = 0; index < values.Length; index++)
             {
                 if (keys[index] is { } key)
@@ -203,8 +205,11 @@ internal abstract class Expression
     /// <summary>The operator <c>and</c>, or <c>or</c>.</summary>
     public sealed class Logical(bool isOr, Expression left, Expression right) : Expression(left, right)
     {
-        public override LuaValue Evaluate(LuaMachine machine) =>
-            left.Evaluate(machine) is var first && first.IsTrue == isOr ? first : right.Evaluate(machine);
+        public override LuaValue Evaluate(LuaMachine machine)
+        {
+            var first = left.Evaluate(machine);
+            return first.IsTrue == isOr ? first : right.Evaluate(machine);
+        }
     }
 
     /// <summary>The operator <c>not</c>, <c>#</c> or <c>-</c>.</summary>
@@ -230,7 +235,8 @@ internal abstract class Expression
     {
         public override LuaValue Evaluate(LuaMachine machine)
         {
-            var (first, second) = (left.Evaluate(machine), right.Evaluate(machine));
+            var first = left.Evaluate(machine);
+            var second = right.Evaluate(machine);
             return symbol switch
             {
                 Token.Equal => machine.AreEqual(first, second, site),
@@ -245,7 +251,8 @@ internal abstract class Expression
     {
         public override LuaValue Evaluate(LuaMachine machine)
         {
-            var (first, second) = (left.Evaluate(machine), right.Evaluate(machine));
+            var first = left.Evaluate(machine);
+            var second = right.Evaluate(machine);
             return first.IsNumber && second.IsNumber ? Compute(first.Number, second.Number) : Convert(machine, first, second);
         }
 

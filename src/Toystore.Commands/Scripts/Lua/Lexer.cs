@@ -215,7 +215,8 @@ internal sealed class Lexer(string source, string chunk)
 
     private Token ReadQuoted()
     {
-        var (quote, text) = (source[_at++], new StringBuilder());
+        var quote = source[_at++];
+        var text = new StringBuilder();
         while (Current != quote)
         {
             text.Append(
@@ -261,7 +262,8 @@ internal sealed class Lexer(string source, string chunk)
 
     private StringBuilder ReadLong(int level, string kind)
     {
-        var (end, text) = ($"]{new string('=', level)}]", new StringBuilder());
+        var end = $"]{new string('=', level)}]";
+        var text = new StringBuilder();
         _at += end.Length;
         _ = SkipLineEnd();
         while (!source.AsSpan(_at).StartsWith(end))

@@ -7,7 +7,11 @@ internal sealed class LuaFunction
     public LuaFunction(Func<LuaCall, LuaValue> native) => Native = native;
 
     /// <summary>Creates a function of a script.</summary>
-    public LuaFunction(FunctionBody body, Cell[] cells) => (Body, Cells) = (body, cells);
+    public LuaFunction(FunctionBody body, Cell[] cells)
+    {
+        Body = body;
+        Cells = cells;
+    }
 
     /// <summary>The code of a library's function; null for one of a script.</summary>
     public Func<LuaCall, LuaValue>? Native { get; }

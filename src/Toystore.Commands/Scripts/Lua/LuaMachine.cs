@@ -120,7 +120,8 @@ internal partial class LuaMachine(Budget budget, LuaTable globals, ulong seed)
     public void Call(LuaValue callee, int at, Site? site)
     {
         var function = callee.AsFunction ?? FunctionOf(callee, at, site, null);
-        var (frame, height) = (_frame, _height);
+        var frame = _frame;
+        var height = _height;
         if (_depth == _sites.Length)
         {
             Array.Resize(ref _sites, 2 * _depth);
@@ -144,19 +145,23 @@ internal partial class LuaMachine(Budget budget, LuaTable globals, ulong seed)
                 break;
             }
 
-            (function, site) = (_stack[results].AsFunction!, TailSite);
+            function = _stack[results].AsFunction!;
+            site = TailSite;
             _sites[_depth - 1] = function.Body is null ? site : null;
             MoveDown(results + 1, at);
         }
 
-        (_frame, _height) = (frame, height);
+        _frame = frame;
+        _height = height;
         _depth--;
     }
 
     /// <summary>Calls a value as <see cref="Call"/> does. Returns its error, and then leaves no results; or null.</summary>
     public LuaException? TryCall(LuaValue callee, int at)
     {
-        var (frame, height, depth) = (_frame, _height, _depth);
+        var frame = _frame;
+        var height = _height;
+        var depth = _depth;
         try
         {
             Call(callee, at, null);
@@ -166,7 +171,10 @@ internal partial class LuaMachine(Budget budget, LuaTable globals, ulong seed)
         {
             budget.Spend(Budget.ExceptionSteps + ((long)UnwindingSteps * (_height - height)));
             budget.Allocate(error.Value.AsString?.Length ?? 0);
-            (_frame, _height, _depth, Top) = (frame, height, depth, at);
+            _frame = frame;
+            _height = height;
+            _depth = depth;
+            Top = at;
             return error;
         }
     }
@@ -235,7 +243,8 @@ internal partial class LuaMachine(Budget budget, LuaTable globals, ulong seed)
     // Makes arguments the first local variables, and returns the index behind the last slot. Further arguments stay below the base.
     private int Enter(FunctionBody body, Cell[] cells, int at)
     {
-        var (given, named) = (Top - at, body.Parameters.Length);
+        var given = Top - at;
+        var named = body.Parameters.Length;
         var varargs = body.IsVariadic ? Math.Max(0, given - named) : 0;
         _frame = new Frame(varargs > 0 ? Top : at, varargs, cells);
         Reserve(Top = _frame.Base + body.Slots);

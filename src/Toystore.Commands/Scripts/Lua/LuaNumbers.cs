@@ -46,7 +46,11 @@ internal static class LuaNumbers
                 && double.TryParse(size, Styles, CultureInfo.InvariantCulture, out number),
             _ => TryParseWord(size, out number),
         };
-        number = text is [(byte)'-', ..] ? -number : number;
+        if (text is [(byte)'-', ..])
+        {
+            number = -number;
+        }
+
         return isNumber;
     }
 

@@ -20,7 +20,12 @@ internal sealed class LuaString : IEquatable<LuaString>
         : this(Encoding.Latin1.GetBytes(text), 0, text.Length) { }
 
     /// <summary>Creates a string of a part of an array, which must not change.</summary>
-    public LuaString(byte[] bytes, int start, int length) => (_bytes, _start, Length) = (bytes, start, length);
+    public LuaString(byte[] bytes, int start, int length)
+    {
+        _bytes = bytes;
+        _start = start;
+        Length = length;
+    }
 
     /// <summary>The number of bytes.</summary>
     public int Length { get; }
@@ -41,13 +46,15 @@ internal sealed class LuaString : IEquatable<LuaString>
     /// </summary>
     public static LuaString Join(Budget budget, ReadOnlySpan<LuaValue> strings)
     {
-        var (first, length) = (strings[0].AsString!, 0L);
+        var first = strings[0].AsString!;
+        var length = 0L;
         foreach (var each in strings)
         {
             length += each.AsString!.Length;
         }
 
-        var (bytes, end) = (first._bytes, first.Length);
+        var bytes = first._bytes;
+        var end = first.Length;
         var fits = first._ownsRest && length <= bytes.Length;
         var room = length > SpareFromBytes && first.Length > length / 2 ? length + (length / 2) : length;
         budget.Allocate(Budget.ObjectBytes + (fits ? 0 : room));

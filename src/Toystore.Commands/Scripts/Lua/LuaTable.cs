@@ -33,7 +33,8 @@ internal sealed class LuaTable(Budget? budget)
                 return _itemCount;
             }
 
-            var (present, absent) = (0, _itemCount);
+            var present = 0;
+            var absent = _itemCount;
             while (absent - present > 1)
             {
                 var middle = (present + absent) / 2;
@@ -48,10 +49,17 @@ internal sealed class LuaTable(Budget? budget)
     /// <summary>The value of a key; nil if there is none. The key of a new value must be neither nil nor NaN.</summary>
     public LuaValue this[LuaValue key]
     {
-        get =>
-            ItemOf(key) is var item && (uint)item < (uint)_itemCount ? _items[item]
-            : FieldOf(key) is >= 0 and var field ? _fields[field].Value
-            : default;
+        get
+        {
+            var item = ItemOf(key);
+            if ((uint)item < (uint)_itemCount)
+            {
+                return _items[item];
+            }
+
+            var field = FieldOf(key);
+            return field >= 0 ? _fields[field].Value : default;
+        }
         set
         {
             var item = ItemOf(key);
@@ -138,7 +146,8 @@ internal sealed class LuaTable(Budget? budget)
         while (_fieldCount > 0 && FieldOf(_itemCount + 1) is >= 0 and var next && !_fields[next].Value.IsNil)
         {
             Reserve(_itemCount + 1);
-            (_items[_itemCount++], _fields[next].Value) = (_fields[next].Value, default);
+            _items[_itemCount++] = _fields[next].Value;
+            _fields[next].Value = default;
         }
     }
 
@@ -146,11 +155,22 @@ internal sealed class LuaTable(Budget? budget)
     public Span<LuaValue> Items() => _items.AsSpan(0, Length);
 
     /// <summary>Returns the position at which a traversal goes on after a key: 0 for nil, -1 for a key that the table never had.</summary>
-    public int PositionAfter(LuaValue key) =>
-        key.IsNil ? 0
-        : ItemOf(key) is var item && (uint)item < (uint)_itemCount ? item + 1
-        : FieldOf(key) is >= 0 and var field ? _itemCount + field + 1
-        : -1;
+    public int PositionAfter(LuaValue key)
+    {
+        if (key.IsNil)
+        {
+            return 0;
+        }
+
+        var item = ItemOf(key);
+        if ((uint)item < (uint)_itemCount)
+        {
+            return item + 1;
+        }
+
+        var field = FieldOf(key);
+        return field >= 0 ? _itemCount + field + 1 : -1;
+    }
 
     /// <summary>Finds the next entry of a traversal that began at position 0. Returns false at the end.</summary>
     public bool TryNext(ref int position, out LuaValue key, out LuaValue value)
@@ -166,7 +186,8 @@ internal sealed class LuaTable(Budget? budget)
             }
         }
 
-        (key, value) = (default, default);
+        key = default;
+        value = default;
         return false;
     }
 
@@ -218,7 +239,9 @@ internal sealed class LuaTable(Budget? budget)
         var old = _fields;
         var room = Math.Max(2, 2 * old.Count(static field => !field.Value.IsNil));
         budget?.Allocate((long)room * FieldBytes);
-        (_fields, _fieldCount, _index) = (new (LuaValue, LuaValue)[room], 0, room > UnindexedMax ? new(room) : null);
+        _fields = new (LuaValue, LuaValue)[room];
+        _fieldCount = 0;
+        _index = room > UnindexedMax ? new(room) : null;
         foreach (var (key, value) in old)
         {
             if (!value.IsNil)

@@ -15,7 +15,11 @@ internal readonly struct LuaValue : IEquatable<LuaValue>
     /// <summary>Creates a value of a string, a table, a function, or an object that no script gets to see.</summary>
     public LuaValue(object? reference) => Reference = reference;
 
-    private LuaValue(double number) => (Reference, Number) = (NumberTag, number);
+    private LuaValue(double number)
+    {
+        Reference = NumberTag;
+        Number = number;
+    }
 
     /// <summary>The value <c>nil</c>.</summary>
     public static LuaValue Nil => default;
@@ -89,8 +93,14 @@ internal readonly struct LuaValue : IEquatable<LuaValue>
     public override bool Equals(object? obj) => obj is LuaValue other && Equals(other);
 
     /// <summary>Returns a hash that a script cannot predict. Adding 0 gives both zeros the same bits.</summary>
-    public override int GetHashCode() =>
-        IsNumber && BitConverter.DoubleToInt64Bits(Number + 0.0) is var bits
-            ? HashCode.Combine((int)bits, (int)(bits >> 32))
-            : AsString?.GetHashCode() ?? RuntimeHelpers.GetHashCode(Reference);
+    public override int GetHashCode()
+    {
+        if (!IsNumber)
+        {
+            return AsString?.GetHashCode() ?? RuntimeHelpers.GetHashCode(Reference);
+        }
+
+        var bits = BitConverter.DoubleToInt64Bits(Number + 0.0);
+        return HashCode.Combine((int)bits, (int)(bits >> 32));
+    }
 }

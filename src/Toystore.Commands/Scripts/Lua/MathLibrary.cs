@@ -56,7 +56,8 @@ internal static class MathLibrary
     // The C library divides bit by bit, so the cost grows with the quotient's exponent.
     private static LuaValue Remainder(LuaCall call)
     {
-        var (dividend, divisor) = (call.Number(1), call.Number(2));
+        var dividend = call.Number(1);
+        var divisor = call.Number(2);
         call.Budget.Spend(Math.Clamp(Math.ILogB(dividend / divisor), Steps, 2048));
         return dividend % divisor;
     }
@@ -79,7 +80,11 @@ internal static class MathLibrary
         var extreme = call.Number(1);
         for (var index = 2; index <= call.Count; index++)
         {
-            extreme = call.Number(index) is var other && sign * other > sign * extreme ? other : extreme;
+            var other = call.Number(index);
+            if (sign * other > sign * extreme)
+            {
+                extreme = other;
+            }
         }
 
         return extreme;
@@ -95,7 +100,8 @@ internal static class MathLibrary
             return call.Count == 0 ? fraction : throw call.Error("wrong number of arguments");
         }
 
-        var (least, most) = (call.Count == 1 ? 1.0 : call.Integer(1), call.Integer(call.Count));
+        var least = call.Count == 1 ? 1.0 : call.Integer(1);
+        var most = call.Integer(call.Count);
         return least <= most ? Math.Floor(fraction * (most - least + 1)) + least : throw call.Bad(call.Count, "interval is empty");
     }
 

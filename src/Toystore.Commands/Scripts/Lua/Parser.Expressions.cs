@@ -77,7 +77,8 @@ internal sealed partial class Parser
 
     private Expression ParseOperand()
     {
-        var (value, line) = (_lexer.Value, _lexer.Line);
+        var value = _lexer.Value;
+        var line = _lexer.Line;
         if (_lexer.Token == Token.Ellipsis && !_scopes.Function.IsVariadic)
         {
             throw _lexer.Error("cannot use '...' outside a vararg function");
@@ -95,7 +96,8 @@ internal sealed partial class Parser
 
     private Expression.Table ParseTable(int line)
     {
-        var (keys, values) = (new List<Expression?>(), new List<Expression>());
+        var keys = new List<Expression?>();
+        var values = new List<Expression>();
         while (_lexer.Token != Token.CloseBrace)
         {
             var key =

@@ -20,7 +20,9 @@ internal sealed partial class Parser
 
     private Parser(string source, string chunk, LuaTable globals)
     {
-        (_lexer, _chunk, _globals) = (new Lexer(source, chunk), chunk, globals);
+        _lexer = new Lexer(source, chunk);
+        _chunk = chunk;
+        _globals = globals;
         _scopes = new Scopes(_lexer);
     }
 
@@ -55,7 +57,8 @@ internal sealed partial class Parser
         {
             do
             {
-                if (_scopes.Function.IsVariadic = Accept(Token.Ellipsis))
+                _scopes.Function.IsVariadic = Accept(Token.Ellipsis);
+                if (_scopes.Function.IsVariadic)
                 {
                     break;
                 }
@@ -72,7 +75,8 @@ internal sealed partial class Parser
 
     private Expression.Closure ParseFunctionBlock(Variable[] parameters)
     {
-        var (block, function) = (ParseBlock().Plus(parameters.Length), _scopes.Function);
+        var block = ParseBlock().Plus(parameters.Length);
+        var function = _scopes.Function;
         _scopes.EndFunction();
         return new Expression.Closure(
             new FunctionBody(parameters, function.IsVariadic, function.Slots, function.Height, block),
@@ -92,7 +96,8 @@ internal sealed partial class Parser
     private Block ParseStatements()
     {
         Descend();
-        var (outerSteps, statements) = (_steps, new List<Statement>());
+        var outerSteps = _steps;
+        var statements = new List<Statement>();
         _steps = 1;
         _scopes.Function.Blocks++;
         NoteHeight(0);
@@ -103,7 +108,8 @@ internal sealed partial class Parser
         }
 
         var block = new Block([.. statements], _steps);
-        (_steps, _levels) = (outerSteps, _levels - 1);
+        _steps = outerSteps;
+        _levels = _levels - 1;
         _scopes.Function.Blocks--;
         return block;
     }
@@ -157,7 +163,8 @@ internal sealed partial class Parser
 
     private Statement.Repeat ParseRepeat(int line)
     {
-        var (mark, before) = (_scopes.Mark, _steps);
+        var mark = _scopes.Mark;
+        var before = _steps;
         _scopes.Function.Loops++;
         var block = ParseStatements();
         _scopes.Function.Loops--;
@@ -169,12 +176,14 @@ internal sealed partial class Parser
 
     private Statement ParseFor(int line)
     {
-        var (names, site) = (ParseNames(), new Site(_chunk, line) { Callee = "(for generator)" });
+        var names = ParseNames();
+        var site = new Site(_chunk, line) { Callee = "(for generator)" };
         if (names.Count == 1 && Accept(Token.Assign))
         {
             var first = ParseExpression();
             Expect(Token.Comma);
-            var (last, step) = (ParseExpression(), Accept(Token.Comma) ? ParseExpression() : new Expression.Constant(1));
+            var last = ParseExpression();
+            var step = Accept(Token.Comma) ? ParseExpression() : new Expression.Constant(1);
             var body = ParseLoopBlock(Token.For, line, names, out var counter);
             return new Statement.NumericFor(counter[0], first, last, step, body, site);
         }
@@ -204,7 +213,8 @@ internal sealed partial class Parser
 
     private Statement.Assignment ParseNamedFunction(int line)
     {
-        var (target, isMethod) = (ParseVariable(), false);
+        var target = ParseVariable();
+        var isMethod = false;
         while (!isMethod && (Accept(Token.Dot) || (isMethod = Accept(Token.Colon))))
         {
             target = Checked(FieldOf(target, new Expression.Constant(ParseName())));

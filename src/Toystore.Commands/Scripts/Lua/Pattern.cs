@@ -19,7 +19,10 @@ internal sealed class Pattern
     /// <summary>Creates a matcher. Unless <paramref name="mayAnchor"/>, a leading <c>^</c> stands for itself.</summary>
     public Pattern(LuaCall call, LuaString text, LuaString pattern, bool mayAnchor)
     {
-        (_call, _text, _pattern, IsAnchored) = (call, text, pattern, mayAnchor && pattern.Span is [(byte)'^', ..]);
+        _call = call;
+        _text = text;
+        _pattern = pattern;
+        IsAnchored = mayAnchor && pattern.Span is [(byte)'^', ..];
         call.Budget.Spend(32);
     }
 
@@ -41,7 +44,8 @@ internal sealed class Pattern
         for (Start = from; Start <= (IsAnchored ? Math.Min(from, _text.Length) : _text.Length); Start++)
         {
             _captures.Clear();
-            if ((End = Match(Start, IsAnchored ? 1 : 0)) != NoMatch)
+            End = Match(Start, IsAnchored ? 1 : 0);
+            if (End != NoMatch)
             {
                 return true;
             }
@@ -140,17 +144,21 @@ internal sealed class Pattern
                 case [(byte)')', ..]:
                     return MatchClosing(at, part + 1);
                 case [(byte)'%', (byte)'b', ..]:
-                    (at, part) = (
-                        rest.Length >= 4 ? AfterBalanced(at, rest[2], rest[3]) : throw _call.Error("unbalanced pattern"),
-                        part + 4
-                    );
+                    at = rest.Length >= 4 ? AfterBalanced(at, rest[2], rest[3]) : throw _call.Error("unbalanced pattern");
+                    part = part + 4;
                     break;
                 case [(byte)'%', (byte)'f', .. var after]:
                     var set = after is [(byte)'[', ..] ? ItemOf(after) : throw _call.Error("missing '[' after '%f' in pattern");
-                    (at, part) = (!Accepts(set, ByteAt(at - 1)) && Accepts(set, ByteAt(at)) ? at : NoMatch, part + 2 + set.Length);
+                    if (!(!Accepts(set, ByteAt(at - 1)) && Accepts(set, ByteAt(at))))
+                    {
+                        at = NoMatch;
+                    }
+
+                    part = part + 2 + set.Length;
                     break;
                 case [(byte)'%', >= (byte)'0' and <= (byte)'9', ..]:
-                    (at, part) = (AfterCopy(at, rest[1] - '1'), part + 2);
+                    at = AfterCopy(at, rest[1] - '1');
+                    part = part + 2;
                     break;
                 default:
                     var item = ItemOf(rest);

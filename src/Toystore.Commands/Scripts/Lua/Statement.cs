@@ -163,11 +163,9 @@ internal abstract class Statement
     {
         public override Flow Run(LuaMachine machine)
         {
-            var (from, to, by) = (
-                NumberOf(machine, first, "initial value"),
-                NumberOf(machine, last, "limit"),
-                NumberOf(machine, step, "step")
-            );
+            var from = NumberOf(machine, first, "initial value");
+            var to = NumberOf(machine, last, "limit");
+            var by = NumberOf(machine, step, "step");
             var flow = Flow.Next;
             for (var number = from - by + by; flow == Flow.Next && (by > 0 ? number <= to : number >= to); number += by)
             {
@@ -191,7 +189,9 @@ internal abstract class Statement
             var at = machine.Top;
             Expression.PushAll(machine, values);
             machine.Adjust(at + 3);
-            var (iterator, state, control) = (machine[at], machine[at + 1], machine[at + 2]);
+            var iterator = machine[at];
+            var state = machine[at + 1];
+            var control = machine[at + 2];
             machine.Top = at;
             var flow = Flow.Next;
             while (flow == Flow.Next)
@@ -230,7 +230,8 @@ internal abstract class Statement
             var at = machine.Top;
             machine.Push(LuaValue.Nil);
             var function = call.Prepare(machine);
-            (machine[at], machine.TailSite) = (function, call.Site);
+            machine.TailSite = call.Site;
+            machine[at] = function;
             return Flow.TailCall;
         }
     }

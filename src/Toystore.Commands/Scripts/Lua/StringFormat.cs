@@ -11,7 +11,8 @@ internal static class StringFormat
     public static LuaValue Format(LuaCall call)
     {
         var rest = call.String(1).Span;
-        var (buffer, argument) = (new LuaBuffer(call.Budget), 1);
+        var buffer = new LuaBuffer(call.Budget);
+        var argument = 1;
         while (rest.IndexOf((byte)'%') is >= 0 and var percent)
         {
             buffer.Add(rest[..percent]);
@@ -41,7 +42,8 @@ internal static class StringFormat
             flags += flags.Length < FlagsMax ? (char)rest[0] : throw call.Error("invalid format (repeated flags)");
         }
 
-        var (width, precision) = (ReadNumber(call, ref rest), default(int?));
+        var width = ReadNumber(call, ref rest);
+        int? precision = null;
         if (rest is [(byte)'.', ..])
         {
             rest = rest[1..];
@@ -120,7 +122,9 @@ internal static class StringFormat
 
     private static string WholeText(double number, Conversion conversion)
     {
-        var (whole, bits, letter) = (LuaNumbers.Truncated(number), LuaNumbers.Bits(number), conversion.Letter);
+        var whole = LuaNumbers.Truncated(number);
+        var bits = LuaNumbers.Bits(number);
+        var letter = conversion.Letter;
         var digits = letter switch
         {
             'd' or 'i' => whole.ToString(CultureInfo.InvariantCulture).TrimStart('-'),
@@ -140,7 +144,8 @@ internal static class StringFormat
 
     private static string FractionText(double number, Conversion conversion)
     {
-        var (size, precision) = (Math.Abs(number), conversion.Precision ?? 6);
+        var size = Math.Abs(number);
+        var precision = conversion.Precision ?? 6;
         var digits = conversion.Letter switch
         {
             _ when !double.IsFinite(size) => Doubles.Text(size),
@@ -165,10 +170,11 @@ internal static class StringFormat
     }
 
     // .NET writes three digits of an exponent, C at least two.
-    private static string ScientificText(double size, int precision) =>
-        size.ToString($"e{precision}", CultureInfo.InvariantCulture) is var text && text[^3] == '0'
-            ? text.Remove(text.Length - 3, 1)
-            : text;
+    private static string ScientificText(double size, int precision)
+    {
+        var text = size.ToString($"e{precision}", CultureInfo.InvariantCulture);
+        return text[^3] == '0' ? text.Remove(text.Length - 3, 1) : text;
+    }
 
     private readonly record struct Conversion(string Flags, int Width, int? Precision, char Letter)
     {

@@ -30,7 +30,8 @@ internal static class StringLibrary
     // Returns the bytes between two positions, which count from 1, or from the end if they are negative.
     private static LuaString Part(LuaCall call, LuaString text, long first, long last)
     {
-        (first, last) = (Math.Max(1, Absolute(first, text)), Math.Min(text.Length, Absolute(last, text)));
+        first = Math.Max(1, Absolute(first, text));
+        last = Math.Min(text.Length, Absolute(last, text));
         return first <= last ? text.Slice(call.Budget, (int)first - 1, (int)(last - first + 1)) : LuaString.Empty;
     }
 
@@ -38,8 +39,10 @@ internal static class StringLibrary
 
     private static LuaValue Bytes(LuaCall call)
     {
-        var (text, first) = (call.String(1), call.Integer(2, 1));
-        var (start, end) = (Math.Max(1, Absolute(first, text)) - 1, Math.Min(text.Length, Absolute(call.Integer(3, first), text)));
+        var text = call.String(1);
+        var first = call.Integer(2, 1);
+        var start = Math.Max(1, Absolute(first, text)) - 1;
+        var end = Math.Min(text.Length, Absolute(call.Integer(3, first), text));
         for (var index = start; index < end; index++)
         {
             call.Budget.Spend(3);
@@ -62,7 +65,8 @@ internal static class StringLibrary
 
     private static LuaValue WithOtherCase(LuaCall call, char firstLetter)
     {
-        var (text, buffer) = (call.String(1), new LuaBuffer(call.Budget));
+        var text = call.String(1);
+        var buffer = new LuaBuffer(call.Budget);
         call.Budget.Spend(text.Length / 2);
         var bytes = buffer.Extend(text.Length);
         text.Span.CopyTo(bytes);
@@ -76,7 +80,8 @@ internal static class StringLibrary
 
     private static LuaValue Repeat(LuaCall call)
     {
-        var (text, buffer) = (call.String(1), new LuaBuffer(call.Budget));
+        var text = call.String(1);
+        var buffer = new LuaBuffer(call.Budget);
         var bytes = buffer.Extend(Math.Clamp(call.Integer(2), 0, int.MaxValue) * text.Length);
         _ = text.Span.TryCopyTo(bytes);
         for (var filled = text.Length; filled < bytes.Length; filled *= 2)
@@ -89,7 +94,8 @@ internal static class StringLibrary
 
     private static LuaValue Reverse(LuaCall call)
     {
-        var (text, buffer) = (call.String(1), new LuaBuffer(call.Budget));
+        var text = call.String(1);
+        var buffer = new LuaBuffer(call.Budget);
         var bytes = buffer.Extend(text.Length);
         text.Span.CopyTo(bytes);
         bytes.Reverse();
@@ -98,7 +104,8 @@ internal static class StringLibrary
 
     private static LuaValue Search(LuaCall call, bool wantsPlace)
     {
-        var (text, pattern) = (call.String(1), call.String(2));
+        var text = call.String(1);
+        var pattern = call.String(2);
         var from = (int)Math.Clamp(Absolute(call.Integer(3, 1), text) - 1, 0, text.Length);
         call.Budget.Scan(pattern.Length);
         if (wantsPlace && (call[4].IsTrue || !pattern.Span.ContainsAny(Special)))
@@ -137,7 +144,9 @@ internal static class StringLibrary
 
     private static LuaValue Matches(LuaCall call)
     {
-        var (text, pattern, from) = (call.String(1), call.String(2), 0);
+        var text = call.String(1);
+        var pattern = call.String(2);
+        var from = 0;
         call.Budget.Allocate(4 * Budget.ObjectBytes);
         return new LuaFunction(next =>
         {
@@ -150,7 +159,9 @@ internal static class StringLibrary
 
     private static LuaValue Substitute(LuaCall call)
     {
-        var (text, buffer, most) = (call.String(1), new LuaBuffer(call.Budget), call.Integer(4, long.MaxValue));
+        var text = call.String(1);
+        var buffer = new LuaBuffer(call.Budget);
+        var most = call.Integer(4, long.MaxValue);
         var matcher = new Pattern(call, text, call.String(2), mayAnchor: true);
         var template = call[3].ToText(call.Budget);
         if (template is null && call[3].Reference is not (LuaTable or LuaFunction))
@@ -158,7 +169,9 @@ internal static class StringLibrary
             throw call.Bad(3, "string/function/table expected");
         }
 
-        var (count, copied, from) = (0, 0, 0);
+        var count = 0;
+        var copied = 0;
+        var from = 0;
         while (count < most && (count == 0 || !matcher.IsAnchored) && matcher.TryFind(from))
         {
             buffer.Add(text.Span[copied..matcher.Start]);
@@ -171,7 +184,9 @@ internal static class StringLibrary
                 Expand(call, buffer, template.Span, matcher);
             }
 
-            (count, copied, from) = (count + 1, matcher.End, Math.Max(matcher.End, matcher.Start + 1));
+            count = count + 1;
+            copied = matcher.End;
+            from = Math.Max(matcher.End, matcher.Start + 1);
         }
 
         buffer.Add(text.Span[copied..]);
@@ -180,7 +195,8 @@ internal static class StringLibrary
 
     private static LuaString Replacement(LuaCall call, Pattern matcher)
     {
-        var (machine, at) = (call.Machine, call.Machine.Top);
+        var machine = call.Machine;
+        var at = call.Machine.Top;
         _ = matcher.PushCaptures(orWhole: true);
         if (call[3].AsFunction is not null)
         {

@@ -16,8 +16,12 @@ internal static class TableLibrary
 
     private static LuaValue Concatenate(LuaCall call)
     {
-        var (table, separator, buffer) = (call.Table(1), call[2].IsNil ? LuaString.Empty : call.String(2), new LuaBuffer(call.Budget));
-        for (var (index, last) = (call.Integer(3, 1), call.Integer(4, table.Length)); index <= last; index++)
+        var table = call.Table(1);
+        var separator = call[2].IsNil ? LuaString.Empty : call.String(2);
+        var buffer = new LuaBuffer(call.Budget);
+        var first = call.Integer(3, 1);
+        var last = call.Integer(4, table.Length);
+        for (var index = first; index <= last; index++)
         {
             var text = table[index].ToText(call.Budget)
                 ?? throw call.Error($"invalid value ({table[index].TypeName}) at index {index} in table for 'concat'");
@@ -30,7 +34,9 @@ internal static class TableLibrary
 
     private static LuaValue ForEach(LuaCall call)
     {
-        var (table, visit, position) = (call.Table(1), call.Function(2), 0);
+        var table = call.Table(1);
+        var visit = call.Function(2);
+        var position = 0;
         while (table.TryNext(ref position, out var key, out var value))
         {
             if (call.Machine.Apply(visit, null, key, value) is { IsNil: false } result)
@@ -44,8 +50,10 @@ internal static class TableLibrary
 
     private static LuaValue ForEachItem(LuaCall call)
     {
-        var (table, visit) = (call.Table(1), call.Function(2));
-        for (var (index, last) = (1, table.Length); index <= last; index++)
+        var table = call.Table(1);
+        var visit = call.Function(2);
+        var last = table.Length;
+        for (var index = 1; index <= last; index++)
         {
             if (call.Machine.Apply(visit, null, index, table[index]) is { IsNil: false } result)
             {
@@ -81,7 +89,9 @@ internal static class TableLibrary
 
     private static LuaValue HighestIndex(LuaCall call)
     {
-        var (table, position, highest) = (call.Table(1), 0, 0.0);
+        var table = call.Table(1);
+        var position = 0;
+        var highest = 0.0;
         while (table.TryNext(ref position, out var key, out _))
         {
             highest = Math.Max(highest, key.Number);
@@ -110,9 +120,12 @@ internal static class TableLibrary
     // A merge sort of a copy: it ends whatever the order function answers, and whatever that does to the table.
     private static LuaValue Sort(LuaCall call)
     {
-        var (table, order, machine) = (call.WritableTable(1), call[2].IsNil ? null : call.Function(2), call.Machine);
+        var table = call.WritableTable(1);
+        var order = call[2].IsNil ? null : call.Function(2);
+        var machine = call.Machine;
         call.Budget.Allocate(32L * table.Length);
-        var (from, to) = (table.Items().ToArray(), new LuaValue[table.Length]);
+        var from = table.Items().ToArray();
+        var to = new LuaValue[table.Length];
         for (var run = 1; run < from.Length; run *= 2)
         {
             call.Budget.Spend(4L * from.Length);
@@ -133,7 +146,9 @@ internal static class TableLibrary
 
         void Merge(int start, int middle, int end)
         {
-            for (var (left, right, index) = (start, middle, start); index < end; index++)
+            var left = start;
+            var right = middle;
+            for (var index = start; index < end; index++)
             {
                 to[index] = left == middle || (right < end && IsLess(from[right], from[left])) ? from[right++] : from[left++];
             }

@@ -99,7 +99,10 @@ internal abstract partial record PeerReply
             var known = new KnownSlot[from.Length(KnownBytes)];
             for (var index = 0; index < known.Length; index++)
             {
-                var (slot, floor, hasRoot, root) = (from.Slot(), from.U64(), from.Bool(), from.U64());
+                var slot = from.Slot();
+                var floor = from.U64();
+                var hasRoot = from.Bool();
+                var root = from.U64();
                 known[index] = new KnownSlot(slot, new HybridTime(floor), hasRoot ? root : null);
             }
 

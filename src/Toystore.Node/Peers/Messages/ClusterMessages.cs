@@ -119,7 +119,8 @@ internal abstract partial record PeerReply
 
         internal static PeerReply Parse(ref ByteReader from)
         {
-            var (isRefused, problem) = (from.Bool(), from.Text());
+            var isRefused = from.Bool();
+            var problem = from.Text();
             return new Entered(problem.Length == 0 ? null : problem, isRefused);
         }
     }

@@ -84,7 +84,11 @@ internal abstract partial record PeerRequest
             var flags = from.U8();
             var order = (WriteOrder)((flags & ~FallsBackFlag) >> 1);
             from.Require(order <= WriteOrder.None);
-            options = order != WriteOrder.Preferred ? options with { Order = order } : options;
+            if (order != WriteOrder.Preferred)
+            {
+                options = options with { Order = order };
+            }
+
             return new CoordinateWrite(key, value, (flags & 1) != 0 ? options with { Update = UpdateCodec.Read(ref from) } : options)
             {
                 FallsBack = (flags & FallsBackFlag) != 0,

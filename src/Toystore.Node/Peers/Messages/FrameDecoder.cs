@@ -125,9 +125,11 @@ internal static class FrameDecoder
             return false;
         }
 
-        var (min, max) = (from.U16(), from.U16());
+        var min = from.U16();
+        var max = from.U16();
         var cluster = new ClusterId(from.Guid());
-        var (node, expected) = (new NodeId(from.U64()), new NodeId(from.U64()));
+        var node = new NodeId(from.U64());
+        var expected = new NodeId(from.U64());
         var fingerprint = from.U64();
         var lane = (PeerLane)from.U8((int)PeerLane.Bulk);
         var sent = max >= FrameFormat.VersionMin ? from.U64() : 0; // the hello of a peer that will be refused may end here

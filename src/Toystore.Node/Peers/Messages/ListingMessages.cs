@@ -43,7 +43,8 @@ internal abstract partial record PeerRequest
 
         internal static PeerRequest Parse(ref ByteReader from)
         {
-            var (prefix, first) = (from.Bytes(), from.Slot());
+            var prefix = from.Bytes();
+            var first = from.Slot();
             Key? after = from.Bool() ? from.Key() : default(Key?);
             return new ScanKeys(prefix, first, after, from.I32()) { From = new KeyHash(from.U64()) };
         }
@@ -129,7 +130,8 @@ internal abstract partial record PeerReply
             var page = new HeldKey[from.Length(HeldKeyBytesMin)];
             for (var i = 0; i < page.Length && !from.HasFailed; i++)
             {
-                var (key, unknowing) = (from.Key(), from.Bool());
+                var key = from.Key();
+                var unknowing = from.Bool();
                 page[i] = new HeldKey(key, from.Container(), unknowing);
             }
 

@@ -31,8 +31,12 @@ internal static class MemberCodec
     /// <summary>Reads a member; returns null if there is none. The topology decides whether the cluster can accept it.</summary>
     public static Member? Read(ref ByteReader from)
     {
-        var (id, weight, zone) = (new NodeId(from.U64()), from.U16(), from.Text());
-        var (peer, http, redis) = (Place(ref from), Place(ref from), Place(ref from));
+        var id = new NodeId(from.U64());
+        var weight = from.U16();
+        var zone = from.Text();
+        var peer = Place(ref from);
+        var http = Place(ref from);
+        var redis = Place(ref from);
         var region = from.IsAtEnd ? null : from.Text();
         return from.HasFailed || id == default || peer is not { } there
             ? null

@@ -238,7 +238,9 @@ internal static class OutcomeCodec
             case NotFound:
                 return new Toystore.ReadOutcome.NotFound(OptionalContext(ref from)) { StandIns = from.U8() };
             case Unavailable:
-                var (needed, got, detail) = (from.I32(), from.I32(), from.Text());
+                var needed = from.I32();
+                var got = from.I32();
+                var detail = from.Text();
                 return new Toystore.ReadOutcome.Unavailable(needed, got, detail) { IsTransient = IsTransient(detail) };
             case ReadOverloaded:
                 return new Toystore.ReadOutcome.Overloaded(TimeSpan.FromTicks(from.I64()));
@@ -308,7 +310,8 @@ internal static class OutcomeCodec
             case PreconditionFailed:
                 return new Toystore.WriteOutcome.PreconditionFailed(OptionalContext(ref from));
             case NotDone:
-                var (reason, detail) = ((NotDoneReason)from.U8((int)NotDoneReason.OutOfRange), from.Text());
+                var reason = (NotDoneReason)from.U8((int)NotDoneReason.OutOfRange);
+                var detail = from.Text();
                 return new Toystore.WriteOutcome.NotDone(reason, detail) { IsTransient = IsTransient(detail) };
             case Unknown:
                 return new Toystore.WriteOutcome.Unknown(from.I32(), from.I32(), from.Text());

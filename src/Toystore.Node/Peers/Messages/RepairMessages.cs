@@ -32,7 +32,9 @@ internal abstract partial record PeerRequest
 
         internal static PeerRequest Parse(ref ByteReader from)
         {
-            var (begins, isOfSlot, slot) = (from.Bool(), from.Bool(), from.Slot());
+            var begins = from.Bool();
+            var isOfSlot = from.Bool();
+            var slot = from.Slot();
             return new Repair(begins, isOfSlot ? slot : null);
         }
     }

@@ -255,8 +255,11 @@ internal abstract partial record PeerReply
 
         internal static PeerReply ParseInDoubt(ref ByteReader from) => from.Bool() ? IfPrompt : Uncounted;
 
-        internal static PeerReply Parse(ref ByteReader from) =>
-            from.U64() is var higher && higher == 0 ? NothingHigher : new Stored(new HybridTime(higher));
+        internal static PeerReply Parse(ref ByteReader from)
+        {
+            var higher = from.U64();
+            return higher == 0 ? NothingHigher : new Stored(new HybridTime(higher));
+        }
     }
 
     /// <summary>

@@ -92,7 +92,8 @@ internal static class UpdateCodec
 
     public static UpdateResult Result(ref ByteReader from)
     {
-        var (isChanged, length) = (from.Bool(), from.I32());
+        var isChanged = from.Bool();
+        var length = from.I32();
         return new UpdateResult(isChanged, OutcomeCodec.OptionalValue(ref from), length);
     }
 

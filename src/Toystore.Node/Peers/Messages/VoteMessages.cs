@@ -38,7 +38,8 @@ internal abstract partial record PeerRequest
         {
             get
             {
-                var (bytes, votes) = (32L + Finished.Bytes.Length, new VoteCodec());
+                var bytes = 32L + Finished.Bytes.Length;
+                var votes = new VoteCodec();
                 foreach (ref readonly var each in Each.AsSpan())
                 {
                     bytes += OmitsRecords ? each.SizeBound - each.Vote.Records.Bytes.Length : each.SizeBound + votes.ListBound(each.Vote);
@@ -84,14 +85,21 @@ internal abstract partial record PeerRequest
 
         internal static PeerRequest Parse(ref ByteReader from)
         {
-            var (kind, leader) = ((VoteKind)from.U8((int)VoteKind.Release), new NodeId(from.U64()));
-            var (durability, fence) = ((Durability)from.U8((int)Durability.Os), from.Number());
+            var kind = (VoteKind)from.U8((int)VoteKind.Release);
+            var leader = new NodeId(from.U64());
+            var durability = (Durability)from.U8((int)Durability.Os);
+            var fence = from.Number();
             var finished = Entries<FinishedProposal>.Read(ref from);
-            var (each, votes, terms) = (new SlotQuestion[from.Count(bytesEach: 8)], new VoteCodec(), QuestionTerms.None);
+            var each = new SlotQuestion[from.Count(bytesEach: 8)];
+            var votes = new VoteCodec();
+            var terms = QuestionTerms.None;
             for (var index = 0; index < each.Length; index++)
             {
-                var (slot, options) = (from.VotedSlot(), from.U8((int)VoteOptions.All | NamesHolds));
-                var (vote, released, digests) = (votes.Read(ref from), new NodeId(from.Number()), Entries<KeyDigest>.Read(ref from));
+                var slot = from.VotedSlot();
+                var options = from.U8((int)VoteOptions.All | NamesHolds);
+                var vote = votes.Read(ref from);
+                var released = new NodeId(from.Number());
+                var digests = Entries<KeyDigest>.Read(ref from);
                 terms = ReadTerms(ref from, released, namesHolds: (options & NamesHolds) != 0, last: terms);
                 each[index] = new SlotQuestion(slot, vote, (VoteOptions)options & VoteOptions.All) { Digests = digests, Terms = terms };
             }
@@ -134,9 +142,14 @@ internal abstract partial record PeerRequest
             var rounds = count == last.Length ? last : new ulong[count];
             for (var index = 0; index < count; index++)
             {
-                if (ReadRound(ref from) is var round && round != rounds[index])
+                var round = ReadRound(ref from);
+                if (round != rounds[index])
                 {
-                    rounds = rounds == last ? [.. last] : rounds;
+                    if (rounds == last)
+                    {
+                        rounds = [.. last];
+                    }
+
                     rounds[index] = round;
                 }
             }
@@ -167,7 +180,9 @@ internal abstract partial record PeerRequest
 
         internal static PeerRequest? Parse(ref ByteReader from)
         {
-            var (leader, role, type) = (new NodeId(from.U64()), (LeaderRole)from.U8((int)LeaderRole.Borrower), (FrameType)from.U8());
+            var leader = new NodeId(from.U64());
+            var role = (LeaderRole)from.U8((int)LeaderRole.Borrower);
+            var type = (FrameType)from.U8();
             return
                 type is FrameType.RunJobs or FrameType.CoordinateWrite or FrameType.AskVotes
                 && MessageTable.Request(type)!.Read(ref from) is { } request
@@ -192,7 +207,8 @@ internal abstract partial record PeerReply
         {
             get
             {
-                var (bytes, votes) = (32L, new VoteCodec());
+                var bytes = 32L;
+                var votes = new VoteCodec();
                 foreach (var each in Each)
                 {
                     bytes += each.IsBare ? 1 : 48 + VoteCodec.ShareBound(each.Vote) + votes.ListBound(each.Vote);
@@ -224,8 +240,10 @@ internal abstract partial record PeerReply
 
         internal static PeerReply Parse(ref ByteReader from)
         {
-            var (highest, mark) = (from.Number(), new HybridTime(from.U64()));
-            var (each, votes) = (new SlotAnswer[from.Count(bytesEach: 1)], new VoteCodec());
+            var highest = from.Number();
+            var mark = new HybridTime(from.U64());
+            var each = new SlotAnswer[from.Count(bytesEach: 1)];
+            var votes = new VoteCodec();
             for (var index = 0; index < each.Length; index++)
             {
                 var first = from.U8(((int)VoteVerdict.Unsure << 1) | 1);

@@ -25,8 +25,11 @@ internal sealed class KeyCounter(CoordinationParts parts, KnownSlots known)
     /// <summary>Counts this node's keys in some slots, as the answer to another node.</summary>
     public RoundsAnswer.Counted Count(RoundsRequest.CountKeys request)
     {
-        var (cluster, now) = (parts.Cluster.Now.Whole, UnixTime.From(parts.Time.GetUtcNow()));
-        var (counted, holding, counts) = (new SlotSet(), new SlotSet(), new List<SlotCount>());
+        var cluster = parts.Cluster.Now.Whole;
+        var now = UnixTime.From(parts.Time.GetUtcNow());
+        var counted = new SlotSet();
+        var holding = new SlotSet();
+        var counts = new List<SlotCount>();
         foreach (var slot in request.Slots.Slots())
         {
             if (cluster.PositionToRead(slot) >= 0 && known.Knows(slot) && parts.Store.Trees.TryCount(slot, now, out var keys, out var root))
@@ -50,9 +53,14 @@ internal sealed class KeyCounter(CoordinationParts parts, KnownSlots known)
     /// </summary>
     public async ValueTask<KeyCounts?> CountAsync(Deadline deadline, CancellationToken cancellationToken)
     {
-        var (total, open) = (new DatabaseCount[Databases.Count], SlotSet.All());
+        var total = new DatabaseCount[Databases.Count];
+        var open = SlotSet.All();
         var patience = Deadline.After(Patience, parts.Time);
-        deadline = patience.Timestamp < deadline.Timestamp ? patience : deadline;
+        if (patience.Timestamp < deadline.Timestamp)
+        {
+            deadline = patience;
+        }
+
         for (var look = 1; ; look++)
         {
             var cluster = parts.Cluster.Now;
@@ -105,14 +113,18 @@ internal sealed class KeyCounter(CoordinationParts parts, KnownSlots known)
     )
     {
         SlotCount? highest = null;
-        var (isAgreed, isAnswered) = (true, true);
+        var isAgreed = true;
+        var isAnswered = true;
         foreach (var view in views)
         {
             var needed = view.Ring.QuorumsOf(slot).Reads;
             var (keys, agreeing, answering) = MostAgreed(view.Ring.Owners(slot), answers, slot);
             isAgreed &= agreeing >= needed && (highest is null || highest.Value.Root == keys.Root);
             isAnswered &= answering >= needed;
-            highest = highest?.Keys >= keys.Keys ? highest : keys;
+            if (!(highest?.Keys >= keys.Keys))
+            {
+                highest = keys;
+            }
         }
 
         return (highest.GetValueOrDefault(), isAgreed, isAnswered);
@@ -177,7 +189,10 @@ internal sealed class KeyCounter(CoordinationParts parts, KnownSlots known)
                 same += other.Root == one.Root ? 1 : 0;
             }
 
-            best = same > best.Agreeing || (same == best.Agreeing && one.Keys > best.Keys.Keys) ? (one, same) : best;
+            if (same > best.Agreeing || (same == best.Agreeing && one.Keys > best.Keys.Keys))
+            {
+                best = (one, same);
+            }
         }
 
         return (best.Keys, best.Agreeing, heard);
@@ -192,7 +207,8 @@ internal sealed class KeyCounter(CoordinationParts parts, KnownSlots known)
 
         public Answer(RoundsAnswer.Counted said)
         {
-            (_slots, _counts) = (said.Slots, said.Counts);
+            _slots = said.Slots;
+            _counts = said.Counts;
             var next = 0;
             foreach (var slot in said.Holding.Slots())
             {

@@ -149,7 +149,11 @@ internal sealed class KeyLister(CoordinationParts parts, KeyScanner scanner, Coo
                         pages.Add(node, page);
                         break;
                     case PeerReply.StaleEpoch(var theirs) when Newer.Of(cluster, node, theirs) is { IsThere: true } shown:
-                        newer = shown.Epoch.Number > newer.Epoch.Number ? shown : newer;
+                        if (shown.Epoch.Number > newer.Epoch.Number)
+                        {
+                            newer = shown;
+                        }
+
                         break;
                     case PeerReply.Failed(var why):
                         failure = $"{node} says: {why}";
@@ -329,7 +333,8 @@ internal sealed class KeyLister(CoordinationParts parts, KeyScanner scanner, Coo
             foreach (var listed in page.Page)
             {
                 // A copy outside the key's group shows nothing. It keeps its place, since its owner may have held back the keys after it.
-                var (ring, slot) = (cluster.For(listed.Key).Ring, Slot.Of(listed.Key));
+                var ring = cluster.For(listed.Key).Ring;
+                var slot = Slot.Of(listed.Key);
                 var isFollower = !ring.IsOwner(slot, node) && ring.Whole.IsOwner(slot, node);
                 var held = isFollower ? new HeldKey(listed.Key, Container.Empty, Unknowing: false) : listed;
                 ref var named = ref CollectionsMarshal.GetValueRefOrAddDefault(merged, held.Key, out var isKnown);

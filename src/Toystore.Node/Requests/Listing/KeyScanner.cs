@@ -75,14 +75,20 @@ internal sealed class KeyScanner(CurrentCluster current, IStore store, Replica r
     {
         var now = UnixTime.From(time.GetUtcNow());
         var page = new Page(request.Prefix, request.Limit, OnlyVisible: request.From.Value % 2 == 1, now);
-        var (slot, start) = (request.First, request.After is { } after ? after : (ScanStart)new KeyHash(request.From.Value & ~1UL));
+        var slot = request.First;
+        var start = request.After is { } after ? after : (ScanStart)new KeyHash(request.From.Value & ~1UL);
         for (
             var records = Math.Clamp(request.Limit, 1, PageRecordsMax);
             store.Trees.FirstHeld(slot, EmptySlotsMax, page.OnlyVisible ? now : null) is var (first, last);
             records = Math.Min(4 * records, PageRecordsMax)
         )
         {
-            (slot, start) = first == slot ? (slot, start) : (first, default);
+            if (first != slot)
+            {
+                slot = first;
+                start = default;
+            }
+
             var shown = await store.ShowAsync(
                 new StorePlace(StoreArea.Data, slot),
                 start,
@@ -105,7 +111,8 @@ internal sealed class KeyScanner(CurrentCluster current, IStore store, Replica r
                     return PeerReply.Keys.UpTo(page.Found, key.Key);
                 }
 
-                (slot, start) = (key.Slot, key.Key);
+                slot = key.Slot;
+                start = key.Key;
             }
             else if (last.Index == Slot.Count - 1)
             {
@@ -113,7 +120,8 @@ internal sealed class KeyScanner(CurrentCluster current, IStore store, Replica r
             }
             else
             {
-                (slot, start) = (new Slot((ushort)(last.Index + 1)), default);
+                slot = new Slot((ushort)(last.Index + 1));
+                start = default;
             }
         }
 
@@ -164,10 +172,13 @@ internal sealed class KeyScanner(CurrentCluster current, IStore store, Replica r
 
         return new PeerReply.Keys(page.Found, null);
 
-        bool IsWanted(Key key) =>
-            Slot.Of(key).CompareTo(request.First) is var order && order != 0 ? order > 0
-            : request.After is { } after ? StoreOrder.Compare(key, after) > 0
-            : StoreOrder.HashOf(key).Value >= (request.From.Value & ~1UL);
+        bool IsWanted(Key key)
+        {
+            var order = Slot.Of(key).CompareTo(request.First);
+            return order != 0 ? order > 0
+                : request.After is { } after ? StoreOrder.Compare(key, after) > 0
+                : StoreOrder.HashOf(key).Value >= (request.From.Value & ~1UL);
+        }
     }
 
     private async ValueTask<PeerReply> ListByNameAsync(PeerRequest.ScanNames request, Deadline stop, CancellationToken cancellationToken)
@@ -198,10 +209,10 @@ internal sealed class KeyScanner(CurrentCluster current, IStore store, Replica r
                 return PeerReply.Keys.UpTo(page.Found, names[^1]);
             }
 
+            var database = Databases.Of(names[^1].Span);
             from =
                 ElementKeys.Has(names[^1].Span) ? KeyGroups.Beyond(ElementKeys.Mark)
-                : Databases.Of(names[^1].Span) is var database && database > Databases.OfPrefix(request.Prefix.Span)
-                    ? KeyGroups.Beyond(Databases.PrefixOf(database).Span)
+                : database > Databases.OfPrefix(request.Prefix.Span) ? KeyGroups.Beyond(Databases.PrefixOf(database).Span)
                 : IsShown(names[^1]) ? KeyGroups.Beyond(groups.Of(names[^1]).Span)
                 : KeyGroups.After(names[^1]);
         }

@@ -40,7 +40,11 @@ internal abstract class ListingPath : IComparer<Key>
     {
         private readonly ListOptions _options;
 
-        public ByPlace(ListOptions options) => (_options, After) = (options, options.After);
+        public ByPlace(ListOptions options)
+        {
+            _options = options;
+            After = options.After;
+        }
 
         public override PeerRequest Ask(int limit) =>
             new PeerRequest.ScanKeys(_options.Prefix, After is { } last ? Slot.Of(last) : _options.From.Slot, After, limit)
@@ -81,7 +85,11 @@ internal abstract class ListingPath : IComparer<Key>
             }
 
             // A key that equals its group's name cannot be the cursor, which would then skip the whole group.
-            After = group.Length == key.Length ? After : key;
+            if (group.Length != key.Length)
+            {
+                After = key;
+            }
+
             GoTo(KeyGroups.After(key));
         }
 
@@ -91,6 +99,10 @@ internal abstract class ListingPath : IComparer<Key>
 
         public override int Compare(Key x, Key y) => x.CompareTo(y);
 
-        private void GoTo(byte[]? from) => (_from, IsAtEnd) = (from ?? [], from is null);
+        private void GoTo(byte[]? from)
+        {
+            _from = from ?? [];
+            IsAtEnd = from is null;
+        }
     }
 }

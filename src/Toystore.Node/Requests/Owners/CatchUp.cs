@@ -19,7 +19,14 @@ internal sealed class CatchUp(TimeProvider time)
     /// <summary>True if this node is behind in any slot.</summary>
     public bool IsBehind => HasBacklog || Array.Exists(_repairs, IsSlow);
 
-    private bool HasBacklog => Volatile.Read(ref _backlogEnd) is var end && end != long.MinValue && time.GetTimestamp() < end;
+    private bool HasBacklog
+    {
+        get
+        {
+            var end = Volatile.Read(ref _backlogEnd);
+            return end != long.MinValue && time.GetTimestamp() < end;
+        }
+    }
 
     private Predicate<Repair> IsSlow => field ??= repair => repair.SlowFrom.HasPassed(time);
 

@@ -41,8 +41,11 @@ internal sealed class Hedging(TimeProvider time)
     public TimeSpan PatienceOfBatch => new(Math.Max(4 * Delay.Ticks, PatienceMin.Ticks));
 
     /// <summary>Returns the time at which a request with this deadline asks one more owner; the deadline at the latest.</summary>
-    public Deadline Moment(Deadline deadline) =>
-        Deadline.After(Delay, time) is var hedge && hedge.Timestamp < deadline.Timestamp ? hedge : deadline;
+    public Deadline Moment(Deadline deadline)
+    {
+        var hedge = Deadline.After(Delay, time);
+        return hedge.Timestamp < deadline.Timestamp ? hedge : deadline;
+    }
 
     /// <summary>
     /// Records the latency of an answer to a request sent at <paramref name="sent"/> (<see cref="TimeProvider.GetTimestamp"/>).

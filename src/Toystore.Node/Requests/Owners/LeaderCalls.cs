@@ -120,10 +120,12 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
         bool canBeRepeated = true
     )
     {
-        var (leader, first) = (choice.Node!.Value, choice.Via == default ? choice.Node.Value : choice.Via);
+        var leader = choice.Node!.Value;
+        var first = choice.Via == default ? choice.Node.Value : choice.Via;
         if (choice.Role != LeaderRole.Owner || first != leader)
         {
-            (request, epoch) = (new PeerRequest.ToLeader(leader, choice.Role, request), cluster.Now.AtLeastRaised(epoch));
+            request = new PeerRequest.ToLeader(leader, choice.Role, request);
+            epoch = cluster.Now.AtLeastRaised(epoch);
         }
 
         return givesUp

@@ -42,7 +42,11 @@ internal struct LeaderSearch
     /// <summary>Begins a search. <paramref name="slot"/>: null for jobs that use several slots.</summary>
     public LeaderSearch(CoordinationParts parts, ClusterSnapshot cluster, Slot? slot, OperationKind kind, Deadline deadline)
     {
-        (_parts, _cluster, _slot, _kind, _deadline) = (parts, cluster, slot, kind, deadline);
+        _parts = parts;
+        _cluster = cluster;
+        _slot = slot;
+        _kind = kind;
+        _deadline = deadline;
         _stateOf = parts.Leaders.States;
         var hub = slot is { } only ? parts.Leaders.HubOf(only) : default;
         Choice =
@@ -179,13 +183,18 @@ internal struct LeaderSearch
         var speaksForAll = asked.Role != LeaderRole.Owner || asked.Node == _cluster.Self;
         NodeId[] owners = speaksForAll ? [.. _cluster.Ring.Owners(slot)] : [asked.Node!.Value];
         _withoutMajority = [.. _withoutMajority, .. owners];
-        _unable = hasEvidence ? [.. _unable, .. owners] : _unable;
+        if (hasEvidence)
+        {
+            _unable = [.. _unable, .. owners];
+        }
+
         Choice = Choose(toHub: false);
     }
 
     private void Skip(CandidateState state, WriteOutcome.NotDone refusal, bool wasReached = true)
     {
-        var (asked, node) = (Choice, Choice.Node!.Value);
+        var asked = Choice;
+        var node = Choice.Node!.Value;
         var view = asked.IsInRegion ? _cluster.Fallback : _cluster;
         var isStandIn = asked.Role == LeaderRole.Owner && !view.Ring.Owners(_slot!.Value).Contains(node);
         if (!isStandIn && (wasReached || _withoutMajority.Length == 0))

@@ -151,7 +151,8 @@ internal sealed class LeaderWatch(NodeId node, CurrentCluster cluster, IPeers pe
 
             if (unanswered >= UntilHung)
             {
-                (unanswered, quiet) = (TimeSpan.Zero, TimeSpan.Zero);
+                unanswered = TimeSpan.Zero;
+                quiet = TimeSpan.Zero;
                 EndCalls(ref _hung);
             }
         } while ((unanswered >= UntilPing && !_isSilent) || !TryEndWatching()); // a short call may time out before there is a result

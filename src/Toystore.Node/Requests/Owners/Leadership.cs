@@ -66,7 +66,10 @@ internal static class Leadership
             foreach (var member in cluster.Topology.Members)
             {
                 var isBefore = hub is not { } first || RankAsHub(cluster, member.Id).CompareTo(RankAsHub(cluster, first)) < 0;
-                hub = isBefore && stateOf(member.Id) == state ? member.Id : hub;
+                if (isBefore && stateOf(member.Id) == state)
+                {
+                    hub = member.Id;
+                }
             }
 
             return hub;

@@ -91,7 +91,11 @@ internal sealed class MissedShares(
             }
 
             hasRoom = _underway < UnderwayMax && (_underway == 0 || _bytes + bytes <= BytesMax);
-            (_underway, _bytes) = hasRoom ? (_underway + 1, _bytes + bytes) : (_underway, _bytes);
+            if (hasRoom)
+            {
+                _underway = _underway + 1;
+                _bytes = _bytes + bytes;
+            }
         }
 
         if (hasRoom)
@@ -140,7 +144,8 @@ internal sealed class MissedShares(
     {
         lock (_lock)
         {
-            (var taken, _waiting) = (_waiting!, new WaitingShares());
+            var taken = _waiting!;
+            _waiting = new WaitingShares();
             return taken;
         }
     }
@@ -149,7 +154,11 @@ internal sealed class MissedShares(
     {
         lock (_lock)
         {
-            _waiting = _waiting!.Bytes == 0 ? null : _waiting;
+            if (_waiting!.Bytes == 0)
+            {
+                _waiting = null;
+            }
+
             return _waiting is null;
         }
     }
@@ -165,7 +174,8 @@ internal sealed class MissedShares(
         await KeepAsync(request, owner);
         lock (_lock)
         {
-            (_underway, _bytes) = (_underway - 1, _bytes - bytes);
+            _underway = _underway - 1;
+            _bytes = _bytes - bytes;
         }
     }
 

@@ -51,7 +51,8 @@ internal readonly record struct OwnersNeeded(OwnerSet Old, int OfOld, OwnerSet N
     /// <summary>Returns the owners that are a quorum for votes and stores: a majority, and the strict W, of each set of owners.</summary>
     public static OwnersNeeded Votes(ClusterSnapshot cluster, Slot slot, int? w = null)
     {
-        var (needed, usual) = (Of(cluster, slot, w, isStrict: true), Of(cluster, slot, null, isStrict: true));
+        var needed = Of(cluster, slot, w, isStrict: true);
+        var usual = Of(cluster, slot, null, isStrict: true);
         return needed with { OfOld = Among(needed.Old, needed.OfOld, usual.OfOld), OfNew = Among(needed.New, needed.OfNew, usual.OfNew) };
 
         static int Among(OwnerSet owners, int asked, int usual) =>
@@ -72,7 +73,8 @@ internal readonly record struct OwnersNeeded(OwnerSet Old, int OfOld, OwnerSet N
     /// </summary>
     public int Missing(OwnerSet owners)
     {
-        var (ofOld, ofNew) = (Math.Max(0, OfOld - (Old & owners).Count), Math.Max(0, OfNew - (New & owners).Count));
+        var ofOld = Math.Max(0, OfOld - (Old & owners).Count);
+        var ofNew = Math.Max(0, OfNew - (New & owners).Count);
         var inBoth = Math.Min(((Old & New) - owners).Count, Math.Min(ofOld, ofNew));
         return ofOld + ofNew - inBoth;
     }

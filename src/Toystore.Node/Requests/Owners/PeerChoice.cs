@@ -43,7 +43,8 @@ internal sealed class PeerChoice(IPeers peers, LeaderCalls leaders, Laggards lag
 
         var first = random.Below(candidates.Count);
         var second = (first + 1 + random.Below(candidates.Count - 1)) % candidates.Count;
-        var (one, other) = (candidates.Nth(first), candidates.Nth(second));
+        var one = candidates.Nth(first);
+        var other = candidates.Nth(second);
         return Cost(peers.Health(owners[one])) <= Cost(peers.Health(owners[other])) ? one : other;
     }
 

@@ -142,7 +142,8 @@ internal static class Reach
     /// <summary>True if enough owners of a slot for both its promises and its votes can be counted on.</summary>
     public static bool CanVote(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot)
     {
-        var (promises, votes) = (OwnersNeeded.Promises(cluster, slot), OwnersNeeded.Votes(cluster, slot));
+        var promises = OwnersNeeded.Promises(cluster, slot);
+        var votes = OwnersNeeded.Votes(cluster, slot);
         return parts.Missing(cluster, slot, votes, Up.CountedOn) == 0
             && (promises == votes || parts.Missing(cluster, slot, promises, Up.CountedOn) == 0);
     }

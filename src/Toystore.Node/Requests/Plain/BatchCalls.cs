@@ -144,7 +144,9 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
     private PeerRequest[] Together(int first, out Epoch epoch)
     {
         var calls = CollectionsMarshal.AsSpan(_calls)[first..];
-        var (to, count, bytes) = (calls[0].To, 0, 0L);
+        var to = calls[0].To;
+        var count = 0;
+        var bytes = 0L;
         foreach (ref var call in calls)
         {
             if (call.To == to)
@@ -159,13 +161,18 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
             }
         }
 
-        var (requests, since) = (new PeerRequest[count], 0UL);
+        var requests = new PeerRequest[count];
+        var since = 0UL;
         for (int number = 0, taken = 0; taken < count; number++)
         {
             if (calls[number].To == to)
             {
-                (requests[taken++], calls[number].IsSent) = (calls[number].Request, true);
-                since = since < cluster.Ring.LastChange ? Math.Max(since, cluster.Topology.SinceOf(calls[number].Slot)) : since;
+                requests[taken++] = calls[number].Request;
+                calls[number].IsSent = true;
+                if (since < cluster.Ring.LastChange)
+                {
+                    since = Math.Max(since, cluster.Topology.SinceOf(calls[number].Slot));
+                }
             }
         }
 

@@ -66,8 +66,10 @@ internal sealed partial class BatchedWrites
     // The first try may still end a notice after the write has been sent again, so its verdicts are looked up when they are needed.
     private OrderedWrite ToOrdered(ClusterSnapshot cluster, in BatchedWrite write)
     {
-        var (notices, number) = (_notices!, write.OwnNotice);
-        var (replication, sent) = (_replication!, write.Sent!.Value);
+        var notices = _notices!;
+        var number = write.OwnNotice;
+        var replication = _replication!;
+        var sent = write.Sent!.Value;
         return new OrderedWrite(_parts, cluster, write.Place, _began)
         {
             Order = write.Order,

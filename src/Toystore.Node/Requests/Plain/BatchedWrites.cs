@@ -34,7 +34,10 @@ internal sealed partial class BatchedWrites
 
     public BatchedWrites(CoordinationParts parts, Coordinator coordinator, WriteDurability durability)
     {
-        (_parts, _coordinator, _durability, _areDone) = (parts, coordinator, durability, AreDone);
+        _areDone = AreDone;
+        _parts = parts;
+        _coordinator = coordinator;
+        _durability = durability;
         _doneHere = new WriteOutcome.Done(default, 1, durability);
     }
 
@@ -76,7 +79,10 @@ internal sealed partial class BatchedWrites
     /// <summary>Resets the batch, once all outcomes are known.</summary>
     public void Clear()
     {
-        (Bytes, HaveOtherOwners, _replication, _storing) = (0, false, null, null);
+        Bytes = 0;
+        HaveOtherOwners = false;
+        _replication = null;
+        _storing = null;
         _writes.Clear();
         _group?.Clear();
         _notices?.Clear();
@@ -100,7 +106,8 @@ internal sealed partial class BatchedWrites
     [AsyncMethodBuilder(typeof(PooledBuilder))]
     public async ValueTask EndAsync(ClusterSnapshot cluster, BatchCalls? questions, long began, Deadline deadline)
     {
-        (_began, _isPrompt) = (began, _parts.IsPrompt(began));
+        _began = began;
+        _isPrompt = _parts.IsPrompt(began);
 
         // No write begins after the deadline: its client may have been told that the outcome is unknown, and have written the key again.
         var storing = deadline.HasPassed(_parts.Time) ? default : Store(cluster, questions);
@@ -120,8 +127,13 @@ internal sealed partial class BatchedWrites
         Conclude();
         SendToFollowers(cluster);
         var going = GoOn(cluster, deadline);
-        _notices = going is null && _storing?.IsCompleted != false ? _notices : null;
-        (var group, _group) = (going is null && _storing is null ? _group : null, null);
+        if (!(going is null && _storing?.IsCompleted != false))
+        {
+            _notices = null;
+        }
+
+        var group = going is null && _storing is null ? _group : null;
+        _group = null;
         _ = BringMissedAsync(replication, group, deadline);
         foreach (var (write, attempt) in going ?? [])
         {

@@ -20,7 +20,8 @@ internal sealed partial class Commit
         // owner has all of it.
         var isOneRecord = entry.Set.Places.Length == 1;
         _ = isOneRecord || await Alarm.EndsBeforeAsync(entry.Own, entry.Set.Deadline, parts.Wheel);
-        var (quorum, answers) = (replication.Fold(entry.Sent, entry.OwnOutcome), replication.AnswersTo(entry.Sent));
+        var quorum = replication.Fold(entry.Sent, entry.OwnOutcome);
+        var answers = replication.AnswersTo(entry.Sent);
         if (Array.Exists(answers, static answer => answer is PeerReply.Refused { Reason: StoreWrite.Full }))
         {
             coordinator.NoteFullDisks();
@@ -39,7 +40,8 @@ internal sealed partial class Commit
     // `answers`: those to the first try; null if there was none, because this node is a stand-in.
     private async Task<WriteAttempt> WriteEachAsync(Entry entry, PeerReply?[]? answers)
     {
-        var (set, attempts) = (entry.Set, new List<WriteAttempt>());
+        var set = entry.Set;
+        var attempts = new List<WriteAttempt>();
         foreach (var some in Enumerable.Range(0, set.Places.Length).Chunk(RetriesAtOnce))
         {
             attempts.AddRange(await Task.WhenAll(some.Select(WriteAsync)));

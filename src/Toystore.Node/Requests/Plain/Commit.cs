@@ -28,7 +28,8 @@ internal sealed partial class Commit(CoordinationParts parts, Coordinator coordi
         WriteSet set
     )
     {
-        var (commit, outcome) = (new Commit(parts, coordinator, cluster), new AwaitedOutcome());
+        var commit = new Commit(parts, coordinator, cluster);
+        var outcome = new AwaitedOutcome();
         commit.Add(set, outcome);
         commit.Run();
         return outcome.Result;
@@ -143,7 +144,8 @@ internal sealed partial class Commit(CoordinationParts parts, Coordinator coordi
             // Each answer may decide some of the sets.
             while (true)
             {
-                var (underway, now) = (replication.Calls.Underway, parts.Time.GetTimestamp());
+                var underway = replication.Calls.Underway;
+                var now = parts.Time.GetTimestamp();
                 _open.RemoveAll(entry => TryDecide(replication, entry, mayWait: underway > 0 && now < entry.RetryAt));
                 if (_open.Count == 0)
                 {
@@ -165,7 +167,8 @@ internal sealed partial class Commit(CoordinationParts parts, Coordinator coordi
     // Returns the latest deadline of the sets.
     private Deadline Send(Replication replication)
     {
-        var (latest, now) = (long.MinValue, parts.Time.GetTimestamp());
+        var latest = long.MinValue;
+        var now = parts.Time.GetTimestamp();
         foreach (var entry in _open)
         {
             var set = entry.Set;
@@ -185,7 +188,9 @@ internal sealed partial class Commit(CoordinationParts parts, Coordinator coordi
 
     private PeerRequest ToStore(Entry entry)
     {
-        var (set, local, durability) = (entry.Set, entry.Local!.Each, DurabilityOf(entry.Set).ToStore());
+        var set = entry.Set;
+        var local = entry.Local!.Each;
+        var durability = DurabilityOf(entry.Set).ToStore();
         if (local is [{ Result: var only }] && IsPlain(only, set.Slot))
         {
             var bytes = new byte[ContainerCodec.SizeOf(only)];

@@ -24,7 +24,9 @@ internal sealed partial class Coordinator
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<WriteAttempt> WriteInOrderAsync(CoordinatedWrite request, VersionVector seen)
     {
-        var (cluster, options, place) = (request.Cluster, request.Options, new StoreKey(StoreArea.Data, request.Slot, request.Key));
+        var cluster = request.Cluster;
+        var options = request.Options;
+        var place = new StoreKey(StoreArea.Data, request.Slot, request.Key);
         if (parts.IsHeldHere(cluster, place))
         {
             return Refusals.Held;

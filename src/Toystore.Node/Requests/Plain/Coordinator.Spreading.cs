@@ -70,7 +70,8 @@ internal sealed partial class Coordinator
     /// </summary>
     public ValueTask<WriteAttempt> WriteRecordAsync(ClusterSnapshot cluster, WriteSet set, int index, OwnersNeeded needed, FirstTry? before)
     {
-        var (write, quorums) = (set.Writes[index] with { Since = 0, Permit = null }, cluster.Ring.QuorumsOf(set.Slot));
+        var write = set.Writes[index] with { Since = 0, Permit = null };
+        var quorums = cluster.Ring.QuorumsOf(set.Slot);
         var request = new CoordinatedWrite(
             cluster,
             set.Places[index].Key,
@@ -271,13 +272,8 @@ internal sealed partial class Coordinator
             }
 
             // The owners that the write was sent to first may hold it, even if the current ones refuse it.
-            written =
-                await gathering.DecideAsync() is var next && next.State == WriteState.NotDone
-                    ? next with
-                    {
-                        State = WriteState.Unknown,
-                    }
-                    : next;
+            var next = await gathering.DecideAsync();
+            written = next.State == WriteState.NotDone ? next with { State = WriteState.Unknown } : next;
         }
 
         return (request, written);
@@ -293,7 +289,8 @@ internal sealed partial class Coordinator
             return true;
         }
 
-        var (slot, old) = (request.Slot, request.Cluster);
+        var slot = request.Slot;
+        var old = request.Cluster;
         if (
             Leadership.UsualLeader(old, slot) != old.Self
             || newer.Epoch.Lineage != old.Epoch.Lineage
@@ -349,7 +346,8 @@ internal sealed partial class Coordinator
     private int OwnerToStandInFor(CoordinatedWrite request)
     {
         var owners = request.Cluster.Ring.AllOwners(request.Slot);
-        var (removed, first) = (request.Cluster.RemovedOf(request.Slot), -1);
+        var removed = request.Cluster.RemovedOf(request.Slot);
+        var first = -1;
         for (var owner = 0; owner < owners.Length; owner++)
         {
             if (removed.Has(owner))
@@ -362,7 +360,10 @@ internal sealed partial class Coordinator
                 return owner;
             }
 
-            first = first < 0 ? owner : first;
+            if (first < 0)
+            {
+                first = owner;
+            }
         }
 
         return first;

@@ -67,9 +67,13 @@ internal sealed partial class Coordinator
         }
 
         var reading = ReadOwnAsync(cluster, key);
-        return await Alarm.EndsBeforeAsync(reading, deadline, parts.Wheel) && await reading is var own && Knows(cluster, slot, own)
-            ? own.Container
-            : null;
+        if (!await Alarm.EndsBeforeAsync(reading, deadline, parts.Wheel))
+        {
+            return null;
+        }
+
+        var own = await reading;
+        return Knows(cluster, slot, own) ? own.Container : null;
     }
 
     /// <summary>True if this node answers reads of a slot, and has lost nothing of a copy that it has just read.</summary>

@@ -61,7 +61,10 @@ internal sealed partial class Coordinator(CoordinationParts parts)
             }
 
             cluster = cluster.ContinueIn(newer, key);
-            options = options.IsOrdered && !cluster.UsesHolds ? options with { IsOrdered = false } : options;
+            if (options.IsOrdered && !cluster.UsesHolds)
+            {
+                options = options with { IsOrdered = false };
+            }
         }
     }
 
@@ -86,8 +89,10 @@ internal sealed partial class Coordinator(CoordinationParts parts)
             return refused;
         }
 
-        var (quorums, needed) = (cluster.Ring.QuorumsOf(slot), OwnersNeeded.Of(cluster, slot, options.W));
-        var (sloppy, policy) = (IsSloppy(options), cluster.Topology.PolicyFor(key));
+        var quorums = cluster.Ring.QuorumsOf(slot);
+        var needed = OwnersNeeded.Of(cluster, slot, options.W);
+        var sloppy = IsSloppy(options);
+        var policy = cluster.Topology.PolicyFor(key);
 
         // Under the Replace policy, a last-write-wins write replaces all values, or readers of siblings would still see the earlier ones.
         // With a context it replaces only the versions in that context, so that retrying an unknown write cannot erase newer data.
@@ -200,7 +205,8 @@ internal sealed partial class Coordinator(CoordinationParts parts)
     /// </summary>
     public WriteOutcome? Check(ClusterSnapshot cluster, Slot slot, WriteOptions options, out VersionVector seen, out VersionVector since)
     {
-        (seen, since) = (default, default);
+        seen = default;
+        since = default;
         var quorums = cluster.Ring.QuorumsOf(slot);
         var problem = Quorum(options.W ?? quorums.Writes, "W", quorums, cluster)
             ?? (options.Context is { } token ? ReadToken(cluster, slot, token, out seen) : null)
@@ -214,7 +220,8 @@ internal sealed partial class Coordinator(CoordinationParts parts)
     // and built on it by then.
     private async ValueTask<WriteAttempt> ReplaceAsync(CoordinatedWrite request, VersionVector seen, Dot last = default)
     {
-        var (cluster, value) = (request.Cluster, request.Value);
+        var cluster = request.Cluster;
+        var value = request.Value;
         var covering = Math.Min(
             value is null ? Math.Max(request.Quorums.Covering, request.Needed.Most) : request.Quorums.Covering,
             request.Quorums.Copies
@@ -253,8 +260,11 @@ internal sealed partial class Coordinator(CoordinationParts parts)
     }
 
     /// <summary>True if this node's store accepts such a write now. A full store accepts deletes, so that it can be emptied.</summary>
-    public bool CanStore(Value? value) =>
-        parts.Store.Writable is var writable && (writable == StoreWrite.Done || (writable == StoreWrite.Full && value is null));
+    public bool CanStore(Value? value)
+    {
+        var writable = parts.Store.Writable;
+        return (writable == StoreWrite.Done || (writable == StoreWrite.Full && value is null));
+    }
 
     /// <summary>Returns the end of a round's write that this node has refused.</summary>
     public WriteAttempt OutcomeOf(in LocalWrite refused) =>

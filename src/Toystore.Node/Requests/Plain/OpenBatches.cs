@@ -80,14 +80,29 @@ internal sealed class OpenBatches(Func<RequestBatch?, RequestBatch?> batchAfter,
         public Lane this[Kind kind, bool isLocal] => _byKind[(2 * (int)kind) + (isLocal ? 0 : 1)];
 
         /// <summary>Schedules the open batches to end with the current loop iteration. Returns false if the thread is not in one.</summary>
-        public bool TryEndWithRound() => SocketLoop.IsInRound && (_isDue = _isDue || SocketLoop.TryRunAfterRound(_endRound));
+        public bool TryEndWithRound()
+        {
+            if (!SocketLoop.IsInRound)
+            {
+                return false;
+            }
+
+            _isDue = _isDue || SocketLoop.TryRunAfterRound(_endRound);
+            return _isDue;
+        }
+
+        private bool TryEndWithNextRound()
+        {
+            _isDue = _isDue || SocketLoop.TryRunAfterNextRound(_endRound);
+            return _isDue;
+        }
 
         private void EndRound()
         {
             _isDue = false;
             foreach (var lane in _byKind)
             {
-                if (lane.Open is { } open && !(open.MayLinger() && (_isDue = _isDue || SocketLoop.TryRunAfterNextRound(_endRound))))
+                if (lane.Open is { } open && !(open.MayLinger() && TryEndWithNextRound()))
                 {
                     open.Close();
                 }
@@ -139,7 +154,10 @@ internal sealed class OpenBatches(Func<RequestBatch?, RequestBatch?> batchAfter,
         /// <summary>Opens the batch, and holds it until it has ended.</summary>
         public void Begin(Lane lane, Kind kind, Deadline? within)
         {
-            (_lane, _kind, _within, _lingersSince) = (lane, kind, within, null);
+            _lane = lane;
+            _kind = kind;
+            _within = within;
+            _lingersSince = null;
             Hold();
         }
 
@@ -173,7 +191,8 @@ internal sealed class OpenBatches(Func<RequestBatch?, RequestBatch?> batchAfter,
             }
 
             requests.Clear();
-            (Count, _ended) = (0, null);
+            Count = 0;
+            _ended = null;
             if (owner._spares.Count < SparesMax)
             {
                 owner._spares.Enqueue(this);
@@ -217,10 +236,17 @@ internal sealed class OpenBatches(Func<RequestBatch?, RequestBatch?> batchAfter,
         }
 
         /// <summary>True if an open batch should wait for more requests instead of ending with this loop iteration.</summary>
-        public bool MayLinger() =>
-            _lane.Underway is >= BusyMin and var underway
-            && Count < underway
-            && owner.Time.GetElapsedTime(_lingersSince ??= owner.Time.GetTimestamp()) < LingerMax;
+        public bool MayLinger()
+        {
+            var underway = _lane.Underway;
+            if (underway < BusyMin || Count >= underway)
+            {
+                return false;
+            }
+
+            _lingersSince ??= owner.Time.GetTimestamp();
+            return owner.Time.GetElapsedTime(_lingersSince.Value) < LingerMax;
+        }
 
         /// <summary>Carries out the requests of an open batch.</summary>
         public void Close()

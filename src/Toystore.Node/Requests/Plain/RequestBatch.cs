@@ -259,7 +259,10 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
         }
 
         _questionsBefore = _questions?.Count ?? 0;
-        (_cluster, _questions, _forwarded, AwaitsValues) = (null, null, null, false);
+        _cluster = null;
+        _questions = null;
+        _forwarded = null;
+        AwaitsValues = false;
         _forwardedBytes = 0;
         _reads.Clear();
         _places.Clear();
@@ -306,7 +309,11 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
     // An empty batch drops its snapshot, so that the next request uses the current topology.
     private T Leave<T>(T refusal)
     {
-        _cluster = _reads.Count + _places.Count == 0 ? null : _cluster;
+        if (_reads.Count + _places.Count == 0)
+        {
+            _cluster = null;
+        }
+
         return refusal;
     }
 

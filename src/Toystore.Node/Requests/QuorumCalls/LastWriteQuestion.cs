@@ -122,7 +122,8 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
         {
             _isOver = true;
             reading = new LastWriteReading(_last, _answers >= needed, _newer) { Notices = Write is null ? default : StateOfNotices() };
-            (noticed, mayHaveNotice) = (_noticed, _mayHaveNotice);
+            noticed = _noticed;
+            mayHaveNotice = _mayHaveNotice;
         }
 
         if (Write is not null)
@@ -183,12 +184,14 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
                 if (_answers >= needed)
                 {
                     owner = NextExtraOwner();
-                    if (owner < 0)
-                    {
-                        return _underway == 0;
-                    }
                 }
-                else if (_answers + _underway >= needed + _spare || (owner = parts.Choice.Pick(cluster.Ring.Owners(_slot), _asked)) < 0)
+                else
+                {
+                    var hasAskedEnough = _answers + _underway >= needed + _spare;
+                    owner = hasAskedEnough ? -1 : parts.Choice.Pick(cluster.Ring.Owners(_slot), _asked);
+                }
+
+                if (owner < 0)
                 {
                     return _underway == 0;
                 }
@@ -314,9 +317,15 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
             _underway--;
             AddReply(position, reply, knows: last is not null);
             End(position, reply is { IsUnverified: true });
-            _last = last is { } dot && dot.CompareTo(_last) > 0 ? dot : _last;
-            _newer =
-                reply is PeerReply.StaleEpoch(var theirs) && Newer.Of(cluster, owner, theirs) is { IsThere: true } newer ? newer : _newer;
+            if (last is { } dot && dot.CompareTo(_last) > 0)
+            {
+                _last = dot;
+            }
+
+            if (reply is PeerReply.StaleEpoch(var theirs) && Newer.Of(cluster, owner, theirs) is { IsThere: true } newer)
+            {
+                _newer = newer;
+            }
         }
 
         if (last is not null)

@@ -90,7 +90,8 @@ internal sealed class OrderedWrite(CoordinationParts parts, ClusterSnapshot clus
             return;
         }
 
-        var (request, deadline) = (new PeerRequest.Withdraw(place.Key, Notice), Deadline.After(parts.Limits.Timeout, parts.Time));
+        var request = new PeerRequest.Withdraw(place.Key, Notice);
+        var deadline = Deadline.After(parts.Limits.Timeout, parts.Time);
         await parts.Peers.CallAsync(owner, cluster.EpochOf(place.Slot), request, deadline, CancellationToken.None);
     }
 }

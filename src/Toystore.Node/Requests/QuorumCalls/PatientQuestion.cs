@@ -102,8 +102,13 @@ internal sealed class PatientQuestion(CoordinationParts parts, ClusterSnapshot c
     private async Unawaited AskAsync(int owner, NodeId node)
     {
         var reply = await AskOnceAsync(node);
-        for (var pause = PauseMin; reply is PeerReply.Overloaded or PeerReply.Failed; pause = pause < PauseMax ? pause * 2 : pause)
+        for (var pause = PauseMin; reply is PeerReply.Overloaded or PeerReply.Failed; pause *= 2)
         {
+            if (pause > PauseMax)
+            {
+                pause = PauseMax;
+            }
+
             await Task.Delay(pause, parts.Time);
             lock (_lock)
             {

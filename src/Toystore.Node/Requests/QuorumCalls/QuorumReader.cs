@@ -106,7 +106,9 @@ internal sealed class QuorumReader(CoordinationParts parts)
             try
             {
                 isWhole = await gathering.DecideAsync() is ReadState.Agreed or ReadState.NeedsRepair;
-                (heard, asked, newer) = (gathering.Fold(), gathering.Asked, gathering.Newer);
+                heard = gathering.Fold();
+                asked = gathering.Asked;
+                newer = gathering.Newer;
             }
             finally
             {
@@ -199,7 +201,8 @@ internal sealed class QuorumReader(CoordinationParts parts)
             }
         }
 
-        var (ahead, refusal) = (default(OwnerSet), default(string));
+        var ahead = default(OwnerSet);
+        string? refusal = null;
         for (var isHealed = false; ; isHealed = true)
         {
             var gathering = _gatherings
@@ -220,7 +223,9 @@ internal sealed class QuorumReader(CoordinationParts parts)
                         return Held;
                     }
 
-                    (order, ahead, sloppy) = (ReadOrder.SecondTry, gathering.Unsure, false);
+                    order = ReadOrder.SecondTry;
+                    ahead = gathering.Unsure;
+                    sloppy = false;
                     continue;
                 }
 
@@ -248,14 +253,15 @@ internal sealed class QuorumReader(CoordinationParts parts)
                             _ = _healing.BeginAsync(cluster, key, lacking);
                         }
 
-                        if (
-                            repaired.Refused is not null
-                            && ahead.Count == 0
-                            && (ahead = Dispensable(cluster, slot, gathering.Fold(), needed, sloppy)).Count > 0
-                        )
+                        if (repaired.Refused is not null && ahead.Count == 0)
                         {
-                            (sloppy, refusal) = (false, repaired.Detail);
-                            continue;
+                            ahead = Dispensable(cluster, slot, gathering.Fold(), needed, sloppy);
+                            if (ahead.Count > 0)
+                            {
+                                sloppy = false;
+                                refusal = repaired.Detail;
+                                continue;
+                            }
                         }
 
                         return gathering.WithOwnPart(repaired);
@@ -325,7 +331,8 @@ internal sealed class QuorumReader(CoordinationParts parts)
     // operations write here.
     private static OwnerSet Dispensable(ClusterSnapshot cluster, Slot slot, ReadQuorum read, int needed, bool sloppy)
     {
-        var (holders, self) = (HoldersOf(cluster, slot, read), cluster.PositionToRead(slot));
+        var holders = HoldersOf(cluster, slot, read);
+        var self = cluster.PositionToRead(slot);
         var areEnough = cluster.Ring.Owners(slot).Length - holders.Count >= needed && cluster.Ring.StageOf(slot) == MoveStage.Settled;
         return areEnough && (sloppy || self < 0 || !holders.Has(self)) ? holders : default;
     }
@@ -344,8 +351,11 @@ internal sealed class QuorumReader(CoordinationParts parts)
         return holders;
     }
 
-    private static bool IsPromised(ClusterSnapshot cluster, Slot slot, ReadQuorum read, int needed) =>
-        cluster.Ring.QuorumsOf(slot) is var quorums && needed + quorums.Writes > quorums.Copies && read.StandIns == 0;
+    private static bool IsPromised(ClusterSnapshot cluster, Slot slot, ReadQuorum read, int needed)
+    {
+        var quorums = cluster.Ring.QuorumsOf(slot);
+        return needed + quorums.Writes > quorums.Copies && read.StandIns == 0;
+    }
 
     // A stale owner may be stale because its disk hangs. Returns null unless an owner that the read has not asked could take its place.
     private TimeSpan? RepairWaitMax(ClusterSnapshot cluster, Slot slot, ReadQuorum read)

@@ -47,14 +47,39 @@ internal sealed partial class ReadGathering
     // Restores the initial state, and drops all references.
     private void Clear()
     {
-        (_cluster, _key, _slot, _epoch) = (null!, default, default, default);
-        (_self, _needed, _owners, _standIns) = (0, 0, 0, 0);
-        (_deadline, _containersOnly, _own, _cancellation) = (default, false, null, default);
-        (_fold, _asked, _askedContainer, _askedTooLate, _underway) = (default, default, default, default, 0);
-        (_hedged, _hedgeDue, _isLate, _expired, _decided) = (false, false, false, false, false);
-        (_detail, _newer, _overloaded, _unable) = (null, default, default, default);
-        (_order, _knowing, _held, _unsure) = (default, default, default, default);
-        (_hasUnverified, _isWaitTimed, _hasWaited) = (false, false, false);
+        _cluster = null!;
+        _key = default;
+        _slot = default;
+        _epoch = default;
+        _self = 0;
+        _needed = 0;
+        _owners = 0;
+        _standIns = 0;
+        _deadline = default;
+        _containersOnly = false;
+        _own = null;
+        _cancellation = default;
+        _fold = default;
+        _asked = default;
+        _askedContainer = default;
+        _askedTooLate = default;
+        _underway = 0;
+        _hedged = false;
+        _hedgeDue = false;
+        _isLate = false;
+        _expired = false;
+        _decided = false;
+        _detail = null;
+        _newer = default;
+        _overloaded = default;
+        _unable = default;
+        _order = default;
+        _knowing = default;
+        _held = default;
+        _unsure = default;
+        _hasUnverified = false;
+        _isWaitTimed = false;
+        _hasWaited = false;
         Reset();
     }
 }

@@ -57,7 +57,11 @@ internal sealed partial class ReadGathering : Gathering
     /// Creates an object that returns to <paramref name="home"/>, if there is one, when the read is over. Start the read with
     /// <see cref="Begin"/>.
     /// </summary>
-    public ReadGathering(CoordinationParts parts, ReadGatherings? home) => (_parts, _home) = (parts, home);
+    public ReadGathering(CoordinationParts parts, ReadGatherings? home)
+    {
+        _parts = parts;
+        _home = home;
+    }
 
     /// <summary>
     /// Starts a read by R = <paramref name="needed"/> owners. <paramref name="sloppy"/>: true to let stand-ins answer for owners that
@@ -104,7 +108,10 @@ internal sealed partial class ReadGathering : Gathering
         if (owners.Count > 0)
         {
             PassOver(owners);
-            _self = _self >= 0 && owners.Has(_self) ? -1 : _self;
+            if (_self >= 0 && owners.Has(_self))
+            {
+                _self = -1;
+            }
         }
 
         return this;
@@ -189,7 +196,8 @@ internal sealed partial class ReadGathering : Gathering
     {
         lock (_lock)
         {
-            var (reachable, wasAnyAskedInTime) = (_fold.Answers + _overloaded.Count, false);
+            var reachable = _fold.Answers + _overloaded.Count;
+            var wasAnyAskedInTime = false;
             for (var owner = 0; owner < _owners; owner++)
             {
                 reachable += !_expired && _fold.IsAwaited(owner) ? 1 : 0; // the read has ended before this owner could answer
@@ -344,10 +352,18 @@ internal sealed partial class ReadGathering : Gathering
             }
         }
 
-        _ =
-            owner == _self ? AskSelfAsync()
-            : owner >= _owners ? AskStandInAsync(owner)
-            : AskPeerAsync(owner, container ? new PeerRequest.ReadContainer(_key) : new PeerRequest.ReadDigest(_key));
+        if (owner == _self)
+        {
+            _ = AskSelfAsync();
+        }
+        else if (owner >= _owners)
+        {
+            _ = AskStandInAsync(owner);
+        }
+        else
+        {
+            _ = AskPeerAsync(owner, container ? new PeerRequest.ReadContainer(_key) : new PeerRequest.ReadDigest(_key));
+        }
     }
 
     private async Unawaited AskSelfAsync()

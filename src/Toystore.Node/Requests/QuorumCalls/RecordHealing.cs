@@ -139,7 +139,9 @@ internal sealed class RecordHealing(CoordinationParts parts)
         var slot = Slot.Of(key);
         var losses = parts.Replica.LossesOf(slot);
         var answers = await AskAllAsync(cluster, key, deadline);
-        var (knowing, answered, merged) = (default(OwnerSet), default(OwnerSet), Container.Empty);
+        var knowing = default(OwnerSet);
+        var answered = default(OwnerSet);
+        var merged = Container.Empty;
         for (var owner = 0; owner < answers.Length; owner++)
         {
             if (answers[owner] is { } held)

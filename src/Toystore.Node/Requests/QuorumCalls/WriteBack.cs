@@ -32,7 +32,8 @@ internal static class WriteBack
     {
         var slot = Slot.Of(key);
         var self = cluster.PositionOfSelf(slot);
-        var (owners, readable) = (cluster.Ring.AllOwners(slot).Length, cluster.Ring.Owners(slot).Length);
+        var owners = cluster.Ring.AllOwners(slot).Length;
+        var readable = cluster.Ring.Owners(slot).Length;
         var request = new PeerRequest.Store(key, read.Merged, parts.Limits.Durability.ToStore(), TellHigher: false, Completes: false);
         var gathering = new WriteGathering(parts, cluster, request, needed, deadline, shares) { Ordered = ordered };
         for (var owner = 0; owner < owners; owner++)

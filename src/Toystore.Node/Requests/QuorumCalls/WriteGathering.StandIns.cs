@@ -16,11 +16,8 @@ internal sealed partial class WriteGathering
         NodeId standIn;
         lock (_lock)
         {
-            if (_shares != Shares.StandIn || owner == _ownStandIn)
-            {
-                standIn = default;
-            }
-            else if ((standIn = NextStandIn()) != default)
+            standIn = _shares == Shares.StandIn && owner != _ownStandIn ? NextStandIn() : default;
+            if (standIn != default)
             {
                 _fold.AddStandInAsked(owner);
             }
@@ -67,12 +64,20 @@ internal sealed partial class WriteGathering
                     case PeerReply.Stored stored:
                         _parts.Counters.CountStandIn();
                         AddStandIn(owner, StoreWrite.Done, "");
-                        _higher = stored.Higher > _higher ? stored.Higher : _higher;
+                        if (stored.Higher > _higher)
+                        {
+                            _higher = stored.Higher;
+                        }
+
                         standIn = default;
                         break;
                     case PeerReply.TooLow(var mark):
                         AddStandIn(owner, StoreWrite.Full, $"the stand-in {standIn} refuses writes from before {mark.Physical}");
-                        _tooLow = mark > _tooLow ? mark : _tooLow;
+                        if (mark > _tooLow)
+                        {
+                            _tooLow = mark;
+                        }
+
                         standIn = NextStandIn();
                         break;
                     case PeerReply.Lost or PeerReply.Failed or PeerReply.Refused { Reason: StoreWrite.Failed }:

@@ -316,7 +316,11 @@ internal sealed partial class WriteGathering : Gathering
             return;
         }
 
-        request = Ordered is null ? request : request with { Notice = Ordered.NoticeAt(node) };
+        if (Ordered is not null)
+        {
+            request = request with { Notice = Ordered.NoticeAt(node) };
+        }
+
         var reply = refusal ?? await _parts.Peers.CallAsync(node, _epoch, request, _deadline, CancellationToken.None);
         if (reply is PeerReply.Lost && !_deadline.HasPassed(_parts.Time))
         {
@@ -346,7 +350,11 @@ internal sealed partial class WriteGathering : Gathering
             {
                 case PeerReply.Stored stored:
                     _fold.AddStored(owner);
-                    _higher = stored.Higher > _higher ? stored.Higher : _higher;
+                    if (stored.Higher > _higher)
+                    {
+                        _higher = stored.Higher;
+                    }
+
                     AddVerdict(owner, stored.Counts);
                     break;
                 case PeerReply.Refused refused:
@@ -359,13 +367,21 @@ internal sealed partial class WriteGathering : Gathering
                     break;
                 case PeerReply.StaleEpoch(var theirs):
                     _fold.AddRefused(owner);
-                    _newer = Newer.Of(_cluster, node, theirs) is { IsThere: true } newer ? newer : _newer;
+                    if (Newer.Of(_cluster, node, theirs) is { IsThere: true } newer)
+                    {
+                        _newer = newer;
+                    }
+
                     _detail ??= $"{node} is at topology {theirs}, this node was at {_cluster.Epoch}";
                     isMissed = true;
                     break;
                 case PeerReply.TooLow tooLow:
                     _fold.AddRefused(owner);
-                    _tooLow = tooLow.Mark > _tooLow ? tooLow.Mark : _tooLow;
+                    if (tooLow.Mark > _tooLow)
+                    {
+                        _tooLow = tooLow.Mark;
+                    }
+
                     _detail ??= $"{node} refuses writes from before {tooLow.Mark.Physical}";
                     isMissed = true;
                     break;
@@ -466,7 +482,11 @@ internal sealed partial class WriteGathering : Gathering
                 break;
             default:
                 _fold.AddRefused(owner);
-                _refusal = _refusal == StoreWrite.Done ? written : _refusal;
+                if (_refusal == StoreWrite.Done)
+                {
+                    _refusal = written;
+                }
+
                 _detail ??= detail;
                 break;
         }

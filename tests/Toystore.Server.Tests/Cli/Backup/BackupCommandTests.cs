@@ -101,7 +101,11 @@ public sealed class BackupCommandTests : IDisposable
     [Fact]
     public async Task A_node_backs_up_to_its_own_place_on_request()
     {
-        await using var server = await StartAsync(node => (node.Backup.To, node.Backup.Every) = (_folder.FullName, null));
+        await using var server = await StartAsync(node =>
+        {
+            node.Backup.To = _folder.FullName;
+            node.Backup.Every = null;
+        });
         await server.Node.PutAsync("k", new Value("v"u8.ToArray()), cancellationToken: Cancel);
         await RunAsync("backup", says: "1 key, complete");
         await RunAsync("backup PLACE --backup-key ", ExitCode.Failed, "backup key is empty");
@@ -153,7 +157,8 @@ public sealed class BackupCommandTests : IDisposable
             "--node",
             _node.Authority,
         ]);
-        (_output, _error) = (terminal.Output, terminal.Error);
+        _output = terminal.Output;
+        _error = terminal.Error;
         Assert.True(
             found == code && (_output + _error).Contains(says!, StringComparison.Ordinal),
             $"{words}: {found}\n{_output}\n{_error}"

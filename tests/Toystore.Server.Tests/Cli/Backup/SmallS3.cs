@@ -51,23 +51,46 @@ internal sealed class SmallS3 : IAsyncDisposable
 
     private async Task AnswerAsync(HttpContext context)
     {
-        var (request, parts) = (context.Request, context.Request.Path.Value!.Split('/', 3));
+        var request = context.Request;
+        var parts = context.Request.Path.Value!.Split('/', 3);
         var name = parts.ElementAtOrDefault(2) ?? "";
-        await (
-            !request.Headers.Authorization.ToString().Contains("Credential=id/", StringComparison.Ordinal)
-                ? RefuseAsync(context, 403, "AccessDenied")
-            : request.Headers.Keys.Any(static header =>
+        if (!request.Headers.Authorization.ToString().Contains("Credential=id/", StringComparison.Ordinal))
+        {
+            await RefuseAsync(context, 403, "AccessDenied");
+        }
+        else if (
+            request.Headers.Keys.Any(static header =>
                 header.Contains("checksum", StringComparison.OrdinalIgnoreCase)
                 || header.Contains("decoded", StringComparison.OrdinalIgnoreCase)
             )
-                ? RefuseAsync(context, 400, "NotImplemented")
-            : parts[1] != "bucket" ? RefuseAsync(context, 404, "NoSuchBucket")
-            : name.Length == 0 ? ListAsync(context)
-            : request.Method == "PUT" ? PutAsync(context, name)
-            : request.Method == "DELETE" ? Task.FromResult(Objects.TryRemove(name, out _))
-            : Objects.TryGetValue(name, out var bytes) ? context.Response.Body.WriteAsync(bytes).AsTask()
-            : RefuseAsync(context, 404, "NoSuchKey")
-        );
+        )
+        {
+            await RefuseAsync(context, 400, "NotImplemented");
+        }
+        else if (parts[1] != "bucket")
+        {
+            await RefuseAsync(context, 404, "NoSuchBucket");
+        }
+        else if (name.Length == 0)
+        {
+            await ListAsync(context);
+        }
+        else if (request.Method == "PUT")
+        {
+            await PutAsync(context, name);
+        }
+        else if (request.Method == "DELETE")
+        {
+            await Task.FromResult(Objects.TryRemove(name, out _));
+        }
+        else if (Objects.TryGetValue(name, out var bytes))
+        {
+            await context.Response.Body.WriteAsync(bytes).AsTask();
+        }
+        else
+        {
+            await RefuseAsync(context, 404, "NoSuchKey");
+        }
     }
 
     private async Task PutAsync(HttpContext context, string name)
@@ -93,7 +116,8 @@ internal sealed class SmallS3 : IAsyncDisposable
 
     private Task ListAsync(HttpContext context)
     {
-        var (prefix, after) = ($"{context.Request.Query["prefix"]}", $"{context.Request.Query["continuation-token"]}");
+        var prefix = $"{context.Request.Query["prefix"]}";
+        var after = $"{context.Request.Query["continuation-token"]}";
         var names = Objects
             .Keys.Where(name => name.StartsWith(prefix, StringComparison.Ordinal) && string.CompareOrdinal(name, after) > 0)
             .Order(StringComparer.Ordinal)

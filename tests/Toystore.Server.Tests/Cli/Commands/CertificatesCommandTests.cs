@@ -88,7 +88,8 @@ public sealed class CertificatesCommandTests : IDisposable
     {
         var certificate = X509Certificate2.CreateFromPemFile(_files[name + ".pem"], _files[name + ".key"]);
         using var chain = new X509Chain();
-        (chain.ChainPolicy.TrustMode, chain.ChainPolicy.RevocationMode) = (X509ChainTrustMode.CustomRootTrust, X509RevocationMode.NoCheck);
+        chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
+        chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
         chain.ChainPolicy.CustomTrustStore.ImportFromPemFile(_files["ca.pem"]);
         Assert.True(chain.Build(certificate));
         return certificate;

@@ -10,12 +10,17 @@ public sealed class DrainCommandTests
     [Fact]
     public async Task Drain_waits_until_requests_stop()
     {
-        var (asked, lastChange) = (new List<string>(), 0L);
+        var asked = new List<string>();
+        var lastChange = 0L;
         await using var node = await NodeAsync(
             (context, self) =>
             {
                 asked.Add(context);
-                lastChange = asked.Count <= 4 ? TimeProvider.System.GetTimestamp() : lastChange;
+                if (asked.Count <= 4)
+                {
+                    lastChange = TimeProvider.System.GetTimestamp();
+                }
+
                 return Report(underway: asked.Count < 3 ? 1 : 0, requests: Math.Min(asked.Count, 4));
             }
         );
@@ -31,11 +36,16 @@ public sealed class DrainCommandTests
     [Fact]
     public async Task Drain_first_waits_for_a_node_that_has_just_restarted()
     {
-        var (unconfirmed, whenDrained) = (3, -1);
+        var unconfirmed = 3;
+        var whenDrained = -1;
         await using var node = await NodeAsync(
             (method, _) =>
             {
-                whenDrained = method == "POST" ? unconfirmed : whenDrained;
+                if (method == "POST")
+                {
+                    whenDrained = unconfirmed;
+                }
+
                 return Report(underway: 0);
             },
             unconfirmed: () => unconfirmed = Math.Max(0, unconfirmed - 1)

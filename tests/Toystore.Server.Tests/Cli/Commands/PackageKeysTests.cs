@@ -82,7 +82,8 @@ public sealed class PackageKeysTests : IAsyncLifetime
         using var store = await WriterAsync("HybridCache");
         await using var one = await StartAsync(store, static services => services.AddToystoreHybridCache());
         await using var two = await StartAsync(store, static services => services.AddToystoreHybridCache());
-        var (writer, reader) = (one.Services.GetRequiredService<HybridCache>(), two.Services.GetRequiredService<HybridCache>());
+        var writer = one.Services.GetRequiredService<HybridCache>();
+        var reader = two.Services.GetRequiredService<HybridCache>();
         await writer.SetAsync("price", "3", tags: ["prices"], cancellationToken: Cancel);
         Assert.Equal("3", await ReadAsync());
         await writer.SetAsync("price", "4", tags: ["prices"], cancellationToken: Cancel);

@@ -82,7 +82,8 @@ public sealed class RegionCommandTests : IDisposable
     public async Task A_failover_names_the_loss_and_needs_a_confirmation_and_waits(string flag, string? typed, bool isMade)
     {
         await using var node = await StartNodeAsync();
-        (_terminal.IsLive, _terminal.Input) = (typed is not null, Encoding.UTF8.GetBytes(typed ?? "east"));
+        _terminal.IsLive = typed is not null;
+        _terminal.Input = Encoding.UTF8.GetBytes(typed ?? "east");
         await RunAsync(
             isMade ? ExitCode.Done : ExitCode.Failed,
             $"region remove east --lost {flag} --node {node.HostAndPort}",

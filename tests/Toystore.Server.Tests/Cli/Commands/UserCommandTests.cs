@@ -80,7 +80,8 @@ public sealed class UserCommandTests : IDisposable
         _terminal.Environment.Clear();
         await RunAsync(server.Address, "list");
         Assert.DoesNotContain("refused", _terminal.Error, StringComparison.Ordinal);
-        (_terminal.Environment["TOYSTORE_USER"], _terminal.Environment["TOYSTORE_SECRET"]) = ("ada", "wrong");
+        _terminal.Environment["TOYSTORE_USER"] = "ada";
+        _terminal.Environment["TOYSTORE_SECRET"] = "wrong";
         await RunAsync(server.Address, "list");
         Assert.Contains("refused", _terminal.Error, StringComparison.Ordinal);
     }
@@ -106,7 +107,8 @@ public sealed class UserCommandTests : IDisposable
         Assert.Equal("", _terminal.Output);
         Assert.DoesNotContain("correct", _terminal.Error, StringComparison.Ordinal);
         _terminal.Environment.Clear();
-        (_terminal.Environment["TOYSTORE_USER"], _terminal.Environment["TOYSTORE_SECRET"]) = ("ada", "correct horse");
+        _terminal.Environment["TOYSTORE_USER"] = "ada";
+        _terminal.Environment["TOYSTORE_SECRET"] = "correct horse";
         Assert.Equal(ExitCode.Done, await RunAsync(server.Address, "list"));
     }
 

@@ -142,7 +142,8 @@ public sealed class DevNetworkTests : IDisposable
         Become(cut);
         Assert.Equal(["n4", "n5", "n6"], cluster.Members.Where(other => network.IsCut(Here, other.Peer)).Select(other => other.Id));
 
-        var (added, west) = (cluster.Next(), cluster.Members[3].Peer);
+        var added = cluster.Next();
+        var west = cluster.Members[3].Peer;
         DevCluster.WriteAdded(new DevLayout(_directory).ClusterFile, [added]);
         Assert.True(network.IsCut(added.Peer, west));
         Become(cut.WithLink("east", "west", isCut: false));

@@ -100,7 +100,8 @@ public sealed class LocalClusterTests : IDisposable
 
         Assert.Equal(ExitCode.Done, await _terminal.RunAsync(serve));
         Assert.Equal(ExitCode.Done, await _terminal.RunAsync([.. serve, "--dev", _directory]));
-        var (production, local) = (new ToystoreOptions(), new ToystoreOptions());
+        var production = new ToystoreOptions();
+        var local = new ToystoreOptions();
         NodeHost.Fill(production, _started[0]);
         NodeHost.Fill(local, _started[1]);
         Assert.Equal((null, null), (production.AroundPeers, production.AroundGossip));

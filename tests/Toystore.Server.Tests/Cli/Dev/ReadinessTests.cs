@@ -14,7 +14,8 @@ public sealed class ReadinessTests
     [InlineData("The node is starting.", 5, 0)]
     public async Task Only_an_upgrade_that_stalls_is_reported_and_only_once(string problem, int refusals, int notices)
     {
-        var (time, asked) = (new SteppedTime(), 0);
+        var time = new SteppedTime();
+        var asked = 0;
         await using var node = await ScriptedNode.StartAsync(context =>
         {
             time.Seconds += 4;

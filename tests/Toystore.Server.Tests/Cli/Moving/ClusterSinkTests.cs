@@ -24,7 +24,8 @@ public sealed class ClusterSinkTests
     [Fact]
     public async Task A_key_that_has_expired_is_counted_and_deletes_nothing()
     {
-        var (kept, past) = (new KeyPart.Values(Bytes("hash"), [new Value(Bytes("kept"))]), DateTimeOffset.UnixEpoch);
+        var kept = new KeyPart.Values(Bytes("hash"), [new Value(Bytes("kept"))]);
+        var past = DateTimeOffset.UnixEpoch;
         var pages = All(1001).OfType<KeyPart.Page>().Take(2).Select(page => page with { ExpiresAt = past });
         await MoveAsync([kept, .. pages, kept with { All = [new Value(default, null, past)] }], SinkOf(_store, _report), _report);
         Assert.Equal(Show([kept]), await ContentsAsync());

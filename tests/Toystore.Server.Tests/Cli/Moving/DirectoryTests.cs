@@ -102,15 +102,17 @@ public sealed class DirectoryTests : IDisposable
     {
         var answers = new Queue<int>([429, 504, 204]);
         await using var node = await ScriptedNode.StartAsync(context =>
-            answers.Dequeue() is var status && status == 204
+        {
+            var status = answers.Dequeue();
+            return status == 204
                 ? ScriptedNode.WriteAsync(context, status, "", ("Toystore-Context", "c"))
                 : ScriptedNode.WriteAsync(
                     context,
                     status,
                     """{"type":"urn:toystore:problem:x"}""",
                     ("Content-Type", "application/problem+json")
-                )
-        );
+                );
+        });
         await WriteAsync(Path.Combine(_directory, "f"), [1]);
         var terminal = new TestTerminal();
         Assert.Equal(ExitCode.Done, await terminal.RunAsync("import", _directory, "--node", node.HostAndPort));
@@ -196,7 +198,8 @@ public sealed class DirectoryTests : IDisposable
         await WriteAsync(Path.Combine(_directory, "good"), [1]);
 
         // Together these are longer than any path the system takes, which holds for root as well.
-        var (upper, lower) = (Deep("upper"), Deep("lower"));
+        var upper = Deep("upper");
+        var lower = Deep("lower");
         Directory.Move(Path.Combine(_directory, "lower"), Path.Combine(upper, "lower"));
         var terminal = new TestTerminal();
         try

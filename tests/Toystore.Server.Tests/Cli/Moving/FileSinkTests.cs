@@ -54,7 +54,8 @@ public sealed class FileSinkTests : IDisposable
     [InlineData("keys.jsonl")]
     public async Task A_collection_that_breaks_off_is_named_and_not_in_the_file(string name)
     {
-        var (first, broken) = (All(1001)[1], new KeyPart.Broken(Bytes("hash"), "Gone."));
+        var first = All(1001)[1];
+        var broken = new KeyPart.Broken(Bytes("hash"), "Gone.");
         Assert.Equal(Show([.. All(1), .. All(2)]), await ReadAsync(await WriteAsync(name, [.. All(1), first, broken, .. All(2)]), name));
         Assert.Equal(["hash"], Assert.Single(_report.LeftOut).Names);
     }
@@ -168,7 +169,8 @@ public sealed class FileSinkTests : IDisposable
     [Fact]
     public async Task A_line_that_is_cut_is_refused_and_one_that_is_changed_is_read_or_refused()
     {
-        var (whole, random) = (await WriteAsync("keys.jsonl", All(1)), new Random(1));
+        var whole = await WriteAsync("keys.jsonl", All(1));
+        var random = new Random(1);
         for (var at = 1; at < whole.Length; at++)
         {
             Assert.Equal(whole[at] != '\n' && whole[at - 1] != '\n', IsRefused(whole[..at]));

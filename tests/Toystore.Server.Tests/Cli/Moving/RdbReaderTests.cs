@@ -103,7 +103,8 @@ public sealed class RdbReaderTests
     {
         foreach (var (record, name, reason) in Lacking)
         {
-            var (report, store) = (new MoveReport(), new InMemoryToystore());
+            var report = new MoveReport();
+            var store = new InMemoryToystore();
             var parts = new FileSource("dump", new DatabaseChoice(Only: 0), report).ReadAsync(
                 new MemoryStream(FileOf($"{record} 00 <'next'> <'v'>")),
                 Token

@@ -38,7 +38,8 @@ public sealed class ServerStateTests
     [Fact]
     public void Slots_that_moved_spoil_an_import_and_not_an_export()
     {
-        var (before, after) = (StateOf(Cluster, "0-5460"), StateOf(Cluster, "1-5460"));
+        var before = StateOf(Cluster, "0-5460");
+        var after = StateOf(Cluster, "1-5460");
         AssertProblem("gained or lost slots", after.ProblemSince(before, isSource: true));
         Assert.Null(after.ProblemSince(before, isSource: false));
     }

@@ -17,7 +17,9 @@ public sealed class GapSamplerTests
     [InlineData("hset", "0.5", 0.5)]
     public void The_share_of_sampled_requests_is_the_ratio(string name, string setting, double ratio)
     {
-        var (sampler, sampled, requests) = (SamplerFor("parentbased_traceidratio", setting)!, 0, 0.0);
+        var sampler = SamplerFor("parentbased_traceidratio", setting)!;
+        var sampled = 0;
+        var requests = 0.0;
         for (var decision = 0; decision < 10_000; decision++)
         {
             var result = sampler.ShouldSample(new SamplingParameters(default, NewTrace(), name, ActivityKind.Server));

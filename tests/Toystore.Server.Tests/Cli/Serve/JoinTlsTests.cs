@@ -69,7 +69,8 @@ public sealed class JoinTlsTests : IDisposable
 
     private async Task JoinAsync(string member, string flag, string file)
     {
-        var (certificates, data) = (Path.Combine(_directory, "certs"), Path.Combine(_directory, "data"));
+        var certificates = Path.Combine(_directory, "certs");
+        var data = Path.Combine(_directory, "data");
         Assert.Equal(ExitCode.Done, await _terminal.RunAsync("certificates", "make", certificates, "n4"));
         _terminal.Environment.Add("TOYSTORE_TOKEN", Token);
         await _terminal.RunAsync(

@@ -66,7 +66,8 @@ public sealed class JoiningPodTests : IDisposable
 
     private static TopologyMember Member(int number)
     {
-        var (pod, zone) = ($"toystore-{number - 1}.toystore", $"{"abca"[number - 1]}");
+        var pod = $"toystore-{number - 1}.toystore";
+        var zone = $"{"abca"[number - 1]}";
         return new(
             $"n{number}",
             zone,

@@ -244,10 +244,12 @@ public sealed class ServeSettingsTests
     [Fact]
     public void The_defaults_of_the_help_are_those_of_a_node() => Assert.All(NodeSetting.All, setting =>
         {
-            var (plain, told) = (new ToystoreOptions { PeerCertificate = "n1.pem" }, new ToystoreOptions { PeerCertificate = "n1.pem" });
+            var plain = new ToystoreOptions { PeerCertificate = "n1.pem" };
+            var told = new ToystoreOptions { PeerCertificate = "n1.pem" };
             var usual = setting.Description.Split("[default: ")[1].TrimEnd(']');
             Assert.True(setting.TrySet(told, usual) || usual == "none");
-            (plain.PeerTls, told.PeerTls) = (plain.PeerTlsInUse, told.PeerTlsInUse); // its default goes with a certificate
+            plain.PeerTls = plain.PeerTlsInUse;
+            told.PeerTls = told.PeerTlsInUse; // its default goes with a certificate
             Assert.All(typeof(ToystoreOptions).GetProperties().Where(property => property.PropertyType.IsValueType), property =>
                 Assert.Equal(property.GetValue(plain), property.GetValue(told))
             );

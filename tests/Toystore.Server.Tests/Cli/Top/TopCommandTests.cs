@@ -81,7 +81,8 @@ public sealed class TopCommandTests
     [Fact]
     public void Rates_are_those_since_the_last_look_unless_the_node_has_started_anew()
     {
-        var (before, now) = (Status(Member("n1", 100, 50)), Status(Member("n1", 102, 250)));
+        var before = Status(Member("n1", 100, 50));
+        var now = Status(Member("n1", 102, 250));
         Assert.Contains("100 reads/s", string.Join('\n', Lines(Seen(now), before, 300)), StringComparison.Ordinal);
         Assert.Contains(
             "30 reads/s",

@@ -149,7 +149,11 @@ internal sealed class FakeNode(FakeCluster cluster, string id, string host)
 
         call.Runs++;
         var time = cluster.Load == Load.Slow ? TimeSpan.FromSeconds(1.7) : call.UsualTime;
-        call.ClusterTime = time > call.ClusterTime ? time : call.ClusterTime;
+        if (time > call.ClusterTime)
+        {
+            call.ClusterTime = time;
+        }
+
         var began = cluster.Now;
         await cluster.Loop.PassAsync(time);
         if (!Serves)

@@ -60,7 +60,8 @@ public sealed class UserChangesTests
     public void Changes_that_wait_together_are_one_document_and_one_note_that_names_nobody() => AgreementWorld.RunFounded(3, async world =>
         {
             await OrderAsync(world, 0, Admin);
-            var (before, notes) = (world[0].Agreement.Epoch.Number, world[0].Agreement.Edition!.Notes.Count);
+            var before = world[0].Agreement.Epoch.Number;
+            var notes = world[0].Agreement.Edition!.Notes.Count;
             var reports = await Task.WhenAll(
                 Enumerable
                     .Range(0, 200)
@@ -176,7 +177,8 @@ public sealed class UserChangesTests
     public void The_key_of_sessions_is_replaced_once_when_the_last_member_requires_TLS() => AgreementWorld.RunFounded(3, async world =>
         {
             await OrderAsync(world, 0, Admin);
-            var (first, number) = (world[0].Access.Now.Section.Key!, world[0].Agreement.Epoch.Number);
+            var first = world[0].Access.Now.Section.Key!;
+            var number = world[0].Agreement.Epoch.Number;
             world.RequiresTls = true;
             for (var node = 0; node < 3; node++)
             {
@@ -201,7 +203,8 @@ public sealed class UserChangesTests
         AgreementWorld.RunFounded(5, async world =>
         {
             await OrderAsync(world, 0, Admin);
-            var (random, orders) = (new Random(seed), new List<(string Pattern, Task<UserChangeReport> Report)>());
+            var random = new Random(seed);
+            var orders = new List<(string Pattern, Task<UserChangeReport> Report)>();
             var seen = world.Nodes.ConvertAll(static _ => new HashSet<string>());
             for (var step = 0; step < 60; step++)
             {

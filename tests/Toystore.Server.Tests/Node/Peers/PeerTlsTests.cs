@@ -363,7 +363,8 @@ public sealed class PeerTlsTests : IDisposable
         PeerRequest request
     )
     {
-        var (usual, answer) = (nodes.Handler, new TaskCompletionSource<PeerReply>());
+        var usual = nodes.Handler;
+        var answer = new TaskCompletionSource<PeerReply>();
         nodes.Handler = (_, _) =>
         {
             nodes.Handler = usual;

@@ -22,11 +22,11 @@ public sealed class DoorCertificateTests : IDisposable
     private readonly Authority _trusted;
     private readonly Authority _stranger;
 
-    public DoorCertificateTests() =>
-        (_trusted, _stranger) = (
-            new Authority(_root.CreateSubdirectory("trusted").FullName),
-            new Authority(_root.CreateSubdirectory("stranger").FullName)
-        );
+    public DoorCertificateTests()
+    {
+        _trusted = new Authority(_root.CreateSubdirectory("trusted").FullName);
+        _stranger = new Authority(_root.CreateSubdirectory("stranger").FullName);
+    }
 
     [Fact]
     public async Task A_certificate_of_the_trusted_authority_is_let_in_and_one_of_any_other_is_not()
@@ -92,10 +92,8 @@ public sealed class DoorCertificateTests : IDisposable
         var clients = Path.Combine(_root.FullName, "clients.pem");
         File.Copy(_trusted.CertificateFile, clients);
         await using var server = await OpenAsync(clients, time);
-        var (first, second) = (
-            _trusted.Issue("first", DateTimeOffset.UtcNow.AddDays(2)),
-            _stranger.Issue("second", DateTimeOffset.UtcNow.AddDays(2))
-        );
+        var first = _trusted.Issue("first", DateTimeOffset.UtcNow.AddDays(2));
+        var second = _stranger.Issue("second", DateTimeOffset.UtcNow.AddDays(2));
         Assert.Equal("CN=first", await AskAsync(server, first));
 
         File.Copy(_stranger.CertificateFile, clients, overwrite: true);
@@ -129,8 +127,12 @@ public sealed class DoorCertificateTests : IDisposable
             await using var server = ToystoreServer.Build(
                 node =>
                 {
-                    (node.ClusterId, node.NodeId, node.Store) = ("5f0c0b1e-6d0a-4c57-9d43-2d8b2a3c9e10", "n1", StoreKind.Memory);
-                    (node.PeerCertificate, node.PeerAuthority, node.PeerNames) = (own, peers, names);
+                    node.ClusterId = "5f0c0b1e-6d0a-4c57-9d43-2d8b2a3c9e10";
+                    node.NodeId = "n1";
+                    node.Store = StoreKind.Memory;
+                    node.PeerCertificate = own;
+                    node.PeerAuthority = peers;
+                    node.PeerNames = names;
                     node.Members.Add(new MemberOptions { Id = "n1", Peer = "127.0.0.1:9101" });
                 },
                 new ToystoreServerOptions

@@ -30,8 +30,11 @@ internal sealed class GuardedServer : IAsyncDisposable
         _app = ToystoreServer.Build(
             node =>
             {
-                (node.ClusterId, node.NodeId, node.Store) = ("5f0c0b1e-6d0a-4c57-9d43-2d8b2a3c9e10", "n1", StoreKind.Memory);
-                (node.DataDirectory, node.Timeout) = (Folder, TimeSpan.FromSeconds(30));
+                node.ClusterId = "5f0c0b1e-6d0a-4c57-9d43-2d8b2a3c9e10";
+                node.NodeId = "n1";
+                node.Store = StoreKind.Memory;
+                node.DataDirectory = Folder;
+                node.Timeout = TimeSpan.FromSeconds(30);
                 node.Members.Add(new MemberOptions { Id = "n1", Peer = peer });
                 more?.Invoke(node);
             },

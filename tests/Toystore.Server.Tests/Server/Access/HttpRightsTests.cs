@@ -21,8 +21,10 @@ public sealed class HttpRightsTests
     public async Task Every_route_names_its_right_which_is_needed_and_is_enough()
     {
         await using var server = await GuardedServer.StartAsync(static node =>
-            (node.Backup.To, node.Backup.Every) = (node.DataDirectory + "/backups", null)
-        );
+        {
+            node.Backup.To = node.DataDirectory + "/backups";
+            node.Backup.Every = null;
+        });
         using var document = JsonDocument.Parse(Page.OpenApi.Content);
         foreach (var path in document.RootElement.GetProperty("paths").EnumerateObject())
         {
@@ -102,14 +104,15 @@ public sealed class HttpRightsTests
         await using var server = await GuardedServer.StartAsync();
         await server.SetAsync("u", $"+scan {patterns}");
         var section = server.Node.Access.Now.Section;
-        var (shown, keys) = (
-            new InMemoryToystore(),
-            "abcd".SelectMany(static folder => Enumerable.Range(0, 60).Select(number => $"{folder}/{number}"))
-        );
+        var shown = new InMemoryToystore();
+        var keys = "abcd".SelectMany(static folder => Enumerable.Range(0, 60).Select(number => $"{folder}/{number}"));
         foreach (Toystore.Core.Key key in keys)
         {
             await server.Node.PutAsync(key, default, cancellationToken: Cancel);
-            _ = section.PermitOf(section.Find("u")!).Shows(key.Span) ? await shown.PutAsync(key, default, cancellationToken: Cancel) : null;
+            if (section.PermitOf(section.Find("u")!).Shows(key.Span))
+            {
+                await shown.PutAsync(key, default, cancellationToken: Cancel);
+            }
         }
 
         using var client = new ToystoreHttpClient(
@@ -205,11 +208,15 @@ public sealed class HttpRightsTests
             401,
             await StatusAsync(cookie[..cookie.LastIndexOf("%3A", StringComparison.Ordinal)] + (user.Length > 0 ? ":token" : ":u"))
         );
-        await (
-            end == "end"
-                ? server.Node.ChangeUsersAsync(new UserOrder([]) { EndSessions = true }, Cancel).AsTask()
-                : server.ChangeAsync("u", end == "remove" ? null : [end])
-        );
+        if (end == "end")
+        {
+            await server.Node.ChangeUsersAsync(new UserOrder([]) { EndSessions = true }, Cancel).AsTask();
+        }
+        else
+        {
+            await server.ChangeAsync("u", end == "remove" ? null : [end]);
+        }
+
         Assert.Equal(401, await StatusAsync(cookie));
         await server.SetAsync("u", "+%reader");
         Assert.Equal(401, await StatusAsync(cookie));
@@ -224,7 +231,11 @@ public sealed class HttpRightsTests
     public async Task Rights_are_checked_after_the_body_of_a_write_has_arrived(bool isOfAdmin)
     {
         await using var server = await GuardedServer.StartAsync(hasToken: isOfAdmin);
-        await (isOfAdmin ? server.SetAsync("u", "+%admin") : Task.CompletedTask);
+        if (isOfAdmin)
+        {
+            await server.SetAsync("u", "+%admin");
+        }
+
         using var client = new System.Net.Sockets.TcpClient();
         await client.ConnectAsync(server.Address.Host, server.Address.Port, Cancel);
         await using var sent = new StreamWriter(client.GetStream()) { AutoFlush = true };
@@ -233,7 +244,15 @@ public sealed class HttpRightsTests
             $"PUT /v1/keys/k HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer u:{GuardedServer.Secret}\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n"
         );
         Assert.Equal(("HTTP/1.1 100 Continue", ""), (await received.ReadLineAsync(Cancel), await received.ReadLineAsync(Cancel)));
-        await (isOfAdmin ? server.ChangeAsync("u", null) : server.SetAsync("first", "+%admin"));
+        if (isOfAdmin)
+        {
+            await server.ChangeAsync("u", null);
+        }
+        else
+        {
+            await server.SetAsync("first", "+%admin");
+        }
+
         await sent.WriteAsync("v");
         Assert.Equal("HTTP/1.1 403 Forbidden", await received.ReadLineAsync(Cancel));
         Assert.IsType<ReadOutcome.NotFound>(await server.Node.GetAsync("k", cancellationToken: Cancel));

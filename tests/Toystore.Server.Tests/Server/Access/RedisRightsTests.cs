@@ -131,7 +131,11 @@ public sealed class RedisRightsTests
         await server.SetAsync("u", "+@all ~a &news");
         await using var client = await server.ConnectAsync("u");
         await client.SendAsync($"{request}\r\n");
-        _ = request.StartsWith("BLPOP", StringComparison.Ordinal) ? "" : await client.ReplyAsync();
+        if (!request.StartsWith("BLPOP", StringComparison.Ordinal))
+        {
+            await client.ReplyAsync();
+        }
+
         await using var admin = await server.ConnectAsync();
         await Storage.Redis.RedisServer.UntilAsync("the request has begun", async () =>
             !request.StartsWith("BLPOP", StringComparison.Ordinal)

@@ -65,7 +65,9 @@ public sealed class ServerAccessTests
         ToystoreServer.Build(
             static node =>
             {
-                (node.ClusterId, node.NodeId, node.Store) = ("5f0c0b1e-6d0a-4c57-9d43-2d8b2a3c9e10", "n1", Toystore.Node.StoreKind.Memory);
+                node.ClusterId = "5f0c0b1e-6d0a-4c57-9d43-2d8b2a3c9e10";
+                node.NodeId = "n1";
+                node.Store = Toystore.Node.StoreKind.Memory;
                 node.Members.Add(new Toystore.Node.MemberOptions { Id = "n1", Peer = "127.0.0.1:9101" });
             },
             new ToystoreServerOptions
@@ -79,7 +81,8 @@ public sealed class ServerAccessTests
     private static async Task<int> AskAsync(WebApplication server, string method, string path, params (string Name, string Value)[] headers)
     {
         var context = new DefaultHttpContext { RequestServices = server.Services };
-        (context.Request.Method, context.Request.Path) = (method, path);
+        context.Request.Method = method;
+        context.Request.Path = path;
         context.Features.Get<IHttpRequestFeature>()!.RawTarget = path;
         foreach (var (name, value) in headers)
         {

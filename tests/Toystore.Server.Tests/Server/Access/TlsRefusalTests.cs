@@ -22,7 +22,8 @@ public sealed class TlsRefusalTests : IDisposable
     public TlsRefusalTests()
     {
         _root = new Authority(_files.Root);
-        (_servers, _clients) = (_root.Intermediate("servers", Later), _root.Intermediate("clients", Later));
+        _servers = _root.Intermediate("servers", Later);
+        _clients = _root.Intermediate("clients", Later);
     }
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

@@ -17,8 +17,11 @@ internal sealed class TlsServer : IAsyncDisposable
         _app = ToystoreServer.Build(
             node =>
             {
-                (node.ClusterId, node.NodeId, node.Store) = ("5f0c0b1e-6d0a-4c57-9d43-2d8b2a3c9e10", "n1", StoreKind.Memory);
-                (node.DataDirectory, node.Timeout) = (Files.Root, TimeSpan.FromSeconds(30));
+                node.ClusterId = "5f0c0b1e-6d0a-4c57-9d43-2d8b2a3c9e10";
+                node.NodeId = "n1";
+                node.Store = StoreKind.Memory;
+                node.DataDirectory = Files.Root;
+                node.Timeout = TimeSpan.FromSeconds(30);
                 node.Members.Add(new MemberOptions { Id = "n1", Peer = Peer });
             },
             new ToystoreServerOptions
@@ -47,7 +50,8 @@ internal sealed class TlsServer : IAsyncDisposable
     /// <summary>Starts a node; without a certificate it speaks no TLS.</summary>
     public static async Task<TlsServer> StartAsync(string? certificate, string? clientAuthority = null)
     {
-        var (server, cancel) = (new TlsServer(certificate, clientAuthority), TestContext.Current.CancellationToken);
+        var server = new TlsServer(certificate, clientAuthority);
+        var cancel = TestContext.Current.CancellationToken;
         await server._app.StartAsync(cancel);
         var node = server._app.Services.GetRequiredService<ToystoreNode>();
         await RedisServer.UntilAsync("the node has started", async () =>

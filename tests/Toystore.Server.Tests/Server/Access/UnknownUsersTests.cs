@@ -78,7 +78,8 @@ public sealed class UnknownUsersTests
     {
         using var body = new MemoryStream();
         var context = new DefaultHttpContext { RequestServices = server.Services, Response = { Body = body } };
-        (context.Request.Method, context.Request.Path) = ("GET", "/v1/access/me");
+        context.Request.Method = "GET";
+        context.Request.Path = "/v1/access/me";
         context.Features.Get<IHttpRequestFeature>()!.RawTarget = "/v1/access/me";
         context.Request.Headers.Authorization = credential is null ? null : $"Bearer {credential}";
         await ((IApplicationBuilder)server).Build()(context);
@@ -90,7 +91,9 @@ public sealed class UnknownUsersTests
         ToystoreServer.Build(
             node =>
             {
-                (node.ClusterId, node.NodeId, node.Store) = ("5f0c0b1e-6d0a-4c57-9d43-2d8b2a3c9e10", id, StoreKind.Memory);
+                node.ClusterId = "5f0c0b1e-6d0a-4c57-9d43-2d8b2a3c9e10";
+                node.NodeId = id;
+                node.Store = StoreKind.Memory;
                 node.Members =
                 [
                     .. _peers[..members]

@@ -111,16 +111,8 @@ public sealed class HealthSummaryTests
     [InlineData("n4", "Writes that n4 missed: 1,700. They go to the owners that replaced it.")]
     public void Hints_for_one_node_at_several_members_make_a_single_finding(string target, string text)
     {
-        var (one, other) = (
-            Up("n1") with
-            {
-                Node = Says with { Hints = [new HintStatus(target, 1200, 5000, 3)] },
-            },
-            Up("n2") with
-            {
-                Node = Says with { Hints = [new HintStatus(target, 500, 5000, 3)] },
-            }
-        );
+        var one = Up("n1") with { Node = Says with { Hints = [new HintStatus(target, 1200, 5000, 3)] } };
+        var other = Up("n2") with { Node = Says with { Hints = [new HintStatus(target, 500, 5000, 3)] } };
         var summary = HealthSummary.Of(Cluster(one, other, Up("n3") with { Reachable = false, Node = null }), Settled);
         Assert.Equal(text, Assert.Single(summary.Findings, finding => finding.Weight == Weight.Busy).Text);
     }

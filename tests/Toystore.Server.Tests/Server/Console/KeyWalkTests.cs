@@ -16,7 +16,8 @@ public sealed class KeyWalkTests
                 await cluster[0].PutAsync($"{(i < 20 ? "user" : "img")}:{i}", TestCluster.Value("v"));
             }
 
-            var (walk, seen) = (new KeyWalk(cluster[1], "user:"u8.ToArray(), cluster.Time), new List<Key>());
+            var walk = new KeyWalk(cluster[1], "user:"u8.ToArray(), cluster.Time);
+            var seen = new List<Key>();
             await walk.GoOnAsync(seen.AddRange, default);
             Assert.Equal((20, true, "20", 20), (walk.Seen, walk.IsComplete, walk.Estimate(walk.Seen), seen.Distinct().Count()));
             Assert.Equal(30, await KeyWalk.CountAllAsync(cluster[2], 0, default));
@@ -25,7 +26,8 @@ public sealed class KeyWalkTests
     [Fact]
     public async Task Many_keys_are_seen_part_by_part_and_estimated_meanwhile()
     {
-        var (walk, seen) = (new KeyWalk(new ManyKeys(100_000), default, new FakeTimeProvider()), new HashSet<Key>());
+        var walk = new KeyWalk(new ManyKeys(100_000), default, new FakeTimeProvider());
+        var seen = new HashSet<Key>();
         await walk.GoOnAsync(seen.UnionWith, TestContext.Current.CancellationToken);
         Assert.Equal((KeyWalk.PartKeys, false), (walk.Seen, walk.IsComplete));
         Assert.Equal(("about 100,000", "about 500", "at least 7"), (walk.Estimate(walk.Seen), walk.Estimate(100), walk.Estimate(7)));
@@ -44,7 +46,8 @@ public sealed class KeyWalkTests
             await cluster[0].PutAsync("k", TestCluster.Value("v"));
             cluster.Crash(1);
             cluster.Crash(2);
-            var (walk, seen) = (new KeyWalk(cluster[0], default, cluster.Time), new List<Key>());
+            var walk = new KeyWalk(cluster[0], default, cluster.Time);
+            var seen = new List<Key>();
             await walk.GoOnAsync(seen.AddRange, default);
             Assert.Contains("owners of slot", walk.Problem, StringComparison.Ordinal);
             Assert.False(walk.IsComplete);

@@ -70,7 +70,8 @@ public sealed class AccessPassageTests
     public void A_page_of_another_site_is_known_by_its_origin(string? origin, string host, bool isForeign)
     {
         var request = new DefaultHttpContext().Request;
-        (request.Headers.Host, request.Headers.Origin) = (host, origin);
+        request.Headers.Host = host;
+        request.Headers.Origin = origin;
         Assert.Equal(isForeign, ForeignPage.Sent(request));
     }
 

@@ -41,12 +41,8 @@ public sealed class ChangeRoutesTests
     public async Task A_remote_client_may_only_plan_a_change()
     {
         await using var door = await Door.OpenAsync();
-        Assert.Equal(
-            (403, "not-from-here"),
-            (await Post(door, "/v1/cluster/changes", Order, ("X-Forwarded-For", "10.0.0.9"))) is var reply
-                ? (reply.Status, reply.Problem)
-                : default
-        );
+        var reply = await Post(door, "/v1/cluster/changes", Order, ("X-Forwarded-For", "10.0.0.9"));
+        Assert.Equal((403, "not-from-here"), (reply.Status, reply.Problem));
         Assert.Null(door.Cluster.LastChanges);
         Assert.Equal(200, (await Post(door, "/v1/cluster/changes?plan=true", Order, ("X-Forwarded-For", "10.0.0.9"))).Status);
         Assert.True(door.Cluster.LastChanges!.PlanOnly);
@@ -72,10 +68,8 @@ public sealed class ChangeRoutesTests
     public async Task A_body_that_makes_no_sense_is_refused(string body)
     {
         await using var door = await Door.OpenAsync();
-        Assert.Equal(
-            (400, "invalid"),
-            (await Post(door, "/v1/cluster/changes", body)) is var reply ? (reply.Status, reply.Problem) : default
-        );
+        var reply = await Post(door, "/v1/cluster/changes", body);
+        Assert.Equal((400, "invalid"), (reply.Status, reply.Problem));
         Assert.Null(door.Cluster.LastChanges);
     }
 

@@ -66,7 +66,8 @@ public sealed class ClusterKeyRoutesTests
     public async Task Requests_from_a_proxy_or_a_browser_are_refused(string header, string value, string problem = "not-from-here")
     {
         await using var door = await Door.OpenAsync();
-        Assert.Equal((403, problem), (await Post(door, Use, (header, value))) is var post ? (post.Status, post.Problem) : default);
+        var post = await Post(door, Use, (header, value));
+        Assert.Equal((403, problem), (post.Status, post.Problem));
         Assert.Equal(403, (await door.Get("/v1/cluster/keys", (header, value))).Status);
         Assert.Null(door.Cluster.LastChange);
     }
@@ -107,7 +108,8 @@ public sealed class ClusterKeyRoutesTests
         app.Use(next =>
             context =>
             {
-                (context.Connection.RemoteIpAddress, context.Connection.LocalIpAddress) = (IPAddress.Parse(from), IPAddress.Parse(to));
+                context.Connection.RemoteIpAddress = IPAddress.Parse(from);
+                context.Connection.LocalIpAddress = IPAddress.Parse(to);
                 return next(context);
             }
         );

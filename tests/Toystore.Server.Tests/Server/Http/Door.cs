@@ -18,7 +18,9 @@ internal sealed class Door : IAsyncDisposable
 
     private Door(WebApplication app, ScriptedToystore store, ScriptedCluster cluster)
     {
-        (_app, Store, Cluster) = (app, store, cluster);
+        _app = app;
+        Store = store;
+        Cluster = cluster;
         Address = new Uri(app.Urls.Single());
     }
 

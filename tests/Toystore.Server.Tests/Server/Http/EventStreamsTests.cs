@@ -77,7 +77,8 @@ public sealed class EventStreamsTests
 
     private Task SendAsync(PipeWriter output, int eventBytes)
     {
-        var (context, response) = (new DefaultHttpContext(), new StartedResponse(output));
+        var context = new DefaultHttpContext();
+        var response = new StartedResponse(output);
         context.Features.Set<IHttpResponseFeature>(response);
         context.Features.Set<IHttpResponseBodyFeature>(response);
         return new EventStreams(_backlogs, new ValueRoom(MiB, _time), _time)

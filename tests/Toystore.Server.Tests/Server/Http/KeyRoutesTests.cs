@@ -72,10 +72,8 @@ public sealed class KeyRoutesTests
         door.Store.NextWrite = new WriteOutcome.Done(new ContextToken("t"), 3, WriteDurability.Fsync) { StandIns = 2 };
         Assert.Equal("2", (await door.Put("/v1/keys/k", "v")).Header("Toystore-Stand-Ins"));
         door.Store.NextRead = new ReadOutcome.NotFound(null) { StandIns = 1 };
-        Assert.Equal(
-            (404, "1"),
-            ((await door.Get("/v1/keys/k")) is var reply ? (reply.Status, reply.Header("Toystore-Stand-Ins")) : default)
-        );
+        var reply = await door.Get("/v1/keys/k");
+        Assert.Equal((404, "1"), (reply.Status, reply.Header("Toystore-Stand-Ins")));
     }
 
     [Theory]
@@ -175,12 +173,8 @@ public sealed class KeyRoutesTests
             door.Store.NextRead = new ReadOutcome.Found([value], new ContextToken("one"));
             var tag = (await door.Get("/v1/keys/k")).Header("ETag")!;
             door.Store.NextRead = new ReadOutcome.Found([value], new ContextToken("another"));
-            Assert.Equal(
-                (304, "another"),
-                (await door.Get("/v1/keys/k", ("If-None-Match", tag))) is var reply
-                    ? (reply.Status, reply.Header("Toystore-Context"))
-                    : default
-            );
+            var reply = await door.Get("/v1/keys/k", ("If-None-Match", tag));
+            Assert.Equal((304, "another"), (reply.Status, reply.Header("Toystore-Context")));
             tags.Add(tag);
         }
 
@@ -194,7 +188,11 @@ public sealed class KeyRoutesTests
     {
         await using var door = await Door.OpenAsync();
         var tag = (await door.Put("/v1/keys/k", "v")).Header("ETag")!;
-        tag = query.Length > 0 ? (await door.Get("/v1/keys/k" + query)).Header("ETag")! : tag;
+        if (query.Length > 0)
+        {
+            tag = (await door.Get("/v1/keys/k" + query)).Header("ETag")!;
+        }
+
         door.Store.NextRead = new ReadOutcome.Found([new Value("other"u8.ToArray()), new Value("v"u8.ToArray())], new ContextToken("both"));
         Assert.Equal(status, (await door.Put("/v1/keys/k", "w", ("If-Match", tag))).Status);
         door.Store.NextRead = new ReadOutcome.Found([new Value("v"u8.ToArray()), new Value("later"u8.ToArray())], new ContextToken("both"));

@@ -38,9 +38,11 @@ public sealed class OpenApiTests
             door.Store.NextRead = null;
             door.Store.NextWrite = null;
             door.Store.NextList = null;
-            (door.Store.NextElements, door.Store.NextElementWrite) = (null, null);
+            door.Store.NextElements = null;
+            door.Store.NextElementWrite = null;
             door.Store.Fault = door.Cluster.Fault = null;
-            (door.Cluster.Problem, door.Cluster.IsGone) = (null, false);
+            door.Cluster.Problem = null;
+            door.Cluster.IsGone = false;
             door.Cluster.WriteProblem = null;
             scene.Given?.Invoke(door);
             var reply = await door.Send(
@@ -443,11 +445,19 @@ public sealed class OpenApiTests
             new("GET", "/health/startup", 503, door => door.Cluster.Problem = "It starts."),
             new("GET", "/metrics", 200),
             new("GET", "/health/ready", 200),
-            new("GET", "/health/ready", 410, door => (door.Cluster.Problem, door.Cluster.IsGone) = ("It has left.", true)),
+            new("GET", "/health/ready", 410, door =>
+            {
+                door.Cluster.Problem = "It has left.";
+                door.Cluster.IsGone = true;
+            }),
             new("GET", "/health/ready", 503, door => door.Cluster.Problem = "It starts."),
             new("GET", "/health/ready", 200, door => door.Cluster.WriteProblem = "It is cut off."),
             new("GET", "/health/writable", 200),
-            new("GET", "/health/writable", 410, door => (door.Cluster.Problem, door.Cluster.IsGone) = ("It has left.", true)),
+            new("GET", "/health/writable", 410, door =>
+            {
+                door.Cluster.Problem = "It has left.";
+                door.Cluster.IsGone = true;
+            }),
             new("GET", "/health/writable", 503, door => door.Cluster.WriteProblem = "It is cut off."),
         ];
 }

@@ -49,7 +49,8 @@ public sealed class TopologyRoutesTests
     public async Task A_body_that_makes_no_sense_is_refused(string body)
     {
         await using var door = await Door.OpenAsync();
-        Assert.Equal((400, "invalid"), (await Post(door, body)) is var reply ? (reply.Status, reply.Problem) : default);
+        var reply = await Post(door, body);
+        Assert.Equal((400, "invalid"), (reply.Status, reply.Problem));
         Assert.Null(door.Cluster.LastOrder);
     }
 
@@ -82,14 +83,16 @@ public sealed class TopologyRoutesTests
     public async Task Unknown_subpaths_get_404(string path)
     {
         await using var door = await Door.OpenAsync();
-        Assert.Equal((404, "no-such-path"), (await door.Get(path)) is var reply ? (reply.Status, reply.Problem) : default);
+        var reply = await door.Get(path);
+        Assert.Equal((404, "no-such-path"), (reply.Status, reply.Problem));
     }
 
     private static void Come(WebApplication app, string from, string to) =>
         app.Use(next =>
             context =>
             {
-                (context.Connection.RemoteIpAddress, context.Connection.LocalIpAddress) = (IPAddress.Parse(from), IPAddress.Parse(to));
+                context.Connection.RemoteIpAddress = IPAddress.Parse(from);
+                context.Connection.LocalIpAddress = IPAddress.Parse(to);
                 return next(context);
             }
         );

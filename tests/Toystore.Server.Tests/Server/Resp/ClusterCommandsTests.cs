@@ -49,10 +49,12 @@ public sealed class ClusterCommandsTests
     [InlineData("n3 is suspect")]
     public async Task When_a_member_does_not_answer_only_its_clients_get_another_master(string member)
     {
-        var (before, after) = (Node("n1", "n1", "n2", "n3"), Node("n1", "n1", "n2", member));
+        var before = Node("n1", "n1", "n2", "n3");
+        var after = Node("n1", "n1", "n2", member);
         foreach (var address in Addresses)
         {
-            var (was, now) = (await MasterAsync(before, address), await MasterAsync(after, address));
+            var was = await MasterAsync(before, address);
+            var now = await MasterAsync(after, address);
             Assert.True(was == "7103" ? now is "7101" or "7102" : now == was);
         }
     }

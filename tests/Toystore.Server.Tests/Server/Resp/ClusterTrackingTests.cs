@@ -20,7 +20,8 @@ public sealed class ClusterTrackingTests : IAsyncLifetime
         _other = new RespServer(store: _nodes[1], node: _nodes[1], time: TimeProvider.System).Connect();
         for (var key = 0; key < 40; key++)
         {
-            var (client, request) = (key % 2 == 0 ? _cache : _other, $"INCR started{key}");
+            var client = key % 2 == 0 ? _cache : _other;
+            var request = $"INCR started{key}";
             await RedisServer.UntilAsync("the nodes reach each other", async () => (await client.AskAsync(request)).StartsWith(':'));
         }
 
@@ -83,7 +84,8 @@ public sealed class ClusterTrackingTests : IAsyncLifetime
         }
 
         await _other.AskAsync(other);
-        var (reply, pushes) = (await asking, "");
+        var reply = await asking;
+        var pushes = "";
         while (reply.StartsWith("[invalidate", StringComparison.Ordinal))
         {
             pushes += reply;

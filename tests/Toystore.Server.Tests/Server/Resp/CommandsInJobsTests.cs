@@ -75,7 +75,8 @@ public sealed class CommandsInJobsTests : SingleNodeTests
         await using var client = Server.Connect();
         var names = Enumerable.Range(0, 600).Select(static number => number % 2 == 0 ? $"k{number}" : $"{{tag}}{number}").ToList();
         await AskAsync(client, $"DEL n; MSET {string.Join(" 1 ", names)} 1");
-        var (found, cursor) = (new List<string>(), "0");
+        var found = new List<string>();
+        var cursor = "0";
         for (var page = 0; page == 0 || cursor != "0"; page++)
         {
             var reply = await client.AskAsync(page % 2 == 0 ? $"{Call} SCAN {cursor} COUNT 120" : $"SCAN {cursor} COUNT 7");

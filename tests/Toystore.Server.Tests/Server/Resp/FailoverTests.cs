@@ -194,8 +194,11 @@ public sealed class FailoverTests : IAsyncLifetime
     private Task StartAsync(int node, RedisMode mode = RedisMode.Standalone)
     {
         _nodes[node] = MemoryNodes.NodeOf(_members[node], _members, copies: 3, _stores[node], options =>
-            (options.R, options.W, options.RedisMode) = (2, 2, mode)
-        );
+        {
+            options.R = 2;
+            options.W = 2;
+            options.RedisMode = mode;
+        });
         _nodes[node].SentinelPortOffset = -1000;
         return _nodes[node].StartAsync(Cancel);
     }

@@ -29,7 +29,8 @@ public sealed class ForeignKeysTests : IAsyncLifetime
             await RedisServer.UntilAsync("the nodes have started", async () => await PutAsync(key, "0") is WriteOutcome.Done);
         }
 
-        (_own, _foreign) = (keys.First(key => _nodes[0].MayOwn(key)), [.. keys.Where(key => !_nodes[0].MayOwn(key))]);
+        _own = keys.First(key => _nodes[0].MayOwn(key));
+        _foreign = [.. keys.Where(key => !_nodes[0].MayOwn(key))];
         _server = new RespServer(store: _nodes[0], node: _nodes[0]);
     }
 
@@ -41,7 +42,9 @@ public sealed class ForeignKeysTests : IAsyncLifetime
     [InlineData(300_000)]
     public async Task Replies_keep_their_order_and_show_no_later_write_whatever_the_size_of_a_value(int bytes)
     {
-        var (a, b, value) = (_foreign[0], _foreign[1], new string('v', bytes));
+        var a = _foreign[0];
+        var b = _foreign[1];
+        var value = new string('v', bytes);
         await PutAsync(a, value);
         await using var client = _server.Connect();
         Assert.Equal("+OK", await client.AskAsync($"MSET {b} b {_own} own"));
@@ -59,7 +62,9 @@ public sealed class ForeignKeysTests : IAsyncLifetime
     [InlineData(10_000)]
     public async Task Keys_are_counted_and_deleted_wherever_they_are(int bytes)
     {
-        var (a, b, none) = (_foreign[0], _foreign[1], $"{{{_foreign[0]}}}none");
+        var a = _foreign[0];
+        var b = _foreign[1];
+        var none = $"{{{_foreign[0]}}}none";
         await PutAsync(a, new string('v', bytes));
         await using var client = _server.Connect();
         Assert.Equal([":1", ":0"], [await client.AskAsync($"EXISTS {none} {_own}"), await client.AskAsync($"DEL {none}")]);

@@ -72,7 +72,14 @@ public sealed class HiddenSiblingTests : SingleNodeTests
         var concurrent = Beside with { Context = first.Context };
         await store.PutAsync("k", new Value("hidden"u8.ToArray()), concurrent, Cancel);
         var expired = new Value("last"u8.ToArray(), null, DateTimeOffset.UnixEpoch.AddYears(1));
-        await (isBehindExpired ? store.PutAsync("k", expired, concurrent, Cancel) : store.DeleteAsync("k", concurrent, Cancel));
+        if (isBehindExpired)
+        {
+            await store.PutAsync("k", expired, concurrent, Cancel);
+        }
+        else
+        {
+            await store.DeleteAsync("k", concurrent, Cancel);
+        }
     }
 
     private static async Task AssertHiddenAsync(IToystore store, string key)

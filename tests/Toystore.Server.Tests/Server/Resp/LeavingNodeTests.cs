@@ -35,7 +35,9 @@ public sealed class LeavingNodeTests : IAsyncLifetime
         var moving = new List<Task>();
         for (var pair = 0; pair < Pairs; pair++)
         {
-            var (from, to, renames) = ($"a{pair}", $"b{pair}", pair % 2 == 0);
+            var from = $"a{pair}";
+            var to = $"b{pair}";
+            var renames = pair % 2 == 0;
             await RedisServer.UntilAsync("the list is there", async () => await other.AskAsync($"RPUSH {from} item") == ":1");
             moving.Add(Task.Run(() => MoveUntilGoneAsync(from, to, renames), Cancel));
         }

@@ -47,7 +47,8 @@ public sealed class LocalPipelineTests : IAsyncLifetime
 
         static void Configure(ToystoreOptions options)
         {
-            (options.R, options.W) = (2, 2);
+            options.R = 2;
+            options.W = 2;
             options.RequestsMax = 20;
             options.InitialOrder = CommandOrder.All;
             options.LocalPrefixes.Add("local/");

@@ -273,7 +273,8 @@ public sealed class PlainRequestsTests : IAsyncLifetime
         await using var client = _server.Connect();
         for (var round = 0; round < 300; round++)
         {
-            var (requests, replies) = ("", new List<string>());
+            var requests = "";
+            var replies = new List<string>();
             for (var i = random.Next(1, 40); i > 0; i--)
             {
                 var key = random.Next(30);

@@ -44,7 +44,8 @@ public sealed partial class RegionClientTests : IAsyncLifetime
             .ToList();
         _nodes = members.ConvertAll(member => MemoryNodes.NodeOf(member, members, copies: 3, new MemoryStore(), static options =>
             {
-                (options.R, options.W) = (2, 2);
+                options.R = 2;
+                options.W = 2;
                 Regions.Distinct().ToList().ForEach(options.VotingRegions.Add);
                 options.Witnesses.Add("north");
                 options.LocalPrefixes.Add("local/");

@@ -53,7 +53,8 @@ internal sealed class RespClient : IAsyncDisposable
             RemoteEndPoint = new IPEndPoint(from, 5),
         };
         connection.ConnectionClosed.Register(() => _replies.Reader.Complete());
-        (_connection, _served) = (connection, serve(connection));
+        _connection = connection;
+        _served = serve(connection);
     }
 
     /// <summary>Sends a request in words that a space parts, and returns the reply.</summary>
@@ -136,7 +137,8 @@ internal sealed class RespClient : IAsyncDisposable
 
     private async Task<string> LineAsync()
     {
-        var (line, next) = (new StringBuilder(), new byte[1]);
+        var line = new StringBuilder();
+        var next = new byte[1];
         while (await _reader.ReadAsync(next, TestContext.Current.CancellationToken) > 0 && next[0] != '\n')
         {
             line.Append((char)next[0]);

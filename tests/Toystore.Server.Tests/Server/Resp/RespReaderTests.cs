@@ -99,7 +99,11 @@ public sealed class RespReaderTests
             var input = new ReadOnlySequence<byte>([.. kept, .. piece]);
             while (true)
             {
-                _ = parsesAhead ? reader.ParseAhead(ref input) : default;
+                if (parsesAhead)
+                {
+                    reader.ParseAhead(ref input);
+                }
+
                 if (reader.Read(ref input) is not { } request)
                 {
                     break;

@@ -50,7 +50,8 @@ public sealed class SlotQueueTests : IAsyncLifetime
     [Fact]
     public async Task A_plain_write_goes_straight_to_the_leader_only_if_this_node_holds_a_collection_there()
     {
-        var (store, large) = (new RecordingToystore(), new string('x', 40_000)); // too large for a batch of the node
+        var store = new RecordingToystore();
+        var large = new string('x', 40_000); // too large for a batch of the node
         var server = new RespServer(store: store, node: _node, time: TimeProvider.System);
         await using var client = server.Connect();
         await using var other = server.Connect(); // a request that follows a job closely becomes one, too

@@ -94,7 +94,11 @@ public sealed class TrackingTests : SingleNodeTests
         await Node.Feed!.CatchUpAsync();
         await client.ReplyAsync();
         var value = await client.ReplyAsync();
-        value = value == "[invalidate [n]]" ? await client.ReplyAsync() : value;
+        if (value == "[invalidate [n]]")
+        {
+            value = await client.ReplyAsync();
+        }
+
         Assert.True(value == "7" || await PushesAsync(client) == "[invalidate [n]]", $"{value} stays in the cache");
     }
 

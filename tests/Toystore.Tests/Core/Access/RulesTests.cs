@@ -242,7 +242,9 @@ public sealed class RulesTests
     public void A_check_allocates_nothing()
     {
         var section = With("+%writer ~shop:*");
-        var (permit, set, request) = (section.PermitOf(section.Find("u")!), Rights.Of("set"), Words.Of("set", "shop:1", "v"));
+        var permit = section.PermitOf(section.Find("u")!);
+        var set = Rights.Of("set");
+        var request = Words.Of("set", "shop:1", "v");
         Assert.False(permit.Judge(set, request, KeyPlaces.Of(1, 1, 1, 3)).IsThere);
         Allocations.None(() => permit.Judge(set, request, KeyPlaces.Of(1, 1, 1, 3)));
         Allocations.None(() => permit.May(set, "shop:1"u8, KeyUse.Write));

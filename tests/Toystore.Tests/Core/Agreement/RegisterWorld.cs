@@ -31,7 +31,9 @@ internal sealed partial class RegisterWorld
 
     private RegisterWorld(ulong seed, Wrong wrong, Action<string>? trace)
     {
-        (_chance, _wrong, _trace) = (new Chance(seed), wrong, trace);
+        _chance = new Chance(seed);
+        _wrong = wrong;
+        _trace = trace;
         _losses = _chance.Below(12);
         var count = 3 + _chance.Below(5);
         var ids = Enumerable.Range(1, count).Select(id => new NodeId((ulong)id)).ToList();

@@ -31,7 +31,8 @@ internal sealed partial class RegisterWorld
     private void Crash(RegisterNode node)
     {
         Say($"{node.Id} crashes");
-        (node.Memory, node.Work) = (null, null);
+        node.Memory = null;
+        node.Work = null;
         node.Heard.Clear();
     }
 

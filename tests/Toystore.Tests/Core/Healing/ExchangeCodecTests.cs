@@ -189,7 +189,8 @@ public sealed class ExchangeCodecTests
     public void A_million_mutations_neither_throw_nor_allocate_beyond_the_message_nor_read_as_what_would_not_be_written()
     {
         var random = new Random(20_071_014);
-        var (requests, answers) = (Requests(), Answers());
+        var requests = Requests();
+        var answers = Answers();
         var accepted = 0;
         for (var i = 0; i < 1_000_000; i++)
         {
@@ -231,8 +232,10 @@ public sealed class ExchangeCodecTests
         for (var seed = 1; seed < 40; seed++)
         {
             var random = new Random(seed);
-            var (left, right) = (new PureReplica(1), new PureReplica(2));
-            (left.Ticket, right.Ticket) = (new HybridTime(7), new HybridTime((ulong)seed));
+            var left = new PureReplica(1);
+            var right = new PureReplica(2);
+            left.Ticket = new HybridTime(7);
+            right.Ticket = new HybridTime((ulong)seed);
             for (var i = 0; i < 300; i++)
             {
                 Key key = random.Next(3) == 0 ? $"{{tag}}{i}" : $"k{random.Next(100)}";

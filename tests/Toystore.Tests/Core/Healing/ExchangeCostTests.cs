@@ -50,7 +50,8 @@ public sealed class ExchangeCostTests(ITestOutputHelper output)
 
         long bytes = 0,
             moved = 0;
-        var (rounds, slots) = (0, SlotSet.All());
+        var rounds = 0;
+        var slots = SlotSet.All();
         for (; slots.Count > 0; rounds++)
         {
             var talk = new Conversation(left, right) { Slots = slots, Random = new Random(rounds) };
@@ -69,7 +70,8 @@ public sealed class ExchangeCostTests(ITestOutputHelper output)
 
     private static (PureReplica Left, PureReplica Right) Alike(int valueBytes)
     {
-        var (left, right) = (new PureReplica(1), new PureReplica(2));
+        var left = new PureReplica(1);
+        var right = new PureReplica(2);
         var container = Container.Empty.Put(
             new Sibling(new Dot(new ActorId(new NodeId(3), 1), new HybridTime(1_699_999_999_999 << 16)), new byte[valueBytes]),
             default

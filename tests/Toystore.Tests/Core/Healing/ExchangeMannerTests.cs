@@ -11,7 +11,8 @@ public sealed class ExchangeMannerTests
     [Fact]
     public void A_former_owner_sends_all_its_records_and_takes_none()
     {
-        var (former, owner) = (new PureReplica(1), new PureReplica(2));
+        var former = new PureReplica(1);
+        var owner = new PureReplica(2);
         for (var i = 0; i < Keys; i++)
         {
             former.Put($"key-{i}");
@@ -39,7 +40,8 @@ public sealed class ExchangeMannerTests
     [Fact]
     public void A_slot_is_not_settled_if_the_receiver_cannot_store_it()
     {
-        var (former, owner) = (new PureReplica(1), new PureReplica(2) { IsFull = true });
+        var former = new PureReplica(1);
+        var owner = new PureReplica(2) { IsFull = true };
         former.Put("a");
         var result = new Conversation(former, owner) { Manner = ExchangeManner.Gives }.Run();
         Assert.False(result.Settled.Contains(Slot.Of("a")));
@@ -48,7 +50,8 @@ public sealed class ExchangeMannerTests
     [Fact]
     public void A_refill_copies_everything_without_a_pause()
     {
-        var (gaining, owner) = (new PureReplica(1), new PureReplica(2));
+        var gaining = new PureReplica(1);
+        var owner = new PureReplica(2);
         for (var i = 0; i < Keys; i++)
         {
             owner.Put($"key-{i}");

@@ -245,7 +245,10 @@ public sealed class ExchangeTests
     public void A_slot_that_is_being_rebuilt_is_never_called_equal()
     {
         var (left, right) = Alike(500);
-        var (here, there, soon, late) = (Slot.Of("key-1"), Slot.Of("key-2"), Slot.Of("key-3"), Slot.Of("key-4"));
+        var here = Slot.Of("key-1");
+        var there = Slot.Of("key-2");
+        var soon = Slot.Of("key-3");
+        var late = Slot.Of("key-4");
         left.Put("key-3");
         left.Put("key-4");
         left.Trees.Doubt(here);
@@ -334,7 +337,8 @@ public sealed class ExchangeTests
     public void The_ticket_is_the_lower_of_both_and_the_other_side_is_told_what_was_settled_under_it()
     {
         var (left, right) = Alike(100);
-        (left.Ticket, right.Ticket) = (new HybridTime(70), new HybridTime(50));
+        left.Ticket = new HybridTime(70);
+        right.Ticket = new HybridTime(50);
         left.Put("key-1");
         right.Trees.Doubt(Slot.Of("key-2"));
         var talk = new Conversation(left, right);
@@ -404,7 +408,8 @@ public sealed class ExchangeTests
         }
 
         var limits = new ExchangeLimits(SlotsMax: Slot.Count, MessageItems: 40);
-        var (most, steps) = (0, 0);
+        var most = 0;
+        var steps = 0;
         _ = new Conversation(left, right)
         {
             Limits = limits,
@@ -418,7 +423,8 @@ public sealed class ExchangeTests
                     ExchangeStep.Ask { Request: ExchangeRequest.Records records } => Math.Max(records.Pushed.Count, records.Wanted.Count),
                     _ => 0,
                 };
-                (most, steps) = (Math.Max(most, items), steps + (items > 0 ? 1 : 0));
+                most = Math.Max(most, items);
+                steps = steps + (items > 0 ? 1 : 0);
             },
         }.Run();
         Assert.Equal(limits.MessageItems, most);
@@ -540,7 +546,8 @@ public sealed class ExchangeTests
     [Fact]
     public void An_exchange_settles_no_slot_that_still_differs_at_whichever_step_it_is_stopped()
     {
-        for (var (steps, isOver) = (0, false); !isOver; steps++)
+        var isOver = false;
+        for (var steps = 0; !isOver; steps++)
         {
             var (left, right) = Alike(100);
             left.Put("key-1");
@@ -573,7 +580,8 @@ public sealed class ExchangeTests
 
     internal static (PureReplica Left, PureReplica Right) Alike(int keys, Func<string, string>? name = null)
     {
-        var (left, right) = (new PureReplica(1), new PureReplica(2));
+        var left = new PureReplica(1);
+        var right = new PureReplica(2);
         for (var i = 0; i < keys; i++)
         {
             Key key = (name ?? (text => text))($"key-{i}");

@@ -127,7 +127,8 @@ public sealed class FloorRoundsTests
         var pack = new FloorPack();
         pack.SetClocks(100);
         pack.AskTwice();
-        var (first, second) = (pack.Terms(0, Slot), pack.Terms(1, Slot));
+        var first = pack.Terms(0, Slot);
+        var second = pack.Terms(1, Slot);
         pack.SetClocks(200);
         pack.AskTwice();
         pack.Finish(0, 1, first, second, Slot);
@@ -220,7 +221,8 @@ public sealed class FloorRoundsTests
         var pack = new FloorPack();
         pack.SetClocks(100);
         pack.AskTwice();
-        var (first, second) = (pack.Terms(0, Slot), pack.Terms(1, Slot));
+        var first = pack.Terms(0, Slot);
+        var second = pack.Terms(1, Slot);
         pack[0].Rounds.Become(new ActorId(pack[0].Id, 99));
         Assert.False(pack[0].Rounds.Agree(first, second, new SlotSet([Slot])));
         Assert.Equal(Nothing, pack[0].Rounds.TicketOf(Slot));
@@ -234,7 +236,8 @@ public sealed class FloorRoundsTests
         var owners = pack.OwnersOf(Slot);
         pack.SetClocks(100);
         pack.AskTwice();
-        var (first, second) = (pack.Terms(owners[0], Slot), pack.Terms(owners[1], Slot));
+        var first = pack.Terms(owners[0], Slot);
+        var second = pack.Terms(owners[1], Slot);
         pack.Restart(Enumerable.Range(0, 5).Except(owners).First());
         pack.SetClocks(200);
         pack.AskTwice();

@@ -29,7 +29,8 @@ public sealed class FloorRoundsWorldTests
         var held = owners.Select(_ => new HashSet<HybridTime>()).ToArray();
         var highest = new HybridTime[owners.Length];
         var exchanges = new List<(int One, int Other, ExchangeTerms First, ExchangeTerms Second, HashSet<HybridTime> Seen)>();
-        var (clock, floors) = (0, 0);
+        var clock = 0;
+        var floors = 0;
         for (var step = 0; step < 400; step++)
         {
             clock += random.Next(10);
@@ -79,7 +80,11 @@ public sealed class FloorRoundsWorldTests
             {
                 var floor = pack[owners[owner]].Rounds.FloorOf(Slot);
                 floors += floor > highest[owner] ? 1 : 0;
-                highest[owner] = floor > highest[owner] ? floor : highest[owner];
+                if (floor > highest[owner])
+                {
+                    highest[owner] = floor;
+                }
+
                 Assert.All(held, each =>
                     Assert.True(all.All(dot => dot > floor || each.Contains(dot)), $"{name}, step {step}: floor {floor}")
                 );

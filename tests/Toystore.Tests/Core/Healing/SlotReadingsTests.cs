@@ -150,7 +150,8 @@ public sealed class SlotReadingsTests
             seed =>
             {
                 var random = new Random(seed);
-                var (first, second) = (Draw(random), Draw(random));
+                var first = Draw(random);
+                var second = Draw(random);
                 check(random, ReadingsOf(first), first, ReadingsOf(second), second);
             },
             iter: 20
@@ -162,15 +163,13 @@ public sealed class SlotReadingsTests
         var plain = new ulong[Slot.Count];
         for (var row = 0; row < SlotSet.RowLength; row++)
         {
-            var (different, same) = (
-                random.Next(3) switch
-                {
-                    0 => 1,
-                    1 => 4,
-                    _ => 1000,
-                },
-                random.Next(4)
-            );
+            var different = random.Next(3) switch
+            {
+                0 => 1,
+                1 => 4,
+                _ => 1000,
+            };
+            var same = random.Next(4);
             for (var slot = 0; slot < SlotSet.RowLength; slot++)
             {
                 plain[(row * SlotSet.RowLength) + slot] = (ulong)(different == 1 ? same : random.Next(different));

@@ -15,7 +15,9 @@ public sealed class SlotTreesTests
     [Fact]
     public void A_slot_is_empty_only_if_its_tree_is_known_and_has_no_key()
     {
-        var (trees, empty, unknown) = (new SlotTrees(isStoreEmpty: true), new Slot(1), new Slot(2));
+        var trees = new SlotTrees(isStoreEmpty: true);
+        var empty = new Slot(1);
+        var unknown = new Slot(2);
         trees.Apply(new TreeChange(Slot, new KeyHash(1), default, new VersionsHash(1)));
         trees.Doubt(unknown);
         Assert.Equal([empty], trees.EmptyOf(new SlotSet([Slot, empty, unknown])).ToArray());
@@ -271,7 +273,8 @@ public sealed class SlotTreesTests
     [Fact]
     public void A_row_is_made_of_the_slots_that_are_asked_for_alone()
     {
-        var (left, right) = (new SlotTrees(true), new SlotTrees(true));
+        var left = new SlotTrees(true);
+        var right = new SlotTrees(true);
         left.Apply(new TreeChange(new Slot(130), Key(1), default, Version(1, 1)));
         right.Apply(new TreeChange(new Slot(131), Key(1), default, Version(1, 1)));
         right.Doubt(new Slot(132));
@@ -325,7 +328,8 @@ public sealed class SlotTreesTests
     public void Concurrent_readers_see_only_states_that_existed()
     {
         var trees = new SlotTrees(isStoreEmpty: true);
-        var (there, gone) = (Write(1, 1), new TreeChange(Slot, Key(1), Version(1, 1), default));
+        var there = Write(1, 1);
+        var gone = new TreeChange(Slot, Key(1), Version(1, 1), default);
         var stop = false;
         var strange = 0;
         var readers = Enumerable

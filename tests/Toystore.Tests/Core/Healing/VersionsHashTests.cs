@@ -18,7 +18,8 @@ public sealed class VersionsHashTests
                 (steps, one, other) =>
                 {
                     var world = new Causality(steps);
-                    var (left, right) = (world.At(one).Container, world.At(other).Container);
+                    var left = world.At(one).Container;
+                    var right = world.At(other).Container;
                     var areSame = Dots(left).SetEquals(Dots(right));
                     Assert.Equal(areSame, VersionsHash.Of(Key, left) == VersionsHash.Of(Key, right));
                     Assert.Equal(areSame, VersionsHash.AreSame(left, right));

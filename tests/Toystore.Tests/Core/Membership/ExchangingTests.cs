@@ -64,7 +64,8 @@ public sealed class ExchangingTests
     [Fact]
     public void An_equal_table_is_answered_with_a_digest_only()
     {
-        var (one, other) = (new Scene(), new Scene());
+        var one = new Scene();
+        var other = new Scene();
         Assert.True(one.Merge(one.Seal.Seal(Say.Body(2, Say.Boot, Say.Digest(DigestOf(other)))), 2, asked: null));
         Assert.Equal([SwimMessageKind.Digest], Say.Read(one.Seal, one.Swim.TableAnswer()).Select(line => line.Kind));
         Assert.True(one.Swim.TableAnswer().Length < 50);
@@ -77,7 +78,8 @@ public sealed class ExchangingTests
     [InlineData("member")]
     public void A_different_table_is_answered_with_the_whole_table(string what)
     {
-        var (one, other) = (new Scene(), new Scene());
+        var one = new Scene();
+        var other = new Scene();
         Assert.True(
             other.Asked(
                 what == "member" ? 9 : 4,

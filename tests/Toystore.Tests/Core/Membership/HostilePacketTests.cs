@@ -49,7 +49,8 @@ public sealed class HostilePacketTests
                         length = 1 + chance.Next(length);
                         break;
                     default:
-                        var (from, to) = (chance.Next(length), chance.Next(length));
+                        var from = chance.Next(length);
+                        var to = chance.Next(length);
                         var count = Math.Min(chance.Next(40), length - Math.Max(from, to));
                         packet.AsSpan(from, count).CopyTo(packet.AsSpan(to));
                         break;

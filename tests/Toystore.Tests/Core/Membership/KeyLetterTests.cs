@@ -54,7 +54,8 @@ public sealed class KeyLetterTests
     [Fact]
     public void An_answer_counts_for_its_question_and_under_its_key_only()
     {
-        var (mine, theirs) = (Seal(Ring(One, Two)), Seal(Ring(Two, One)));
+        var mine = Seal(Ring(One, Two));
+        var theirs = Seal(Ring(Two, One));
         var answer = KeyAnswer.Of(KeyEnd.Done, Id(2), Order.Question, Ring(Two, One)) with
         {
             Given = Ring(Two, One),

@@ -258,11 +258,10 @@ public sealed class NewsTests
     [Fact]
     public void Two_that_claim_one_identity_are_reported_and_all_agree_on_one_of_them()
     {
-        var (a, b) = (
-            Say.Alive(3, Say.Boot + 1, Say.Facts(3) with { Generation = 50, Name = "a" }),
-            Say.Alive(3, Say.Boot + 1, Say.Facts(3) with { Generation = 51, Name = "b" })
-        );
-        var (one, other) = (new Scene(), new Scene());
+        var a = Say.Alive(3, Say.Boot + 1, Say.Facts(3) with { Generation = 50, Name = "a" });
+        var b = Say.Alive(3, Say.Boot + 1, Say.Facts(3) with { Generation = 51, Name = "b" });
+        var one = new Scene();
+        var other = new Scene();
         one.Receive(2, a);
         one.Receive(2, b);
         other.Receive(2, b);
@@ -317,7 +316,8 @@ public sealed class NewsTests
     [Fact]
     public void A_member_that_left_can_come_back()
     {
-        var (leaver, other) = (new Scene(), new Scene());
+        var leaver = new Scene();
+        var other = new Scene();
         leaver.Swim.Leave(leaver.Now);
         leaver.Advance(Seconds(5));
         leaver.Receive(2, Say.Left(1));

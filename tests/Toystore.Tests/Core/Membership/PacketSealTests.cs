@@ -204,7 +204,9 @@ public sealed class PacketSealTests
         var scene = new Scene(members: 3, seal: Seal(Ring(One)));
         var (target, sequence) = scene.Ping();
         byte[] Packet(int from, params byte[][] messages) => scene.Seal.Seal(Say.Body(from, Say.Boot, messages));
-        var (ack, alive, accusation) = (Packet(target, Say.Ack(sequence)), Packet(3, Say.Alive(3)), Packet(2, Say.Suspect(1, by: 2)));
+        var ack = Packet(target, Say.Ack(sequence));
+        var alive = Packet(3, Say.Alive(3));
+        var accusation = Packet(2, Say.Suspect(1, by: 2));
         scene.Receive(ack, Say.At(target));
         scene.Receive(accusation, Say.At(2));
         scene.Receive(accusation, Say.At(2));

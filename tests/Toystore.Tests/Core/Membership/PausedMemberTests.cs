@@ -142,11 +142,15 @@ public sealed class PausedMemberTests
             if (view.State == MemberState.Suspect)
             {
                 Began ??= view.Since;
-                AccusedAt = Accusers.Add(view.By) ? now : AccusedAt;
+                if (Accusers.Add(view.By))
+                {
+                    AccusedAt = now;
+                }
             }
             else if (view.State == MemberState.Dead && Died is null)
             {
-                (Died, Judge) = (view.Since, view.By);
+                Died = view.Since;
+                Judge = view.By;
             }
         }
     }

@@ -77,7 +77,11 @@ internal sealed class Scene
         var end = Now + span;
         while (Swim.NextDeadline <= end)
         {
-            Now = Swim.NextDeadline > Now ? Swim.NextDeadline : Now;
+            if (Swim.NextDeadline > Now)
+            {
+                Now = Swim.NextDeadline;
+            }
+
             Swim.Advance(Now, _effects);
             var sent = Sent.Count;
             Take();

@@ -65,7 +65,8 @@ public sealed class StandingTests
             .Sample(
                 (news, seed) =>
                 {
-                    var (one, other) = (new Scene(), new Scene());
+                    var one = new Scene();
+                    var other = new Scene();
                     foreach (var message in news)
                     {
                         one.Receive(2, message);

@@ -41,7 +41,8 @@ public sealed class AllocatorMoveTests(ITestOutputHelper output)
 
             var after = Allocator.Allocate(members, 3, table);
             var ratio = Moved(table, after) / (double)Math.Max(1, LeastPossible(members, table));
-            (ratios, worstRatio) = (ratios + ratio, Math.Max(worstRatio, ratio));
+            ratios = ratios + ratio;
+            worstRatio = Math.Max(worstRatio, ratio);
             worstLoad = Math.Max(worstLoad, WorstLoad(members, after));
             AllocatorTests.AssertSpread(members, after, copies: 3);
             table = after;
@@ -93,7 +94,8 @@ public sealed class AllocatorMoveTests(ITestOutputHelper output)
         var after = Allocator.Allocate(Clusters.Of(to), 3, before);
         foreach (var slot in Clusters.Slots())
         {
-            var (old, now) = (before.OwnersOf(slot), after.OwnersOf(slot));
+            var old = before.OwnersOf(slot);
+            var now = after.OwnersOf(slot);
             Assert.Equal(old.Intersect(now).Where(owner => owner != now[0]), now.Skip(1).Intersect(old));
         }
     }

@@ -111,7 +111,8 @@ public sealed class AllocatorTests
     {
         var names = members.Select(member => member.Zone).Distinct().ToList();
         var zoneOf = members.OrderBy(member => member.Id).Select(member => names.IndexOf(member.Zone)).ToArray();
-        var (owners, zones) = (new HashSet<ushort>(), new HashSet<int>());
+        var owners = new HashSet<ushort>();
+        var zones = new HashSet<int>();
         foreach (var slot in Clusters.Slots())
         {
             owners.Clear();

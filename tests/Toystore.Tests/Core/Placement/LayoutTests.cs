@@ -177,7 +177,8 @@ public sealed class LayoutTests(ITestOutputHelper output)
 
     private static void AssertEven(Member[] members, OwnerTable table, int copies = 3)
     {
-        var (loads, led) = (table.Loads(), table.FirstDuties());
+        var loads = table.Loads();
+        var led = table.FirstDuties();
         foreach (var (member, share) in members.Zip(Allocator.Shares(members, copies)))
         {
             Assert.InRange(loads[member.Id], 0.98 * share, 1.02 * share);

@@ -36,13 +36,15 @@ public sealed class MoveHistoryTests(ITestOutputHelper output)
     [FullCheck]
     public void Over_many_histories_little_more_moves_than_must()
     {
-        var (moved, least) = (0, 0);
+        var moved = 0;
+        var least = 0;
         for (var seed = 100; seed < 104; seed++)
         {
             var past = new RandomPast(seed);
             past.Run(documents: 30);
             past.Finish();
-            (moved, least) = (moved + past.Moved, least + past.LeastPossible);
+            moved = moved + past.Moved;
+            least = least + past.LeastPossible;
         }
 
         output.WriteLine($"{moved} copies moved, at least {least}: {moved / (double)least:F3}");
@@ -55,7 +57,8 @@ public sealed class MoveHistoryTests(ITestOutputHelper output)
     {
         var random = new Random(3);
         var topology = Clusters.Topology(Clusters.Of(9, 4, weighted: true));
-        var (moved, least) = (0, 0);
+        var moved = 0;
+        var least = 0;
         for (var id = 10; id < 30; id++)
         {
             TopologyChange change =
@@ -67,7 +70,8 @@ public sealed class MoveHistoryTests(ITestOutputHelper output)
                 var plan = MovePlan.Of(topology, next);
                 topology = next.Finish(new MoveLimits(3000, 9000), out var copies);
                 Assert.Equal(plan.Moved, copies);
-                (moved, least) = (moved + copies, least + plan.LeastPossible);
+                moved = moved + copies;
+                least = least + plan.LeastPossible;
             }
         }
 

@@ -127,7 +127,8 @@ internal static class Moving
                 gaining = next.GainingOf(slot),
                 wasOwners = last.OwnersOf(slot),
                 wasGaining = last.GainingOf(slot);
-            var (was, now) = (last.StageOf(slot), next.StageOf(slot));
+            var was = last.StageOf(slot);
+            var now = next.StageOf(slot);
             var isSame = was == now && owners.SequenceEqual(wasOwners) && gaining.SequenceEqual(wasGaining);
             var since = next.SinceOf(slot);
             var mid =

@@ -107,7 +107,8 @@ public sealed class MovingRingTests
     [MemberData(nameof(Places))]
     public void A_preference_list_has_every_member_once_owners_of_any_stage_first(bool isStageTwo, int index)
     {
-        var (ring, slot) = (new Ring(isStageTwo ? StageTwo : StageOne), new Slot((ushort)index));
+        var ring = new Ring(isStageTwo ? StageTwo : StageOne);
+        var slot = new Slot((ushort)index);
         var list = ring.PreferenceList(slot);
         var owners = ring.AllOwners(slot).ToArray();
         Assert.Equal(owners, list.Owners.ToArray());
@@ -133,7 +134,9 @@ public sealed class MovingRingTests
     public void Looking_up_a_slot_that_moves_allocates_nothing()
     {
         var ring = new Ring(StageTwo);
-        var (slot, node, sum) = (StageTwo.SlotsIn(MoveStage.ReadNew)[0], Moving.Id(6), 0UL);
+        var slot = StageTwo.SlotsIn(MoveStage.ReadNew)[0];
+        var node = Moving.Id(6);
+        var sum = 0UL;
         Allocations.None(() =>
         {
             var place = ring.Placement(slot);

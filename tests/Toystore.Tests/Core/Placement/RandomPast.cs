@@ -134,7 +134,8 @@ internal sealed class RandomPast
 
     private SlotSet SomeSlots()
     {
-        var (from, to) = (_random.Next(Slot.Count), _random.Next(Slot.Count));
+        var from = _random.Next(Slot.Count);
+        var to = _random.Next(Slot.Count);
         return _random.Next(4) == 0 ? SlotSet.All() : new SlotSet(Clusters.Slots().Where(slot => slot.Index >= from != slot.Index >= to));
     }
 

@@ -106,7 +106,8 @@ public sealed class TopologyCodecTests
     public void A_document_with_an_impossible_level_is_not_read(int level, byte since)
     {
         var bytes = TopologyCodec.Encode(Clusters.Topology(Clusters.Of(3)).Next().RaisedTo(2));
-        (bytes[1], bytes[2]) = ((byte)level, since);
+        bytes[1] = (byte)level;
+        bytes[2] = since;
         Assert.False(TopologyCodec.TryDecode(bytes, out _));
     }
 
@@ -133,7 +134,11 @@ public sealed class TopologyCodecTests
             .. Enumerable.Range(members + 1, others).Select(id => new TopologyChange.Join(Clusters.Member(id, "z0"))),
         ]);
         topology = topology.After([.. Enumerable.Range(1, members).Select(id => new TopologyChange.Leave(new NodeId((ulong)id)))]);
-        topology = isBegun ? topology.Step(topology.Nothing())! : topology;
+        if (isBegun)
+        {
+            topology = topology.Step(topology.Nothing())!;
+        }
+
         Assert.Equal(Slot.Count, topology.MovingCount + topology.PendingCount);
         Assert.InRange(TopologyCodec.Encode(topology).Length, 100_000, 400_000);
     }
@@ -276,8 +281,15 @@ public sealed class TopologyCodecTests
     {
         ["a goal that it has already"] = row => row.Goal = row.Gaining,
         ["a move to the owners that it has"] = row =>
-            (row.Gaining, row.Begun) = (new OwnerList([.. row.Owners.All.Reverse()], 0), [1, 1, 1]),
-        ["a stage and nowhere to go"] = row => (row.Gaining, row.Begun) = (OwnerList.Empty, [1, 1, 1]),
+        {
+            row.Gaining = new OwnerList([.. row.Owners.All.Reverse()], 0);
+            row.Begun = [1, 1, 1];
+        },
+        ["a stage and nowhere to go"] = row =>
+        {
+            row.Gaining = OwnerList.Empty;
+            row.Begun = [1, 1, 1];
+        },
         ["a move and no stage"] = row => row.Stage = MoveStage.Settled,
         ["an unknown stage"] = row => row.Stage = (MoveStage)3,
         ["one number too few"] = row => row.Begun = [1, 1, 1],
@@ -326,12 +338,14 @@ public sealed class TopologyCodecTests
             mutated[place] = (byte)(random.Next(2) == 0 ? random.Next(256) : mutated[place] ^ (1 << random.Next(8)));
         }
 
-        return random.Next(4) switch
+        var change = random.Next(4);
+        if (change > 1)
         {
-            0 when random.Next(bytes.Length) is var cut => [.. mutated[..cut], .. mutated[(cut + 1)..]],
-            1 when random.Next(bytes.Length) is var cut => [.. mutated[..cut], (byte)random.Next(256), .. mutated[cut..]],
-            _ => mutated,
-        };
+            return mutated;
+        }
+
+        var cut = random.Next(bytes.Length);
+        return change == 0 ? [.. mutated[..cut], .. mutated[(cut + 1)..]] : [.. mutated[..cut], (byte)random.Next(256), .. mutated[cut..]];
     }
 
     private static void AssertSurvives(Topology topology)

@@ -101,7 +101,10 @@ internal sealed class Causality
         for (var i = 0; i < _replicas.Length; i++)
         {
             _replicas[i] = _replicas[i].Merge(all);
-            _settled = _clocks[i].Last > _settled ? _clocks[i].Last : _settled;
+            if (_clocks[i].Last > _settled)
+            {
+                _settled = _clocks[i].Last;
+            }
         }
 
         _known = all.Known;

@@ -22,7 +22,8 @@ public sealed class PackedElementsTests
             List<Container> all = [Container.Empty];
             foreach (var (node, action, pick) in steps)
             {
-                var (read, names) = (all[^(1 + (pick % Math.Min(all.Count, 5)))], "abcde".Substring(pick % 4, 1 + (pick / 500)));
+                var read = all[^(1 + (pick % Math.Min(all.Count, 5)))];
+                var names = "abcde".Substring(pick % 4, 1 + (pick / 500));
                 var dot = At(node + 1, all.Count + (node * 10)); // the clocks differ
                 held[node] = action switch
                 {
@@ -172,7 +173,8 @@ public sealed class PackedElementsTests
     [Fact]
     public void An_unknown_element_below_the_mark_needs_the_stamp()
     {
-        var (next, mark) = (Write(Both, Both, At(1, 20), adds: "c"), new HybridTime(15));
+        var next = Write(Both, Both, At(1, 20), adds: "c");
+        var mark = new HybridTime(15);
         Assert.Equal(Admission.Stale, Admissions.Of(Container.Empty, next, At(1, 20), mark, isPresent: false));
         Assert.Equal(Admission.Taken, Admissions.Of(Container.Empty, next, At(1, 20), mark, isPresent: true));
         Assert.Equal(Admission.Taken, Admissions.Of(Write(Both, Both, At(1, 11)).Under(mark), next, At(1, 20), mark, isPresent: false));

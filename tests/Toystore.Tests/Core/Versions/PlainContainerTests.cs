@@ -102,7 +102,11 @@ public sealed class PlainContainerTests
                 (held, other, follows, dot) =>
                 {
                     var seen = other.Context.Join(held.Context);
-                    other = follows && !seen.Covers(dot) ? other.Put(new Sibling(dot, Bytes), seen) : other;
+                    if (follows && !seen.Covers(dot))
+                    {
+                        other = other.Put(new Sibling(dot, Bytes), seen);
+                    }
+
                     if (!PlainContainer.TryFrom(held, out var plain) || !PlainContainer.TryFrom(other, out var incoming))
                     {
                         return;

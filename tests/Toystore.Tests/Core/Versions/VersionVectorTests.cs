@@ -122,7 +122,8 @@ public sealed class VersionVectorTests
             .Sample(
                 (x, y, floor) =>
                 {
-                    var (joined, raised) = (x.Join(y), x.Under(new HybridTime(floor)));
+                    var joined = x.Join(y);
+                    var raised = x.Under(new HybridTime(floor));
                     for (var actor = 0UL; actor < 28; actor++)
                     {
                         for (var time = 1UL; time < 6; time++)

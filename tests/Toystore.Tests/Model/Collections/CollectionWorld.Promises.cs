@@ -56,7 +56,7 @@ internal sealed partial class CollectionWorld
             Demand(
                 left.Sum(static held => held.Siblings.ToArray().Count(static version => version.Kind == ValueKind.Element)) == shown.Count
                     && !left.Exists(static held => held.IsTombstone)
-                    && (shown.Count > 0 || Held(owner, Key) is var key && (key.IsEmpty || key.Has(ValueKind.Bytes))),
+                    && (shown.Count > 0 || Held(owner, Key).IsEmpty || Held(owner, Key).Has(ValueKind.Bytes)),
                 "!something is left below the floor"
             );
         }

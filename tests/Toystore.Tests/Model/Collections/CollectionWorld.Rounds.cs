@@ -32,8 +32,11 @@ internal sealed partial class CollectionWorld
         member.Opened = verb == "open" && member.IsOwner ? opened : null;
         var (record, head, old, now, hasQuorum, knew) = opened;
         var live = head?.IsAlive(now) == true ? old : null;
-        var (shown, type) = (live?.Elements.Keys.ToList() ?? [], verb == "zadd" ? 'z' : 'h');
-        var (next, batch, ended) = (live is null ? null : head, new Dictionary<string, Container>(), new List<Add>());
+        var shown = live?.Elements.Keys.ToList() ?? [];
+        var type = verb == "zadd" ? 'z' : 'h';
+        var next = live is null ? null : head;
+        var batch = new Dictionary<string, Container>();
+        var ended = new List<Add>();
         string[] removed = [];
         switch (verb)
         {
@@ -44,7 +47,11 @@ internal sealed partial class CollectionWorld
                     member.Memory = new Memory(type, next.Generations) { WholeUnder = 0 };
                 }
 
-                next = shown.Count == 0 && member.Memory!.WholeUnder is not null ? next.Expiring(null, now) : next;
+                if (shown.Count == 0 && member.Memory!.WholeUnder is not null)
+                {
+                    next = next.Expiring(null, now);
+                }
+
                 break;
             case "remove" when shown.Contains(word):
             case "pop" when hasQuorum && shown.Count > 0:
@@ -52,7 +59,8 @@ internal sealed partial class CollectionWorld
                 Excuse(knew.Where(add => add.Name == removed[0]));
                 break;
             case "del" when live is not null || (head is null && IsText(record)):
-                (next, removed) = (null, [.. shown]);
+                next = null;
+                removed = [.. shown];
                 Excuse(knew.Concat(_adds.Values.Where(add => record.Context.Covers(add.HeadDot))));
                 break;
             case "expire" or "persist" when shown.Count > 0:
@@ -68,7 +76,8 @@ internal sealed partial class CollectionWorld
         }
 
         // CommitPlan. The head has the first dot. A stand-in does not learn the dots of what it writes.
-        var (headDot, memory) = (Mint(member, record.Context.Join(Held(member, Key).Context)), member.Memory!);
+        var headDot = Mint(member, record.Context.Join(Held(member, Key).Context));
+        var memory = member.Memory!;
         foreach (var name in removed)
         {
             old!.Elements.Remove(name, out var saw);
@@ -92,7 +101,8 @@ internal sealed partial class CollectionWorld
             added = new Add(word, Mint(member, held.Context), headDot, type, next!.Generations & (0 - next.Generations), record.Context);
             Excuse(_adds.Values.Where(add => add.Name == added.Name && held.Context.Covers(add.Dot)));
             batch[added.Name] = held.Put(new Sibling(added.Dot, default, kind: ValueKind.Element), held.Context);
-            (_adds[added.Dot], memory.Elements[added.Name]) = (added, [added]);
+            _adds[added.Dot] = added;
+            memory.Elements[added.Name] = [added];
         }
 
         next = next is null ? null : Completed(next, memory, member.Floor);
@@ -107,7 +117,13 @@ internal sealed partial class CollectionWorld
             : members >= 2 && verb is not ("pop" or "settle") ? Done.Sloppily
             : Done.Maybe;
         added?.Added = done;
-        ended.ForEach(add => add.Removed = done > add.Removed ? done : add.Removed);
+        ended.ForEach(add =>
+        {
+            if (done > add.Removed)
+            {
+                add.Removed = done;
+            }
+        });
         member.Memory = next is null || done == Done.Maybe ? null : memory;
         return false;
     }
@@ -115,10 +131,8 @@ internal sealed partial class CollectionWorld
     // Rules 3 and 5. Null if the head is deleted.
     private Head? Completed(Head head, Memory memory, HybridTime floor)
     {
-        var (until, isWhole) = (
-            head.AwaitsUntil > memory.AwaitsUntil ? head.AwaitsUntil : memory.AwaitsUntil,
-            memory.WholeUnder is not null
-        );
+        var until = head.AwaitsUntil > memory.AwaitsUntil ? head.AwaitsUntil : memory.AwaitsUntil;
+        var isWhole = memory.WholeUnder is not null;
         var awaits = until > floor && broken != BrokenCollection.Rule5NothingIsAwaited;
         return memory.Elements.Count == 0 && (isWhole || broken == BrokenCollection.Rule3EmptyPartDeletesTheHead) && !awaits
             ? null
@@ -135,7 +149,8 @@ internal sealed partial class CollectionWorld
         var reached = Reached(member);
         Member[] owners = [member, .. reached.Where(static other => other.IsOwner)];
         Member[] asked = owners.Length > 1 ? [member, owners[1 + (_time % (owners.Length - 1))]] : [member, .. reached.Take(1)];
-        var (record, now) = (Read(Key, asked), Now(member));
+        var record = Read(Key, asked);
+        var now = Now(member);
         var head = HeadOf(record, now);
         var memory = member.Memory = head is null ? null : Load(member, head, record.Digest, head.IsAlive(now) ? owners : [member], asked);
         if (owners.Length > 1)
@@ -161,7 +176,11 @@ internal sealed partial class CollectionWorld
         if (!isWhole && owners.Length > 1)
         {
             Load([.. Names.Where(name => owners.Any(owner => Held(owner, name).Digest != Held(member, name).Digest))], owners);
-            (isWhole, memory.AwaitsUntil) = (true, head.Digest == memory.Digest ? memory.AwaitsUntil : Clock(member));
+            isWhole = true;
+            if (head.Digest != memory.Digest)
+            {
+                memory.AwaitsUntil = Clock(member);
+            }
         }
 
         memory.WholeUnder = isWhole ? record : null;
@@ -185,7 +204,8 @@ internal sealed partial class CollectionWorld
     // A last write replaces what its coordinator holds, and the last write of one more owner.
     private void WritePlainly(Member member, Head? text)
     {
-        var (own, other) = (Held(member, Key), Held(Reached(member).Find(static other => other.IsOwner) ?? member, Key));
+        var own = Held(member, Key);
+        var other = Held(Reached(member).Find(static other => other.IsOwner) ?? member, Key);
         var seen = other.LastWrite is { } last ? own.Context.With(last.Dot) : own.Context;
         Excuse(_adds.Values.Where(add => own.Merge(other).Context.Covers(add.HeadDot)));
         Spread(member, new() { [Key] = Put(member, Mint(member, seen), text, seen) });

@@ -79,7 +79,8 @@ internal sealed partial class CollectionWorld(BrokenCollection broken)
                 member.Skew = int.Parse(word, CultureInfo.InvariantCulture);
                 break;
             case "restart":
-                (member.Memory, member.Opened) = (null, null);
+                member.Memory = null;
+                member.Opened = null;
                 member.Actor++;
                 break;
             case "hint":
@@ -89,10 +90,13 @@ internal sealed partial class CollectionWorld(BrokenCollection broken)
                     .ToList()
                     .ForEach(Deliver);
                 break;
-            case "repair" when _members[words[1][0] - '0'] is var from && Reaches(member, from):
-                Merge(member, word, Held(from, word));
-                break;
             case "repair":
+                var from = _members[words[1][0] - '0'];
+                if (Reaches(member, from))
+                {
+                    Merge(member, word, Held(from, word));
+                }
+
                 break;
             case "sweep":
                 Sweep(member);
@@ -131,7 +135,14 @@ internal sealed partial class CollectionWorld(BrokenCollection broken)
 
     private void Merge(Member member, string name, Container container)
     {
-        if (member.IsOwner && Held(member, name) is var held && held.Merge(container) is var merged && merged != held)
+        if (!member.IsOwner)
+        {
+            return;
+        }
+
+        var held = Held(member, name);
+        var merged = held.Merge(container);
+        if (merged != held)
         {
             member.Records[name] = merged;
             if (name != Key && broken != BrokenCollection.Rule4ArrivalsAreNotRead)
@@ -198,7 +209,8 @@ internal sealed partial class CollectionWorld(BrokenCollection broken)
     private void Tidy(Member owner)
     {
         owner.Floor = _floor;
-        var (record, isEager) = (Held(owner, Key), broken == BrokenCollection.Rule7PurgesAboveTheFloor);
+        var record = Held(owner, Key);
+        var isEager = broken == BrokenCollection.Rule7PurgesAboveTheFloor;
         var isSettled = HeadOf(record, Now(owner)) is null || Run(Owners.First(first => Reaches(owner, first)), "settle", "");
         if (!isSettled || !(record.Context.Entries.IsEmpty || isEager) || broken == BrokenCollection.Rule7NeverPurges)
         {

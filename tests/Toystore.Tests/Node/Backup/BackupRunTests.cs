@@ -39,7 +39,8 @@ public sealed class BackupRunTests
             Assert.InRange(second.Summary.BytesWritten, 1, first.Summary.BytesWritten / 8);
             Assert.Equal([Slot.Of("{0}"u8).Index, Slot.Of("{20}"u8).Index], read.ToHashSet());
             Assert.Equal(await world.HeldAsync(), await BackupWorld.LinesAsync(world.Archive, second));
-            Assert.Equal((0, 4000), (await world.BackUpAsync()).Summary is var third ? (third.BytesWritten, third.Keys) : default);
+            var third = (await world.BackUpAsync()).Summary;
+            Assert.Equal((0, 4000), (third.BytesWritten, third.Keys));
         });
 
     [Fact]
@@ -105,7 +106,8 @@ public sealed class BackupRunTests
         BackupWorld.Run(async world =>
         {
             await world.FillAsync(100);
-            var (first, before) = (await world.BackUpAsync(), await world.HeldAsync());
+            var first = await world.BackUpAsync();
+            var before = await world.HeldAsync();
             await world.DeleteAllAsync();
             await world.FillAsync(50);
             await world.PutAsync("k1", "changed");
@@ -145,7 +147,11 @@ public sealed class BackupRunTests
             var hash = isRow ? note.Name : (await world.Archive.RowAsync(note, default)).Chunks.Single().Pack.Name;
             var name = world.Place.Packs.Single(name => name.EndsWith(hash, StringComparison.Ordinal));
             world.Place.Files[name][^1] ^= 1;
-            world.Place.Files[name] = damage == "cut" ? world.Place.Files[name][..^1] : world.Place.Files[name];
+            if (damage == "cut")
+            {
+                world.Place.Files[name] = world.Place.Files[name][..^1];
+            }
+
             _ = damage == "remove" && world.Place.Files.Remove(name);
 
             var check = await world.VerifyAsync(first);

@@ -10,7 +10,8 @@ internal sealed class BackupWorld
 {
     private BackupWorld(TestCluster cluster)
     {
-        (Cluster, Place) = (cluster, new MemoryPlace(cluster.Time));
+        Cluster = cluster;
+        Place = new MemoryPlace(cluster.Time);
         Archive = new Archive(Place, "5f0c0b1e-6d0a-4c57-9d43-2d8b2a3c9e10", BackupKey.None);
     }
 

@@ -120,7 +120,8 @@ public sealed class KeyRestorerTests
     public void A_last_write_that_comes_between_the_read_and_the_write_shows_although_its_clock_is_behind(int seconds) =>
         TestCluster.Run(Three with { Members = 4 }, async cluster =>
         {
-            var (owners, restore) = (cluster.OwnersOf(Last), await BeginAsync(cluster, RestoreMode.Missing));
+            var owners = cluster.OwnersOf(Last);
+            var restore = await BeginAsync(cluster, RestoreMode.Missing);
             var other = Enumerable.Range(0, 4).Except(owners).Single();
             cluster.Nodes[owners[0]].Clock.Ahead = TimeSpan.FromSeconds(-seconds);
             Array.ForEach(owners, owner => cluster.Link(other, owner).Delay = static () => TimeSpan.FromMilliseconds(20));

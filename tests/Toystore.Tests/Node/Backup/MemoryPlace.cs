@@ -18,7 +18,8 @@ internal sealed class MemoryPlace(TimeProvider time) : IBackupPlace
     public async Task PutAsync(string name, ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken)
     {
         await ChangeAsync();
-        (Files[name], _modified[name]) = (bytes.ToArray(), time.GetUtcNow());
+        Files[name] = bytes.ToArray();
+        _modified[name] = time.GetUtcNow();
     }
 
     public Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken) =>

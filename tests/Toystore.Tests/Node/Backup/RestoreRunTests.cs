@@ -32,7 +32,8 @@ public sealed class RestoreRunTests
                     await world.AddAsync($"large {type}", type, 1100);
                 }
 
-                var (backup, held) = (await world.BackUpAsync(), await world.HeldAsync());
+                var backup = await world.BackUpAsync();
+                var held = await world.HeldAsync();
                 Assert.Superset(new HashSet<string>(["both=one|two", "hidden=value|deleted", "empty="]), held.ToHashSet());
                 await world.DeleteAllAsync();
                 Assert.Empty(await world.HeldAsync());
@@ -60,7 +61,8 @@ public sealed class RestoreRunTests
             await world.PutAsync("came", "new");
             await world.Store.DeleteAsync("deleted");
             await world.Store.AddElementsAsync("typed", CollectionType.Set, [CollectionElement.Member("m0")], new() { Replaces = true });
-            var (before, dry) = (await world.HeldAsync(), await world.BeginRestoreAsync(backup, Enum.Parse<RestoreMode>(mode)));
+            var before = await world.HeldAsync();
+            var dry = await world.BeginRestoreAsync(backup, Enum.Parse<RestoreMode>(mode));
             await new RestoreRun(world.Patient, world.Archive, backup, dry) { IsDryRun = true }.RunAsync(default);
             Assert.Equal(before, await world.HeldAsync());
 
@@ -80,7 +82,8 @@ public sealed class RestoreRunTests
         {
             await world.AddAsync("small", CollectionType.Hash, 2);
             await world.AddAsync("large", CollectionType.List, 2100);
-            var (backup, held) = (await world.BackUpAsync(), await world.HeldAsync());
+            var backup = await world.BackUpAsync();
+            var held = await world.HeldAsync();
             await world.AddAsync("small", CollectionType.Hash, 5, world.Cluster.Time.GetUtcNow().AddDays(1));
             await world.AddAsync("large", CollectionType.List, 5);
             Assert.Equal([new(Restored.Kept, 2)], (await world.RestoreAsync(backup)).Counts);
@@ -133,7 +136,8 @@ public sealed class RestoreRunTests
                 await world.AddAsync(key, type, count);
             }
 
-            var (backup, held) = (await world.BackUpAsync(), await world.HeldAsync());
+            var backup = await world.BackUpAsync();
+            var held = await world.HeldAsync();
             foreach (var (_, _, command) in changes)
             {
                 await world.Cluster.AskAsync(0, command);
@@ -152,7 +156,8 @@ public sealed class RestoreRunTests
         {
             await world.AddAsync("one", CollectionType.Set, 1100);
             await world.AddAsync("two", CollectionType.Set, 1100);
-            var (backup, failures) = (await world.BackUpAsync(), 0);
+            var backup = await world.BackUpAsync();
+            var failures = 0;
             var watched = new WatchedCluster(world.Node, asked =>
                 asked is PartQuery ? throw new BackupException($"failure {++failures}") { IsTransient = isTransient } : Task.CompletedTask
             );
@@ -200,10 +205,12 @@ public sealed class RestoreRunTests
         {
             await world.FillAsync(12);
             await world.AddAsync("list", CollectionType.List, 4500);
-            var (backup, held) = (await world.BackUpAsync(), await world.HeldAsync());
+            var backup = await world.BackUpAsync();
+            var held = await world.HeldAsync();
             await world.DeleteAllAsync();
             await world.PutAsync("list", "a string");
-            var (state, interruptions) = (await world.BeginRestoreAsync(backup, RestoreMode.Exact), 0);
+            var state = await world.BeginRestoreAsync(backup, RestoreMode.Exact);
+            var interruptions = 0;
             await world.PutAsync("k3", "a client's");
             await world.PutAsync("came", "a client's");
             for (var calls = 0; ; interruptions++, calls = 0)
@@ -235,7 +242,8 @@ public sealed class RestoreRunTests
         BackupWorld.Run(async world =>
         {
             await world.AddAsync("hash", CollectionType.Hash, 2100);
-            var (backup, held) = (await world.BackUpAsync(), await world.HeldAsync());
+            var backup = await world.BackUpAsync();
+            var held = await world.HeldAsync();
             await world.DeleteAllAsync();
             var watched = new WatchedCluster(world.Node, static asked =>
                 asked is RestoreBatch { Entries: [{ Part.IsFirst: false }] } ? throw new BackupException("killed") : Task.CompletedTask

@@ -68,9 +68,11 @@ public sealed class RetentionTests
             await SweepAsync(3);
 
             var second = await (await BackupRun.ResumeAsync(world.Patient, world.Archive, "", default))!.FinishAsync(default);
-            Assert.Equal((0, true), await SweepAsync(4) is var (removed, waiting) ? (removed, waiting > 0) : default);
+            var (removed, waiting) = await SweepAsync(4);
+            Assert.Equal((0, true), (removed, waiting > 0));
             Assert.Equal(0, (await SweepAsync(5.9)).Removed);
-            Assert.Equal((true, 0), await SweepAsync(6) is var (freed, left) ? (freed > 0, left) : default);
+            var (freed, left) = await SweepAsync(6);
+            Assert.Equal((true, 0), (freed > 0, left));
             Assert.Equal(await world.HeldAsync(), await BackupWorld.LinesAsync(world.Archive, second));
 
             await world.Archive.DeleteAsync(Archive.BackupFile(second.Id), default);
@@ -193,7 +195,9 @@ public sealed class RetentionTests
         {
             await world.FillAsync(5);
             var options = new BackupOptions { Every = TimeSpan.FromMinutes(4), Keep = "5m:all" };
-            var (log, hanging, hangs) = (new FakeLogger(), new TaskCompletionSource(), false);
+            var log = new FakeLogger();
+            var hanging = new TaskCompletionSource();
+            var hangs = false;
             var first = Schedule(
                 0,
                 new WatchedCluster(world.Node, asked =>

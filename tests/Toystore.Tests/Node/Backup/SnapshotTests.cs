@@ -16,7 +16,11 @@ public sealed class SnapshotTests
             async world =>
             {
                 await FillAsync(world, items);
-                await (isBorrowed ? world.Cluster.ExecAsync(0, "incr {t}moves", "del other") : Task.CompletedTask);
+                if (isBorrowed)
+                {
+                    await world.Cluster.ExecAsync(0, "incr {t}moves", "del other");
+                }
+
                 var before = await world.HeldAsync();
                 var backup = await BackUpAsync(world, () => MoveAsync(world, 0));
                 Assert.Empty(DoubtsOf(backup));
@@ -32,7 +36,8 @@ public sealed class SnapshotTests
             async world =>
             {
                 await FillAsync(world, 5);
-                var (before, renames) = (await world.HeldAsync(), 0);
+                var before = await world.HeldAsync();
+                var renames = 0;
                 var backup = await BackUpAsync(world, () =>
                     world.Cluster.ExecAsync(0, $"rename {{t}}{(renames == 0 ? "a" : renames)} {{t}}{++renames}", "del {t}moves")
                 );

@@ -52,7 +52,8 @@ public sealed class SurveyTests
             foreach (var other in others)
             {
                 // The second question reaches the stand-ins when they have delivered, and the owners before that.
-                var (link, asked) = (cluster.Link(owners[0], other), 0);
+                var link = cluster.Link(owners[0], other);
+                var asked = 0;
                 link.Rule = request =>
                 {
                     link.Delay = request is PeerRequest.ScanSlots && ++asked == 2 ? static () => TimeSpan.FromSeconds(4.5) : null;
@@ -140,7 +141,11 @@ public sealed class SurveyTests
             await cluster.PutAsync(0, Cart, "a", w: 3);
             await cluster.AskAsync(0, "sadd {cart}set x y");
             await Pump.SettleAsync();
-            cluster.Nodes.ForEach(node => (node.Store.Writable, node.Store.Rule) = (state, _ => state));
+            cluster.Nodes.ForEach(node =>
+            {
+                node.Store.Writable = state;
+                node.Store.Rule = _ => state;
+            });
             await cluster.PassAsync(5_000);
             Assert.Null((await ReadAsync(cluster, 0)).Doubt);
             Assert.Contains("a", (await ReadAsync(cluster, 0)).Values, StringComparison.Ordinal);
@@ -167,7 +172,8 @@ public sealed class SurveyTests
     [Fact]
     public void A_record_below_the_floors_is_not_in_a_backup() => TestCluster.Run(Three, async cluster =>
         {
-            var (disk, place) = (cluster.Nodes[2].Store.Kept, StoreKey.Data(Cart));
+            var disk = cluster.Nodes[2].Store.Kept;
+            var place = StoreKey.Data(Cart);
             await cluster.PutAsync(0, Cart, "a", w: 3);
             var old = await disk.GetAsync(place, default);
             Assert.IsType<WriteOutcome.Done>(await cluster[0].DeleteAsync(Cart));
@@ -280,7 +286,8 @@ public sealed class SurveyTests
                 cluster.Heal();
             }
 
-            var (keys, pages) = (new List<string>(), 0);
+            var keys = new List<string>();
+            var pages = 0;
             var patient = new Toystore.Node.Backup.PatientCluster(cluster.Nodes[0].Engine.Backup, default, cluster.Time);
             await foreach (var page in patient.PagesAsync(new SlotQuery([Slot.Of(Cart).Index], SlotDetail.Values, [], null), default))
             {
@@ -308,7 +315,8 @@ public sealed class SurveyTests
         await write(others[0]);
         foreach (var other in others)
         {
-            (cluster.Link(owners[0], other).Rule, cluster.Link(owners[0], other).Believed) = (OnlySurveys, null);
+            cluster.Link(owners[0], other).Rule = OnlySurveys;
+            cluster.Link(owners[0], other).Believed = null;
         }
 
         return (owners, others);

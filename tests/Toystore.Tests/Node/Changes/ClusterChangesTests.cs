@@ -21,11 +21,10 @@ public sealed class ClusterChangesTests
             // A quarter of 3 copies of 16384 slots, of a MiB each.
             var plan = report.Plan!;
             Assert.Equal((12288, 12288, 12288L << 20, 768.0), (plan.Copies, plan.LeastPossible, plan.Bytes, plan.Seconds));
+            var newcomer = plan.Members[3];
             Assert.Equal(
                 (0, 12288, 12288, 12288L << 20, null),
-                plan.Members[3] is var newcomer
-                    ? (newcomer.CopiesNow, newcomer.CopiesThen, newcomer.Gains, newcomer.BytesGained, newcomer.BytesFree)
-                    : default
+                (newcomer.CopiesNow, newcomer.CopiesThen, newcomer.Gains, newcomer.BytesGained, newcomer.BytesFree)
             );
             Assert.Equal([4096, 4096, 4096], plan.Members.Take(3).Select(member => member.Gives));
             Assert.StartsWith("n4 joins. Slot copies to move: 12288, about 12 GiB.", report.Summary, StringComparison.Ordinal);
@@ -157,11 +156,10 @@ public sealed class ClusterChangesTests
             disks.Away.Add("n4");
             var moves = await changes.MovesAsync();
             Assert.Equal((false, 12288, 12288L << 20, 0), (moves.Settled, moves.Copies, moves.Bytes, moves.SlotsMoving));
+            var newcomer = moves.Members[3];
             Assert.Equal(
                 ("n4", "present", 0, 12288, 0, true),
-                moves.Members[3] is var newcomer
-                    ? (newcomer.Id, newcomer.State, newcomer.Copies, newcomer.Gains, newcomer.Gives, newcomer.Away)
-                    : default
+                (newcomer.Id, newcomer.State, newcomer.Copies, newcomer.Gains, newcomer.Gives, newcomer.Away)
             );
             Assert.Equal(
                 ["n4 has to receive 12288 copies but does not answer. Start it; if it will never come back: `toystore cluster remove n4`."],
@@ -175,11 +173,10 @@ public sealed class ClusterChangesTests
             await world.StartAsync(0);
             await world.PassAsync(5000);
             var changes = Of(world, null);
-            Assert.Equal(
-                (false, null),
-                (await changes.ChangeAsync(new ChangeOrder([Joiner]))) is var report ? (report.Done, report.Epoch) : default
-            );
-            Assert.Equal((false, null), (await changes.MovesAsync()) is var moves ? (moves.Settled, moves.Epoch) : default);
+            var report = await changes.ChangeAsync(new ChangeOrder([Joiner]));
+            Assert.Equal((false, null), (report.Done, report.Epoch));
+            var moves = await changes.MovesAsync();
+            Assert.Equal((false, null), (moves.Settled, moves.Epoch));
         });
 
     private static void Run(int members, Func<AgreementWorld, ClusterChanges, StatedDisks, Task> scenario) =>

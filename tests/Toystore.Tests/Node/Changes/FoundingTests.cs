@@ -146,7 +146,8 @@ public sealed class FoundingTests
             await world.StartAsync(1);
             await world.PassAsync(5000);
             var options = AgreementWorld.Options(3);
-            (options.W, options.Members[0].Zone) = (3, "cellar");
+            options.W = 3;
+            options.Members[0].Zone = "cellar";
             await world.StartAsync(2, AgreementWorld.Read(options));
             await world.PassAsync(10_000);
             Assert.False(world[2].HasTopology);
@@ -188,7 +189,9 @@ public sealed class FoundingTests
     public void Options_that_all_members_are_started_with_anew_are_put_in_force() => AgreementWorld.RunFounded(3, async world =>
         {
             var options = AgreementWorld.Options(3);
-            (options.R, options.W, options.Members[1].Http) = (1, 3, "127.0.0.1:80");
+            options.R = 1;
+            options.W = 3;
+            options.Members[1].Http = "127.0.0.1:80";
             for (var node = 0; node < 3; node++)
             {
                 world.Crash(node);

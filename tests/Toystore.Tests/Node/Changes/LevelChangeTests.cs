@@ -227,7 +227,8 @@ public sealed class LevelChangeTests
         Run(
             async (world, changes, _) =>
             {
-                var (old, edition) = (world[0].Agreement.Newest!, world[0].Agreement.Edition!);
+                var old = world[0].Agreement.Newest!;
+                var edition = world[0].Agreement.Edition!;
                 Assert.True((await changes.ChangeAsync(ToNewest)).Done);
                 Assert.Null(await world[0].Agreement.Acceptor.AnswerAsync(new Toystore.Core.Agreement.RegisterRequest.Force(old)));
                 Assert.Equal((1, 7), (edition.Topology.Level.Number, world[0].Agreement.Edition!.Topology.Level.Number));

@@ -74,7 +74,8 @@ internal sealed class MoveWorld
 
     private MoveWorld(EventLoop loop, Topology first)
     {
-        (_loop, _time) = (loop, new NodeClock(loop));
+        _loop = loop;
+        _time = new NodeClock(loop);
         Edition = Edition.First(first, new NodeId(1), _time.GetUtcNow(), "Founded.");
     }
 
@@ -146,7 +147,8 @@ internal sealed class MoveWorld
     public async Task KillAsync(int id)
     {
         var member = this[id];
-        (member.IsUp, member.Down) = (false, _time.GetTimestamp() + 1);
+        member.Down = _time.GetTimestamp() + 1;
+        member.IsUp = false;
         if (member.Driver is { } driver)
         {
             member.Driver = null;

@@ -20,8 +20,11 @@ public sealed class OptionsDifferenceTests
             ],
             Of(options =>
             {
-                (options.N, options.R, options.W) = (2, 2, 2);
-                (options.Members[0].Peer, options.Members[0].Http) = ("127.0.0.1:9001", "127.0.0.1:80");
+                options.N = 2;
+                options.R = 2;
+                options.W = 2;
+                options.Members[0].Peer = "127.0.0.1:9001";
+                options.Members[0].Http = "127.0.0.1:80";
                 options.Members[1].Weight = 4;
                 options.Members.RemoveAt(2);
                 options.Policies.Add(new Toystore.Node.PolicyOptions { Prefix = "a", Policy = "lww" });

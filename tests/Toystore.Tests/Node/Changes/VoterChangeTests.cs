@@ -189,7 +189,8 @@ public sealed class VoterChangeTests
         {
             var last = cluster.Nodes[0].Engine.Snapshot.Topology;
             var next = last.After(ToWest);
-            var (plan, left) = (MovePlan.Of(last, next), new MovesLeft(next));
+            var plan = MovePlan.Of(last, next);
+            var left = new MovesLeft(next);
             Assert.Equal((Slot.Count, 0, 0), (plan.Slots, plan.Moved, plan.LeastPossible));
             Assert.Equal((0, Slot.Count), (left.PromotionsOf(cluster.Nodes[0].Id), left.PromotionsOf(cluster.Nodes[3].Id)));
             return Task.CompletedTask;

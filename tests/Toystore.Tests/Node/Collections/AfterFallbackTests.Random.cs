@@ -12,7 +12,9 @@ public sealed partial class AfterFallbackTests
     [MemberData(nameof(Seeds))]
     public void Reads_with_a_majority_never_go_back(int seed) => Unpacked.Run(Five, async cluster =>
         {
-            var (random, owners, history) = (new Random(seed), cluster.OwnersOf("{t}"), new List<string>());
+            var random = new Random(seed);
+            var owners = cluster.OwnersOf("{t}");
+            var history = new List<string>();
             List<string> added = [];
             HashSet<string> shown = ["kept"];
             HashSet<string> removable = [];

@@ -17,7 +17,8 @@ public sealed partial class AfterFallbackTests
             async (cluster, owners) =>
             {
                 var store = cluster.Nodes[owners[owner]].Store;
-                (store.Rule, store.Writable) = (_ => refusal, refusal);
+                store.Rule = _ => refusal;
+                store.Writable = refusal;
                 Assert.Equal("1", await cluster.AskAsync(owners[1], "sismember {t} a"));
                 Assert.Equal("1", await cluster.AskAsync(owners[1], "sismember {t} a"));
             }
@@ -122,7 +123,9 @@ public sealed partial class AfterFallbackTests
             {
                 foreach (var link in owners[1..].Select(owner => cluster.Link(owners[0], owner)))
                 {
-                    (link.Rule, link.Believed, link.Distance) = (static _ => Passage.Deliver, null, TimeSpan.FromMilliseconds(10));
+                    link.Rule = static _ => Passage.Deliver;
+                    link.Believed = null;
+                    link.Distance = TimeSpan.FromMilliseconds(10);
                 }
 
                 var setting = cluster.CallAsync(owners[0], "set {t} v");

@@ -96,7 +96,11 @@ public sealed partial class AfterFallbackTests
         RunWithArrival(
             async (cluster, owners) =>
             {
-                cluster.Nodes.ForEach(node => (node.Store.Rule, node.Store.Writable) = (_ => refusal, refusal));
+                cluster.Nodes.ForEach(node =>
+                {
+                    node.Store.Rule = _ => refusal;
+                    node.Store.Writable = refusal;
+                });
                 Assert.Equal("1", await cluster.AskAsync(owners[1], "sismember {t} a"));
             }
         );
@@ -125,9 +129,11 @@ public sealed partial class AfterFallbackTests
             await cluster.PassAsync(3000);
             cluster.Part(owners[2]);
             var full = cluster.Nodes[owners[1]].Store;
-            (full.Rule, full.Writable) = (static batch => batch.MakesRoom ? StoreWrite.Done : StoreWrite.Full, StoreWrite.Full);
+            full.Rule = static batch => batch.MakesRoom ? StoreWrite.Done : StoreWrite.Full;
+            full.Writable = StoreWrite.Full;
             Assert.Equal("1", await cluster.AskAsync(owners[0], "sadd {t} b"));
-            (full.Rule, full.Writable) = (static _ => StoreWrite.Done, StoreWrite.Done);
+            full.Rule = static _ => StoreWrite.Done;
+            full.Writable = StoreWrite.Done;
             if (evicts)
             {
                 await cluster.AskAsync(owners[0], "sadd {t}other x");
@@ -202,7 +208,9 @@ public sealed partial class AfterFallbackTests
 
     private static async Task DeliverAsync(TestCluster cluster, int[] owners, Key key)
     {
-        var (leader, sender, records) = (cluster.Nodes[owners[1]], cluster.Nodes[owners[2]], new ElementRecords(key));
+        var leader = cluster.Nodes[owners[1]];
+        var sender = cluster.Nodes[owners[2]];
+        var records = new ElementRecords(key);
         var place = StoreKey.Data(records.KeyOf(Element.Of("a"u8, default)));
         var stored = await leader.Store.Kept.GetAsync(place, CancellationToken.None);
         Assert.True(RecordFormat.TryDecode(place, stored.Bytes, out var element, out _));

@@ -20,7 +20,9 @@ public sealed class CollectionCacheTests : IAsyncDisposable
     [Fact]
     public void Loads_go_on_side_by_side_and_evict_what_is_not_being_loaded()
     {
-        var (idle, first, second) = (Loading("idle"), Loading("first"), Loading("second"));
+        var idle = Loading("idle");
+        var first = Loading("first");
+        var second = Loading("second");
         Assert.True(GrowAsync(idle, 2 * Megabyte).IsCompleted);
         End(idle);
         Assert.True(GrowAsync(first, 2 * Megabyte).IsCompleted && GrowAsync(second, 2 * Megabyte).IsCompleted);
@@ -30,9 +32,12 @@ public sealed class CollectionCacheTests : IAsyncDisposable
     [Fact]
     public async Task Beyond_the_bound_large_loads_go_on_in_their_order_and_small_ones_at_once()
     {
-        var (first, second, third) = (Loading("first"), Loading("second"), Loading("third"));
+        var first = Loading("first");
+        var second = Loading("second");
+        var third = Loading("third");
         await GrowAsync(first, Megabyte);
-        var (secondGrows, thirdGrows) = (GrowAsync(second, 5 * Megabyte), GrowAsync(third, Megabyte));
+        var secondGrows = GrowAsync(second, 5 * Megabyte);
+        var thirdGrows = GrowAsync(third, Megabyte);
         Assert.True(GrowAsync(first, Megabyte).IsCompleted && GrowAsync(Loading("small"), 1000).IsCompleted);
         Assert.False(secondGrows.IsCompleted);
 

@@ -18,7 +18,8 @@ public sealed class FailingDiskTests
         {
             await cluster.AskAsync(0, "sadd {t} a b");
             await cluster.PassAsync(3000);
-            var (store, chance) = (cluster.Nodes[0].Store, new Random(1));
+            var store = cluster.Nodes[0].Store;
+            var chance = new Random(1);
             store.FailsRead = () => chance.Next(3) > 0;
             store.Naming = async () =>
             {
@@ -193,7 +194,8 @@ public sealed class FailingDiskTests
         Assert.True(RecordFormat.TryDecode(Added, await RecordAsync(cluster, owners[2]), out var element, out _));
         await RemoveAsync(owners[0]);
         var arrival = new PeerRequest.Store(Added.Key, element, Durability.Os, TellHigher: false, Completes: false);
-        var (sender, soon) = (cluster.Nodes[owners[2]], Deadline.After(TimeSpan.FromSeconds(1), cluster.Time));
+        var sender = cluster.Nodes[owners[2]];
+        var soon = Deadline.After(TimeSpan.FromSeconds(1), cluster.Time);
         await sender.Network.CallAsync(cluster.Nodes[owners[0]].Id, sender.Engine.Snapshot.Epoch, arrival, soon, CancellationToken.None);
         await Task.WhenAll(lacking.Select(RemoveAsync));
 

@@ -45,7 +45,8 @@ public sealed class LoadingTests
             {
                 await cluster.AskAsync(0, "sadd {t} a");
                 await cluster.PassAsync(10);
-                var (first, other) = (cluster.Nodes[owners[0]], cluster.Nodes[owners[1]]);
+                var first = cluster.Nodes[owners[0]];
+                var other = cluster.Nodes[owners[1]];
                 var place = StoreKey.Data(new ElementRecords("{t}").KeyOf(Element.Of("a"u8, default)));
                 var stored = await first.Store.Kept.GetAsync(place, CancellationToken.None);
                 Assert.True(RecordFormat.TryDecode(place, stored.Bytes, out var element, out _));
@@ -182,7 +183,8 @@ public sealed class LoadingTests
                 await cluster.StopAsync(owners[0]);
                 await cluster.StartAsync(owners[0]);
                 await cluster.PassAsync(10);
-                var (store, listings) = (cluster.Nodes[owners[0]].Store, 0);
+                var store = cluster.Nodes[owners[0]].Store;
+                var listings = 0;
                 store.Naming = () => Task.FromResult(listings++);
                 if (isDamaged)
                 {

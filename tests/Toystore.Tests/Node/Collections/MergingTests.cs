@@ -77,7 +77,8 @@ public sealed class MergingTests
             await cluster.AskAsync(0, "rpush {t} a");
             var (larger, smaller) = await PartAsync(cluster);
             Assert.Equal("2", await cluster.AskAsync(smaller, "rpush {t} b"));
-            var (place, owners) = (StoreKey.Data("{t}"), cluster.OwnersOf("{t}"));
+            var place = StoreKey.Data("{t}");
+            var owners = cluster.OwnersOf("{t}");
             var record = await cluster.Nodes[owners[2]].Store.Kept.GetAsync(place, CancellationToken.None);
             Assert.True(RecordFormat.TryDecode(place, record.Bytes, out var head, out _));
             var engine = cluster.Nodes[larger].Engine;

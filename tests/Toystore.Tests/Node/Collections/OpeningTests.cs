@@ -67,7 +67,8 @@ public sealed class OpeningTests
         Run(
             async (cluster, _) =>
             {
-                var (key, absent) = (cluster.KeyWhere(static owners => owners[0] == 0, "missed"), 1 - loser);
+                var key = cluster.KeyWhere(static owners => owners[0] == 0, "missed");
+                var absent = 1 - loser;
                 cluster.Part(absent);
                 Assert.Equal("1", await cluster.AskAsync(2, $"sadd {key} a"));
                 await cluster.Nodes[loser].Store.CorruptAsync(key);
@@ -110,7 +111,8 @@ public sealed class OpeningTests
         TestCluster.Run(new ClusterShape(Members: 4, R: 3), async cluster =>
         {
             var key = cluster.KeyWhere(static owners => owners[0] == 0 && owners.Contains(3));
-            var (unnamed, leaving) = ((Key)$"{{{key}}}unnamed", cluster.Leaving(3));
+            var unnamed = (Key)$"{{{key}}}unnamed";
+            var leaving = cluster.Leaving(3);
             await cluster.PassAsync(1000);
             cluster.Fabric.Sent.Clear();
             cluster.Link(0, 1).Rule =

@@ -117,7 +117,8 @@ public sealed class PackingPropertyTests
         await cluster.PassAsync(21_000);
         cluster.Heal();
         await cluster.PassAsync(20_000);
-        var (type, content) = (await cluster.AskAsync(0, "type {t}"), await cluster.AskAsync(0, kind.Read));
+        var type = await cluster.AskAsync(0, "type {t}");
+        var content = await cluster.AskAsync(0, kind.Read);
         return $"{type} {content} {(await cluster.AskAsync(0, "ttl {t}") is ['-', ..] ? "lasts" : "expires")}";
     }
 

@@ -98,7 +98,8 @@ public sealed class RoundTests
                     .Select(static index => $"{{t}}{index}")
                     .Append(last)
                     .Select(static key => new PeerRequest.Store(key, Container.Empty, Durability.Os, TellHigher: false, Completes: false));
-                var (from, soon) = (cluster.Nodes[0], Deadline.After(TimeSpan.FromSeconds(1), cluster.Time));
+                var from = cluster.Nodes[0];
+                var soon = Deadline.After(TimeSpan.FromSeconds(1), cluster.Time);
                 var batch = new PeerRequest.StoreTogether([.. stores]);
                 var reply = await from.Network.CallAsync(
                     cluster.Nodes[1].Id,

@@ -17,7 +17,8 @@ public sealed class RoutingTests
             async (cluster, owners) =>
             {
                 await cluster.AskAsync(0, $"sadd {{t}} {Members(300)}");
-                var (cursor, shown) = ("0", new List<string>());
+                var cursor = "0";
+                var shown = new List<string>();
                 for (var page = 0; page == 0 || cursor != "0"; page++)
                 {
                     if (page == 3)
@@ -43,9 +44,11 @@ public sealed class RoutingTests
         Run(
             async (cluster, owners) =>
             {
-                var (link, waiting) = (cluster.Link(owners[1], owners[0]), WaitBehindSilenceAsync(cluster, owners));
+                var link = cluster.Link(owners[1], owners[0]);
+                var waiting = WaitBehindSilenceAsync(cluster, owners);
                 await cluster.PassAsync(16_500);
-                (link.Rule, link.Believed) = (static _ => Passage.Deliver, null);
+                link.Rule = static _ => Passage.Deliver;
+                link.Believed = null;
                 Assert.Equal("1", await cluster.AskAsync(owners[2], "rpush {t} item"));
                 Assert.Equal("[{t} item]", Asking.Text(await waiting));
             }
@@ -113,9 +116,8 @@ public sealed class RoutingTests
             async (cluster, owners) =>
             {
                 await cluster.AskAsync(0, "rpush {t} a b");
-                (cluster.Nodes[owners[0]].Store.Writable, cluster.Nodes[owners[0]].Store.Rule) = (StoreWrite.Full, static _ =>
-                    StoreWrite.Full
-                );
+                cluster.Nodes[owners[0]].Store.Writable = StoreWrite.Full;
+                cluster.Nodes[owners[0]].Store.Rule = static _ => StoreWrite.Full;
                 Assert.Equal(
                     ["a", "[b]"],
                     [await cluster.AskAsync(owners[0], "lpop {t}"), await cluster.AskAsync(owners[0], "lrange {t} 0 -1")]
@@ -140,10 +142,12 @@ public sealed class RoutingTests
     // Waits for an item at the second owner. The first one falls silent after 1.5 s.
     private static async Task<Reply> WaitBehindSilenceAsync(TestCluster cluster, int[] owners)
     {
-        var (link, never) = (cluster.Link(owners[1], owners[0]), new TaskCompletionSource().Task);
+        var link = cluster.Link(owners[1], owners[0]);
+        var never = new TaskCompletionSource().Task;
         var waiting = cluster.Nodes[owners[1]].Engine.Commands.WaitAsync(Asking.WordsOf("blpop {t} 0"), never).AsTask();
         await cluster.PassAsync(1500);
-        (link.Rule, link.Believed) = (static _ => Passage.LoseRequest, PeerState.Suspect);
+        link.Rule = static _ => Passage.LoseRequest;
+        link.Believed = PeerState.Suspect;
         return await waiting;
     }
 }

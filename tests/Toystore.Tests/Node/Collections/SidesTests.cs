@@ -142,7 +142,8 @@ public sealed class SidesTests
                     .Bytes,
                 kind: ValueKind.Collection
             );
-            var (place, store) = (StoreKey.Data("{t}"), cluster.Nodes[owners[1]].Store.Kept);
+            var place = StoreKey.Data("{t}");
+            var store = cluster.Nodes[owners[1]].Store.Kept;
             await cluster.StopAsync(owners[1]);
             var container = Container.Empty.Put(head, default);
             var record = RecordFormat.Encode(place, container, RecordFlags.None, ClusterLevel.Newest);

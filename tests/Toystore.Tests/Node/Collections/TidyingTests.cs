@@ -45,7 +45,11 @@ public sealed class TidyingTests
             for (var second = 0; second < 3 * EntriesMax; second++)
             {
                 await WriteEntryAsync(cluster, write, $"entry{second:0000}");
-                bytesOfEntry = second == 0 ? cluster.Nodes[0].Engine.CollectionBytes : bytesOfEntry;
+                if (second == 0)
+                {
+                    bytesOfEntry = cluster.Nodes[0].Engine.CollectionBytes;
+                }
+
                 Assert.InRange(await cluster.RecordsAsync(0), recordsOfEntry, EntriesMax * recordsOfEntry);
                 Assert.InRange(cluster.Nodes[0].Engine.CollectionBytes, bytesOfEntry, EntriesMax * bytesOfEntry);
                 await cluster.PassAsync(1000);

@@ -33,11 +33,13 @@ public sealed class UnnamedKeyTests
                 const int Scripts = 30;
                 const string Source =
                     "local id = redis.call('incr', KEYS[1]) return redis.call('rpush', redis.call('get', '{t}job' .. id), id) * id";
-                var (ids, commands) = (Enumerable.Range(1, Scripts).ToList(), cluster.Nodes[owners[0]].Engine.Commands);
+                var ids = Enumerable.Range(1, Scripts).ToList();
+                var commands = cluster.Nodes[owners[0]].Engine.Commands;
                 await cluster.ExecAsync(0, [.. ids.Select(id => $"set {{t}}job{id} {{t}}log{id}")]);
                 cluster.Link(owners[0], owners[1]).Delay = cluster.Link(owners[0], owners[2]).Delay = static () =>
                     TimeSpan.FromMilliseconds(10);
-                var (began, script) = (cluster.Time.GetTimestamp(), Words.Of("eval", Source, 1, "{t}").Kept());
+                var began = cluster.Time.GetTimestamp();
+                var script = Words.Of("eval", Source, 1, "{t}").Kept();
                 var reply = isTransaction
                     ? await commands.RunAsync(new Job([.. ids.Select(_ => script)]) { IsTransaction = true })
                     : new Reply.Array(await Task.WhenAll(ids.ConvertAll(_ => commands.RunAsync(script).AsTask())));

@@ -315,7 +315,8 @@ public sealed class WaitingTests
             {
                 var client = await BlockAsync(cluster, owners[1], "blpop {t} 0");
                 var link = cluster.Link(owners[1], owners[0]);
-                (link.Rule, link.Believed) = (static _ => Passage.LoseRequest, PeerState.Suspect);
+                link.Rule = static _ => Passage.LoseRequest;
+                link.Believed = PeerState.Suspect;
                 await cluster.AskAsync(owners[2], "rpush {t} x");
                 await cluster.PassAsync(6000);
                 Assert.True(client.IsCompleted);

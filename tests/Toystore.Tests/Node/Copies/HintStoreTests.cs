@@ -281,18 +281,12 @@ public sealed class HintStoreTests
     public void A_leaving_member_without_slots_refuses_hints() =>
         Run(async world =>
         {
-            var (self, topology) = (
-                new NodeId(4),
-                Topology
-                    .Found(new ClusterId(Guid.Parse("8f0e7a34-52c6-4d2b-9c55-0b9f6f1f2a01")), Clusters.Of(4), new Quorums(3, 2, 2), [])
-                    .After(new TopologyChange.Leave(new NodeId(4)))
-            );
+            var self = new NodeId(4);
+            var topology = Topology
+                .Found(new ClusterId(Guid.Parse("8f0e7a34-52c6-4d2b-9c55-0b9f6f1f2a01")), Clusters.Of(4), new Quorums(3, 2, 2), [])
+                .After(new TopologyChange.Leave(new NodeId(4)));
             var outcomes = new List<(StoreWrite Kept, CopyRefusal Written)>();
-            for (
-                var isLast = false;
-                !isLast;
-                topology = isLast ? topology : topology.Step(topology.AllDone() with { Emptied = new HashSet<NodeId>() })!
-            )
+            for (var isLast = false; !isLast; )
             {
                 var ring = new Ring(topology);
                 isLast = ring.SlotsOf(self).IsEmpty;
@@ -304,6 +298,10 @@ public sealed class HintStoreTests
                         (await hintStore.ApplyWriteAsync(One, K, Put("b"), Durability.Fsync, new WritePermit())).Refusal
                     )
                 );
+                if (!isLast)
+                {
+                    topology = topology.Step(topology.AllDone() with { Emptied = new HashSet<NodeId>() })!;
+                }
             }
 
             Assert.All(outcomes.SkipLast(1), outcome => Assert.Equal((StoreWrite.Done, CopyRefusal.None), outcome));

@@ -126,7 +126,8 @@ public sealed class KnownSlotsTests
             await GiveAsync();
             Refill(known);
             Assert.True(await replica.CompleteAsync(K));
-            Assert.Equal((false, 1), (await replica.ReadAsync(K, default) is var held && held.Unknowing, held.Container.Siblings.Length));
+            var held = await replica.ReadAsync(K, default);
+            Assert.Equal((false, 1), (held.Unknowing, held.Container.Siblings.Length));
 
             async Task GiveAsync() =>
                 Assert.Equal(StoreWrite.Done, await (await replica.MergeAsync(K, value, Durability.Fsync, completes: false)).Stored);

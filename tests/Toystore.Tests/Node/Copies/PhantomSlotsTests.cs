@@ -12,7 +12,8 @@ public sealed class PhantomSlotsTests
     [Fact]
     public void A_slot_whose_tree_differs_twice_and_whose_records_do_not_is_scanned_again()
     {
-        var (left, right) = (new PureReplica(1), new PureReplica(2));
+        var left = new PureReplica(1);
+        var right = new PureReplica(2);
         left.Put(K);
         right.Corrupt(K, left.Get(K)); // it is there, and the tree does not know
         var phantoms = new PhantomSlots(right.Trees);

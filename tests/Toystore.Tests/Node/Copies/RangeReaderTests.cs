@@ -37,7 +37,8 @@ public sealed class RangeReaderTests
                                 : ranges
                         )
                         {
-                            var (first, last) = (new KeyHash(Math.Min(one, other)), new KeyHash(Math.Max(one, other)));
+                            var first = new KeyHash(Math.Min(one, other));
+                            var last = new KeyHash(Math.Max(one, other));
                             var found = await reader.ReadAsync(
                                 new Slot((ushort)slot),
                                 first,
@@ -48,9 +49,8 @@ public sealed class RangeReaderTests
                             );
                             var expected = held.Where(key =>
                                     key.Slot.Index == slot
-                                    && StoreOrder.HashOf(key.Key) is var hash
-                                    && hash.CompareTo(first) >= 0
-                                    && hash.CompareTo(last) <= 0
+                                    && StoreOrder.HashOf(key.Key).CompareTo(first) >= 0
+                                    && StoreOrder.HashOf(key.Key).CompareTo(last) <= 0
                                 )
                                 .OrderBy(key => StoreOrder.HashOf(key.Key));
                             Assert.Equal(expected.Select(key => key.Key), found.Select(record => record.Key.Key));

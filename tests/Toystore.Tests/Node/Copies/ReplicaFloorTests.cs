@@ -178,7 +178,9 @@ public sealed class ReplicaFloorTests
     public void A_purge_tells_the_collection_of_an_element_only_if_it_drops_a_value(ValueKind kind, int expected) =>
         Run(async world =>
         {
-            var (key, dot, told) = (ThreeOwners.Added.Key, new Dot(A, new HybridTime(5)), 0);
+            var key = ThreeOwners.Added.Key;
+            var dot = new Dot(A, new HybridTime(5));
+            var told = 0;
             var record = Container.Absent(default).Put(new Sibling(dot, default, kind: kind), default);
             await (await world.Replica.MergeAsync(key, record, Durability.Fsync, completes: false)).Stored;
             await world.Floors.RaiseAsync([(Slot.Of(key), dot.Time)]);
@@ -191,7 +193,8 @@ public sealed class ReplicaFloorTests
     public void Each_write_is_reported_with_its_dot_its_kind_and_its_origin() =>
         Run(async world =>
         {
-            var (key, applied) = ((Key)"reported", new List<(Dot, ValueKind, ChangeOrigin)>());
+            var key = (Key)"reported";
+            var applied = new List<(Dot, ValueKind, ChangeOrigin)>();
             world.Replica.Applied += (in change) => applied.Add((change.Dot, change.Kind, change.Origin));
             var arrived = Written(A, 5);
             await (await world.Replica.MergeAsync(key, arrived, Durability.Fsync, completes: false)).Stored;
@@ -273,7 +276,8 @@ public sealed class ReplicaFloorTests
     {
         public static World Create(MemoryStore records, TimeProvider time)
         {
-            var (store, log) = (new FaultyStore(records), new FakeLogger());
+            var store = new FaultyStore(records);
+            var log = new FakeLogger();
             var mint = new DotMint(new NodeId(1), time, new NodeRandom(new Random(1)), TimeSpan.FromSeconds(10), log);
             var floors = new SlotFloors(store, mint, time, log);
             return new World(

@@ -42,7 +42,8 @@ public sealed class ReplicaTests
         Run(
             async (replica, store, _) =>
             {
-                var (place, write) = (StoreKey.Data(K), Put("voted") with { Covers = Coverage.Read });
+                var place = StoreKey.Data(K);
+                var write = Put("voted") with { Covers = Coverage.Read };
                 var readAt = replica.WriteCounter;
                 Assert.True(replica.TryDraftUnchanged(place, write, readAt, out var draft));
                 Assert.Equal(["voted"], Texts(draft.Result));

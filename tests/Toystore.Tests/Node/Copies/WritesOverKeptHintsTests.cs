@@ -22,7 +22,9 @@ public sealed class WritesOverKeptHintsTests
     public void A_write_over_an_inherited_hint_keeps_the_tree_equal_to_the_store() =>
         Pump.Run(async loop =>
         {
-            var (time, store, log) = (new NodeClock(loop), new FaultyStore(new MemoryStore()), new FakeLogger());
+            var time = new NodeClock(loop);
+            var store = new FaultyStore(new MemoryStore());
+            var log = new FakeLogger();
             var mint = new DotMint(new NodeId(1), time, new NodeRandom(new Random(1)), TimeSpan.FromSeconds(10), log);
             var floors = new SlotFloors(store, mint, time, log);
             await floors.LoadAsync(default);

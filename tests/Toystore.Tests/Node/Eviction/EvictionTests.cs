@@ -347,7 +347,8 @@ public sealed class EvictionTests
     private static async Task<long> LiveBytesAsync(TestCluster cluster)
     {
         var live = new Dictionary<Key, int>();
-        var (first, last) = (new StorePlace(StoreArea.Data, default), new StorePlace(StoreArea.Data, new Slot(Slot.Count - 1)));
+        var first = new StorePlace(StoreArea.Data, default);
+        var last = new StorePlace(StoreArea.Data, new Slot(Slot.Count - 1));
         foreach (var node in cluster.Nodes.Where(static node => node.IsUp))
         {
             var page = await node.Store.Kept.ScanAsync(first, default, last, int.MaxValue, int.MaxValue, CancellationToken.None);

@@ -244,9 +244,11 @@ public sealed class DiskCheckTests
     public void Floors_that_could_not_be_discarded_are_removed_before_the_counters_rise() =>
         TestCluster.Run(async cluster =>
         {
-            var (store, log) = (new FaultyStore(new MemoryStore()), new FakeLogger());
+            var store = new FaultyStore(new MemoryStore());
+            var log = new FakeLogger();
             var mint = new DotMint(new NodeId(1), cluster.Time, new NodeRandom(new Random(1)), TimeSpan.FromSeconds(10), log);
-            var (refilled, missing) = (new Slot(0), new Slot(Slot.Count - 1));
+            var refilled = new Slot(0);
+            var missing = new Slot(Slot.Count - 1);
             var readings = new SlotReadings { [refilled] = new HybridTime(7), [missing] = new HybridTime(7) };
             var first = NewFloors();
             await first.LoadAsync(CancellationToken.None);

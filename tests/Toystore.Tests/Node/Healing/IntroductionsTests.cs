@@ -18,7 +18,8 @@ public sealed class IntroductionsTests
             cluster.Crash(0);
             cluster.Isolate(0);
             await cluster.StartWithAsync(0, disk: null);
-            var (introductions, notes) = (cluster.Nodes[0].Engine.Introductions, 0);
+            var introductions = cluster.Nodes[0].Engine.Introductions;
+            var notes = 0;
             introductions.FoundOlder = _ => new ValueTask<bool>(++notes > 1);
             cluster.Heal();
             await cluster.PassAsync(30_000);

@@ -23,7 +23,8 @@ public sealed class LongLinkRepairTests
                 roundTripMilliseconds
             );
             node.Engine.Repairs.Look(null, true);
-            var (roundTrips, inFlight) = (0, 0);
+            var roundTrips = 0;
+            var inFlight = 0;
             for (; node.Store.Trees.Keys < Keys && roundTrips < 30_000; roundTrips++)
             {
                 await cluster.PassAsync(roundTripMilliseconds);

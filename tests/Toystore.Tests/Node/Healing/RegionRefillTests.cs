@@ -21,7 +21,15 @@ public sealed class RegionRefillTests
             cluster.Part(3, 4, 5);
             await cluster.PutAsync(4, "local/k", "v");
             await cluster.StopAsync(3);
-            await (isWiped ? cluster.StartWithAsync(3, disk: null) : cluster.StartAsync(3));
+            if (isWiped)
+            {
+                await cluster.StartWithAsync(3, disk: null);
+            }
+            else
+            {
+                await cluster.StartAsync(3);
+            }
+
             await cluster.PassAsync(5000);
             cluster.Crash(4);
             Assert.Equal("v", await cluster.ReadAsync(3, "local/k", r: 2));

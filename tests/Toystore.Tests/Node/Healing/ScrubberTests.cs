@@ -94,7 +94,11 @@ public sealed class ScrubberTests
         TestCluster.Run(
             Shape with
             {
-                Set = static options => (options.ScrubBytesPerSecond, options.ScrubPause) = (64 << 10, TimeSpan.FromMinutes(1)),
+                Set = static options =>
+                {
+                    options.ScrubBytesPerSecond = 64 << 10;
+                    options.ScrubPause = TimeSpan.FromMinutes(1);
+                },
             },
             async cluster =>
             {

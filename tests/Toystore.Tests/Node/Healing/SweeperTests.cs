@@ -139,7 +139,8 @@ public sealed class SweeperTests
                 await world.MergeAsync(key, Deleted(A, 1));
             }
 
-            var (pages, writes) = (world.Store.Pages, world.Store.Asked.Count);
+            var pages = world.Store.Pages;
+            var writes = world.Store.Asked.Count;
             await world.RaiseAllAsync(keys, 1);
             Assert.Equal(0, await world.CountAsync());
             Assert.InRange(world.Store.Pages - pages, 1, 10);
@@ -237,7 +238,8 @@ public sealed class SweeperTests
 
             var page = TimeSpan.FromMilliseconds(20);
             world.Store.Paging = () => world.Loop.PassAsync(page);
-            var (began, before) = (world.Loop.Now, world.Store.Pages);
+            var began = world.Loop.Now;
+            var before = world.Store.Pages;
             await world.RaiseAsync("{t}", 1000);
             while (world.Sweeper.IsPurging)
             {
@@ -481,12 +483,10 @@ public sealed class SweeperTests
     private static void Run(Func<World, Task> scenario, TimeSpan patience = default, long keyBytesMax = 0) =>
         Pump.Run(async loop =>
         {
-            var (store, log, time, counters) = (
-                new FaultyStore(new MemoryStore()),
-                new FakeLogger(),
-                new NodeClock(loop),
-                new NodeCounters()
-            );
+            var store = new FaultyStore(new MemoryStore());
+            var log = new FakeLogger();
+            var time = new NodeClock(loop);
+            var counters = new NodeCounters();
             var mint = new DotMint(new NodeId(1), time, new NodeRandom(new Random(1)), TimeSpan.FromSeconds(10), log);
             var floors = new SlotFloors(store, mint, time, log);
             await floors.LoadAsync(default);

@@ -32,7 +32,11 @@ public sealed class SlowLogTests
     public void Slow_disks_count_as_disk(bool isPlain) => TestCluster.RunBothWays(Shape, async cluster =>
         {
             var key = await WarmKeyAsync(cluster);
-            key = isPlain ? "plain" : key;
+            if (isPlain)
+            {
+                key = "plain";
+            }
+
             cluster.Nodes.ForEach(static node => node.Store.HoldWrites());
             var writing = isPlain ? ClientOf(cluster).PutAsync(key, TestCluster.Value("v")).AsTask() : AddAsync(cluster, key);
             await cluster.PassAsync(100);

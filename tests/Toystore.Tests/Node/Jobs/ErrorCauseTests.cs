@@ -66,7 +66,8 @@ public sealed class ErrorCauseTests
     [Fact]
     public async Task A_node_that_is_starting_says_to_try_again()
     {
-        var (store, cancel) = (new WaitingStore("The node is starting."), TestContext.Current.CancellationToken);
+        var store = new WaitingStore("The node is starting.");
+        var cancel = TestContext.Current.CancellationToken;
         Reply[] errors =
         [
             Errors.Of(await store.GetAsync("k", null, cancel)),
@@ -91,7 +92,8 @@ public sealed class ErrorCauseTests
         TestCluster.Run(async cluster =>
         {
             cluster.Link(0, 1).IsSilent = cluster.Link(0, 2).IsSilent = isSilent;
-            (cluster.Link(0, 1).Rule, cluster.Link(0, 2).Rule) = (_ => toSecond, _ => toThird);
+            cluster.Link(0, 1).Rule = _ => toSecond;
+            cluster.Link(0, 2).Rule = _ => toThird;
             Assert.Equal(word, WordOf(Errors.Of(Assert.IsType<ReadOutcome.Unavailable>(await cluster[0].GetAsync("k")))));
         });
 

@@ -24,7 +24,8 @@ public sealed class FootprintTests
     public void A_sole_write_has_the_digests_that_reads_find_before_and_after_it() =>
         Run(async cluster =>
         {
-            var (key, feed) = (cluster.KeyOf(1, 2, 3), cluster.Nodes[0].Engine.Feed);
+            var key = cluster.KeyOf(1, 2, 3);
+            var feed = cluster.Nodes[0].Engine.Feed;
             await cluster.AskAsync(4, $"sadd {key} x");
             var before = await feed.ReadAsync(key);
             var footprint = await RunAsync(cluster, Words.Of("sadd", key, "y"));

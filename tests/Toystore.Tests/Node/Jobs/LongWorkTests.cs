@@ -64,7 +64,8 @@ public sealed class LongWorkTests
             await cluster.StartAsync(0);
             _holdsAside = true;
             var client = new ClientState();
-            var (pop, behind) = (RunAsync(cluster, client, "zremrangebyrank {t} 0 0"), RunAsync(cluster, client, "incr {t}n"));
+            var pop = RunAsync(cluster, client, "zremrangebyrank {t} 0 0");
+            var behind = RunAsync(cluster, client, "incr {t}n");
             var second = RunAsync(cluster, new ClientState(), "zrank {t} m1");
             await cluster.PassAsync(20_000);
             Assert.Equal("1", await RunAsync(cluster, new ClientState(), "incr {t}n"));
@@ -87,10 +88,13 @@ public sealed class LongWorkTests
         Run(async cluster =>
         {
             await cluster.AskAsync(0, $"sadd {{t}} {new string('a', 3000)}"); // too large to be packed
-            var (store, loads) = (cluster.Nodes[0].Store, 0);
-            (store.Rule, store.FailedWritesStay) = (_ => failure, stays);
+            var store = cluster.Nodes[0].Store;
+            var loads = 0;
+            store.Rule = _ => failure;
+            store.FailedWritesStay = stays;
             Assert.Equal(error, await cluster.AskAsync(0, "sadd {t} b"));
-            (store.Rule, store.Naming) = (static _ => StoreWrite.Done, () => Task.FromResult(loads++));
+            store.Rule = static _ => StoreWrite.Done;
+            store.Naming = () => Task.FromResult(loads++);
             Assert.Equal(isMember, await cluster.AskAsync(0, "sismember {t} b"));
             Assert.Equal(0, loads);
         });
@@ -127,7 +131,8 @@ public sealed class LongWorkTests
         TestCluster.Run(new ClusterShape(1, 1, 1, 1) { Seams = static seams => seams with { LargeWritesMax = 1 } }, async cluster =>
         {
             const int Bytes = 1 << 20;
-            var (store, keys) = (cluster.Nodes[0].Store, (string[])["a", "b", "c"]);
+            var store = cluster.Nodes[0].Store;
+            var keys = (string[])["a", "b", "c"];
             foreach (var key in keys)
             {
                 await cluster.PutAsync(0, key, new string('x', Bytes));
@@ -148,11 +153,9 @@ public sealed class LongWorkTests
         Run(async cluster =>
         {
             var client = new ClientState();
-            var (first, read, write) = (
-                RunAsync(cluster, client, "sadd {t} a"),
-                RunAsync(cluster, client, "smembers {t}"),
-                RunAsync(cluster, client, "sadd {t} b")
-            );
+            var first = RunAsync(cluster, client, "sadd {t} a");
+            var read = RunAsync(cluster, client, "smembers {t}");
+            var write = RunAsync(cluster, client, "sadd {t} b");
             client.HasLeft = true;
             Assert.Equal(("1", "TRYAGAIN", "1"), (await first, await read, await write));
         });

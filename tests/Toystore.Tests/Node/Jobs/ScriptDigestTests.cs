@@ -81,7 +81,8 @@ public sealed class ScriptDigestTests
     [Fact]
     public void A_batch_with_a_digest_is_unreadable_for_a_node_that_knows_no_digests()
     {
-        var (scripts, leader) = (new ScriptDigests(), new NodeId(1));
+        var scripts = new ScriptDigests();
+        var leader = new NodeId(1);
         var batch = new JobBatch([new Job([Words.Of("eval", Push, 1, "list", "a").Kept()])], IsToFallback: false);
         Assert.Null(scripts.Choose(leader, batch.Jobs));
         Assert.Null(JobCodec.DecodeJobs(JobCodec.Encode(batch, scripts.Choose(leader, batch.Jobs))));
@@ -94,7 +95,8 @@ public sealed class ScriptDigestTests
     [InlineData((1 << 20) + 1, false)]
     public void Very_short_and_very_long_sources_always_travel(int bytes, bool hasDigest)
     {
-        var (scripts, leader) = (new ScriptDigests(), new NodeId(1));
+        var scripts = new ScriptDigests();
+        var leader = new NodeId(1);
         Job[] jobs = [new Job([Words.Of("eval", "return 1".PadRight(bytes), 0).Kept()])];
         Assert.Null(scripts.Choose(leader, jobs));
         Assert.Equal(hasDigest, scripts.Choose(leader, jobs) is not null);

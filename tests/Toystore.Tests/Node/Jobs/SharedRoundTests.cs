@@ -70,7 +70,8 @@ public sealed class SharedRoundTests
                 await cluster.StartAsync(0);
                 var disk = new TaskCompletionSource();
                 cluster.Nodes[0].Store.Naming = () => disk.Task;
-                var (began, loading) = (cluster.Time.GetTimestamp(), cluster.AskAsync(0, $"scard {keys[0]}"));
+                var began = cluster.Time.GetTimestamp();
+                var loading = cluster.AskAsync(0, $"scard {keys[0]}");
                 Assert.Equal("1", await cluster.AskAsync(0, $"incr {keys[1]}"));
                 Assert.InRange(cluster.Time.GetElapsedTime(began).TotalMilliseconds, 0, 150); // their shared batch waits briefly
                 Assert.False(loading.IsCompleted);

@@ -15,7 +15,8 @@ public sealed class SnapshotImageTests
     public void A_snapshot_shows_a_key_as_it_was_before_a_command_or_an_update(bool isUpdate) =>
         TestCluster.Run(async cluster =>
         {
-            var (commands, slot) = (cluster.Nodes[0].Engine.Commands, Slot.Of("n"));
+            var commands = cluster.Nodes[0].Engine.Commands;
+            var slot = Slot.Of("n");
             await cluster.AskAsync(0, "incr n");
             var id = Assert.IsType<Reply.Integer>(await commands.UseSnapshotAsync(slot, SnapshotJobs.ToBegin())).Value;
             if (isUpdate)

@@ -69,7 +69,8 @@ public sealed class UnnamedKeyTests
             async (cluster, leader) =>
             {
                 Link[] links = [cluster.Link(leader, (leader + 1) % 3), cluster.Link(leader, (leader + 2) % 3)];
-                var (holds, place) = (cluster.Nodes[leader].Engine.Holds, StoreKey.Data((Key)"{a}k"));
+                var holds = cluster.Nodes[leader].Engine.Holds;
+                var place = StoreKey.Data((Key)"{a}k");
                 Array.ForEach(links, static link => link.Hold());
                 var running = EvalAsync(cluster, Get, "{a}k");
                 await cluster.PassAsync(5);

@@ -97,7 +97,8 @@ public sealed class KeyRotationWorldTests
     [Fact]
     public void A_step_that_does_not_reach_all_says_whom_it_did_not_reach_and_is_taken_again() => Run(1, [A], async world =>
         {
-            var (asked, away) = (world.Nodes[0], world.Nodes[3]);
+            var asked = world.Nodes[0];
+            var away = world.Nodes[3];
             await world.Loop.PassAsync(5 * Second);
             away.Kill(powerLoss: true);
             await world.Loop.PassAsync(Second);

@@ -91,7 +91,11 @@ public sealed class MembershipLoopTests : IAsyncDisposable
                     packet[chance.Next(packet.Length)] = (byte)chance.NextUInt64();
                 }
 
-                packet = chance.Next(8) == 0 ? packet[..chance.Next(packet.Length + 1)] : packet;
+                if (chance.Next(8) == 0)
+                {
+                    packet = packet[..chance.Next(packet.Length + 1)];
+                }
+
                 _wire.Receive(Stranger, isSealed ? packet : seal.Seal(packet));
                 if (i % 50_000 == 0)
                 {

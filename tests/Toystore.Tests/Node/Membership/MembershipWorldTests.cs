@@ -21,7 +21,8 @@ public sealed class MembershipWorldTests
     public void A_killed_node_is_declared_dead_delays_nothing_and_can_return() => Run(5, async world =>
         {
             await world.Loop.PassAsync(5 * Second);
-            var (asker, victim) = (world.Nodes[0], world.Nodes[4]);
+            var asker = world.Nodes[0];
+            var victim = world.Nodes[4];
             victim.Kill(powerLoss: true);
             await world.Loop.PassAsync(40 * Second);
             Assert.Equal(MemberState.Dead, StateOf(asker, victim));
@@ -49,7 +50,8 @@ public sealed class MembershipWorldTests
     [Fact]
     public void A_restarted_node_is_reached_at_once() => Run(3, async world =>
         {
-            var (asker, other) = (world.Nodes[0], world.Nodes[2]);
+            var asker = world.Nodes[0];
+            var other = world.Nodes[2];
             await world.Loop.PassAsync(5 * Second);
             other.Kill(powerLoss: false);
             await world.Loop.PassAsync(40 * Second);

@@ -20,7 +20,8 @@ public sealed class SteeringWorldTests
     public void A_killed_node_costs_each_request_one_time_out_at_most_and_soon_none(bool losesPower) =>
         Run(async world =>
         {
-            var (victim, survivors) = (world.Nodes[2], world.Nodes.Where((_, i) => i != 2).ToList());
+            var victim = world.Nodes[2];
+            var survivors = world.Nodes.Where((_, i) => i != 2).ToList();
             for (var round = 0; round < 20; round++)
             {
                 await AskAsync(world, survivors[round % 4], round);
@@ -28,8 +29,10 @@ public sealed class SteeringWorldTests
 
             Assert.All(survivors, node => Assert.NotEqual(0, Evidence(node, victim).Asked));
             victim.Kill(losesPower);
-            var (atKill, askedAtKill) = (survivors.Sum(node => Lost(node, victim)), survivors.Sum(node => Evidence(node, victim).Asked));
-            var (roundsDead, unknown) = (0, 0);
+            var atKill = survivors.Sum(node => Lost(node, victim));
+            var askedAtKill = survivors.Sum(node => Evidence(node, victim).Asked);
+            var roundsDead = 0;
+            var unknown = 0;
             for (var round = 0; round < Rounds; round++)
             {
                 var held = survivors.ConvertAll(node => StateOf(node, victim));
@@ -64,8 +67,10 @@ public sealed class SteeringWorldTests
     public void Atomic_operations_continue_while_a_node_is_stopped_and_started_again() =>
         Run(async world =>
         {
-            var (victim, survivors) = (world.Nodes[2], world.Nodes.Where((_, i) => i != 2).ToList());
-            var (acknowledged, isBack) = (0, false);
+            var victim = world.Nodes[2];
+            var survivors = world.Nodes.Where((_, i) => i != 2).ToList();
+            var acknowledged = 0;
+            var isBack = false;
             await victim.StopAsync();
             victim.Conditions.Read = victim.Conditions.Sync = Latency.Microseconds(200_000); // it takes long to start
             var starting = StartAsync();
@@ -134,15 +139,10 @@ public sealed class SteeringWorldTests
             {
                 await world.Loop.PassAsync(TimeSpan.FromMilliseconds(20));
                 var held = (await StatusAsync(world.Nodes[0])).Members[4].Membership!;
-                var (views, all) = (
-                    held.Views!,
-                    world
-                        .Nodes.Take(4)
-                        .ToDictionary(
-                            node => node.Id.ToString(),
-                            node => StateOf(node, world.Nodes[4])!.Value.ToString().ToLowerInvariant()
-                        )
-                );
+                var views = held.Views!;
+                var all = world
+                    .Nodes.Take(4)
+                    .ToDictionary(node => node.Id.ToString(), node => StateOf(node, world.Nodes[4])!.Value.ToString().ToLowerInvariant());
                 Assert.Equal(
                     (
                         all.Values.Count(state => state == "alive"),
@@ -177,8 +177,11 @@ public sealed class SteeringWorldTests
 
     private static PeerEvidence Evidence(SimulatedNode node, SimulatedNode other) => node.Engine!.Peers.Evidence(other.Id);
 
-    private static long Lost(SimulatedNode node, SimulatedNode other) =>
-        Evidence(node, other) is var evidence ? evidence.TimedOut + evidence.Broken : 0;
+    private static long Lost(SimulatedNode node, SimulatedNode other)
+    {
+        var evidence = Evidence(node, other);
+        return evidence.TimedOut + evidence.Broken;
+    }
 
     private static MemberState? StateOf(SimulatedNode node, SimulatedNode other) => node.Engine!.Membership!.VerdictOf(other.Id)?.State;
 

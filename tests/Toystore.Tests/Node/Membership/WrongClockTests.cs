@@ -51,7 +51,11 @@ public sealed class WrongClockTests
         Run(Three, async (cluster, key) =>
         {
             await cluster.StopAsync(0);
-            await (isAnotherDown ? cluster.StopAsync(2) : Task.CompletedTask);
+            if (isAnotherDown)
+            {
+                await cluster.StopAsync(2);
+            }
+
             SetClock(cluster, seconds, 0);
             await cluster.StartAsync(0);
             await AssertHeldAsync(cluster, key);

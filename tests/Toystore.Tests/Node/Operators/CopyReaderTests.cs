@@ -73,10 +73,8 @@ public sealed class CopyReaderTests
             await cluster.PutAsync(0, "k", "value");
             await cluster[0].DeleteAsync("k");
             await cluster.PassAsync(100);
-            var (deleted, never) = (
-                await cluster.Nodes[0].Engine.Inspection.CopiesAsync("k"),
-                await cluster.Nodes[0].Engine.Inspection.CopiesAsync("never")
-            );
+            var deleted = await cluster.Nodes[0].Engine.Inspection.CopiesAsync("k");
+            var never = await cluster.Nodes[0].Engine.Inspection.CopiesAsync("never");
             Assert.All(deleted.Copies, copy => Assert.Contains(copy.Versions, version => version.Deleted));
             Assert.True(never.Agree);
             Assert.All(never.Copies, copy => Assert.True(copy is { Hash: null, Versions: [] }));

@@ -35,7 +35,8 @@ public sealed class LatencyTests
     [Fact]
     public void Resetting_one_window_does_not_affect_another()
     {
-        var (one, other) = (new LatencyWindow(_counts), new LatencyWindow(_counts));
+        var one = new LatencyWindow(_counts);
+        var other = new LatencyWindow(_counts);
         Take(99, 10);
         Take(1, 1000);
         Assert.Equal((100, 10, 10), Look(one));

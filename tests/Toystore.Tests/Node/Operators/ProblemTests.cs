@@ -152,7 +152,14 @@ public sealed class ProblemTests
         {
             var end = cluster.Time.GetUtcNow().AddDays(daysLeft);
             certificates.Add(new CertificateStatus(setting, end.AddDays(-days), end));
-            await (text is null ? AssertNoneAsync(cluster) : AssertOneAsync(cluster, ClusterProblem.ExpiringCertificate, text, remedy!));
+            if (text is null)
+            {
+                await AssertNoneAsync(cluster);
+            }
+            else
+            {
+                await AssertOneAsync(cluster, ClusterProblem.ExpiringCertificate, text, remedy!);
+            }
         });
     }
 

@@ -157,7 +157,8 @@ public sealed class FrameTests
     [Fact]
     public void The_checksum_of_any_length_is_that_of_its_bytes_one_by_one()
     {
-        var (bytes, crc) = (new byte[3000], uint.MaxValue);
+        var bytes = new byte[3000];
+        var crc = uint.MaxValue;
         new Random(1).NextBytes(bytes);
         for (var length = 0; length < bytes.Length; crc = System.Numerics.BitOperations.Crc32C(crc, bytes[length++]))
         {

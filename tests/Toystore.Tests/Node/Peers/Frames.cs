@@ -55,7 +55,11 @@ internal static class Frames
 
     private sealed class Piece : ReadOnlySequenceSegment<byte>
     {
-        public Piece(ReadOnlyMemory<byte> memory, long at) => (Memory, RunningIndex) = (memory, at);
+        public Piece(ReadOnlyMemory<byte> memory, long at)
+        {
+            Memory = memory;
+            RunningIndex = at;
+        }
 
         public Piece Append(ReadOnlyMemory<byte> memory)
         {

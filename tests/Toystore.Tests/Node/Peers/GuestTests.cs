@@ -24,7 +24,8 @@ public sealed class GuestTests : IAsyncDisposable
 
     public GuestTests()
     {
-        (_one, _two) = (Open(One), Open(Two));
+        _one = Open(One);
+        _two = Open(Two);
     }
 
     public async ValueTask DisposeAsync()

@@ -29,7 +29,8 @@ public sealed class IdHolderTests
     [Fact]
     public async Task Only_a_process_with_the_same_id_counts_as_another_holder()
     {
-        var (ofSameId, ofOtherId) = (Neighbours.FreePort(), Neighbours.FreePort());
+        var ofSameId = Neighbours.FreePort();
+        var ofOtherId = Neighbours.FreePort();
         await using var node = await StartAsync(1, Neighbours.FreePort());
         await using var sameId = await StartAsync(1, ofSameId);
         await using var otherId = await StartAsync(2, ofOtherId);

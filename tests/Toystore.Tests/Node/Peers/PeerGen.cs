@@ -53,7 +53,10 @@ internal static class PeerGen
         var container = Container.Empty;
         foreach (var sibling in siblings.Where(sibling => !container.Context.Covers(sibling.Dot)).OrderBy(sibling => sibling.Dot.Time))
         {
-            container = container.Context.Covers(sibling.Dot) ? container : container.Put(sibling, default);
+            if (!container.Context.Covers(sibling.Dot))
+            {
+                container = container.Put(sibling, default);
+            }
         }
 
         return isDeleted && Container.TryCreate([], container.Context, out var bare) ? bare : container;

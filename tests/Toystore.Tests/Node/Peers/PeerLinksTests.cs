@@ -359,7 +359,8 @@ public sealed class PeerLinksTests
                 CallsMax = 2,
             },
         };
-        var (a, b) = (both.AskAsync(Neighbours.Digest('a')).AsTask(), both.AskAsync(Neighbours.Digest('b')).AsTask());
+        var a = both.AskAsync(Neighbours.Digest('a')).AsTask();
+        var b = both.AskAsync(Neighbours.Digest('b')).AsTask();
         var third = both.AskAsync(Neighbours.Digest('c'));
         Assert.True(third.IsCompleted);
         Assert.Same(PeerReply.Overloaded.Instance, await third);

@@ -44,9 +44,10 @@ public sealed class PeerMetricsTests
 
         public PeerHealth Health(NodeId node) => new(PeerState.Up, TimeSpan.FromMilliseconds(node.Value), 0, null);
 
-        public PeerEvidence Evidence(NodeId node) =>
-            (long)node.Value * 10 is var first
-                ? new PeerEvidence(99, first, first + 1, first + 2, first + 3) { Withheld = first + 4 }
-                : default;
+        public PeerEvidence Evidence(NodeId node)
+        {
+            var first = (long)node.Value * 10;
+            return new PeerEvidence(99, first, first + 1, first + 2, first + 3) { Withheld = first + 4 };
+        }
     }
 }

@@ -21,10 +21,8 @@ public sealed class PeerSpanTests
         await WaitForAsync(recorder, 2);
 
         // The first call waits for the connection, and goes with what it was for.
-        var (service, call) = (
-            recorder.Ended.Single(span => span.Kind == ActivityKind.Server),
-            recorder.Ended.Single(span => span.Kind == ActivityKind.Client)
-        );
+        var service = recorder.Ended.Single(span => span.Kind == ActivityKind.Server);
+        var call = recorder.Ended.Single(span => span.Kind == ActivityKind.Client);
         Assert.Equal(
             ("replica.read", "replica.read", call.SpanId, recorder.Root.SpanId),
             (service.OperationName, call.OperationName, service.ParentSpanId, call.ParentSpanId)

@@ -34,7 +34,8 @@ public sealed class PublisherTests
     public void A_member_that_is_away_misses_messages_and_holds_up_nobody_for_long() =>
         TestCluster.Run(async cluster =>
         {
-            var (there, away) = (new Listener(), new Listener());
+            var there = new Listener();
+            var away = new Listener();
             cluster.Nodes[1].Listeners.Add(ChannelKind.Channel, Bytes("news"), there);
             cluster.Nodes[2].Listeners.Add(ChannelKind.Channel, Bytes("news"), away);
             cluster.Link(0, 2).Rule = static _ => Passage.LoseRequest;
@@ -70,7 +71,9 @@ public sealed class PublisherTests
     [Fact]
     public void Patterns_count_by_their_cost_once_and_until_their_last_listener_has_left()
     {
-        var (listeners, one, other) = (new Listeners(), new Listener(), new Listener());
+        var listeners = new Listeners();
+        var one = new Listener();
+        var other = new Listener();
         var costly = Enumerable.Range(0, 5).Select(static at => Bytes($"{at}*{new string('a', 4000)}")).ToList();
         Assert.False(listeners.HasCapacityFor(costly));
         Assert.True(listeners.HasCapacityFor([.. costly[..4], .. costly[..4]]));

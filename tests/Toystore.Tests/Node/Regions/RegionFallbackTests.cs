@@ -220,7 +220,8 @@ public sealed class RegionFallbackTests
         {
             await cluster.PassAsync(1000);
             var write = new PeerRequest.CoordinateWrite("k", TestCluster.Value("v"), new WriteOptions());
-            var (sender, deadline) = (cluster.Nodes[3], Deadline.After(TimeSpan.FromSeconds(2), cluster.Time));
+            var sender = cluster.Nodes[3];
+            var deadline = Deadline.After(TimeSpan.FromSeconds(2), cluster.Time);
             var reply = await sender.Network.CallAsync(cluster.Nodes[4].Id, sender.Engine.Snapshot.Epoch, write, deadline, default);
             Assert.True(reply is PeerReply.Written(WriteOutcome.NotDone));
         });

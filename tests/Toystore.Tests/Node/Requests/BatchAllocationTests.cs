@@ -30,7 +30,9 @@ public sealed class BatchAllocationTests
         options.Members.Add(new MemberOptions { Id = "n1", Peer = BrokenNode.Nobody().Authority });
         await using var node = new ToystoreNode(Options.Create(options), TimeProvider.System, NullLoggerFactory.Instance);
         await node.StartAsync(TestContext.Current.CancellationToken);
-        var (value, buffer, least) = (new byte[100], new byte[RequestBatch.ValueBytesMax], long.MaxValue);
+        var value = new byte[100];
+        var buffer = new byte[RequestBatch.ValueBytesMax];
+        var least = long.MaxValue;
         RequestBatch? batch = null;
         await RedisServer.UntilAsync("batches are taken", async () => await MeasureAsync(writes: true) is not null);
         for (var attempt = 0; attempt < 1000 && least > bytesMax; attempt++)
@@ -43,19 +45,22 @@ public sealed class BatchAllocationTests
         // Null if some request was not done, or not on this thread.
         async Task<long?> MeasureAsync(bool writes)
         {
-            if ((batch = node.BatchAfter(batch)) is null)
+            batch = node.BatchAfter(batch);
+            if (batch is null)
             {
                 return null;
             }
 
-            var (before, taken) = (GC.GetAllocatedBytesForCurrentThread(), 0);
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            var taken = 0;
             foreach (var key in Keys)
             {
                 taken += (writes ? batch.TryWrite(key, value) : batch.TryRead(key, buffer, out _) == BatchRead.Found) ? 1 : 0;
             }
 
             var ending = batch.EndAsync();
-            var (isOver, bytes) = (ending.IsCompleted, GC.GetAllocatedBytesForCurrentThread() - before);
+            var isOver = ending.IsCompleted;
+            var bytes = GC.GetAllocatedBytesForCurrentThread() - before;
             await ending;
             var areDone =
                 taken == Keys.Length && Enumerable.Range(0, writes ? taken : 0).All(write => batch.OutcomeOf(write) is WriteOutcome.Done);

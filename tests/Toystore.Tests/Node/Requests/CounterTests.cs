@@ -43,7 +43,8 @@ public sealed class CounterTests
                 for (var fault = 0; fault < 25; fault++)
                 {
                     await cluster.PassAsync(random.Next(20, 400));
-                    var (one, other) = (random.Next(cluster.Nodes.Count), random.Next(cluster.Nodes.Count));
+                    var one = random.Next(cluster.Nodes.Count);
+                    var other = random.Next(cluster.Nodes.Count);
                     switch (random.Next(4))
                     {
                         case 0 when cluster.Nodes.All(node => node.IsUp):

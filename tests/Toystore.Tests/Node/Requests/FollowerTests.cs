@@ -65,7 +65,8 @@ public sealed class FollowerTests
     public void A_hub_that_owns_a_slot_without_voting_stores_its_own_records() =>
         Distant.Run(Two with { Voting = ["east", "west"] }, async cluster =>
         {
-            var (one, other) = (cluster.KeyWhere(voters => !voters.Contains(0)), cluster.KeyWhere(voters => voters[0] == 0));
+            var one = cluster.KeyWhere(voters => !voters.Contains(0));
+            var other = cluster.KeyWhere(voters => voters[0] == 0);
             Assert.Equal("[1 1]", await cluster.ExecAsync(0, $"incr {one}", $"incr {other}"));
             await cluster.PassAsync(Promptly);
             Assert.Equal("1 1 1", await cluster.CopiesInAsync("east", one));
@@ -111,7 +112,8 @@ public sealed class FollowerTests
     public void A_bad_link_delays_no_write_and_leaves_hints_at_the_sender(Passage passage) =>
         Distant.Run(new RegionPlan(3, 5), async cluster =>
         {
-            var (sender, began) = (cluster.OwnersIn("west", "local/k")[0], cluster.Time.GetTimestamp());
+            var sender = cluster.OwnersIn("west", "local/k")[0];
+            var began = cluster.Time.GetTimestamp();
             cluster.LinksBetween("west", "east").Set(passage);
             await cluster.PutAsync(sender, "local/k", "v");
             Assert.Equal(TimeSpan.Zero, cluster.Time.GetElapsedTime(began));

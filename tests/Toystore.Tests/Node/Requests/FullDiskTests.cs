@@ -112,17 +112,24 @@ public sealed class FullDiskTests
     public void A_list_can_be_drained_in_whatever_way_the_disks_of_its_owners_have_filled(int seed) =>
         TestCluster.RunBothWays(async cluster =>
         {
-            var (random, done, next) = (new Random(seed), new List<string>(), 0);
+            var random = new Random(seed);
+            var done = new List<string>();
+            var next = 0;
             for (var turn = 0; turn < 12; turn++)
             {
                 await PushAsync();
-                var (store, state) = (cluster.Nodes[random.Next(3)].Store, random.Next(3));
+                var store = cluster.Nodes[random.Next(3)].Store;
+                var state = random.Next(3);
                 store.Rule = state == 0 ? static _ => StoreWrite.Done : UnlessItNeedsRoom;
                 store.Writable = state == 2 ? StoreWrite.Full : StoreWrite.Done;
             }
 
             var roomy = random.Next(4);
-            cluster.Nodes.ForEach(node => (node.Store.Writable, node.Store.Rule) = (StoreWrite.Done, static _ => StoreWrite.Done));
+            cluster.Nodes.ForEach(node =>
+            {
+                node.Store.Writable = StoreWrite.Done;
+                node.Store.Rule = static _ => StoreWrite.Done;
+            });
             FillDisks(cluster, but: roomy);
             await PushAsync();
             var popped = new List<string>();
@@ -165,7 +172,8 @@ public sealed class FullDiskTests
     {
         foreach (var node in cluster.Nodes.Where((_, index) => index != but))
         {
-            (node.Store.Writable, node.Store.Rule) = (StoreWrite.Full, UnlessItNeedsRoom);
+            node.Store.Writable = StoreWrite.Full;
+            node.Store.Rule = UnlessItNeedsRoom;
         }
     }
 

@@ -40,10 +40,10 @@ public sealed class HandoverTests
         AssertCounted(
             Run(
                 static async (node, key) =>
-                    await node.Store.UpdateAsync(key, new Update.Add(1)) is var written
-                    && written is WriteOutcome.Done { Update.Value: { } sum }
-                        ? Encoding.ASCII.GetString(sum.Bytes.Span)
-                        : $"{written}"
+                {
+                    var written = await node.Store.UpdateAsync(key, new Update.Add(1));
+                    return written is WriteOutcome.Done { Update.Value: { } sum } ? Encoding.ASCII.GetString(sum.Bytes.Span) : $"{written}";
+                }
             )
         );
 
@@ -90,7 +90,8 @@ public sealed class HandoverTests
                 Work = new Shape().Work with { Patience = TimeSpan.FromSeconds(1) },
             }
         );
-        var (answers, hasStopped) = (new List<(string, T)>(), false);
+        var answers = new List<(string, T)>();
+        var hasStopped = false;
         world.Loop.Run(async () =>
         {
             await world.StartAllAsync();

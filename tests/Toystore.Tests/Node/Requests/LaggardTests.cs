@@ -12,7 +12,8 @@ public sealed class LaggardTests
     [Fact]
     public void An_owner_with_undelivered_hints_is_read_last() => TestCluster.RunBothWays(new ClusterShape(5), async cluster =>
         {
-            var (reader, away) = (cluster.OwnersOf(K)[0], cluster.OwnersOf(K)[2]);
+            var reader = cluster.OwnersOf(K)[0];
+            var away = cluster.OwnersOf(K)[2];
             cluster.Crash(away);
             await cluster.PutAsync(reader, K, "v");
             await cluster.PassAsync(2_000);

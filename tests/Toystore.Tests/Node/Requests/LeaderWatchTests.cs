@@ -76,7 +76,9 @@ public sealed class LeaderWatchTests
         Run(
             async (cluster, _) =>
             {
-                var (time, peers, current) = (new FakeTimeProvider(), new PeersWithoutAnswers(), cluster.Nodes[4].Engine.Current);
+                var time = new FakeTimeProvider();
+                var peers = new PeersWithoutAnswers();
+                var current = cluster.Nodes[4].Engine.Current;
                 var watch = new LeaderWatch(cluster.Nodes[0].Id, current, peers, time, static _ => { });
                 var call = watch
                     .CallAsync(

@@ -40,7 +40,8 @@ public sealed class LeadershipTests
     public void The_states_of_the_members_decide_who_runs_an_operation(string states, string merging, string atomic) =>
         TestCluster.Run(new ClusterShape(Members: 5), cluster =>
         {
-            var (snapshot, slot) = (cluster.Nodes[0].Engine.Snapshot, Slot.Of((Key)"k"));
+            var snapshot = cluster.Nodes[0].Engine.Snapshot;
+            var slot = Slot.Of((Key)"k");
             List<NodeId> members = [.. snapshot.Ring.Owners(slot), .. snapshot.Ring.PreferenceList(slot).StandIns];
             Assert.Equal([merging, atomic], Enum.GetValues<OperationKind>().Select(Choose));
             return Task.CompletedTask;

@@ -40,37 +40,57 @@ public sealed class LimitTests
 
     [Fact]
     public void Siblings_are_capped_in_number_at_puts_and_a_write_with_the_context_frees_the_key() =>
-        TestCluster.RunBothWays(new ClusterShape { Set = options => (options.SiblingsWarn, options.SiblingsMax) = (3, 4) }, async cluster =>
-        {
-            for (var i = 0; i < 4; i++)
+        TestCluster.RunBothWays(
+            new ClusterShape
             {
-                await cluster.PutAsync(i % 3, "k", $"v{i}", w: 3);
-            }
+                Set = options =>
+                {
+                    options.SiblingsWarn = 3;
+                    options.SiblingsMax = 4;
+                },
+            },
+            async cluster =>
+            {
+                for (var i = 0; i < 4; i++)
+                {
+                    await cluster.PutAsync(i % 3, "k", $"v{i}", w: 3);
+                }
 
-            Assert.Equal(
-                NotDoneReason.TooManySiblings,
-                Assert.IsType<WriteOutcome.NotDone>(await cluster[0].PutAsync("k", TestCluster.Value("x"))).Reason
-            );
-            var seen = TestCluster.ContextOf(await cluster[1].GetAsync("k"));
-            await cluster.PutAsync(0, "k", "all", seen);
-            await cluster.PutAsync(0, "k", "one more");
-            Assert.Equal("all,one more", await cluster.ReadAsync(2, "k"));
-        });
+                Assert.Equal(
+                    NotDoneReason.TooManySiblings,
+                    Assert.IsType<WriteOutcome.NotDone>(await cluster[0].PutAsync("k", TestCluster.Value("x"))).Reason
+                );
+                var seen = TestCluster.ContextOf(await cluster[1].GetAsync("k"));
+                await cluster.PutAsync(0, "k", "all", seen);
+                await cluster.PutAsync(0, "k", "one more");
+                Assert.Equal("all,one more", await cluster.ReadAsync(2, "k"));
+            }
+        );
 
     [Fact]
     public void Siblings_beyond_the_cap_that_meet_in_a_merge_all_stay() =>
-        TestCluster.RunBothWays(new ClusterShape { Set = options => (options.SiblingsWarn, options.SiblingsMax) = (2, 2) }, async cluster =>
-        {
-            for (var node = 0; node < 3; node++)
+        TestCluster.RunBothWays(
+            new ClusterShape
             {
-                cluster.Isolate(node);
-                await cluster.PutAsync(node, "k", $"a{node}", w: 1);
-                await cluster.PutAsync(node, "k", $"b{node}", w: 1);
-                cluster.Heal();
-            }
+                Set = options =>
+                {
+                    options.SiblingsWarn = 2;
+                    options.SiblingsMax = 2;
+                },
+            },
+            async cluster =>
+            {
+                for (var node = 0; node < 3; node++)
+                {
+                    cluster.Isolate(node);
+                    await cluster.PutAsync(node, "k", $"a{node}", w: 1);
+                    await cluster.PutAsync(node, "k", $"b{node}", w: 1);
+                    cluster.Heal();
+                }
 
-            Assert.Equal("a0,a1,a2,b0,b1,b2", await cluster.ReadAsync(0, "k", r: 3));
-        });
+                Assert.Equal("a0,a1,a2,b0,b1,b2", await cluster.ReadAsync(0, "k", r: 3));
+            }
+        );
 
     [Fact]
     public void Siblings_are_capped_in_bytes_but_a_single_value_is_not() =>

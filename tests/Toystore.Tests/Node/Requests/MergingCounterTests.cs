@@ -61,7 +61,8 @@ public sealed class MergingCounterTests
             await AddAsync(cluster, smaller[0], 3);
             await HealAsync(cluster, "3");
             await PartAsync(cluster, hasOwner: true);
-            var (store, fifty) = (cluster[larger], TestCluster.Value("50"));
+            var store = cluster[larger];
+            var fifty = TestCluster.Value("50");
             Assert.IsType<WriteOutcome.Done>(
                 reset switch
                 {

@@ -192,10 +192,12 @@ public sealed class MovingSlotTests
     public void Only_one_of_two_conditional_writes_under_different_topologies_wins() => TestCluster.RunBothWays(Five, async cluster =>
         {
             var key = cluster.KeyWhere(owners => owners[0] == 3 && owners.Contains(4));
-            var (begun, absent) = (Begun(cluster), new WriteOptions { Precondition = new Precondition.Absent() });
+            var begun = Begun(cluster);
+            var absent = new WriteOptions { Precondition = new Precondition.Absent() };
             var readNew = Next(begun);
             cluster.FollowAll(begun);
-            var (first, next) = (IndexOf(cluster, begun, key), IndexOf(cluster, readNew, key));
+            var first = IndexOf(cluster, begun, key);
+            var next = IndexOf(cluster, readNew, key);
             Assert.NotEqual(first, next);
             for (var other = 0; other < 5; other++)
             {
@@ -381,13 +383,16 @@ public sealed class MovingSlotTests
         bool hasDecided
     )
     {
-        var (begun, add) = (Begun(cluster), new Update.Add(1));
+        var begun = Begun(cluster);
+        var add = new Update.Add(1);
         var newer = documents == 1 ? Next(begun) : Next(Next(begun));
         var key = Enumerable
             .Range(0, 1000)
             .Select(i => (Key)$"key{i}")
             .First(key => cluster.OwnersOf(key).Contains(3) && (cluster.OwnersOf(key)[0] == IndexOf(cluster, newer, key)) == isSame);
-        var (first, next, isOver) = (cluster.OwnersOf(key)[0], IndexOf(cluster, newer, key), false);
+        var first = cluster.OwnersOf(key)[0];
+        var next = IndexOf(cluster, newer, key);
+        var isOver = false;
         cluster.FollowAll(begun);
         var other = new TaskCompletionSource<WriteOutcome>();
         for (var node = 0; node < 5; node++)

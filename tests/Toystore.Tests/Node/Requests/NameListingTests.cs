@@ -23,8 +23,24 @@ public sealed class NameListingTests
                         foreach (var (node, key, deletes) in writes)
                         {
                             cluster.Isolate((node + 1) % 5);
-                            _ = deletes ? await cluster[node].DeleteAsync(key) : await cluster[node].PutAsync(key, TestCluster.Value("v"));
-                            _ = deletes ? await model.DeleteAsync(key) : await model.PutAsync(key, TestCluster.Value("v"));
+                            if (deletes)
+                            {
+                                await cluster[node].DeleteAsync(key);
+                            }
+                            else
+                            {
+                                await cluster[node].PutAsync(key, TestCluster.Value("v"));
+                            }
+
+                            if (deletes)
+                            {
+                                await model.DeleteAsync(key);
+                            }
+                            else
+                            {
+                                await model.PutAsync(key, TestCluster.Value("v"));
+                            }
+
                             cluster.Heal();
                         }
 

@@ -149,7 +149,8 @@ public sealed class OnlyCopyBatchTests
         Run(
             async (cluster, batch) =>
             {
-                var (node, looked) = (cluster.Nodes[0], 0);
+                var node = cluster.Nodes[0];
+                var looked = 0;
                 var mark = node.Engine.Marks;
                 Task<bool>? raising = null;
                 var other = node.Engine.BatchAfter(null);
@@ -262,10 +263,15 @@ public sealed class OnlyCopyBatchTests
         {
             var self = cluster.Nodes[0].Id;
             var topology = WithASecond(cluster)
-                .First(topology => new Ring(topology) is var ring && IsSettled(ring, topology, 1) && IsSettled(ring, topology, 2));
+                .First(topology =>
+                {
+                    var ring = new Ring(topology);
+                    return IsSettled(ring, topology, 1) && IsSettled(ring, topology, 2);
+                });
             cluster.Nodes[0].Engine.Current.Follow(new ClusterSnapshot(self, topology, new Ring(topology)));
             cluster.Nodes[0].Engine.Current.Settle(cluster.Nodes[0].Engine.Snapshot);
-            var (alone, shared) = (KeyWith(1), KeyWith(2));
+            var alone = KeyWith(1);
+            var shared = KeyWith(2);
             foreach (var (first, second) in (ReadOnlySpan<(Key, Key)>)[(alone, shared), (shared, alone)])
             {
                 var batch = cluster.Nodes[0].Engine.BatchAfter(null);
@@ -294,7 +300,8 @@ public sealed class OnlyCopyBatchTests
     [Fact]
     public void A_slot_that_has_changed_is_not_read_before_all_earlier_writes_are_visible() => TestCluster.Run(Two, cluster =>
         {
-            var (key, node) = (cluster.KeyWhere(owners => owners[0] == 1), cluster.Nodes[0]);
+            var key = cluster.KeyWhere(owners => owners[0] == 1);
+            var node = cluster.Nodes[0];
             ClusterSnapshot last = null!;
             foreach (var topology in WithoutTheSecond(cluster))
             {

@@ -169,7 +169,8 @@ public sealed partial class PlainOrderTests
 
     private static async Task<string> GetAsync(TestCluster cluster, int node, Key key, bool isBatched = false)
     {
-        var (batch, buffer) = (cluster.Nodes[node].Engine.BatchAfter(null), new byte[1000]);
+        var batch = cluster.Nodes[node].Engine.BatchAfter(null);
+        var buffer = new byte[1000];
         if (isBatched && batch.TryRead(key, buffer, out var range) is not BatchRead.NotTaken and var read)
         {
             await batch.EndAsync();

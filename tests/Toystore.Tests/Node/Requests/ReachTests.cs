@@ -57,7 +57,8 @@ public sealed class ReachTests
         TestCluster.Run(cluster =>
         {
             Believe(cluster, 0, [1, 2], others);
-            var (parts, slot) = (cluster.Nodes[0].Engine.Coordination, Slot.Of(Key));
+            var parts = cluster.Nodes[0].Engine.Coordination;
+            var slot = Slot.Of(Key);
             var now = parts.Cluster.Now;
             (string Name, bool IsSo)[] decisions =
             [
@@ -87,7 +88,8 @@ public sealed class ReachTests
         {
             var node = cluster.NodesIn(RegionPlan.West)[0];
             Believe(cluster, node, cluster.NodesIn(RegionPlan.East), voters);
-            var (parts, slot) = (cluster.Nodes[node].Engine.Coordination, Slot.Of(Key));
+            var parts = cluster.Nodes[node].Engine.Coordination;
+            var slot = Slot.Of(Key);
             Assert.Equal(usesRegion, parts.SkipsVoters(parts.Cluster.Now, slot));
             Assert.Equal(usesRegion, parts.GivesUpVoters(parts.Cluster.Now, slot));
             return Task.CompletedTask;
@@ -101,7 +103,8 @@ public sealed class ReachTests
         {
             Believe(cluster, 0, [1, 2], others);
             var parts = cluster.Nodes[0].Engine.Coordination with { IsInDoubt = static () => true };
-            var (now, slot) = (parts.Cluster.Now, Slot.Of(Key));
+            var now = parts.Cluster.Now;
+            var slot = Slot.Of(Key);
             Assert.Equal(areTooFew, parts.LacksMajority(now, slot));
             Assert.Equal(areTooFew, parts.LacksReaders(now, slot, needed: 2));
             Assert.Equal(areTooFew, parts.LacksWriters(now, slot));

@@ -45,7 +45,8 @@ public sealed class ReadTests
             await WriteAtOneAsync(cluster, 1, "a");
             cluster.Link(0, 2).Believed = PeerState.Suspect;
             cluster.Link(0, 1).Hold();
-            var (parts, soon) = (cluster.Nodes[0].Engine.Coordination, Deadline.After(TimeSpan.FromSeconds(1), cluster.Time));
+            var parts = cluster.Nodes[0].Engine.Coordination;
+            var soon = Deadline.After(TimeSpan.FromSeconds(1), cluster.Time);
             var read = new ReadGathering(parts, home: null);
             read.Begin(parts.Cluster.Now, "k", needed: 2, sloppy: false, soon, containersOnly: true, own: null, CancellationToken.None);
             Assert.Equal(ReadState.Agreed, await read.DecideAsync());

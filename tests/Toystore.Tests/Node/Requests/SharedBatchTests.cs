@@ -197,7 +197,8 @@ public sealed class SharedBatchTests
     public void Each_write_in_a_message_is_checked_against_the_topology_of_its_own_slot() =>
         TestCluster.Run(new ClusterShape(Members: 4), async cluster =>
         {
-            var (same, changed) = (cluster.KeyWhere(owners => !owners.Contains(3)), cluster.KeyWhere(owners => owners.Contains(3)));
+            var same = cluster.KeyWhere(owners => !owners.Contains(3));
+            var changed = cluster.KeyWhere(owners => owners.Contains(3));
             var before = cluster.Nodes[0].Engine.Snapshot;
             var topology = before.Topology.After([new TopologyChange.Leave(cluster.Nodes[3].Id)]);
             for (var next = topology; next is not null; next = next.Step(next.AllDone()))
@@ -334,7 +335,8 @@ public sealed class SharedBatchTests
     public void The_largest_value_of_a_batch_is_replaced_and_read_in_batches(string key) =>
         TestCluster.Run(async cluster =>
         {
-            var (batch, value) = (cluster.Nodes[0].Engine.BatchAfter(null), new byte[RequestBatch.ValueBytesMax]);
+            var batch = cluster.Nodes[0].Engine.BatchAfter(null);
+            var value = new byte[RequestBatch.ValueBytesMax];
             for (var round = 0; round < 2; round++)
             {
                 new Random(round).NextBytes(value);
@@ -345,7 +347,8 @@ public sealed class SharedBatchTests
                 await cluster.PassAsync(10);
             }
 
-            var (reads, buffer) = (cluster.Nodes[1].Engine.BatchAfter(null), new byte[RecordFormat.SmallBytesMax]);
+            var reads = cluster.Nodes[1].Engine.BatchAfter(null);
+            var buffer = new byte[RecordFormat.SmallBytesMax];
             Assert.Equal(BatchRead.Found, reads.TryRead(key, buffer, out var found));
             await reads.EndAsync();
             Assert.True(reads.IsConfirmed(0));

@@ -137,7 +137,8 @@ public sealed class SingleWritesTests
         int batches
     )
     {
-        var (store, cancel) = (new FaultyStore(new MemoryStore()), TestContext.Current.CancellationToken);
+        var store = new FaultyStore(new MemoryStore());
+        var cancel = TestContext.Current.CancellationToken;
         var options = new ToystoreOptions
         {
             ClusterId = "8f0e7a34-52c6-4d2b-9c55-0b9f6f1f2a01",

@@ -427,8 +427,11 @@ public sealed class SloppyTests
         }
     }
 
-    private static (int Copies, int StandIns) Copies(WriteOutcome outcome) =>
-        Assert.IsType<WriteOutcome.Done>(outcome) is var done ? (done.Copies, done.StandIns) : default;
+    private static (int Copies, int StandIns) Copies(WriteOutcome outcome)
+    {
+        var done = Assert.IsType<WriteOutcome.Done>(outcome);
+        return (done.Copies, done.StandIns);
+    }
 
     private static long HintsAt(TestCluster cluster, int holder, int target) =>
         cluster.Nodes[holder].Engine.Hints.TallyOf(cluster.Nodes[target].Id).Count;

@@ -155,7 +155,8 @@ public sealed class TrafficTests
         {
             var slot = Slot.Of(key);
             var epoch = new Epoch(topology.Epoch.Lineage, topology.SinceOf(slot));
-            var (merged, sources) = (Toystore.Core.Versions.Container.Empty, 0);
+            var merged = Toystore.Core.Versions.Container.Empty;
+            var sources = 0;
             foreach (var owner in topology.OwnersOf(slot))
             {
                 if (

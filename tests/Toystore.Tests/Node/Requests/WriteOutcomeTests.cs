@@ -262,7 +262,8 @@ public sealed class WriteOutcomeTests
             cluster.Isolate(0, Passage.LoseRequest);
             for (var other = 1; other < 5; other++)
             {
-                (cluster.Link(0, other).Believed, cluster.Link(0, other).IsSilent) = (PeerState.Suspect, true);
+                cluster.Link(0, other).Believed = PeerState.Suspect;
+                cluster.Link(0, other).IsSilent = true;
             }
 
             var key = cluster.KeyWhere(owners => owners.Contains(0));

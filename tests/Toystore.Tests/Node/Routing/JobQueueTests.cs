@@ -210,7 +210,8 @@ public sealed class JobQueueTests
     public void A_list_is_woken_once_after_all_its_jobs_of_a_batch_have_ended() =>
         Run(() =>
         {
-            var (list, client) = (new Receiver(), new ClientState { OrdersAllSlots = true });
+            var list = new Receiver();
+            var client = new ClientState { OrdersAllSlots = true };
             foreach (var number in Enumerable.Range(0, 3))
             {
                 var job = new Job([Asking.WordsOf($"del a{number}")]) { Client = client, Order = JobOrder.All };

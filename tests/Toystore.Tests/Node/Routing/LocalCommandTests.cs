@@ -91,7 +91,8 @@ public sealed class LocalCommandTests
     [Fact]
     public void A_prefix_with_a_collection_in_any_database_cannot_become_local() => TestCluster.Run(Shape, async cluster =>
         {
-            var (engine, key) = (cluster.Nodes[0].Engine, Key.From(Databases.Join(7, "late/set"u8.ToArray()).ToArray()));
+            var engine = cluster.Nodes[0].Engine;
+            var key = Key.From(Databases.Join(7, "late/set"u8.ToArray()).ToArray());
             await cluster.CallAsync(0, "set late/string 1");
             await engine.Commands.RunAsync(Words.Of("sadd", key, "a"));
             Assert.Contains("late/set in database 7", await engine.FindObjectionToLocalAsync("late/", default), StringComparison.Ordinal);

@@ -17,7 +17,8 @@ public sealed class PipelineOrderTests
     [Fact]
     public void A_lock_is_not_released_before_the_write_that_it_protects() => TestCluster.Run(Five, async cluster =>
         {
-            var (data, mutex) = (cluster.KeyOf(1, 2, 3), cluster.KeyOf(4, 2, 3));
+            var data = cluster.KeyOf(1, 2, 3);
+            var mutex = cluster.KeyOf(4, 2, 3);
             await cluster.AskAsync(4, $"set {mutex} held nx");
             cluster.Link(4, 1).Hold();
             var pipeline = SendAsync(cluster, 4, $"incr {data}", $"del {mutex}");
@@ -33,7 +34,8 @@ public sealed class PipelineOrderTests
     [InlineData(Passage.LoseRequest)]
     public void A_batch_across_leaders_runs_once_and_in_order_if_its_call_is_lost(Passage loss) => TestCluster.Run(Five, async cluster =>
         {
-            var (a, b) = (cluster.KeyOf(1, 2, 3), cluster.KeyOf(2, 3, 4));
+            var a = cluster.KeyOf(1, 2, 3);
+            var b = cluster.KeyOf(2, 3, 4);
             var batches = 0;
             cluster.Link(4, 0).Rule = request => request is PeerRequest.ToLeader && batches++ == 0 ? loss : Passage.Deliver;
             var replies = await SendAsync(cluster, 4, $"incr {a}", $"incr {b}", $"get {a}", $"incr {a}", $"set {b} 7", $"incr {b}");
@@ -59,7 +61,9 @@ public sealed class PipelineOrderTests
     public void A_slot_without_a_majority_stops_neither_merging_writes_nor_other_slots(bool spansSlots) =>
         TestCluster.Run(Five, async cluster =>
         {
-            var (fine, other, lost) = (cluster.KeyOf(1, 0, 2), cluster.KeyOf(2, 0, 1), cluster.KeyOf(2, 3, 4));
+            var fine = cluster.KeyOf(1, 0, 2);
+            var other = cluster.KeyOf(2, 0, 1);
+            var lost = cluster.KeyOf(2, 3, 4);
             cluster.Isolate(3);
             cluster.Isolate(4);
             string[] requests =
@@ -106,7 +110,8 @@ public sealed class PipelineOrderTests
     [Fact]
     public void A_script_that_returns_an_error_like_a_refusal_runs_once() => TestCluster.Run(Five, async cluster =>
         {
-            var (a, b) = (cluster.KeyOf(1, 2, 3), cluster.KeyOf(2, 3, 4));
+            var a = cluster.KeyOf(1, 2, 3);
+            var b = cluster.KeyOf(2, 3, 4);
             var script = $"eval redis.call('incr',KEYS[1])return{{err='CLUSTERDOWN\\32x'}} 1 {a}";
             Assert.Equal("1 2 CLUSTERDOWN", await SendAsync(cluster, 4, $"incr {b}", $"incr {b}", script));
             Assert.Equal("1", await cluster.AskAsync(4, $"get {a}"));

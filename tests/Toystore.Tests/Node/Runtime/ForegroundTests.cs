@@ -75,7 +75,8 @@ public sealed class ForegroundTests
     {
         var foreground = new Foreground(_time);
         var pace = new HealingPace(_time, foreground);
-        var (before, pacing) = (pace.BytesPerSecond, new List<Task>());
+        var before = pace.BytesPerSecond;
+        var pacing = new List<Task>();
         Take(foreground, 400, 1);
         EndWindow(foreground, Busy);
         for (var i = 0; i < 20; i++)

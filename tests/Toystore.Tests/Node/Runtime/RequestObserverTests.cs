@@ -139,7 +139,9 @@ public sealed class RequestObserverTests : IDisposable
     public void Measuring_a_request_allocates_nothing()
     {
         using var meter = new Meter("other");
-        var (counters, time, measured) = (new NodeCounters(), TimeProvider.System, 0);
+        var counters = new NodeCounters();
+        var time = TimeProvider.System;
+        var measured = 0;
         var metrics = new RequestMetrics(meter, static () => 0, 1, counters);
         var observer = new RequestObserver(new NodeId(1), counters, new Foreground(time), metrics, time);
         using var listener = new MeterListener();

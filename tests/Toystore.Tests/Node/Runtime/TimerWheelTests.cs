@@ -47,7 +47,8 @@ public sealed class TimerWheelTests
     public void An_entry_is_woken_although_its_node_has_stopped(bool isLater)
     {
         var time = new ManualTime();
-        var (wheel, entry) = (new TimerWheel(time), new Entry(time));
+        var wheel = new TimerWheel(time);
+        var entry = new Entry(time);
         var due = Deadline.After(TimeSpan.FromSeconds(1), time);
         wheel.Schedule(entry, due);
         if (isLater)
@@ -83,7 +84,8 @@ public sealed class TimerWheelTests
     [Fact]
     public void A_deadline_may_be_later_than_a_timer_of_the_system_can_wait()
     {
-        var (wheel, entry) = (new TimerWheel(TimeProvider.System), new Entry(new ManualTime()));
+        var wheel = new TimerWheel(TimeProvider.System);
+        var entry = new Entry(new ManualTime());
         wheel.Schedule(entry, Deadline.After(TimeSpan.FromDays(400), TimeProvider.System));
         Assert.True(wheel.Cancel(entry));
         wheel.DisarmIfIdle();

@@ -21,7 +21,9 @@ public sealed class DirectOutputTests : IDisposable
         listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         listener.Listen();
         _near.Connect(listener.LocalEndPoint!);
-        (_far, _near.Blocking, _output) = (listener.Accept(), false, new DirectOutput(_near, _pipe.Writer));
+        _far = listener.Accept();
+        _output = new DirectOutput(_near, _pipe.Writer);
+        _near.Blocking = false;
     }
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

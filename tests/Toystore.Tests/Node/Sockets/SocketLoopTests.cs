@@ -34,9 +34,11 @@ public sealed class SocketLoopTests : IAsyncLifetime
     public async Task More_bytes_than_any_buffer_holds_come_back_in_order()
     {
         await _loops.ConnectAsync(_client, _listener.EndPoint, Cancel);
-        var (near, far) = (_loops.Serve(_client), (await _listener.AcceptAsync(Cancel))!);
+        var near = _loops.Serve(_client);
+        var far = (await _listener.AcceptAsync(Cancel))!;
         var echoing = far.Transport.Input.CopyToAsync(far.Transport.Output, Cancel);
-        var (sent, received) = (new byte[24 << 20], new byte[24 << 20]);
+        var sent = new byte[24 << 20];
+        var received = new byte[24 << 20];
         new Random(1).NextBytes(sent);
         var sending = near.Output.WriteAsync(sent, Cancel);
         await near.Input.AsStream().ReadExactlyAsync(received, Cancel);
@@ -54,10 +56,14 @@ public sealed class SocketLoopTests : IAsyncLifetime
     {
         await _client.ConnectAsync(_listener.EndPoint, Cancel);
         await using var served = (await _listener.AcceptAsync(Cancel))!;
-        var (random, output, sent, received) = (new Random(1), served.Transport.Output, new byte[48 << 20], new byte[48 << 20]);
+        var random = new Random(1);
+        var output = served.Transport.Output;
+        var sent = new byte[48 << 20];
+        var received = new byte[48 << 20];
         using var stream = new NetworkStream(_client);
         random.NextBytes(sent);
-        var (read, waits) = (0, 0);
+        var read = 0;
+        var waits = 0;
         for (var at = 0; at < sent.Length; )
         {
             var piece = sent.AsMemory(at, Math.Min(sent.Length - at, random.Next(1 << random.Next(17))));
@@ -106,7 +112,8 @@ public sealed class SocketLoopTests : IAsyncLifetime
     {
         await _client.ConnectAsync(_listener.EndPoint, Cancel);
         await using var served = (await _listener.AcceptAsync(Cancel))!;
-        var (output, one) = (served.Transport.Output, new byte[1]);
+        var output = served.Transport.Output;
+        var one = new byte[1];
         output.CancelPendingFlush();
         Assert.True((await output.WriteAsync(one, Cancel)).IsCanceled);
         Assert.False((await output.WriteAsync(one, Cancel)).IsCanceled);
@@ -214,7 +221,8 @@ public sealed class SocketLoopTests : IAsyncLifetime
     public async Task A_thread_that_hangs_is_replaced()
     {
         using var loop = new SocketLoop(_time);
-        var (hangs, goesOn) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), new TaskCompletionSource());
+        var hangs = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var goesOn = new TaskCompletionSource();
         loop.Run(() =>
         {
             hangs.SetResult();

@@ -35,7 +35,8 @@ public sealed class AllOrNothingTests
             async (cluster, a, b) =>
             {
                 cluster.Part(0, 1, 2, 4);
-                var (first, second) = (ToystoreCommand.Of("SADD", a, "m"), ToystoreCommand.Of("SADD", b, "m"));
+                var first = ToystoreCommand.Of("SADD", a, "m");
+                var second = ToystoreCommand.Of("SADD", b, "m");
                 Assert.IsType<CommandOutcome.NotDone>(await CommitAsync(cluster, first, second));
                 Assert.IsType<CommandOutcome.NotDone>(await CommitAsync(cluster, second));
                 cluster.Heal();

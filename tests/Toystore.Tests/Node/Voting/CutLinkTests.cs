@@ -14,7 +14,8 @@ public sealed class CutLinkTests
     public void A_transaction_reaches_the_hub_through_the_third_node() =>
         TestCluster.Run(static async cluster =>
         {
-            var (from, to) = (cluster.KeyOf(0, 1, 2), cluster.KeyWhere(static owners => owners[0] == 0, prefix: "other"));
+            var from = cluster.KeyOf(0, 1, 2);
+            var to = cluster.KeyWhere(static owners => owners[0] == 0, prefix: "other");
             await cluster.AskAsync(2, $"rpush {from} a b");
             Assert.Equal("a", await cluster.AskAsync(2, $"lmove {from} {to} left right"));
             cluster.Cut(0, 2, Passage.LoseRequest);

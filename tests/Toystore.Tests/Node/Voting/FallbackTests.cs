@@ -334,7 +334,8 @@ public sealed class FallbackTests
     // Has nodes 2 and 3 promise a higher ballot while their disks write node 1's next proposal.
     private static async Task<T> WithRivalAsync<T>(TestCluster cluster, Func<Task<T>> request)
     {
-        var (owners, rival) = (cluster.Nodes[2..4], cluster.Nodes[0]);
+        var owners = cluster.Nodes[2..4];
+        var rival = cluster.Nodes[0];
         cluster.Delay(1, HoldWorld.IsProposal, 20, 2, 3);
         var running = request();
         await cluster.PassAsync(10);

@@ -54,7 +54,8 @@ public sealed class GivingUpTests
     public void The_next_owner_lends_a_slot_if_the_first_has_a_bad_disk_and_one_cut_link(int members, StoreWrite disk, Passage passage) =>
         TestCluster.Run(VotingWorld.Five with { Members = members }, async cluster =>
         {
-            var (a, b) = (cluster.KeyOf(0, 1, 2), cluster.KeyOf(1, 0, 2));
+            var a = cluster.KeyOf(0, 1, 2);
+            var b = cluster.KeyOf(1, 0, 2);
             cluster.Nodes[0].Store.Writable = disk;
             cluster.Nodes[0].Store.Rule = _ => disk; // even the reserve is used up
             CutOff(cluster, passage, 2);
@@ -88,7 +89,8 @@ public sealed class GivingUpTests
     [InlineData(5)]
     public void Removals_run_when_no_disk_has_room_and_one_link_is_cut(int members) => Run(members, async (cluster, work) =>
         {
-            var (a, b) = (cluster.KeyOf(1, 0, 2), $"{work.B}full");
+            var a = cluster.KeyOf(1, 0, 2);
+            var b = $"{work.B}full";
             await cluster.ExecAsync(0, $"rpush {a} x x x x x x x x x x", $"rpush {b} y y y y y");
             await cluster.PassAsync(10);
             SetDisk(cluster, StoreWrite.Full, Enumerable.Range(0, members));
@@ -111,7 +113,8 @@ public sealed class GivingUpTests
     public void A_full_owner_leads_while_the_two_others_cannot_reach_each_other(int members, int full) =>
         Run(members, async (cluster, work) =>
         {
-            var (one, other) = ((full + 1) % 3, (full + 2) % 3);
+            var one = (full + 1) % 3;
+            var other = (full + 2) % 3;
             SetDisk(cluster, StoreWrite.Full, full);
             cluster.Cut(one, other, Passage.LoseRequest);
             cluster.Link(one, other).Believed = cluster.Link(other, one).Believed = PeerState.Suspect;
@@ -154,7 +157,8 @@ public sealed class GivingUpTests
     [Fact]
     public void Two_full_owners_run_removals_while_the_third_is_cut_off_from_both() => Run(5, async (cluster, _) =>
         {
-            var (a, b) = (cluster.KeyOf(0, 1, 2), cluster.KeyOf(1, 0, 2));
+            var a = cluster.KeyOf(0, 1, 2);
+            var b = cluster.KeyOf(1, 0, 2);
             await cluster.AskAsync(0, $"rpush {a} x");
             await cluster.AskAsync(1, $"rpush {b} y");
             await cluster.PassAsync(10);
@@ -184,7 +188,8 @@ public sealed class GivingUpTests
     [Fact]
     public void The_hub_keeps_its_role_if_nobody_reaches_the_missing_owners() => Run(5, async (cluster, _) =>
         {
-            var (a, b) = (cluster.KeyOf(3, 4, 0), cluster.KeyOf(4, 3, 1));
+            var a = cluster.KeyOf(3, 4, 0);
+            var b = cluster.KeyOf(4, 3, 1);
             cluster.Part(1, 2);
             await cluster.PassAsync(UntilSurveyed);
             Assert.Equal("[1 1]", await cluster.ExecAsync(3, $"incr {a}", $"incr {b}"));
@@ -226,7 +231,8 @@ public sealed class GivingUpTests
     public void Removals_run_when_no_disk_has_room_and_other_writes_as_soon_as_a_quorum_has(int members, StoreWrite first) =>
         Run(members, async (cluster, work) =>
         {
-            var (a, b) = ($"{work.A}full", $"{work.B}full");
+            var a = $"{work.A}full";
+            var b = $"{work.B}full";
             await cluster.ExecAsync(0, $"rpush {a} x x x x x x x x x x x", $"rpush {b} y y y y y y");
             var context = await cluster.PutAsync(0, (Key)$"{work.A}value", "v");
             await cluster.PassAsync(10);

@@ -327,7 +327,8 @@ public sealed class HoldTests
         Run(
             static (cluster, key) =>
             {
-                var (holds, place) = (cluster.HoldsAt(1), StoreKey.Data(key));
+                var holds = cluster.HoldsAt(1);
+                var place = StoreKey.Data(key);
                 Use();
                 var before = GC.GetAllocatedBytesForCurrentThread();
                 var counts = Use();

@@ -34,7 +34,8 @@ public sealed class HubCostTests
             {
                 await WarmUpAsync(cluster, sender, prefix);
                 cluster.Nodes.ForEach(static node => node.Store.HoldWrites());
-                var (script, syncs) = (EnqueueAsync(cluster, sender, prefix), 0);
+                var script = EnqueueAsync(cluster, sender, prefix);
+                var syncs = 0;
                 while (!script.IsCompleted)
                 {
                     await cluster.PassAsync(5);
@@ -90,7 +91,8 @@ public sealed class HubCostTests
     [Fact]
     public void A_large_record_of_other_owners_is_read_by_itself() => TestCluster.Run(VotingWorld.Five, async cluster =>
         {
-            var (large, small) = (cluster.KeyOf(1, 2, 3), cluster.KeyOf(2, 1, 3));
+            var large = cluster.KeyOf(1, 2, 3);
+            var small = cluster.KeyOf(2, 1, 3);
             await cluster.PutAsync(1, large, new string('x', 10_000));
             await ForgetCostsAsync(cluster);
             Assert.Equal("[10001 1]", await cluster.ExecAsync(0, $"append {large} y", $"incr {small}"));
@@ -106,7 +108,8 @@ public sealed class HubCostTests
     public void A_transaction_sees_a_write_that_one_owner_has_missed(int first, int stale) =>
         TestCluster.Run(first == 0 ? Three : VotingWorld.Five, async cluster =>
         {
-            var (a, b) = (cluster.KeyOf(first, first + 1, first + 2), cluster.KeyOf(first + 1, first, first + 2));
+            var a = cluster.KeyOf(first, first + 1, first + 2);
+            var b = cluster.KeyOf(first + 1, first, first + 2);
             await cluster.ExecAsync(0, $"incr {a}", $"incr {b}");
             await cluster.PassAsync(1000);
             cluster.Nodes[stale].Store.Rule = static _ => StoreWrite.Overloaded;
@@ -123,7 +126,8 @@ public sealed class HubCostTests
     public void A_script_that_begins_in_a_slot_without_a_quorum_does_not_block_the_slots_that_it_finds() =>
         TestCluster.Run(VotingWorld.Five, async cluster =>
         {
-            var (lost, healthy) = (cluster.KeyOf(0, 3, 4), cluster.KeyOf(0, 1, 2));
+            var lost = cluster.KeyOf(0, 3, 4);
+            var healthy = cluster.KeyOf(0, 1, 2);
             await cluster.ExecAsync(0, $"incr {lost}", $"incr {healthy}");
             await cluster.PassAsync(1000);
             cluster.Crash(3);

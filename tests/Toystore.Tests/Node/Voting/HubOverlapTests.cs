@@ -189,7 +189,8 @@ public sealed class HubOverlapTests
     public void A_snapshot_that_begins_during_a_script_gets_the_image_of_a_key_that_the_script_finds_later() =>
         Run(async cluster =>
         {
-            var (commands, slot) = (cluster.Nodes[2].Engine.Commands, Slot.Of((Key)"c"));
+            var commands = cluster.Nodes[2].Engine.Commands;
+            var slot = Slot.Of((Key)"c");
             var slow = await BeginLongAsync(cluster, 1, "a b", "c");
             var id = Assert.IsType<Reply.Integer>(await commands.UseSnapshotAsync(slot, SnapshotJobs.ToBegin())).Value;
             _threads.SetResult();

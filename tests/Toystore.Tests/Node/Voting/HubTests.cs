@@ -128,7 +128,8 @@ public sealed class HubTests
         Run(
             async (cluster, a, _) =>
             {
-                var (found, other) = (cluster.KeyOf(lender, 5, 6), cluster.KeyOf(2, 3, 4));
+                var found = cluster.KeyOf(lender, 5, 6);
+                var other = cluster.KeyOf(2, 3, 4);
                 await cluster.StopAsync(0);
                 Assert.Equal("[1 1]", await cluster.ExecAsync(3, $"incr {a}", $"incr {found}"));
                 await cluster.StartAsync(0);
@@ -148,7 +149,8 @@ public sealed class HubTests
                 await cluster.PassAsync(1000);
                 await cluster.StopAsync(4);
                 await cluster.StopAsync(5);
-                var (both, one) = (cluster.ExecAsync(0, $"incr {a}", $"incr {b}"), cluster.AskAsync(0, $"incr {a}"));
+                var both = cluster.ExecAsync(0, $"incr {a}", $"incr {b}");
+                var one = cluster.AskAsync(0, $"incr {a}");
                 Assert.Equal(("CLUSTERDOWN", "2"), (await both, await one));
             }
         );
@@ -223,10 +225,11 @@ public sealed class HubTests
                 await cluster.ExecAsync(5, $"incr {a}", $"incr {b}");
                 Assert.Equal(($"{cluster.Nodes[0].Id}", true), await LeaderAsync());
 
-                async Task<(string?, bool)> LeaderAsync() =>
-                    await cluster.Nodes[6].Engine.View.PlacementAsync(a) is var placement
-                        ? (placement.Leader, placement.IsBorrowed)
-                        : default;
+                async Task<(string?, bool)> LeaderAsync()
+                {
+                    var placement = await cluster.Nodes[6].Engine.View.PlacementAsync(a);
+                    return (placement.Leader, placement.IsBorrowed);
+                }
             }
         );
 
@@ -253,7 +256,8 @@ public sealed class HubTests
     public void A_script_outlasts_a_leader_that_gets_no_ballot_at_its_first_try(int node, int named) =>
         TestCluster.Run(VotingWorld.Five, async cluster =>
         {
-            var (a, b) = (cluster.KeyOf(1, 2, 3), cluster.KeyOf(2, 3, 4));
+            var a = cluster.KeyOf(1, 2, 3);
+            var b = cluster.KeyOf(2, 3, 4);
             cluster.Link(1, 2).Rule = cluster.Link(1, 3).Rule = static request =>
                 request is PeerRequest.Votes ? Passage.Overload : Passage.Deliver;
             var script = Words.Of("eval", $"return {{redis.call('incr', '{a}'), redis.call('incr', '{b}')}}", named, a, b);

@@ -15,7 +15,8 @@ public sealed class LeaderChangeTests
     public void A_leader_that_is_cut_off_gives_out_no_number_and_goes_on_with_writes_that_merge() =>
         TestCluster.Run(VotingWorld.Five, async cluster =>
         {
-            var (owners, other) = (cluster.OwnersOf("{t}"), Enumerable.Range(0, 5).Except(cluster.OwnersOf("{t}")).First());
+            var owners = cluster.OwnersOf("{t}");
+            var other = Enumerable.Range(0, 5).Except(cluster.OwnersOf("{t}")).First();
             Assert.Equal("1", await cluster.AskAsync(owners[0], "incr {t}"));
             cluster.Part(owners[0], other);
             Assert.Equal("2", await cluster.AskAsync(owners[1], "incr {t}"));
@@ -181,7 +182,8 @@ public sealed class LeaderChangeTests
     [Fact]
     public void A_node_that_cannot_reach_the_leader_goes_through_one_that_can() => TestCluster.Run(VotingWorld.Five, async cluster =>
         {
-            var (owners, other) = (cluster.OwnersOf("{t}"), Enumerable.Range(0, 5).Except(cluster.OwnersOf("{t}")).First());
+            var owners = cluster.OwnersOf("{t}");
+            var other = Enumerable.Range(0, 5).Except(cluster.OwnersOf("{t}")).First();
             await cluster.AskAsync(owners[0], "incr {t}");
             cluster.Cut(other, owners[0]);
             cluster.Fabric.Sent.Clear();

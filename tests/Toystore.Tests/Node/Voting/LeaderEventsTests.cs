@@ -8,7 +8,8 @@ public sealed class LeaderEventsTests
     [Fact]
     public void Each_kind_of_event_is_logged_once_a_minute_with_its_total()
     {
-        var (logger, time) = (new FakeLogger(), new FakeTimeProvider());
+        var logger = new FakeLogger();
+        var time = new FakeTimeProvider();
         var events = new LeaderEvents(logger, time);
         for (ushort second = 0; second < 100; second++)
         {

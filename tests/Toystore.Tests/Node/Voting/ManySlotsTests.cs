@@ -57,7 +57,9 @@ public sealed class ManySlotsTests
     [Fact]
     public void A_wrong_guess_in_a_slot_without_a_quorum_does_not_fail_a_script() => TestCluster.Run(VotingWorld.Five, async cluster =>
         {
-            var (first, second, lost) = (cluster.KeyOf(0, 1, 2), cluster.KeyOf(1, 0, 2), cluster.KeyOf(2, 3, 4));
+            var first = cluster.KeyOf(0, 1, 2);
+            var second = cluster.KeyOf(1, 0, 2);
+            var lost = cluster.KeyOf(2, 3, 4);
             await cluster.AskAsync(0, $"incr {first}");
             await cluster.AskAsync(0, $"incr {second}");
             await cluster.StopAsync(3);

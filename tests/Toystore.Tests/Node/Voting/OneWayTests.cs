@@ -52,7 +52,8 @@ public sealed class OneWayTests
     {
         for (var other = 1; other < cluster.Nodes.Count; other++)
         {
-            (cluster.Link(0, other).Rule, cluster.Link(0, other).Believed) = (static _ => Passage.Refuse, PeerState.Refusing);
+            cluster.Link(0, other).Rule = static _ => Passage.Refuse;
+            cluster.Link(0, other).Believed = PeerState.Refusing;
         }
     }
 

@@ -143,7 +143,11 @@ public sealed class SeveralKeysTests
             CancellationToken cancellationToken = default
         )
         {
-            await (key == slow ? delay : Task.CompletedTask);
+            if (key == slow)
+            {
+                await delay;
+            }
+
             return await base.GetAsync(key, options, cancellationToken);
         }
     }

@@ -63,7 +63,9 @@ public sealed class SharedBatchTests
         Run(
             async () =>
             {
-                var (one, other, third) = (new ClientState(), new ClientState(), new ClientState());
+                var one = new ClientState();
+                var other = new ClientState();
+                var third = new ClientState();
                 Assert.Equal(
                     replies,
                     await SendAsync(Eval(Long, _a) with { Client = one }, Incr(_b, one), Incr(_b, other), Incr(_c, third))
@@ -281,7 +283,8 @@ public sealed class SharedBatchTests
 
     private async Task<PeerReply> CallAsync(int to, LeaderRole role, JobBatch batch)
     {
-        var (sender, leader) = (_cluster.Nodes[4], _cluster.Nodes[to].Id);
+        var sender = _cluster.Nodes[4];
+        var leader = _cluster.Nodes[to].Id;
         var request = new PeerRequest.ToLeader(leader, role, new PeerRequest.RunJobs(_receipt.Slot, JobCodec.Encode(batch)));
         var deadline = Deadline.After(TimeSpan.FromSeconds(2), sender.Clock);
         return await sender.Network.CallAsync(leader, sender.Engine.Snapshot.Epoch, request, deadline, CancellationToken.None);
@@ -297,7 +300,9 @@ public sealed class SharedBatchTests
             async cluster =>
             {
                 _cluster = cluster;
-                (_a, _b, _c) = (KeyOf("a", 1, 2, 3), KeyOf("b", 1, 3, 2), KeyOf("c", 1, 3, 2));
+                _a = KeyOf("a", 1, 2, 3);
+                _b = KeyOf("b", 1, 3, 2);
+                _c = KeyOf("c", 1, 3, 2);
                 Assert.Equal("0 0 0", await ValuesAsync());
                 await cluster.PassAsync(1000);
                 cluster.Fabric.Sent.Clear();

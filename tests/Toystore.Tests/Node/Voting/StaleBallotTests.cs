@@ -42,7 +42,8 @@ public sealed class StaleBallotTests
     [Fact]
     public void A_new_ballot_does_not_vouch_for_one_from_before_a_partition() => TestCluster.Run(VotingWorld.Five, async cluster =>
         {
-            var (old, fresh) = (cluster.KeyOf(0, 1, 2), cluster.KeyOf(0, 3, 4));
+            var old = cluster.KeyOf(0, 1, 2);
+            var fresh = cluster.KeyOf(0, 3, 4);
             await cluster.ExecAsync(0, $"sadd {old} 1", $"incr {cluster.KeyOf(1, 2, 3)}");
             await WithoutAsync(cluster, 0, () => cluster.AskAsync(1, $"spop {old}"));
             Assert.Equal("[1 1]", await cluster.ExecAsync(0, $"incr {fresh}", $"sadd {old} 2"));

@@ -24,7 +24,8 @@ public sealed class UnusedLoanTests
     public void A_job_of_one_slot_ends_a_loan_that_was_unused_for_a_second(int members, int pause, bool senderKnowsHub, int leader) =>
         TestCluster.Run(new ClusterShape(members), async cluster =>
         {
-            var (a, b) = (cluster.KeyOf(1, 2, members == 3 ? 0 : 3), cluster.KeyOf(2, 1, 0));
+            var a = cluster.KeyOf(1, 2, members == 3 ? 0 : 3);
+            var b = cluster.KeyOf(2, 1, 0);
             await cluster.ExecAsync(2, $"incr {a}", $"incr {b}");
             Assert.Equal("2", await cluster.AskAsync(senderKnowsHub ? 2 : 0, $"incr {a}"));
             await cluster.PassAsync(pause);
@@ -36,7 +37,8 @@ public sealed class UnusedLoanTests
     public void A_loan_stays_while_transactions_use_it_and_ends_although_jobs_of_one_slot_do() =>
         TestCluster.Run(VotingWorld.Five, async cluster =>
         {
-            var (a, b) = (cluster.KeyOf(1, 2, 3), cluster.KeyOf(2, 1, 0));
+            var a = cluster.KeyOf(1, 2, 3);
+            var b = cluster.KeyOf(2, 1, 0);
             var leaders = new List<int>();
             for (var step = 0; step < 10; step++)
             {
@@ -57,7 +59,8 @@ public sealed class UnusedLoanTests
     public void A_script_that_makes_up_keys_of_its_own_slot_does_not_stay_with_the_hub() =>
         TestCluster.Run(VotingWorld.Five, async cluster =>
         {
-            var (a, b) = (cluster.KeyOf(1, 2, 3), cluster.KeyOf(2, 1, 0));
+            var a = cluster.KeyOf(1, 2, 3);
+            var b = cluster.KeyOf(2, 1, 0);
             await cluster.ExecAsync(2, $"incr {a}", $"incr {b}");
             for (var step = 0; step < 4; step++)
             {
@@ -74,7 +77,8 @@ public sealed class UnusedLoanTests
     [Fact]
     public void A_script_that_finds_another_slot_keeps_both_loans() => TestCluster.Run(VotingWorld.Five, async cluster =>
         {
-            var (a, b) = (cluster.KeyOf(1, 2, 3), cluster.KeyOf(2, 1, 0));
+            var a = cluster.KeyOf(1, 2, 3);
+            var b = cluster.KeyOf(2, 1, 0);
             for (var step = 1; step <= 8; step++)
             {
                 await cluster.PassAsync(400);
@@ -90,7 +94,8 @@ public sealed class UnusedLoanTests
     [Fact]
     public void A_loan_that_was_slow_to_arrive_does_not_count_as_unused() => TestCluster.Run(VotingWorld.Five, async cluster =>
         {
-            var (a, b) = (cluster.KeyOf(1, 2, 3), cluster.KeyOf(2, 1, 0));
+            var a = cluster.KeyOf(1, 2, 3);
+            var b = cluster.KeyOf(2, 1, 0);
             foreach (var lender in new[] { 1, 2 })
             {
                 cluster.Link(0, lender).DelayOf = static request =>

@@ -40,7 +40,10 @@ public sealed class VoteRefillTests
         TestCluster.Run(FiveOwners with { Set = static options => options.Timeout = TimeSpan.FromSeconds(30) }, async cluster =>
         {
             var owners = cluster.OwnersOf("{t}");
-            var (leader, next, wiped, late) = (owners[0], owners[1], owners[3], owners[4]);
+            var leader = owners[0];
+            var next = owners[1];
+            var wiped = owners[3];
+            var late = owners[4];
             await cluster.AskAsync(leader, "incr {t}");
             await cluster.PassAsync(1000);
             foreach (var other in owners[1..])
@@ -136,7 +139,8 @@ public sealed class VoteRefillTests
     [Fact]
     public void A_refill_copies_the_open_vote() => TestCluster.Run(VotingWorld.Five with { Members = 7 }, async cluster =>
         {
-            var (a, b) = (cluster.KeyOf(1, 2, 3), cluster.KeyOf(4, 5, 6));
+            var a = cluster.KeyOf(1, 2, 3);
+            var b = cluster.KeyOf(4, 5, 6);
             await cluster.ExecAsync(0, $"set {a} 100", $"set {b} 0");
             await cluster.PassAsync(1000);
             cluster.Lose(0, VoteKind.Store, 2, 3);
@@ -219,7 +223,9 @@ public sealed class VoteRefillTests
         TestCluster.Run(FiveOwners with { Set = static options => options.Timeout = TimeSpan.FromSeconds(30) }, async cluster =>
         {
             var owners = cluster.OwnersOf("{t}");
-            var (leader, rotten, late) = (owners[0], owners[3], owners[4]);
+            var leader = owners[0];
+            var rotten = owners[3];
+            var late = owners[4];
             await cluster.AskAsync(leader, "incr {t}");
             await cluster.PassAsync(3000);
             foreach (var other in owners[1..])
@@ -349,7 +355,8 @@ public sealed class VoteRefillTests
     [Fact]
     public void An_owner_keeps_its_vote_until_a_quorum_has_stored_the_records() => TestCluster.Run(VotingWorld.Five, async cluster =>
         {
-            var (a, b) = (cluster.KeyOf(1, 2, 3), cluster.KeyOf(2, 3, 4));
+            var a = cluster.KeyOf(1, 2, 3);
+            var b = cluster.KeyOf(2, 3, 4);
             await cluster.ExecAsync(0, $"set {a} 100", $"set {b} 0");
             await cluster.PassAsync(1000);
             cluster.Lose(0, VoteKind.Store, 2, 3, 4);

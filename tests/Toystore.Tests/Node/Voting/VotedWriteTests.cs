@@ -101,7 +101,8 @@ public sealed class VotedWriteTests
             async (cluster, key) =>
             {
                 await cluster.CallAsync(1, $"xgroup create {key} g 0 mkstream");
-                var (acknowledged, delivered) = (new List<string>(), "");
+                var acknowledged = new List<string>();
+                var delivered = "";
                 Action[] faults = [() => cluster.Cut(1, 2), () => cluster.Part(0, 1), () => cluster.Part(2, 4), cluster.Heal];
                 foreach (var (phase, fault) in faults.Index())
                 {

@@ -38,7 +38,8 @@ internal static class VotingWorld
     /// <summary>Delivers the last proposal that a node has sent to an owner, as if it had been delayed, and returns the verdict.</summary>
     public static async Task<VoteVerdict> ProposeAgainAsync(this TestCluster cluster, int from, int to)
     {
-        var (sender, owner) = (cluster.Nodes[from], cluster.Nodes[to].Id);
+        var sender = cluster.Nodes[from];
+        var owner = cluster.Nodes[to].Id;
         var late = cluster.Fabric.Sent.FindLast(sent =>
             sent.To == owner
             && sent.Request is PeerRequest.Votes { Kind: VoteKind.Propose, Each.Length: > 0 } votes

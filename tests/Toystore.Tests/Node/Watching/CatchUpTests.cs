@@ -99,7 +99,8 @@ public sealed class CatchUpTests
 
     private static void Run(Func<TestCluster, Feed, List<Key>, Task> scenario) => TestCluster.Run(VotingWorld.Five, async cluster =>
         {
-            var (feed, listener) = (cluster.Nodes[0].Engine.Feed, new Listener());
+            var feed = cluster.Nodes[0].Engine.Feed;
+            var listener = new Listener();
             await feed.AddAsync(listener);
             await cluster.PassAsync(10);
             await scenario(cluster, feed, listener.Reported);

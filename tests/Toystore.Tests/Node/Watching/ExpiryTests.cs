@@ -69,7 +69,15 @@ public sealed class ExpiryTests
                 var subscriber = await Subscriber.StartAsync(cluster);
                 await AskAsync(cluster, key, before);
                 await subscriber.TakeAsync(1011); // between two ticks of the timers
-                await (next == "put" ? PutAsync(cluster, key, null) : AskAsync(cluster, key, next));
+                if (next == "put")
+                {
+                    await PutAsync(cluster, key, null);
+                }
+                else
+                {
+                    await AskAsync(cluster, key, next);
+                }
+
                 Assert.Equal(events, await subscriber.TakeAsync(600));
                 Assert.Equal("", await subscriber.TakeAsync(20_000));
             }
@@ -110,7 +118,9 @@ public sealed class ExpiryTests
     [Fact]
     public void More_keys_than_a_queue_holds_may_expire_in_one_moment()
     {
-        var (queue, end, taken) = (new ExpiryQueue(capacity: 4), new UnixTime(1000), new List<Key>());
+        var queue = new ExpiryQueue(capacity: 4);
+        var end = new UnixTime(1000);
+        var taken = new List<Key>();
         var keys = Enumerable.Range(0, 10).Select(static number => (Key)$"{number}").ToList();
         for ((UnixTime, Key)? from = (end, default); from is { } first && taken.Count <= keys.Count; from = queue.TakeDropped(end))
         {

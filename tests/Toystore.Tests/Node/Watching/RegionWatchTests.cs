@@ -104,7 +104,8 @@ public sealed class RegionWatchTests
     [Slow]
     public void A_watch_misses_nothing_while_the_voters_move_to_another_region() => RegionWorld.Run(EastVotes, async world =>
         {
-            var (written, reported) = (new HashSet<Key>(), new HashSet<Key>());
+            var written = new HashSet<Key>();
+            var reported = new HashSet<Key>();
             _ = world.AtAsync(0, node =>
                 node.Store.WatchAsync("k").OfType<WatchEvent.Written>().CountAsync(change => reported.Add(change.Key))
             );
@@ -192,7 +193,8 @@ public sealed class RegionWatchTests
 
     private static async Task<(Feed Feed, Listener Listener)> ListenAsync(TestCluster cluster, int node)
     {
-        var (feed, listener) = (cluster.Nodes[node].Engine.Feed, new Listener(wantsEvents: false));
+        var feed = cluster.Nodes[node].Engine.Feed;
+        var listener = new Listener(wantsEvents: false);
         await feed.AddAsync(listener);
         await cluster.PassAsync(200);
         listener.Heard.Clear();

@@ -46,10 +46,8 @@ public sealed class WatchCodecTests
         ];
         for (var left = 50_000; left > 0; left--)
         {
-            var (bytes, before) = (
-                ExchangeCodecTests.Mutate(samples[random.Next(samples.Length)], random),
-                GC.GetAllocatedBytesForCurrentThread()
-            );
+            var bytes = ExchangeCodecTests.Mutate(samples[random.Next(samples.Length)], random);
+            var before = GC.GetAllocatedBytesForCurrentThread();
             _ = (WatchCodec.ReadRequest(bytes), WatchCodec.ReadReply(bytes));
             Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1 << 20);
         }

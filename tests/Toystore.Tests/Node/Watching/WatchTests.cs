@@ -108,7 +108,9 @@ public sealed class WatchTests
     public void A_stalled_watcher_holds_one_large_value_and_all_that_it_holds_is_counted() =>
         Run(async cluster =>
         {
-            var (memory, first, second) = (new Account(), new TaskCompletionSource(), new TaskCompletionSource());
+            var memory = new Account();
+            var first = new TaskCompletionSource();
+            var second = new TaskCompletionSource();
             using var watcher = await TestWatcher.StartAsync(cluster, 0, options: new() { IncludesValues = true, Memory = memory });
             watcher.Reading = first.Task;
             await cluster.PutAsync(1, "small", "v");

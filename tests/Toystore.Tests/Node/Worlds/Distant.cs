@@ -39,7 +39,8 @@ internal static class Distant
     /// <summary>Returns the last value of a key on the disk of each owner in a region; "-" where there is none.</summary>
     public static async Task<string> CopiesInAsync(this TestCluster cluster, string region, Key key)
     {
-        var (ring, values) = (cluster.Nodes[0].Engine.Snapshot.Whole.Ring, new List<string>());
+        var ring = cluster.Nodes[0].Engine.Snapshot.Whole.Ring;
+        var values = new List<string>();
         foreach (var node in cluster.NodesIn(region).Select(node => cluster.Nodes[node]).Where(node => ring.IsOwner(Slot.Of(key), node.Id)))
         {
             var read = await node.Store.Kept.GetAsync(StoreKey.Data(key), CancellationToken.None);

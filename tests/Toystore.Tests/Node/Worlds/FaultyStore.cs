@@ -191,7 +191,11 @@ internal sealed class FaultyStore(MemoryStore kept) : IStore
 
     public ValueTask<StoreWrite> WriteAsync(StoreBatch batch, Durability durability, CancellationToken cancellationToken)
     {
-        batch = CopiesBatches ? CopyOf(batch) : batch;
+        if (CopiesBatches)
+        {
+            batch = CopyOf(batch);
+        }
+
         lock (Asked)
         {
             Asked.Add((batch, durability));

@@ -126,7 +126,11 @@ internal sealed class TestCluster
             var setup = OptionsReader.Read(_options, out var problems);
             Assert.Empty(problems);
             var founded = (shape.Regions?.Spread(setup!) ?? setup!).Topology.FoundedAt(ClusterLevel.Newest);
-            founded = shape.IsLaidOut ? founded.LaidOut() : founded;
+            if (shape.IsLaidOut)
+            {
+                founded = founded.LaidOut();
+            }
+
             return shape.Settings is { } settings ? founded.With(settings) : founded;
         });
         for (var i = 0; i < shape.Members; i++)

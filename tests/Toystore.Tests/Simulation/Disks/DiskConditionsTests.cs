@@ -13,10 +13,8 @@ public sealed class DiskConditionsTests
     public void A_write_takes_as_long_as_the_disk() =>
         DiskWorld.Run(async world =>
         {
-            (world.Conditions.Write, world.Conditions.Sync) = (
-                new Latency(TimeSpan.FromMilliseconds(3), default),
-                new Latency(TimeSpan.FromMilliseconds(40), default)
-            );
+            world.Conditions.Write = new Latency(TimeSpan.FromMilliseconds(3), default);
+            world.Conditions.Sync = new Latency(TimeSpan.FromMilliseconds(40), default);
             await Put(world.Open(), At(0, 0), 1);
             Assert.Equal(TimeSpan.FromMilliseconds(43).Ticks, world.Loop.Now);
         });
@@ -25,7 +23,8 @@ public sealed class DiskConditionsTests
     public void Queued_writes_share_one_sync() =>
         DiskWorld.Run(async world =>
         {
-            (world.Conditions.Write, world.Conditions.Sync) = (default, new Latency(TimeSpan.FromMilliseconds(10), default));
+            world.Conditions.Write = default;
+            world.Conditions.Sync = new Latency(TimeSpan.FromMilliseconds(10), default);
             var store = world.Open();
             await Task.WhenAll(Enumerable.Range(0, 50).Select(i => Put(store, At(0, i), 1).AsTask()));
             Assert.Equal(TimeSpan.FromMilliseconds(10).Ticks, world.Loop.Now);
@@ -67,7 +66,8 @@ public sealed class DiskConditionsTests
     public void A_hung_read_resumes_when_released() =>
         DiskWorld.Run(async world =>
         {
-            (world.Conditions.ReadsFromMemory, world.Conditions.ReadsHang) = (0, true);
+            world.Conditions.ReadsFromMemory = 0;
+            world.Conditions.ReadsHang = true;
             var read = world.Open().GetAsync(At(0, 0), default);
             await world.PassAsync(60_000);
             Assert.False(read.IsCompleted);
@@ -153,7 +153,8 @@ public sealed class DiskConditionsTests
     public void A_failed_write_is_invisible_but_may_appear_after_a_restart(int stays, Durability durability) =>
         DiskWorld.Run(async world =>
         {
-            (world.Conditions.WriteErrors, world.Conditions.FailedWritesStay) = (1, stays);
+            world.Conditions.WriteErrors = 1;
+            world.Conditions.FailedWritesStay = stays;
             var store = world.Open();
             Assert.Equal(StoreWrite.Failed, await Put(store, At(0, 0), 1, durability));
             Assert.Null(await GetAsync(store, At(0, 0)));
@@ -177,7 +178,8 @@ public sealed class DiskConditionsTests
     public void A_read_that_fails_is_unreadable_and_a_scan_that_fails_throws() =>
         DiskWorld.Run(async world =>
         {
-            (world.Conditions.ReadErrors, world.Conditions.ReadsFromMemory) = (1, 0);
+            world.Conditions.ReadErrors = 1;
+            world.Conditions.ReadsFromMemory = 0;
             var store = world.Open();
             await Put(store, At(0, 0), 1);
             Assert.Equal(StoreReadStatus.Unreadable, (await store.GetAsync(At(0, 0), Cancel)).Status);

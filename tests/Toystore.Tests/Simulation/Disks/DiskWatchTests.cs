@@ -87,13 +87,15 @@ public sealed class DiskWatchTests
 
         static (string Heard, ulong Hash) Storm(ulong seed)
         {
-            var (heard, hash) = ("", 0UL);
+            var heard = "";
+            var hash = 0UL;
             DiskWorld.Run(
                 async world =>
                 {
                     var watch = Watch(world.Disk);
                     await StormAsync(world);
-                    (heard, hash) = (string.Join('\n', watch.Heard), world.Loop.Hash);
+                    heard = string.Join('\n', watch.Heard);
+                    hash = world.Loop.Hash;
                 },
                 seed,
                 shards: 3
@@ -136,10 +138,13 @@ public sealed class DiskWatchTests
         {
             var store = world.Open();
             var calls = new List<Task<StoreWrite>>();
-            (world.Conditions.WriteErrors, world.Conditions.QueueBatchesMax) = (chance.Next(3) == 0 ? 0.02 : 0, chance.Next(2, 50));
+            world.Conditions.WriteErrors = chance.Next(3) == 0 ? 0.02 : 0;
+            world.Conditions.QueueBatchesMax = chance.Next(2, 50);
             for (var i = 0; i < 60; i++)
             {
-                var (slot, name, durability) = (chance.Next(9), chance.Next(6), (Durability)chance.Next(2));
+                var slot = chance.Next(9);
+                var name = chance.Next(6);
+                var durability = (Durability)chance.Next(2);
                 var batch = new StoreBatch().Put(At(slot + 1, name), new[] { (byte)i });
                 calls.Add(
                     chance.Next(8) switch

@@ -13,7 +13,8 @@ public sealed class SparedRecordTests
     public void The_only_copy_of_the_topology_can_be_spared_when_bits_flip() =>
         Pump.Run(async loop =>
         {
-            var (disk, place) = (new SimulatedDisk("n1", 3), HostedAcceptor.Place);
+            var disk = new SimulatedDisk("n1", 3);
+            var place = HostedAcceptor.Place;
             await using var store = new SimulatedStore(disk, new Life(loop, "n1"), new Chance(8), new DiskConditions());
             await store.WriteAsync(new StoreBatch().Put(place, new byte[20]), Durability.Fsync, CancellationToken.None);
             Assert.Null(disk.DamageAny(StoreArea.System, Damage.FlippedBit, new Chance(1), spared: place));

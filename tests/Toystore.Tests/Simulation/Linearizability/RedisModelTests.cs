@@ -31,7 +31,8 @@ public sealed class RedisModelTests(RedisServer server) : IClassFixture<RedisSer
             var episode = new Episode(seed % 4 == 0 ? mix with { Scope = OrderScope.Slot } : mix, $"{seed}", new Random(seed));
             while (!episode.IsFull)
             {
-                var (ofFirst, ofSecond) = (episode.BeginPipeline("a", Tick()), episode.BeginPipeline("b", Tick()));
+                var ofFirst = episode.BeginPipeline("a", Tick());
+                var ofSecond = episode.BeginPipeline("b", Tick());
                 second.Send(ofSecond);
                 first.Send(ofFirst);
                 ofFirst.ForEach(call => Receive(first, call));

@@ -41,15 +41,13 @@ public sealed class DeterminismTests
             var peers = new[] { await world.StartAsync(1), await world.StartAsync(2), await world.StartAsync(3) };
             foreach (var wire in world.Network.Wires)
             {
-                (wire.Loss, wire.Duplication, wire.Reordering, wire.Pieces, wire.SlowWrites, wire.Hiccups, wire.BytesInFlightMax) = (
-                    0.05,
-                    0.1,
-                    0.1,
-                    0.3,
-                    0.2,
-                    0.02,
-                    500
-                );
+                wire.Loss = 0.05;
+                wire.Duplication = 0.1;
+                wire.Reordering = 0.1;
+                wire.Pieces = 0.3;
+                wire.SlowWrites = 0.2;
+                wire.Hiccups = 0.02;
+                wire.BytesInFlightMax = 500;
             }
 
             var ended = 0;
@@ -80,7 +78,8 @@ public sealed class DeterminismTests
                         world.Network.Break(victim.From, victim.To);
                         break;
                     case 2:
-                        (victim.Refuses, victim.Swallows) = (chance.Hits(0.2), chance.Hits(0.2));
+                        victim.Refuses = chance.Hits(0.2);
+                        victim.Swallows = chance.Hits(0.2);
                         break;
                     case 3 when chance.Hits(0.3):
                         peers[2].Transport.LosesPower = chance.Hits(0.5);

@@ -174,7 +174,8 @@ public sealed class SimulatedNetworkTests
             {
                 await n1.AskAsync(2, PeerWorld.Digest('a'));
                 var wire = world.Network[PeerWorld.Id(1), PeerWorld.Id(2)];
-                (wire.BytesInFlightMax, wire.IsCut) = (10_000, true);
+                wire.BytesInFlightMax = 10_000;
+                wire.IsCut = true;
                 var sent = n1.AskAsync(2, PeerWorld.Store(20_000), 5 * Second);
                 await world.Loop.PassAsync(TimeSpan.FromMilliseconds(10));
                 var queued = n1.AskAsync(2, PeerWorld.Store(20_000), 5 * Second);
@@ -195,7 +196,8 @@ public sealed class SimulatedNetworkTests
             {
                 await n1.AskAsync(2, PeerWorld.Digest('a'));
                 var wire = world.Network[PeerWorld.Id(1), PeerWorld.Id(2)];
-                (wire.BytesInFlightMax, wire.BytesPerSecond) = (1_000, 10_000);
+                wire.BytesInFlightMax = 1_000;
+                wire.BytesPerSecond = 10_000;
                 var asked = Enumerable.Range(0, 10).Select(_ => n1.AskAsync(2, PeerWorld.Store(20_000), 60 * Second)).ToArray();
                 var replies = await Task.WhenAll(asked);
                 Assert.Contains(replies, reply => reply is PeerReply.Overloaded);
@@ -271,7 +273,10 @@ public sealed class SimulatedNetworkTests
                 await n1.AskAsync(2, PeerWorld.Digest('a'));
                 foreach (var wire in world.Network.Wires)
                 {
-                    (wire.Reordering, wire.Duplication, wire.Pieces, wire.SlowWrites) = (0.3, 0.3, 0.7, 0.3);
+                    wire.Reordering = 0.3;
+                    wire.Duplication = 0.3;
+                    wire.Pieces = 0.7;
+                    wire.SlowWrites = 0.3;
                 }
 
                 var sizes = Enumerable.Range(0, 300).Select(i => 1 + (i * 37 % 2000)).ToArray();

@@ -136,7 +136,8 @@ public class GoodHistoryTests
     public void A_write_of_a_batch_may_be_replaced_before_any_disk_shows_it()
     {
         var script = new Script();
-        var (first, second) = (script.Put(key: Script.Lww), script.Put(key: Script.Lww, client: 2));
+        var first = script.Put(key: Script.Lww);
+        var second = script.Put(key: Script.Lww, client: 2);
         script.Write(second, 0, 1);
         script.History.End(first, new WriteOutcome.Done(default, 2, WriteDurability.Fsync));
         script.AssertFine();

@@ -222,7 +222,11 @@ internal sealed class Script : IClusterUnderTest
     public SeenContext Done(WriteOp write, int copies = 2)
     {
         var vector = write.Seen?.Vector ?? default;
-        vector = write.Dots.Count == 1 ? vector.With(write.Dots[0]) : vector;
+        if (write.Dots.Count == 1)
+        {
+            vector = vector.With(write.Dots[0]);
+        }
+
         return History.End(write, new WriteOutcome.Done(Token(write.Key, vector), copies, write.Durability))!;
     }
 

@@ -80,7 +80,8 @@ public sealed class RedisServer : IAsyncLifetime
             _process.Dispose();
         }
 
-        (_connection, _process) = (null, null);
+        _connection = null;
+        _process = null;
     }
 
     /// <summary>It stands still, and what is sent to it waits.</summary>

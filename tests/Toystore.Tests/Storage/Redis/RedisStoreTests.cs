@@ -116,7 +116,8 @@ public sealed class RedisStoreTests : IAsyncLifetime
     {
         _options = _options with { Timeout = TimeSpan.FromSeconds(3) };
         await using var store = await OpenAsync();
-        var (b, slot) = (StoreKey.Data("b"), A.Slot);
+        var b = StoreKey.Data("b");
+        var slot = A.Slot;
         Assert.Equal(StoreWrite.Done, await PutAsync(store, 1));
 
         _server.Pause();
@@ -169,10 +170,8 @@ public sealed class RedisStoreTests : IAsyncLifetime
         await using var store = await OpenAsync();
         Assert.Equal(StoreWrite.Done, await PutAsync(store, 1));
         await _server.AskAsync("CONFIG", "SET", "maxmemory", "1");
-        var (put, delete) = (
-            PutAsync(store, 2),
-            store.WriteAsync(new StoreBatch().Delete(StoreKey.Data("b")), Durability.Fsync, Cancel).AsTask()
-        );
+        var put = PutAsync(store, 2);
+        var delete = store.WriteAsync(new StoreBatch().Delete(StoreKey.Data("b")), Durability.Fsync, Cancel).AsTask();
         Assert.Equal((StoreWrite.Full, StoreWrite.Done), (await put, await delete));
         Assert.Contains("no memory left", store.State.Problem, StringComparison.Ordinal);
         Assert.Equal(StoreWrite.Full, await PutAsync(store, 2));

@@ -33,7 +33,8 @@ public sealed class ReclaimPolicyTests
     [Fact]
     public void Large_values_that_stay_are_merged_again_only_after_as_many_bytes_were_written()
     {
-        var (policy, merges) = (PolicyWith(left: 10), 0);
+        var policy = PolicyWith(left: 10);
+        var merges = 0;
         for (var sweep = 0; sweep < 100; sweep++)
         {
             _written += 100;
@@ -74,7 +75,8 @@ public sealed class ReclaimPolicyTests
             WriteBufferBytes = 2 << 20,
         };
         await using var store = RocksDbStore.Open(options, _time);
-        var (random, cancel) = (new Random(1), TestContext.Current.CancellationToken);
+        var random = new Random(1);
+        var cancel = TestContext.Current.CancellationToken;
         var keys = Enumerable.Range(0, records).Select(static number => StoreKey.Data($"key {number}")).ToArray();
         foreach (var key in keys)
         {

@@ -12,7 +12,8 @@ public sealed unsafe class RecordIndexTests
     [InlineData(40_000)]
     public void Every_entry_is_found_until_it_is_removed(int keys)
     {
-        var (index, random) = (new RecordIndex(), new Random(keys));
+        var index = new RecordIndex();
+        var random = new Random(keys);
         var places = Enumerable.Range(0, keys).Select(static number => StoreKey.Data($"k{number}")).ToArray();
         var entries = new nint[keys];
         for (var step = 0; step < 300_000; step++)

@@ -105,7 +105,8 @@ public sealed class RecordTableTests : IDisposable
     [Fact]
     public void Records_that_fit_are_not_evicted_for_the_entries_that_they_have_replaced()
     {
-        var (keys, record) = (Enumerable.Range(0, 4_500).Select(static i => $"k{i}").ToList(), new string('x', 100));
+        var keys = Enumerable.Range(0, 4_500).Select(static i => $"k{i}").ToList();
+        var record = new string('x', 100);
         foreach (var key in keys)
         {
             _table.Add(StoreKey.Data(key), [], Miss(key));
@@ -258,7 +259,8 @@ public sealed class RecordTableTests : IDisposable
     public void The_records_of_a_large_slot_are_saved_near_their_neighbours_and_none_is_missed_that_comes_meanwhile()
     {
         var table = new RecordTable(64 << 20);
-        var (written, saved) = (0, new List<ulong>());
+        var written = 0;
+        var saved = new List<ulong>();
         WriteMore(20_000);
         for (; table.UnsavedBytes > 0; table.EndSaving(areSaved: true))
         {
