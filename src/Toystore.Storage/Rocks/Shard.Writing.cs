@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Toystore.Core.Placement;
 
 namespace Toystore.Storage.Rocks;
 
@@ -385,11 +384,4 @@ internal sealed unsafe partial class Shard
         Native.rocksdb_writebatch_destroy(batch);
         batch = Native.rocksdb_writebatch_create();
     }
-}
-
-/// <summary>The slots of one shard among several.</summary>
-internal readonly record struct ShardShare(int Index, int Shards)
-{
-    /// <summary>True if a slot belongs to the shard.</summary>
-    public bool Has(Slot slot) => Shards == 1 || slot.Index % Shards == Index;
 }
