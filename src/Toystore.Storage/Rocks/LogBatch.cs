@@ -50,6 +50,27 @@ internal sealed class LogBatch
         _count++;
     }
 
+    /// <summary>Adds a record, or its removal.</summary>
+    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> record, bool delete)
+    {
+        if (delete)
+        {
+            Delete(key);
+        }
+        else
+        {
+            Put(key, record);
+        }
+    }
+
+    /// <summary>Adds the name that belongs to a record's key, or the removal of that name. Overwrites a byte of the key.</summary>
+    public void PutName(Span<byte> record, bool delete)
+    {
+        var name = record[(StoreKeyBytes.HeaderLength(StoreArea.Data) - 1)..];
+        name[0] = StoreKeyBytes.Names;
+        Put(name, [], delete);
+    }
+
     /// <summary>Adds the changes of a native batch.</summary>
     public void Add(ReadOnlySpan<byte> batch)
     {

@@ -5,22 +5,29 @@ namespace Toystore.Storage.Rocks;
 /// </summary>
 internal sealed unsafe class ShardCursor : IDisposable
 {
-    private readonly Shard.Lease _lease;
+    private readonly ShardDatabase.Lease _lease;
     private readonly nint _options;
     private readonly nint _iterator;
     private byte* _key;
     private int _keyLength;
 
-    /// <param name="shard">The shard, which stays open until <see cref="Dispose"/>.</param>
+    /// <param name="database">The database of the shard, which stays open until <see cref="Dispose"/>.</param>
     /// <param name="snapshot">The snapshot to read; null for what the database has now, without bodies and unsaved records.</param>
     /// <param name="end">The first key that is out of range. Its memory must stay in place until <see cref="Dispose"/>.</param>
     /// <param name="endLength">The length of that key.</param>
     /// <param name="readAheadBytes">The number of bytes that are read from the disk at a time; 0 lets RocksDB choose.</param>
     /// <param name="fillsCache">True to keep the blocks that are read in the cache, as a lookup does.</param>
     /// <exception cref="StoreException">The snapshot was lost.</exception>
-    public ShardCursor(Shard shard, ShardSnapshot? snapshot, byte* end, int endLength, int readAheadBytes, bool fillsCache = false)
+    public ShardCursor(
+        ShardDatabase database,
+        ShardSnapshot? snapshot,
+        byte* end,
+        int endLength,
+        int readAheadBytes,
+        bool fillsCache = false
+    )
     {
-        _lease = shard.Use();
+        _lease = database.Use();
         if (snapshot is { Handle: 0 })
         {
             _lease.Dispose();

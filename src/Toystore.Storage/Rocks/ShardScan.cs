@@ -102,7 +102,7 @@ internal static unsafe class ShardScan
                     moments.Add((shards[index], snapshot));
                 }
 
-                var cursor = new PageCursor(new ShardCursor(shards[index], snapshot, end, endLength, readAheadBytes), unsaved);
+                var cursor = new PageCursor(new ShardCursor(shards[index].Database, snapshot, end, endLength, readAheadBytes), unsaved);
                 cursors.Add(cursor);
                 cursor.Seek(start, isExcluded: range.Start.After is not null);
             }

@@ -2,10 +2,14 @@ using System.Globalization;
 
 namespace Toystore.Storage.Rocks;
 
-// Gives back the room of removed records by merging all files: soon on a full disk, otherwise when the ReclaimPolicy says so. RocksDB
-// merges files when writes have piled up, and a full disk gets none.
-internal sealed unsafe partial class Shard
+/// <summary>
+/// Gives back the room of removed records by merging all files of a shard: soon on a full disk, otherwise when the
+/// <see cref="ReclaimPolicy"/> says so. RocksDB merges files when writes have piled up, and a full disk gets none.
+/// </summary>
+internal sealed unsafe class Reclaimer(ShardDatabase database, Tuning tuning, LogTrimmer trimmer)
 {
+    private const byte MergeLastLevelIfNeeded = 0; // rocksdb/options.h, BottommostLevelCompaction::kSkip
+    private const byte MergeLastLevelToo = 2; // kForce
     private const long StepBytesUsual = 25L * (64 << 20); // rocksdb/advanced_options.h, max_compaction_bytes
     private const string SortedBytes = "rocksdb.live-sst-files-size";
     private const int PausesPerPass = 4; // each pass may write all files again
@@ -30,9 +34,49 @@ internal sealed unsafe partial class Shard
             _isUrgent |= isUrgent;
             if (!_isReclaiming && !_hasFailedToReclaim)
             {
-                Begin(ref _isReclaiming, () => ReclaimAll(reclaiming));
+                database.RunInBackground(ref _isReclaiming, () => ReclaimAll(reclaiming));
             }
         }
+    }
+
+    /// <summary>
+    /// Deletes the log, and merges the sorted files that have records of <see cref="StoreArea.System"/>, so that only the present form of
+    /// each is left. Returns false if the disk refused.
+    /// </summary>
+    public bool EraseReplacedSystemRecords()
+    {
+        if (!database.Gate.TryEnter())
+        {
+            return false;
+        }
+
+        try
+        {
+            var first = (byte)StoreArea.System;
+            var last = (byte)(StoreArea.System + 1);
+            return trimmer.TryEmptyLog(Tombstones.Save) && TryMerge(&first, &last, MergeLastLevelToo);
+        }
+        finally
+        {
+            database.Gate.Exit();
+        }
+    }
+
+    /// <summary>Closes the gate of the database. Cancels the current pass first, which is inside the gate and may take hours.</summary>
+    public void CloseGate(bool forGood)
+    {
+        lock (_reclaiming)
+        {
+            _isClosing = true;
+            Monitor.Pulse(_reclaiming);
+            if (_isReclaiming)
+            {
+                Native.rocksdb_disable_manual_compaction(database.Handle);
+            }
+        }
+
+        database.Gate.Close(forGood);
+        _isClosing = false;
     }
 
     private void ReclaimAll(Reclaiming reclaiming)
@@ -48,7 +92,7 @@ internal sealed unsafe partial class Shard
         }
         finally
         {
-            _gate.Exit();
+            database.Gate.Exit();
         }
     }
 
@@ -73,14 +117,14 @@ internal sealed unsafe partial class Shard
     // A merge that is not urgent must not fill the disk, even if it writes everything again before it frees anything.
     private bool IsWorthMerging(Reclaiming reclaiming)
     {
-        var used = Property(SortedBytes) + _log!.Length;
-        return used >= _tuning.LogBytesMin / 16 && reclaiming.Policy.IsDue(used) && reclaiming.SpareBytes() >= used;
+        var used = database.Property(SortedBytes) + database.Log!.Length;
+        return used >= tuning.LogBytesMin / 16 && reclaiming.Policy.IsDue(used) && reclaiming.SpareBytes() >= used;
     }
 
     // Shards take turns, since they share the room.
     private void MergeAll(Reclaiming reclaiming)
     {
-        if (!_tuning.Reclaiming.TryEnter())
+        if (!tuning.Reclaiming.TryEnter())
         {
             return;
         }
@@ -95,41 +139,35 @@ internal sealed unsafe partial class Shard
             }
 
             reclaiming.Policy.NoteMerging();
-            if (TryEmptyLog(tombstones) && TrySetStep(reclaiming.StepBytes))
+            if (trimmer.TryEmptyLog(tombstones) && TrySetStep(reclaiming.StepBytes))
             {
                 _hasFailedToReclaim = !TryMerge(null, null, MergeLastLevelIfNeeded);
                 _ = TrySetStep(StepBytesUsual);
-                reclaiming.Policy.NoteMerged(Property(SortedBytes));
+                reclaiming.Policy.NoteMerged(database.Property(SortedBytes));
             }
         }
         finally
         {
-            _tuning.Reclaiming.Exit();
+            tuning.Reclaiming.Exit();
         }
     }
 
     private bool TrySetStep(long bytes)
     {
         byte* text = null;
-        Native.rocksdb_set_options(_db, 1, ["max_compaction_bytes"], [bytes.ToString(CultureInfo.InvariantCulture)], &text);
-        return NativeError.Take(text, _directory).Kind == NativeErrorKind.None;
+        Native.rocksdb_set_options(database.Handle, 1, ["max_compaction_bytes"], [bytes.ToString(CultureInfo.InvariantCulture)], &text);
+        return NativeError.Take(text, database.Directory).Kind == NativeErrorKind.None;
     }
 
-    // A pass may take hours, and has to leave the gate first.
-    private void CloseGate(bool forGood)
+    // Merges the sorted files between two areas; null for no bound. Merging reports no error of its own, but RocksDB counts it.
+    private bool TryMerge(byte* first, byte* last, byte lastLevel)
     {
-        lock (_reclaiming)
-        {
-            _isClosing = true;
-            Monitor.Pulse(_reclaiming);
-            if (_isReclaiming)
-            {
-                Native.rocksdb_disable_manual_compaction(_db);
-            }
-        }
-
-        _gate.Close(forGood);
-        _isClosing = false;
+        var errors = database.Property("rocksdb.background-errors");
+        var options = Native.rocksdb_compactoptions_create();
+        Native.rocksdb_compactoptions_set_bottommost_level_compaction(options, lastLevel);
+        Native.rocksdb_compact_range_opt(database.Handle, options, first, 1, last, 1);
+        Native.rocksdb_compactoptions_destroy(options);
+        return database.Property("rocksdb.background-errors") == errors && !_isClosing; // closing may have cancelled it
     }
 }
 
