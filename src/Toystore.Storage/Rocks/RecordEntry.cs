@@ -67,7 +67,7 @@ internal unsafe struct RecordEntry
     }
 }
 
-/// <summary>What the database lacks besides an unsaved record, and how long the record has been kept from it.</summary>
+/// <summary>The state of an unsaved record: what else the database lacks, and how long the record has been kept from it.</summary>
 internal struct UnsavedState
 {
     public bool LacksName; // the database may lack the name of the key, too

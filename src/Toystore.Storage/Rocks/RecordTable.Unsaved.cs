@@ -269,7 +269,7 @@ internal sealed unsafe partial class RecordTable
 /// <summary>Receives an unsaved record. Its bytes are valid only during the call.</summary>
 internal delegate void UnsavedVisitor(in StorePlace place, ReadOnlySpan<byte> key, ReadOnlySpan<byte> record, bool lacksName);
 
-/// <summary>What a save does with the tombstones of keys that the database has never seen.</summary>
+/// <summary>The way in which a save treats the tombstones of keys that the database has never seen.</summary>
 internal enum Tombstones
 {
     /// <summary>They are saved like other records.</summary>
@@ -279,7 +279,7 @@ internal enum Tombstones
     Spare,
 }
 
-/// <summary>What becomes of the name of a new key.</summary>
+/// <summary>The fate of the name of a new key.</summary>
 internal enum NameFate
 {
     /// <summary>The key is gone, or its name was saved with its record.</summary>

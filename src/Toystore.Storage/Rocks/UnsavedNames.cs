@@ -76,7 +76,7 @@ internal sealed class UnsavedNames(RecordTable records, Lock saving, Action<Name
         runs.ForEach(run => Save(run, tombstones));
     }
 
-    /// <summary>Returns the first keys in the runs whose names are unsaved, and lie from <paramref name="start"/> to before an end.</summary>
+    /// <summary>Returns the first keys with unsaved names in the runs, from <paramref name="start"/> to before an end.</summary>
     public SortedSet<Key> Find(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, int max)
     {
         var found = new SortedSet<Key>();
