@@ -17,19 +17,11 @@ namespace Toystore.Node.Changes;
 /// </summary>
 /// <remarks>
 /// If its disk is in order, a node starts from the disk alone: a restart waits for no other node. A disk that is new, or may have forgotten
-/// what it knew, must read the register first (docs/protocols/moves.md, 3). The node does so by a decree that names the disk with which it
-/// goes on: once that decree is chosen, there can be no earlier one that this node does not know. If the node was an acceptor, the same
-/// decree names it with its new disk.
-/// <para>
-/// There is a way out if so many acceptors have lost their disks that nothing can be decided any more: all other members have reported
-/// their newest decree, and no majority is left that could have decided on a later one. Then the newest of these decrees holds; in any
-/// other case an operator has to force the register.
-/// </para>
+/// what it knew, must read the register first (<see cref="RegisterReading"/>). This file wires the parts together, and passes calls to
+/// them; TopologyAgreement.Loop.cs decides which part runs when.
 /// </remarks>
 internal sealed partial class TopologyAgreement : BackgroundLoop
 {
-    private const int WaitsInSilence = 5;
-
     private readonly NodeSetup _setup;
     private readonly SeedList? _seeds;
     private readonly IPeerNetwork _network;
@@ -38,16 +30,25 @@ internal sealed partial class TopologyAgreement : BackgroundLoop
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly StoreLoss? _loss;
+    private readonly KnownTopology _known;
+    private readonly TopologyWait _wait;
     private readonly RegisterCalls _calls;
-    private readonly AmendmentQueue _run;
-    private readonly TaskCompletionSource<Topology> _first = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly RegisterSurvey _survey;
+    private readonly AmendmentQueue _amendments;
+    private readonly IdCheck _idCheck;
+    private readonly DecreeFetcher _fetcher;
+    private readonly DecreeSpreader _spreader;
+    private readonly TopologyProposer _proposer;
+    private readonly TopologyForcing _forcing;
+    private readonly ClusterFounding _founding;
+    private readonly ClusterEntry _entry;
+    private readonly ClusterAdmission _admission;
+    private readonly RegisterReading _reading;
+    private readonly OptionsAdoption _options;
+    private readonly RegionRemovalCheck _removal;
+    private readonly AcceptorClaim _claim;
+    private readonly OwnProposal _proposal = new();
     private readonly TaskCompletionSource _loaded = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile Current? _current;
-    private volatile Current? _read;
-    private volatile string? _problem = "The node is starting.";
-    private long _learned;
-    private int _waits;
-    private string? _said;
 
     public TopologyAgreement(
         NodeSetup setup,
@@ -68,20 +69,41 @@ internal sealed partial class TopologyAgreement : BackgroundLoop
         _random = random;
         _time = time;
         _logger = logger;
+        _known = new KnownTopology(setup);
+        _wait = new TopologyWait(logger);
         Acceptor = new HostedAcceptor(setup.Self, _seeds, store, random, time, logger)
         {
-            LevelOf = decree => EditionOf(decree)?.Topology.Level.Number,
+            LevelOf = decree => _known.EditionOf(decree)?.Topology.Level.Number,
         };
         Acceptor.Learned += Take;
         _calls = new RegisterCalls(setup.Self, Acceptor, network.Peers, () => Epoch, time);
-        _run = new AmendmentQueue(_calls, time, logger);
+        _survey = new RegisterSurvey(setup, _known, Acceptor, _calls);
+        _amendments = new AmendmentQueue(_calls, time, logger);
+        _idCheck = new IdCheck(setup, _known, Acceptor, _wait, network, time, Stopping);
+        _fetcher = new DecreeFetcher(setup, _known, Acceptor, _calls, _wait, logger, Stopping);
+        _spreader = new DecreeSpreader(Self, _known, _calls, random, time, Stopping);
+
+        var picker = new AcceptorPicker(Self, Acceptor, _calls, random);
+        _proposer = new TopologyProposer(Self, _known, Acceptor, _amendments, picker, _idCheck, _wait, random, time, Stopping);
+        _forcing = new TopologyForcing(Self, _known, Acceptor, _calls, picker, random, time, logger);
+        _founding = new ClusterFounding(setup, Acceptor, _proposer, picker, _proposal, _wait, network, timing, time, Stopping);
+        _entry = new ClusterEntry(setup, _known, Acceptor, _calls, _fetcher, _wait, network, timing, random, time, Stopping);
+        _admission = new ClusterAdmission(_proposer, time);
+        _reading = new RegisterReading(Self, _known, Acceptor, _proposer, _proposal, _wait, Wakeup, timing, Stopping);
+        _options = new OptionsAdoption(setup, _known, _survey, _proposer, _proposal, logger, Stopping);
+        _removal = new RegionRemovalCheck(Self, _known, Acceptor, _calls, _fetcher, random, Stopping);
+        _claim = new AcceptorClaim(Self, _known, picker, new OperatorDecisions(this, time), _proposal, Stopping);
 
         // Connections name no epoch before there is a topology, so that nodes with other options can still be heard.
         network.Follow(PeerDirectory.Of(setup.Topology) with { Epoch = default, Fingerprint = 0 });
     }
 
-    /// <summary>Reads the edition in a decree, with a function that takes some milliseconds.</summary>
-    public Func<Decree, Func<Edition?>, Edition?> Reads { get; init; } = static (_, read) => read();
+    /// <inheritdoc cref="KnownTopology.Reads"/>
+    public Func<Decree, Func<Edition?>, Edition?> Reads
+    {
+        get => _known.Reads;
+        init => _known.Reads = value;
+    }
 
     /// <summary>The id of this node.</summary>
     public NodeId Self => _setup.Self;
@@ -90,19 +112,40 @@ internal sealed partial class TopologyAgreement : BackgroundLoop
     public HostedAcceptor Acceptor { get; }
 
     /// <summary>The newest decree that this node knows; null if none.</summary>
-    public Decree? Newest => _current?.Decree;
+    public Decree? Newest => _known.Newest?.Decree;
 
     /// <summary>The topology in the newest decree, with its history; null if there is none.</summary>
-    public Edition? Edition => _current?.Edition;
+    public Edition? Edition => _known.Newest?.Edition;
 
     /// <summary>The epoch of the newest decree; 0 of lineage 0 for none.</summary>
-    public Epoch Epoch => _current?.Decree.Epoch ?? default;
+    public Epoch Epoch => _known.Epoch;
 
     /// <summary>Completes with the first topology that this node may use.</summary>
-    public Task<Topology> First => _first.Task;
+    public Task<Topology> First => _wait.First;
 
     /// <summary>The reason why this node has no topology yet, in a sentence; null if it has one.</summary>
-    public string? Problem => _problem;
+    public string? Problem => _wait.Problem;
+
+    /// <summary>
+    /// The reason why this node is no longer a member, and what can be done, in sentences; null if it is a member, or never was one.
+    /// </summary>
+    public string? Departure => _idCheck.Displacement ?? (Edition is { } edition ? _entry.DepartureOf(edition) : null);
+
+    /// <inheritdoc cref="RegisterReading.HasLostDisk"/>
+    public bool HasLostDisk => _reading.HasLostDisk;
+
+    /// <inheritdoc cref="TopologyProposer.RefusalBeforeRaise"/>
+    public string? RefusalBeforeRaise => _proposer.RefusalBeforeRaise;
+
+    /// <inheritdoc cref="IdCheck.IdTaken"/>
+    public Task<NodeId> IdTaken => _idCheck.IdTaken;
+
+    /// <summary>Raised when a running node finds that another process is the member with its id. See <see cref="Departure"/>.</summary>
+    public event Action? Displaced
+    {
+        add => _idCheck.Displaced += value;
+        remove => _idCheck.Displaced -= value;
+    }
 
     /// <summary>Raised when there is a newer topology, which is on the disk already. Raised in order.</summary>
     public event Action<Topology>? Changed;
@@ -112,6 +155,31 @@ internal sealed partial class TopologyAgreement : BackgroundLoop
 
     /// <summary>Completes when the disk has been read, so that <see cref="Edition"/> is null only if there is none on it.</summary>
     public Task Loaded => _loaded.Task;
+
+    /// <inheritdoc cref="TopologyProposer.ChangeAsync"/>
+    public Task<TopologyOutcome> ChangeAsync(string what, Func<Edition, TopologyVerdict> change, CancellationToken cancellationToken) =>
+        _proposer.ChangeAsync(what, change, cancellationToken);
+
+    /// <inheritdoc cref="TopologyProposer.ChangeAtAnyLevelAsync"/>
+    public Task<TopologyOutcome> ChangeAtAnyLevelAsync(
+        string what,
+        Func<Edition, TopologyVerdict> change,
+        CancellationToken cancellationToken
+    ) => _proposer.ChangeAtAnyLevelAsync(what, change, cancellationToken);
+
+    /// <inheritdoc cref="TopologyForcing.ForceAsync(Epoch, IReadOnlyCollection{NodeId}, CancellationToken)"/>
+    public Task<ForceOutcome> ForceAsync(Epoch expected, IReadOnlyCollection<NodeId> lost, CancellationToken cancellationToken) =>
+        _forcing.ForceAsync(expected, lost, cancellationToken);
+
+    /// <inheritdoc cref="TopologyForcing.ForceRemovalAsync"/>
+    public Task<ForceOutcome> ForceRemovalAsync(Topology last, Topology next, string what, CancellationToken cancellationToken) =>
+        _forcing.ForceRemovalAsync(last, next, what, cancellationToken);
+
+    /// <inheritdoc cref="DecreeFetcher.HeardOf"/>
+    public void HeardOf(NodeId node, Epoch epoch) => _fetcher.HeardOf(node, epoch);
+
+    /// <inheritdoc cref="RegisterSurvey.HearAsync"/>
+    public Task<Dictionary<NodeId, RegisterWord>> HearAsync(CancellationToken cancellationToken) => _survey.HearAsync(cancellationToken);
 
     /// <summary>
     /// Notes that this node's disk may be an older copy of itself, or an empty one in the place of another. False if the disk did not take
@@ -128,8 +196,8 @@ internal sealed partial class TopologyAgreement : BackgroundLoop
     public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
-        await _underway;
-        _first.TrySetCanceled(Stopping);
+        await _proposal.Ended;
+        _wait.Cancel(Stopping);
     }
 
     /// <summary>Answers another node's call about the topology; false if the call is for another part of this node.</summary>
@@ -141,12 +209,13 @@ internal sealed partial class TopologyAgreement : BackgroundLoop
                 reply = AnswerAsync(message);
                 return true;
             case PeerRequest.AskTopology(var mine):
-                _wasCalled = true;
+                _idCheck.NoteCalled();
                 HeardOf(call.From, mine);
-                reply = new(new PeerReply.Topology(Epoch, Acceptor.Name.Disk, Options));
+                var own = _survey.Own;
+                reply = new(new PeerReply.Topology(own.Newest, own.Disk, own.Options));
                 return true;
             case PeerRequest.Enter(var member):
-                reply = LetInAsync(call, member);
+                reply = _admission.LetInAsync(call, member);
                 return true;
             case PeerRequest.ExchangeMembers or PeerRequest.Probe or PeerRequest.KeyLetter:
                 break; // membership tells elsewhere which topology a node has
@@ -162,9 +231,6 @@ internal sealed partial class TopologyAgreement : BackgroundLoop
         reply = default;
         return false;
     }
-
-    // A node that joins has no say in the options that all members were started with.
-    private ulong Options => _setup.Joins ? 0 : _setup.Topology.Fingerprint;
 
     private async ValueTask<PeerReply> AnswerAsync(ReadOnlyMemory<byte> message)
     {
@@ -183,65 +249,10 @@ internal sealed partial class TopologyAgreement : BackgroundLoop
         return new PeerReply.Register(answer.WrittenMemory);
     }
 
-    /// <summary>Looks for a topology, and then for newer ones. The network must pass its calls to <see cref="TryAnswer"/>.</summary>
-    protected override async Task WorkAsync()
-    {
-        await Task.Yield();
-        await Acceptor.LoadAsync(_loss?.Why, Stopping);
-        _loaded.SetResult();
-        var isFirstStart = _current is null;
-        if (!isFirstStart)
-        {
-            Compare();
-            await LookForRemovalAsync();
-        }
-
-        while (true)
-        {
-            var isReady = _current is not null && !Acceptor.MustRead && await HoldsIdAsync();
-            if (isReady && !_first.Task.IsCompleted)
-            {
-                Begin(isFirstStart);
-            }
-
-            await RestAsync(isReady ? await GossipAsync() : await FindAsync());
-            Stopping.ThrowIfCancellationRequested();
-        }
-    }
-
-    private void Begin(bool isFirstStart)
-    {
-        var topology = _current!.Edition.Topology;
-        if (!IsIn(topology))
-        {
-            Say(
-                Departure
-                    ?? $"{_setup.Self} is not a member of the cluster (topology {topology.Epoch}), and its data belongs to a former member. Give it an empty directory, and let it join with `toystore serve --join HOST:PORT`."
-            );
-            return;
-        }
-
-        if (isFirstStart && !_setup.Joins)
-        {
-            CompareInitialSettings(topology);
-        }
-
-        _problem = null;
-        _first.TrySetResult(topology);
-    }
-
-    private async ValueTask RestAsync(TimeSpan pause)
-    {
-        if (pause > TimeSpan.Zero)
-        {
-            using var timer = _time.CreateTimer(static wake => ((Signal)wake!).Set(), Wakeup, pause, Timeout.InfiniteTimeSpan);
-            await Wakeup.WaitAsync();
-        }
-    }
-
+    // Puts in force a decree that the acceptor has learned.
     private void Take(Decree decree)
     {
-        if (EditionOf(decree) is not { } edition)
+        if (_known.EditionOf(decree) is not { } edition)
         {
             if (
                 Edition.Of(decree, _setup.Topology, _setup.Document.Value) is { Topology.ClusterId: var other }
@@ -256,18 +267,18 @@ internal sealed partial class TopologyAgreement : BackgroundLoop
             return;
         }
 
-        var isNews = _current is not null;
-        _learned = _time.GetTimestamp();
+        var isNews = _known.Newest is not null;
+        _known.LearnedAt = _time.GetTimestamp();
         Learned?.Invoke(edition.Topology);
-        _current = new Current(decree, edition);
+        _known.Newest = new KnownDecree(decree, edition);
         _network.Follow(PeerDirectory.Of(edition.Topology, _setup.Topology));
-        _run.Learned(decree);
-        if (isNews || _first.Task.IsCompleted)
+        _amendments.Learned(decree);
+        if (isNews || _wait.IsOver)
         {
             _logger.Learned(decree.Epoch, edition.Notes.Count > 0 ? edition.Notes[^1].What : "");
         }
 
-        if (_first.Task.IsCompleted)
+        if (_wait.IsOver)
         {
             Changed?.Invoke(edition.Topology);
         }
@@ -275,73 +286,7 @@ internal sealed partial class TopologyAgreement : BackgroundLoop
         Wakeup.Set();
         if (Acceptor.State is not null)
         {
-            _ = SpreadAsync(decree); // not for the decree that was on the disk at the start
+            _ = _spreader.SpreadAsync(decree); // not for the decree that was on the disk at the start
         }
     }
-
-    // Remembers the last edition that was read, since each decree is looked at several times.
-    private Edition? EditionOf(Decree decree)
-    {
-        if (_current is { } current && current.Decree.Equals(decree))
-        {
-            return current.Edition;
-        }
-
-        if (_read is { } read && read.Decree.Equals(decree))
-        {
-            return read.Edition;
-        }
-
-        if (
-            Reads(decree, () => Edition.Of(decree, _setup.Topology, _setup.Document.Value)) is not { } edition
-            || edition.Topology.ClusterId != _setup.Topology.ClusterId
-        )
-        {
-            return null;
-        }
-
-        _read = new Current(decree, edition);
-        return edition;
-    }
-
-    private void Say(string problem)
-    {
-        // A problem that is over in a moment, as when all members start together, needs no warning.
-        _problem = problem;
-        if (++_waits > WaitsInSilence && _said != problem)
-        {
-            _said = problem;
-            _logger.Waits(problem);
-        }
-    }
-
-    // Warns operators who have changed options that these are not in force yet.
-    private void Compare()
-    {
-        var options = _setup.Topology;
-        var edition = _current!.Edition;
-        var differences =
-            _setup.Joins ? OptionsDifference.Of(_setup.Member, edition.Topology)
-            : options.Fingerprint == edition.Options ? []
-            : OptionsDifference.Of(options, edition.Topology);
-        if (differences.Count > 0)
-        {
-            _logger.OptionsDiffer(_current.Decree.Epoch, string.Join(" ", differences));
-        }
-    }
-
-    // The founder whose proposal wins decides these. They are not in the founders' fingerprint, which earlier releases have to match.
-    private void CompareInitialSettings(Topology topology)
-    {
-        var actual = ClusterSetting.Describe(topology.Settings);
-        foreach (var (name, wanted) in ClusterSetting.Describe(_setup.SettingsToFound).Where(each => each.Value != actual[each.Key]))
-        {
-            _logger.OptionsDiffer(
-                topology.Epoch,
-                $"The cluster has {name} {actual[name]}, but this node's initial value is {wanted}. To change it, run `toystore cluster set {name} {wanted}`."
-            );
-        }
-    }
-
-    private sealed record Current(Decree Decree, Edition Edition);
 }

@@ -1,16 +1,26 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
 using Toystore.Node.Peers;
 
 namespace Toystore.Node.Changes;
 
+/// <summary>Finds out whether another process runs with this node's id.</summary>
 /// <remarks>
 /// Two processes with one id would count as one owner, with two different copies. The member is the process that the others reach, at its
 /// address in the topology. So a node calls that address before it does anything as a member, and again at each gossip until it has reached
 /// itself. After that it calls less often, because a host name or a forwarded port can be pointed at another process. If nobody answers
 /// there, the node may have moved, or be unable to call itself through a NAT, and goes on.
 /// </remarks>
-internal sealed partial class TopologyAgreement
+internal sealed class IdCheck(
+    NodeSetup setup,
+    KnownTopology known,
+    HostedAcceptor acceptor,
+    TopologyWait wait,
+    IPeerNetwork network,
+    TimeProvider time,
+    CancellationToken stopping
+)
 {
     private static readonly TimeSpan BetweenOwnCalls = TimeSpan.FromSeconds(5);
 
@@ -26,26 +36,35 @@ internal sealed partial class TopologyAgreement
     /// </summary>
     public Task<NodeId> IdTaken => _idTaken.Task;
 
-    /// <summary>Raised when a running node finds that another process is the member with its id. See <see cref="Departure"/>.</summary>
+    /// <summary>True if the last check found that another process has this node's id, or may have it.</summary>
+    public bool HasConflict => _idConflict is not null;
+
+    /// <summary>The conflict that has displaced this node while it was running, in sentences; null if there was none.</summary>
+    public string? Displacement => _displacement;
+
+    /// <summary>Raised when a running node finds that another process is the member with its id. See <see cref="Displacement"/>.</summary>
     public event Action? Displaced;
 
-    // False if another process has this node's id, or may have it.
-    private async ValueTask<bool> HoldsIdAsync()
+    /// <summary>Notes that another node has called this one.</summary>
+    public void NoteCalled() => _wasCalled = true;
+
+    /// <summary>Runs the check. Returns false if another process has this node's id, or may have it.</summary>
+    public async ValueTask<bool> HoldsIdAsync()
     {
-        _idConflict = await FindIdConflictAsync(_current?.Edition.Topology ?? _setup.Topology);
+        _idConflict = await FindIdConflictAsync(known.TopologyOrOptions);
         if (_idConflict is not { } conflict)
         {
             return true;
         }
 
-        if (_first.Task.IsCompleted)
+        if (wait.IsOver)
         {
             _displacement = conflict;
             Displaced?.Invoke();
         }
         else
         {
-            Say(conflict);
+            wait.Say(conflict);
         }
 
         return false;
@@ -54,27 +73,27 @@ internal sealed partial class TopologyAgreement
     private async ValueTask<string?> FindIdConflictAsync(Topology topology)
     {
         // A copy of the only member shares no quorum with it.
-        if (topology.Members.Length == 1 || topology.Member(Self) is not { PeerEndpoint: var address })
+        if (topology.Members.Length == 1 || topology.Member(setup.Self) is not { PeerEndpoint: var address })
         {
             return null;
         }
 
-        if (address == _ownAddress && _time.GetElapsedTime(_reachedSelfAt) < BetweenOwnCalls)
+        if (address == _ownAddress && time.GetElapsedTime(_reachedSelfAt) < BetweenOwnCalls)
         {
             return null;
         }
 
-        var holder = await _network.FindHolderAsync(PeerDirectory.EndPointOf(address), Stopping);
+        var holder = await network.FindHolderAsync(PeerDirectory.EndPointOf(address), stopping);
         if (holder == IdHolder.ThisProcess)
         {
             _ownAddress = address;
-            _reachedSelfAt = _time.GetTimestamp();
+            _reachedSelfAt = time.GetTimestamp();
             return null;
         }
 
-        var here = _setup.Member.PeerEndpoint;
-        var isUnproven = !_first.Task.IsCompleted && !_wasCalled;
-        var isNewcomer = isUnproven && _setup.Joins && Acceptor.IsUnused && here != address;
+        var here = setup.Member.PeerEndpoint;
+        var isUnproven = !wait.IsOver && !_wasCalled;
+        var isNewcomer = isUnproven && setup.Joins && acceptor.IsUnused && here != address;
         if (isNewcomer)
         {
             _idTaken.TrySetResult(ClusterTopology.FreeId(topology));
@@ -83,11 +102,11 @@ internal sealed partial class TopologyAgreement
         const string AddNode = "To add a node, let it join with an empty directory and without --id.";
         return holder switch
         {
-            IdHolder.AnotherProcess => $"Another process runs as {Self}, at {address}, so this one serves nothing. {AddNode}",
+            IdHolder.AnotherProcess => $"Another process runs as {setup.Self}, at {address}, so this one serves nothing. {AddNode}",
             _ when isNewcomer =>
-                $"{Self} is a member at {address}, and may still run there. If it has moved here, run `toystore cluster address {Self} {here}`. {AddNode}",
+                $"{setup.Self} is a member at {address}, and may still run there. If it has moved here, run `toystore cluster address {setup.Self} {here}`. {AddNode}",
             IdHolder.Unidentified when isUnproven =>
-                $"A process at {address} accepts connections but does not answer. It may be another {Self}, so this one waits. Stop that process, or change the address with `toystore cluster address`.",
+                $"A process at {address} accepts connections but does not answer. It may be another {setup.Self}, so this one waits. Stop that process, or change the address with `toystore cluster address`.",
             _ => null,
         };
     }

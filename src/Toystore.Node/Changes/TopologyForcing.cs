@@ -1,11 +1,21 @@
+using Microsoft.Extensions.Logging;
 using Toystore.Core;
 using Toystore.Core.Agreement;
 using Toystore.Core.Placement;
 
 namespace Toystore.Node.Changes;
 
-// The operator's way out when too many acceptors are lost for good.
-internal sealed partial class TopologyAgreement
+/// <summary>Forces a topology: the operator's way out when too many acceptors are lost for good.</summary>
+internal sealed class TopologyForcing(
+    NodeId self,
+    KnownTopology known,
+    HostedAcceptor acceptor,
+    RegisterCalls calls,
+    AcceptorPicker picker,
+    NodeRandom random,
+    TimeProvider time,
+    ILogger logger
+)
 {
     /// <summary>
     /// Puts the newest known topology under a new lineage, with acceptors that can be reached, and tells all members that can be reached.
@@ -20,7 +30,7 @@ internal sealed partial class TopologyAgreement
     /// the new lineage, so a failover cannot stop half way.
     /// </summary>
     public Task<ForceOutcome> ForceRemovalAsync(Topology last, Topology next, string what, CancellationToken cancellationToken) =>
-        ForceAsync(last.Epoch, [.. MembersOf(last).Except(MembersOf(next))], next, what, cancellationToken);
+        ForceAsync(last.Epoch, [.. last.MemberIds().Except(next.MemberIds())], next, what, cancellationToken);
 
     private async Task<ForceOutcome> ForceAsync(
         Epoch expected,
@@ -30,95 +40,97 @@ internal sealed partial class TopologyAgreement
         CancellationToken cancellationToken
     )
     {
-        if (_current is not { } known)
+        if (known.Newest is not { } newest)
         {
-            return new ForceOutcome($"{_setup.Self} has no topology to force.");
+            return new ForceOutcome($"{self} has no topology to force.");
         }
 
-        var words = await _calls.WordsAsync(MembersOf(known.Edition.Topology), tells: false, cancellationToken);
+        var words = await calls.WordsAsync(newest.Edition.Topology.MemberIds(), tells: false, cancellationToken);
         if (
             next is null
-            && known.Decree.Epoch != expected
-            && known.Decree.Epoch.Lineage != expected.Lineage
-            && known.Edition.Notes.Any(note => note.Epoch == expected)
+            && newest.Decree.Epoch != expected
+            && newest.Decree.Epoch.Lineage != expected.Lineage
+            && newest.Edition.Notes.Any(note => note.Epoch == expected)
         )
         {
-            return await TellAsync(known, words, cancellationToken);
+            return await TellAsync(newest, words, cancellationToken);
         }
 
-        if (Objection(known, expected, lost, words) is { } objection)
+        if (Objection(newest, expected, lost, words) is { } objection)
         {
             return new ForceOutcome(objection);
         }
 
-        var disks = DisksIn(words);
-        var epoch = new Epoch(Lineage(known.Decree.Epoch.Lineage), known.Decree.Epoch.Number + 1);
+        var disks = AcceptorPicker.DisksIn(words);
+        var epoch = new Epoch(Lineage(newest.Decree.Epoch.Lineage), newest.Decree.Epoch.Number + 1);
         var gone = lost.Count == 0 ? "" : $"; lost: {string.Join(", ", lost.Order())}";
-        var edition = known.Edition.Next(
-            next ?? known.Edition.Topology,
+        var edition = newest.Edition.Next(
+            next ?? newest.Edition.Topology,
             epoch,
-            _setup.Self,
-            _time.GetUtcNow(),
-            $"{what} Forced in the place of {expected}, whose acceptors ({Names(known.Decree)}) could not decide{gone}.".TrimStart()
+            self,
+            time.GetUtcNow(),
+            $"{what} Forced in the place of {expected}, whose acceptors ({newest.Decree.AcceptorList()}) could not decide{gone}.".TrimStart()
         );
-        var decree = known.Decree.Forced(epoch.Lineage, ChooseAcceptors([], edition.Topology, disks), edition.Encode());
-        if (await Acceptor.AnswerAsync(new RegisterRequest.Force(decree)) is not RegisterReply.Learned)
+        var decree = newest.Decree.Forced(epoch.Lineage, picker.Choose([], edition.Topology, disks), edition.Encode());
+        if (await acceptor.AnswerAsync(new RegisterRequest.Force(decree)) is not RegisterReply.Learned)
         {
-            return new ForceOutcome(
-                $"{_setup.Self} could not save the forced topology, or has learned a newer one. Check the topology again."
-            );
+            return new ForceOutcome($"{self} could not save the forced topology, or has learned a newer one. Check the topology again.");
         }
 
-        _logger.Forced(epoch, expected);
-        return await TellAsync(new Current(decree, edition), words, cancellationToken);
+        logger.Forced(epoch, expected);
+        return await TellAsync(new KnownDecree(decree, edition), words, cancellationToken);
     }
 
-    private string? Objection(Current known, Epoch expected, IReadOnlyCollection<NodeId> lost, Dictionary<NodeId, RegisterWord> words)
+    private string? Objection(KnownDecree newest, Epoch expected, IReadOnlyCollection<NodeId> lost, Dictionary<NodeId, RegisterWord> words)
     {
-        if (known.Decree.Epoch != expected)
+        if (newest.Decree.Epoch != expected)
         {
-            return $"The newest topology that {_setup.Self} knows is {known.Decree.Epoch}, not {expected}. Check it again before you force it.";
+            return $"The newest topology that {self} knows is {newest.Decree.Epoch}, not {expected}. Check it again before you force it.";
         }
 
-        if (lost.Except(MembersOf(known.Edition.Topology)).ToArray() is { Length: > 0 } strangers)
+        if (lost.Except(newest.Edition.Topology.MemberIds()).ToArray() is { Length: > 0 } strangers)
         {
             return $"Not in the cluster: {List(strangers)}. Name only members.";
         }
 
-        if (lost.Where(member => member == _setup.Self || words.ContainsKey(member)).ToArray() is { Length: > 0 } living)
+        if (lost.Where(member => member == self || words.ContainsKey(member)).ToArray() is { Length: > 0 } living)
         {
             return $"Named as lost, but answering: {List(living)}.";
         }
 
-        if (OthersIn(known.Edition.Topology).Except(words.Keys).Except(lost).ToArray() is { Length: > 0 } silent)
+        if (newest.Edition.Topology.MemberIdsExcept(self).Except(words.Keys).Except(lost).ToArray() is { Length: > 0 } silent)
         {
             return $"Not answering, and not named as lost: {List(silent)}. They may have a newer topology. Start them, and name as lost only those that will never come back.";
         }
 
         if (
-            words.FirstOrDefault(word => word.Value.Newest.Number > known.Decree.Epoch.Number) is
+            words.FirstOrDefault(word => word.Value.Newest.Number > newest.Decree.Epoch.Number) is
             { Key: var ahead, Value.Newest: { Number: > 0 } newer }
         )
         {
             return $"{ahead} knows {newer}, which is newer. If you have to force a topology, force that one, on that node.";
         }
 
-        var left = AcceptorsLeft(known.Decree, words).ToArray();
-        return left.Length >= Instance.Majority(known.Decree.Acceptors.Length)
+        var left = newest.Decree.AcceptorsLeft(acceptor.Name, words).ToArray();
+        return left.Length >= Instance.Majority(newest.Decree.Acceptors.Length)
             ? $"Enough acceptors are up ({List(left)}): nothing has to be forced. Make the change as usual."
             : null;
     }
 
     // A member that has forgotten everything accepts the forced decree like any other.
-    private async Task<ForceOutcome> TellAsync(Current forced, Dictionary<NodeId, RegisterWord> words, CancellationToken cancellationToken)
+    private async Task<ForceOutcome> TellAsync(
+        KnownDecree forced,
+        Dictionary<NodeId, RegisterWord> words,
+        CancellationToken cancellationToken
+    )
     {
-        var told = new List<NodeId> { _setup.Self };
+        var told = new List<NodeId> { self };
         foreach (var (member, word) in words)
         {
             var reply =
                 word.Newest == forced.Decree.Epoch
                     ? null
-                    : await _calls.AskAsync(member, new RegisterRequest.Force(forced.Decree), cancellationToken);
+                    : await calls.AskAsync(member, new RegisterRequest.Force(forced.Decree), cancellationToken);
             if (
                 word.Newest == forced.Decree.Epoch
                 || reply is RegisterReply.Learned
@@ -129,7 +141,7 @@ internal sealed partial class TopologyAgreement
             }
         }
 
-        var missing = MembersOf(forced.Edition.Topology).Except(told).Order().ToArray();
+        var missing = forced.Edition.Topology.MemberIds().Except(told).Order().ToArray();
         return new ForceOutcome(null)
         {
             Epoch = forced.Decree.Epoch,
@@ -143,7 +155,7 @@ internal sealed partial class TopologyAgreement
         ulong drawn;
         do
         {
-            drawn = _random.Next();
+            drawn = random.Next();
         } while (drawn == 0 || drawn == other);
         return drawn;
     }

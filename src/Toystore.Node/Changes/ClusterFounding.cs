@@ -1,0 +1,119 @@
+using Toystore.Core;
+using Toystore.Core.Agreement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Peers;
+
+namespace Toystore.Node.Changes;
+
+/// <summary>Founds the cluster together with the other seeds, once enough of them run and none has a topology.</summary>
+internal sealed class ClusterFounding(
+    NodeSetup setup,
+    HostedAcceptor acceptor,
+    TopologyProposer proposer,
+    AcceptorPicker picker,
+    OwnProposal proposal,
+    TopologyWait wait,
+    IPeerNetwork network,
+    TopologyTiming timing,
+    TimeProvider time,
+    CancellationToken stopping
+)
+{
+    private int _tries; // since enough seeds run, or since this node last proposed
+
+    /// <summary>
+    /// Proposes the first decree if it is this node's turn, given the seeds' reports. Returns the pause before the next try.
+    /// </summary>
+    public TimeSpan Advance(SeedList list, Dictionary<NodeId, RegisterWord> words)
+    {
+        if (!acceptor.Founds)
+        {
+            wait.Say(
+                $"This disk of {setup.Self} is not its first, and has no topology: {Away(words)}. The node gets the topology as soon as another member answers.{(list.Nodes.Length == 1 ? " If it is the only member, restore its directory from a copy." : "")}"
+            );
+            return timing.BetweenTries;
+        }
+
+        var seeds = list.Nodes.ToArray();
+        var there = seeds.Where(seed => seed == setup.Self || (words.TryGetValue(seed, out var word) && word.Disk != default)).ToArray();
+        if (there.Length < Instance.Majority(seeds.Length))
+        {
+            _tries = 0;
+            wait.Say($"The cluster is not founded: a majority of its {seeds.Length} members must run. {Away(words)}.");
+            return timing.BetweenTries;
+        }
+
+        // One region may have most seeds. If it lost its disks while it was cut off, it would found a second cluster.
+        var topology = setup.Topology;
+        if (
+            topology.Regions.All.Count > 1
+            && there.Where(seed => words.GetValueOrDefault(seed).Newest == default).DistinctBy(topology.RegionOf).Count() < 2
+        )
+        {
+            _tries = 0;
+            wait.Say($"The cluster is not founded: members of two regions must run. {Away(words)}.");
+            return timing.BetweenTries;
+        }
+
+        // One founder is enough; the other seeds step in if it does not found the cluster.
+        _tries++;
+        var before = Array.IndexOf(there, setup.Self) + (there.Length == seeds.Length ? 0 : 1);
+        if (!proposal.IsUnderway && _tries > before * timing.TriesForAll)
+        {
+            _tries = 0;
+            proposal.Track(FoundAsync(list, words));
+        }
+
+        return before == 0 ? timing.BetweenTries / 4 : timing.BetweenTries;
+    }
+
+    private async Task FoundAsync(SeedList seeds, Dictionary<NodeId, RegisterWord> words)
+    {
+        try
+        {
+            await proposer.FoundAsync(seeds, promised => FirstDecree(seeds, words, promised), stopping);
+        }
+        catch (OperationCanceledException)
+        {
+            // the node stops
+        }
+    }
+
+    private Decree FirstDecree(SeedList seeds, Dictionary<NodeId, RegisterWord> words, IReadOnlyList<AcceptorName> promised)
+    {
+        var topology = setup.Topology;
+        var disks = AcceptorPicker.DisksIn(words);
+        foreach (var (node, disk) in promised)
+        {
+            disks[node] = disk;
+        }
+
+        var edition = Edition.First(
+            topology,
+            setup.Self,
+            time.GetUtcNow(),
+            $"The cluster was founded by {string.Join(", ", seeds.Nodes.ToArray())}.",
+            setup.LevelToFound
+        );
+        if (edition.Topology.Level.Number == ClusterLevel.Newest && setup.SettingsToFound != default)
+        {
+            edition = edition with { Topology = edition.Topology.With(setup.SettingsToFound) };
+        }
+
+        // The edition keeps the fingerprint of the options, whose owners stay mixed in every release.
+        if (!setup.FoundsMixed)
+        {
+            edition = edition with { Topology = edition.Topology.LaidOut() };
+        }
+
+        return Decree.First(seeds, topology.Epoch.Lineage, picker.Choose([], topology, disks), edition.Encode());
+    }
+
+    private string Away(Dictionary<NodeId, RegisterWord> words)
+    {
+        var away = setup.Topology.MemberIdsExcept(setup.Self).Where(seed => !words.ContainsKey(seed)).ToArray();
+        return away.Length == 0
+            ? "no other member has it"
+            : $"{string.Join(", ", away)} cannot be reached{(network.Peers.Health(away[0]).Problem is { } why ? $" ({why.TrimEnd('.')})" : "")}";
+    }
+}
