@@ -11,6 +11,10 @@ namespace Toystore.Node.Copies;
 /// owners (<see cref="HintStore"/>): take the copy's turn, read the copy, apply the change by <see cref="CopyRules"/>, hand the result to
 /// the store. The next change builds on that result without waiting for the disk.
 /// </summary>
+/// <remarks>
+/// The members marked <c>internal</c> are single steps of that path, for <see cref="WriteGroup"/> and <see cref="RecordSweep"/>, which take
+/// them for many copies at once.
+/// </remarks>
 /// <typeparam name="THeld">The content of a copy.</typeparam>
 /// <typeparam name="TTrace">The follow-up work of a write, to be done once the write has ended.</typeparam>
 internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint mint, CopyRules rules)
@@ -114,7 +118,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
 
     /// <summary>Waits for a write. It counts as failed if the store is closed meanwhile.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    protected static async ValueTask<StoreWrite> OutcomeOfAsync(ValueTask<StoreWrite> storing)
+    internal static async ValueTask<StoreWrite> OutcomeOfAsync(ValueTask<StoreWrite> storing)
     {
         try
         {
@@ -127,7 +131,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
     }
 
     /// <summary>Runs the follow-up work of a completed write (see <see cref="FinishAsync"/>), and returns its outcome.</summary>
-    protected StoreWrite Finish(KeyTurns<THeld>.Turn turn, long number, StoreWrite written, Dot newest, in TTrace trace)
+    internal StoreWrite Finish(KeyTurns<THeld>.Turn turn, long number, StoreWrite written, Dot newest, in TTrace trace)
     {
         NoteOutcome(written);
         if (written != StoreWrite.Done && newest != default)
@@ -144,7 +148,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
     }
 
     /// <summary>Notes that the store takes writes, if one has succeeded.</summary>
-    protected void NoteOutcome(StoreWrite written)
+    internal void NoteOutcome(StoreWrite written)
     {
         if (!_hasBeenWritable && written == StoreWrite.Done)
         {
@@ -157,7 +161,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
         IsSame(held, next) && Vouches() && (durability == Durability.Os || !_anyOsWrites);
 
     /// <summary>Notes that not all writes are synced, if one with this durability is about to begin.</summary>
-    protected void NoteUnsynced(Durability durability)
+    internal void NoteUnsynced(Durability durability)
     {
         if (durability == Durability.Os && !_anyOsWrites) // not `|=`: another thread may have set it between reading and writing
         {
@@ -166,7 +170,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
     }
 
     /// <summary>Prepares the disk for a write with this durability. Returns false if that failed: the write then must not begin.</summary>
-    protected virtual ValueTask<bool> MayBeginAsync(Durability durability) => new(true);
+    internal virtual ValueTask<bool> MayBeginAsync(Durability durability) => new(true);
 
     /// <summary>
     /// Reads a copy for a change that replaces all its values, without their bytes. <paramref name="bytes"/>: the size of the new value.
@@ -200,13 +204,13 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
     /// Returns the change of the store that replaces the content of a copy, and the work that follows it. <paramref name="makesRoom"/>: see
     /// <see cref="StoreBatch.MakesRoom"/>.
     /// </summary>
-    protected abstract StoreChange ToChange(StoreKey place, in THeld held, in THeld next, out bool makesRoom, out TTrace trace);
+    internal abstract StoreChange ToChange(StoreKey place, in THeld held, in THeld next, out bool makesRoom, out TTrace trace);
 
     /// <summary>Does the work that follows a write.</summary>
     /// <param name="trace">The work.</param>
     /// <param name="written">The outcome of the write.</param>
     /// <param name="followsFailure">True if the write, or an earlier one, was built on one that failed.</param>
-    protected abstract void Ended(in TTrace trace, StoreWrite written, bool followsFailure);
+    internal abstract void Ended(in TTrace trace, StoreWrite written, bool followsFailure);
 
     private bool TryReadToReplace<TChange>(StoreKey place, in TChange change, out THeld held)
         where TChange : struct, ICopyChange
@@ -300,7 +304,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
     }
 
     /// <summary>Hands a batch to the store. It fails if the node has stopped.</summary>
-    protected ValueTask<StoreWrite> Write(StoreBatch batch, Durability durability)
+    internal ValueTask<StoreWrite> Write(StoreBatch batch, Durability durability)
     {
         try
         {
@@ -322,7 +326,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
     }
 
     /// <summary>True if the outcome guarantees that nothing was written.</summary>
-    protected static bool IsRefusal(StoreWrite written) => written is StoreWrite.Full or StoreWrite.ReadOnly or StoreWrite.Overloaded;
+    internal static bool IsRefusal(StoreWrite written) => written is StoreWrite.Full or StoreWrite.ReadOnly or StoreWrite.Overloaded;
 }
 
 /// <summary>The parts of a copy that replicas and hints have in common.</summary>

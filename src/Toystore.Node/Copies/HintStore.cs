@@ -236,7 +236,7 @@ internal sealed partial class HintStore(
     }
 
     /// <inheritdoc/>
-    protected override StoreChange ToChange(StoreKey place, in HeldHint held, in HeldHint next, out bool makesRoom, out WriteTrace trace)
+    internal override StoreChange ToChange(StoreKey place, in HeldHint held, in HeldHint next, out bool makesRoom, out WriteTrace trace)
     {
         makesRoom = next.Hint is null or { Container.IsTombstone: true };
         if (next.Hint is not { } hint)
@@ -257,7 +257,7 @@ internal sealed partial class HintStore(
     }
 
     /// <inheritdoc/>
-    protected override void Ended(in WriteTrace trace, StoreWrite written, bool followsFailure)
+    internal override void Ended(in WriteTrace trace, StoreWrite written, bool followsFailure)
     {
         var place = trace.Place;
         var removed = trace.RemovedBytes;

@@ -14,13 +14,8 @@ namespace Toystore.Node.Copies;
 /// (<see cref="KeyTurns{THeld}"/>). Everything that is read is on the disk, at least as durably as its writer asked for.
 /// </summary>
 /// <remarks>
-/// Every key is read under the floor of its slot (<see cref="SlotFloors"/>): a key that is absent here was deleted, as far as the floor
-/// reaches. The floor is taken before the store is asked, never after: a floor that rises in between rests on writes that the answer may
-/// not contain yet, and would make them look deleted. A record that is not whole has no floor but its own.
-/// <para>
 /// Each write states its effect on the tree of its slot. That is a guess if the write was built on one that the disk then refused, or on a
 /// lost record. The slot is then suspect once the write has ended.
-/// </para>
 /// </remarks>
 internal sealed partial class Replica(
     IStore store,
@@ -32,10 +27,7 @@ internal sealed partial class Replica(
     ILogger logger
 ) : CopyWriter<HeldContainer, Replica.WriteTrace>(store, mint, rules)
 {
-    /// <summary>
-    /// Raised when a record is found damaged: it is lost here, and other owners have to give it back. Runs on the thread that found it.
-    /// </summary>
-    public event Action<Key>? FoundGarbled;
+    private readonly RecordReader _reader = new(store, floors, rules.Cluster, counters, logger);
 
     /// <summary>
     /// Raised when a write of a copy has ended, and can be read. Also if it has failed: the disk may have it all the same. Runs on the
@@ -52,12 +44,16 @@ internal sealed partial class Replica(
     /// <summary>True while any node has watchers, who have to learn of the expired copies that writes replace.</summary>
     public bool IsWatched
     {
-        get => Volatile.Read(ref field);
-        set => Volatile.Write(ref field, value);
+        get => _reader.IsWatched;
+        set => _reader.IsWatched = value;
     }
 
     /// <summary>The slots that this node knows; null if it knows all.</summary>
-    public KnownSlots? Known { get; init; }
+    public KnownSlots? Known
+    {
+        get => _reader.Known;
+        init => _reader.Known = value;
+    }
 
     /// <summary>
     /// The hints that this node keeps for others; null if it keeps none. Its own writes in a slot build on the hints, too, that it kept
@@ -70,6 +66,9 @@ internal sealed partial class Replica(
 
     /// <summary>The disk's record of unsynced writes; null if there is none.</summary>
     public DiskLife? Life { get; init; }
+
+    /// <summary>True if anybody listens to <see cref="Applied"/>.</summary>
+    public bool HasListeners => Applied is not null;
 
     /// <summary>The reading of this node's clock. No floor is above it.</summary>
     public HybridTime Clock => Mint.Reading;
@@ -150,6 +149,12 @@ internal sealed partial class Replica(
         return ChangeTogetherAsync(places, arrived, durability, isKnown);
     }
 
+    /// <summary>Returns an empty group for writes of plain values.</summary>
+    public WriteGroup NewGroup(Durability durability) => new(this, Turns, _reader, Store, Mint, Rules, durability);
+
+    /// <summary>True if a write with this dot replaces an expired copy, and watchers have to learn of that.</summary>
+    public bool ReportsExpired(in TreeChange tree, Dot write) => IsWatched && tree.Showed != default && tree.Showed <= write.Time.Physical;
+
     /// <inheritdoc/>
     protected override WriteTrace Knowing(in WriteTrace trace, Predicate<Key>? isKnown) =>
         trace with
@@ -166,7 +171,7 @@ internal sealed partial class Replica(
     /// The disk records that there may be unsynced writes before such a write is visible or acknowledged. Otherwise nobody would know after
     /// a power failure that it is lost.
     /// </remarks>
-    protected override ValueTask<bool> MayBeginAsync(Durability durability) =>
+    internal override ValueTask<bool> MayBeginAsync(Durability durability) =>
         durability == Durability.Os && Life is { } life ? life.NoteUnsyncedAsync() : new ValueTask<bool>(true);
 
     /// <inheritdoc/>
@@ -195,7 +200,7 @@ internal sealed partial class Replica(
         ReferenceEquals(held.Container, next.Container) && held.Unknowing == next.Unknowing && held.Trouble == RecordTrouble.None;
 
     /// <inheritdoc/>
-    protected override StoreChange ToChange(
+    internal override StoreChange ToChange(
         StoreKey place,
         in HeldContainer held,
         in HeldContainer next,
@@ -261,7 +266,7 @@ internal sealed partial class Replica(
     }
 
     /// <inheritdoc/>
-    protected override void Ended(in WriteTrace trace, StoreWrite written, bool followsFailure)
+    internal override void Ended(in WriteTrace trace, StoreWrite written, bool followsFailure)
     {
         if (followsFailure || trace.ReplacesUnknown)
         {
@@ -323,12 +328,6 @@ internal sealed partial class Replica(
         }
     }
 
-    private bool ReportsExpired(in TreeChange tree, Dot write) => IsWatched && tree.Showed != default && tree.Showed <= write.Time.Physical;
-
-    private SlotFloor FloorOf(Slot slot) => new(floors[slot], floors.IsLost(slot));
-
-    private readonly record struct SlotFloor(HybridTime Time, bool IsLost);
-
     /// <summary>The follow-up work of a write, to be done once the write has ended.</summary>
     /// <param name="Slot">The slot of the key.</param>
     /// <param name="Hash">The hash of the key.</param>
@@ -340,7 +339,9 @@ internal sealed partial class Replica(
         /// <summary>True if the write removes the record. Nothing is left to sweep if it succeeds.</summary>
         public bool Removes { get; init; }
 
-        /// <summary>The key, if its record will soon be swept (<see cref="UntidySlots.BeginsShortLife"/>); otherwise <c>default</c>.</summary>
+        /// <summary>
+        /// The key, if its record will soon be swept (<see cref="UntidySlots.BeginsShortLife"/>); otherwise <c>default</c>.
+        /// </summary>
         public Key ShortLived { get; init; }
 
         /// <summary>The change to report to <see cref="Applied"/>; <c>default</c> if nobody listens.</summary>

@@ -14,7 +14,7 @@ internal sealed partial class PeerService
 {
     private const int ContainerAmongManyBytesMax = 4 << 10;
 
-    private readonly Replica.Group?[] _spareGroups = new Replica.Group?[2]; // by durability
+    private readonly WriteGroup?[] _spareGroups = new WriteGroup?[2]; // by durability
 
     private ValueTask<PeerReply> AnswerAsync(
         ClusterSnapshot snapshot,
@@ -152,9 +152,9 @@ internal sealed partial class PeerService
     }
 
     // Returns the writes that can go to the disk together, and their numbers in the group; -1 for all other requests.
-    private Replica.Group? Join(ClusterSnapshot snapshot, in PeerCall call, PeerRequest.Many many, Joined[] joined)
+    private WriteGroup? Join(ClusterSnapshot snapshot, in PeerCall call, PeerRequest.Many many, Joined[] joined)
     {
-        Replica.Group? group = null;
+        WriteGroup? group = null;
 
         for (var index = 0; index < joined.Length; index++)
         {
@@ -172,8 +172,7 @@ internal sealed partial class PeerService
 
             if (group is null)
             {
-                group = Interlocked.Exchange(ref _spareGroups[(int)write.Durability], null)
-                    ?? new Replica.Group(copies.Replica, write.Durability);
+                group = Interlocked.Exchange(ref _spareGroups[(int)write.Durability], null) ?? copies.Replica.NewGroup(write.Durability);
                 group.Expect(joined.Length, snapshot);
             }
 
@@ -187,7 +186,7 @@ internal sealed partial class PeerService
         return group;
     }
 
-    private void AddStored(PeerRequest.Many many, PeerReply[] replies, Joined[] joined, Replica.Group? group)
+    private void AddStored(PeerRequest.Many many, PeerReply[] replies, Joined[] joined, WriteGroup? group)
     {
         for (var index = 0; index < replies.Length; index++)
         {
@@ -211,7 +210,7 @@ internal sealed partial class PeerService
         PeerRequest.Many many,
         PeerReply[] replies,
         Joined[] joined,
-        Replica.Group? group
+        WriteGroup? group
     )
     {
         await ending;

@@ -19,7 +19,7 @@ internal sealed partial class Voter
     private const int SpareGroupsMax = 16;
     private const int SpareWritesMax = 1024; // of a group that is used again
 
-    private readonly ConcurrentQueue<Replica.Group>[] _spareGroups = [new(), new()]; // by durability
+    private readonly ConcurrentQueue<WriteGroup>[] _spareGroups = [new(), new()]; // by durability
 
     [AsyncMethodBuilder(typeof(PooledBuilder))]
     private async ValueTask StoreAsync(ClusterSnapshot cluster, PeerRequest.Votes request, MissingVotes missing, SlotAnswer?[] answers)
@@ -29,7 +29,7 @@ internal sealed partial class Voter
         log.FindChosen(request.Each, answers, chosen);
         NoteStoring(request.Each, answers, chosen);
         var spares = _spareGroups[(int)request.Durability];
-        var group = spares.TryDequeue(out var spare) ? spare : new Replica.Group(parts.Replica, request.Durability);
+        var group = spares.TryDequeue(out var spare) ? spare : parts.Replica.NewGroup(request.Durability);
         group.Expect(answers.Length, cluster);
         await BeginWrites(request, answers, chosen, group, writes);
         for (var index = 0; index < answers.Length; index++)
@@ -91,7 +91,7 @@ internal sealed partial class Voter
         PeerRequest.Votes request,
         SlotAnswer?[] answers,
         Entries<VotedRecord>[] chosen,
-        Replica.Group group,
+        WriteGroup group,
         SlotWrite[] writes
     )
     {
@@ -115,7 +115,7 @@ internal sealed partial class Voter
         }
     }
 
-    private static bool TryJoin(Replica.Group group, Slot slot, Entries<VotedRecord> records)
+    private static bool TryJoin(WriteGroup group, Slot slot, Entries<VotedRecord> records)
     {
         var only = records.GetEnumerator();
         return records.Count == 1

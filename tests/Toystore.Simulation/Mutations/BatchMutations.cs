@@ -13,12 +13,12 @@ internal static class BatchMutations
     private const string Replication = "src/Toystore.Node/Requests/Plain/Replication.cs";
     private const string Singles = "src/Toystore.Node/Requests/Plain/SingleWrites.cs";
     private const string Many = "src/Toystore.Node/Engine/PeerService.Many.cs";
-    private const string Group = "src/Toystore.Node/Copies/Replica.Group.cs";
+    private const string Group = "src/Toystore.Node/Copies/WriteGroup.cs";
     private const string Rules = "src/Toystore.Node/Copies/CopyRules.cs";
     private const string Plain = "src/Toystore.Core/Versions/PlainContainer.cs";
     private const string Current = "src/Toystore.Node/Cluster/CurrentCluster.cs";
     private const string Turns = "src/Toystore.Node/Copies/KeyTurns.cs";
-    private const string Reading = "src/Toystore.Node/Copies/Replica.Reading.cs";
+    private const string Reading = "src/Toystore.Node/Copies/RecordReader.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
     [
@@ -68,12 +68,12 @@ internal static class BatchMutations
                 new Edit(
                     Group,
                     "            if (_members.Count == 0)\n            {\n                return default;\n            }\n",
-                    "            if (_members.Count == 0)\n            {\n                return default;\n            }\n\n            if (IsPlanted)\n            {\n                replica.Rules.Marks?.Leave(_phase);\n            }\n"
+                    "            if (_members.Count == 0)\n            {\n                return default;\n            }\n\n            if (IsPlanted)\n            {\n                rules.Marks?.Leave(_phase);\n            }\n"
                 ),
                 new Edit(
                     Group,
-                    "            replica.Rules.Marks?.Leave(_phase);\n            if (!areOver)",
-                    "            if (!IsPlanted)\n            {\n                replica.Rules.Marks?.Leave(_phase);\n            }\n\n            if (!areOver)"
+                    "            rules.Marks?.Leave(_phase);\n            if (!areOver)",
+                    "            if (!IsPlanted)\n            {\n                rules.Marks?.Leave(_phase);\n            }\n\n            if (!areOver)"
                 )
             )
             {
@@ -152,7 +152,7 @@ internal static class BatchMutations
                 new Edit(
                     Group,
                     "var outcome = CollectionsMarshal.AsSpan(_parts)[member.Part].Outcome;",
-                    "var outcome = IsPlanted && IsRefusal(_parts[member.Part].Outcome) ? StoreWrite.Failed : _parts[member.Part].Outcome;"
+                    "var outcome = IsPlanted && Replica.IsRefusal(_parts[member.Part].Outcome) ? StoreWrite.Failed : _parts[member.Part].Outcome;"
                 )
             )
             {

@@ -14,7 +14,7 @@ internal static class FloorMutations
     private const string Rounds = "src/Toystore.Core/Healing/FloorRounds.cs";
     private const string Service = "src/Toystore.Node/Healing/RoundsService.cs";
     private const string DueKeys = "src/Toystore.Node/Healing/DueKeys.cs";
-    private const string Tending = "src/Toystore.Node/Copies/Replica.Tending.cs";
+    private const string Sweep = "src/Toystore.Node/Copies/RecordSweep.cs";
     private const string Untidy = "src/Toystore.Node/Copies/UntidySlots.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
@@ -32,9 +32,9 @@ internal static class FloorMutations
             new Edit(Untidy, "if (at <= floor)", "if (at <= floor || IsPlanted)"),
             new Edit(DueKeys, "if (sweepableAt > floors[place.Slot])", "if (sweepableAt > floors[place.Slot] && !IsPlanted)"),
             new Edit(
-                Tending,
+                Sweep,
                 "        var known = current.Container.Under(floor.Time);",
-                "        floor = IsPlanted ? new SlotFloor(mint.Reading, false) : floor;\n        var known = current.Container.Under(floor.Time);"
+                "        floor = IsPlanted ? new SlotFloor(replica.Clock, false) : floor;\n        var known = current.Container.Under(floor.Time);"
             ),
             new Edit(
                 Replica,

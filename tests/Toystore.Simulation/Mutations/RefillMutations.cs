@@ -5,7 +5,7 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>Mistakes about what a node has lost.</summary>
 internal static class RefillMutations
 {
-    private const string Reading = "src/Toystore.Node/Copies/Replica.Reading.cs";
+    private const string Reading = "src/Toystore.Node/Copies/RecordReader.cs";
     private const string Meeting = "src/Toystore.Node/Healing/Introductions.cs";
     private const string Life = "src/Toystore.Node/Copies/DiskLife.cs";
     private const string Sources = "src/Toystore.Core/Healing/RefillSources.cs";

@@ -5,6 +5,7 @@ internal static class ReplicationMutations
 {
     private const string Replica = "src/Toystore.Node/Copies/Replica.cs";
     private const string Reading = "src/Toystore.Node/Copies/Replica.Reading.cs";
+    private const string Reader = "src/Toystore.Node/Copies/RecordReader.cs";
     private const string Rules = "src/Toystore.Node/Copies/CopyRules.cs";
     private const string Writer = "src/Toystore.Node/Copies/CopyWriter.cs";
     private const string Turns = "src/Toystore.Node/Copies/KeyTurns.cs";
@@ -43,7 +44,7 @@ internal static class ReplicationMutations
             "garbled-is-absent",
             "A record that cannot be read counts as one that is not there.",
             new Edit(
-                Reading,
+                Reader,
                 "return new HeldContainer(Container.Empty, Unknowing: true, read.Status",
                 "return new HeldContainer(Container.Empty, Unknowing: !IsPlanted, read.Status"
             )
@@ -91,7 +92,7 @@ internal static class ReplicationMutations
             new Edit(
                 Reading,
                 "        return held;\n",
-                "        if (IsPlanted && held.Trouble == RecordTrouble.Unreadable)\n        {\n            mint.Abandon(mint.Actor, \"a record that may have held dots of ours could not be read\");\n        }\n\n        return held;\n"
+                "        if (IsPlanted && held.Trouble == RecordTrouble.Unreadable)\n        {\n            Mint.Abandon(Mint.Actor, \"a record that may have held dots of ours could not be read\");\n        }\n\n        return held;\n"
             )
         ),
         new(

@@ -26,8 +26,8 @@ internal sealed partial class BatchedWrites
     private readonly WriteOutcome.Done _doneHere;
     private readonly List<BatchedWrite> _writes = [];
     private readonly Func<bool> _areDone;
-    private Replica.Group? _group; // null if the store, or a call to another owner, may still use the last one
-    private Replica.Group? _spare; // an earlier one that nobody uses any more; set on any thread
+    private WriteGroup? _group; // null if the store, or a call to another owner, may still use the last one
+    private WriteGroup? _spare; // an earlier one that nobody uses any more; set on any thread
     private Task? _storing; // null if the store has answered
     private Replication? _replication;
     private long _storesSince;
@@ -184,7 +184,7 @@ internal sealed partial class BatchedWrites
             return default;
         }
 
-        _group ??= Interlocked.Exchange(ref _spare, null) ?? new Replica.Group(_parts.Replica, _durability.ToStore());
+        _group ??= Interlocked.Exchange(ref _spare, null) ?? _parts.Replica.NewGroup(_durability.ToStore());
         _group.Expect(Count, cluster);
         _storesSince = _parts.Time.GetTimestamp();
         var keys = new Prefetching(_parts.Store);
@@ -346,7 +346,7 @@ internal sealed partial class BatchedWrites
         };
 
     // The requests point into the group's buffers, so the group is reused only if every owner has stored them.
-    private async Unawaited BringMissedAsync(Replication replication, Replica.Group? group, Deadline deadline)
+    private async Unawaited BringMissedAsync(Replication replication, WriteGroup? group, Deadline deadline)
     {
         if (await replication.BringMissedAsync(deadline) && group is not null)
         {

@@ -20,7 +20,7 @@ internal sealed class OwnNotices(HeldKeys holds)
     public CopyCounts this[int number] => CollectionsMarshal.AsSpan(_notices)[number].Verdict;
 
     /// <summary>Adds a write to a group under a notice. Returns false, and leaves nothing, if the key is held or cannot join.</summary>
-    public bool TryJoin(Replica.Group group, in StoreKey place, in PlainWrite write, ulong name, out int number)
+    public bool TryJoin(WriteGroup group, in StoreKey place, in PlainWrite write, ulong name, out int number)
     {
         number = _notices.Count;
         var watch = holds.Watch(place.Slot);

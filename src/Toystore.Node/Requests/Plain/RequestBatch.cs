@@ -24,7 +24,7 @@ namespace Toystore.Node.Requests;
 internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator coordinator, WriteDurability? durability = null)
 {
     /// <summary>The size of the largest value that a batch writes, in bytes. Larger ones would hold up the others.</summary>
-    public const int ValueBytesMax = Replica.Group.ValueBytesMax;
+    public const int ValueBytesMax = WriteGroup.ValueBytesMax;
 
     /// <summary>The size of the largest value that an owner sends in a batch, in bytes. Larger ones would hold up the others.</summary>
     public const int SentValueBytesMax = 1024;

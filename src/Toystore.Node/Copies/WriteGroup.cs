@@ -1,0 +1,491 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using Toystore.Core;
+using Toystore.Core.Healing;
+using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
+using Toystore.Storage;
+using Toystore.Tasks;
+using Turn = Toystore.Node.Copies.KeyTurns<Toystore.Node.Copies.HeldContainer>.Turn;
+
+namespace Toystore.Node.Copies;
+
+/// <summary>
+/// Writes that replace the value of a plain copy (<see cref="PlainContainer"/>) and are handed to the store together, by the
+/// <see cref="CopyRules"/> of a single change. Only writes that need not wait can join. Nothing may be awaited between the first one
+/// and <see cref="WriteAsync"/>: until then the group holds the turns of its copies, and no mark rises. Not thread-safe. Can be used
+/// again once a write has ended, and nobody needs the bytes that <see cref="TryChanged"/> has returned.
+/// </summary>
+internal sealed class WriteGroup(
+    Replica replica,
+    KeyTurns<HeldContainer> turns,
+    RecordReader reader,
+    IStore store,
+    DotMint mint,
+    CopyRules rules,
+    Durability durability
+)
+{
+    /// <summary>The size of the largest value that can join, in bytes.</summary>
+    public const int ValueBytesMax = RecordFormat.SmallBytesMax - 1024;
+
+    private const int RecordsBytesMax = 64 * 1024;
+
+    private readonly bool _reuses = store.CopiesBatches;
+    private readonly List<Member> _members = [];
+    private readonly List<Part> _parts = [];
+    private readonly Stack<StoreBatch> _spareBatches = [];
+    private readonly List<ValueTask<StoreWrite>> _storing = []; // for each part
+    private readonly byte[] _peeked = new byte[RecordFormat.SmallBytesMax]; // the record that a write builds on, then its type
+    private byte[] _records = []; // one after the other, as far as they fit; memory that is reused stays in the processor's cache
+    private int _recordsBytes; // also of those that did not fit
+    private ClusterSnapshot? _begun;
+    private UnixTime _now;
+    private int _phase;
+    private int _expected;
+
+    // The state of the write being added: its turn, the key's pending content, the index of this group's last write of the key (-1 for
+    // none), its copy, and its effect on the tree.
+    private Turn? _turn;
+    private HeldContainer? _latest;
+    private int _earlier;
+    private PlainContainer _copy;
+    private TreeChange _tree;
+    private Dot _replaced; // the dot of that copy before the write
+    private bool _hadHead;
+    private bool _wasWhollyPacked;
+
+    /// <summary>The durability of all writes.</summary>
+    public Durability Durability => durability;
+
+    /// <summary>The number of writes that have joined.</summary>
+    public int Count => _members.Count;
+
+    /// <summary>Reserves capacity for writes that began under the given topology, and reads the clock for their dots.</summary>
+    public void Expect(int writes, ClusterSnapshot begun)
+    {
+        _expected = writes;
+        _members.EnsureCapacity(writes);
+        _begun = begun;
+        _now = mint.Now;
+    }
+
+    /// <summary>
+    /// Adds a write of a client, which gets a dot of this node. Returns false if it has to wait for anything, is refused, or is not
+    /// plain: nothing has changed then, and the caller must apply it on its own.
+    /// </summary>
+    public bool TryJoin(in StoreKey place, in PlainWrite write)
+    {
+        if (rules.Marks is { TakesNew: false } || !TryEnter(place))
+        {
+            return false;
+        }
+
+        var hasJoined = false;
+        try
+        {
+            hasJoined =
+                replica.HintStore?.HasInherited(place.Slot) != true
+                && TryRead(place, write.Value.Length)
+                && !_hadHead
+                && rules.TryApply(place, ref _copy, write, _begun!, _now)
+                && Add(
+                    place,
+                    _peeked.AsSpan(0, ContainerCodec.WriteType(write.Details?.ContentType, _peeked)),
+                    write.Value.Span,
+                    packed: default,
+                    isNew: true
+                );
+            return hasJoined;
+        }
+        finally
+        {
+            LeaveUnless(hasJoined);
+        }
+    }
+
+    /// <summary>
+    /// Adds a new write that another owner has sent, as the bytes of its container. Returns false if the caller must apply it on its
+    /// own.
+    /// </summary>
+    [SkipLocalsInit]
+    public bool TryJoin(in StoreKey place, ReadOnlySpan<byte> container)
+    {
+        if (
+            !PlainContainer.TryRead(container, out var incoming)
+            || incoming is not { HasVersion: true, Kind: <= ValueKind.Collection }
+            || incoming.ValueLength + incoming.Packed.Length > ValueBytesMax
+            || (incoming.Kind != ValueKind.Collection && incoming.Packed.Length > 0)
+            || ContainerCodec.SizeOf(incoming) != container.Length // it has more than a plain container keeps
+            || !TryEnter(place)
+        )
+        {
+            return false;
+        }
+
+        var hasJoined = false;
+        try
+        {
+            var packed = incoming.Packed.In(container);
+            hasJoined =
+                TryRead(place, incoming.ValueLength)
+                && (
+                    (packed.IsEmpty && _copy.Packed.Length == 0)
+                    || PackedElements.AreNext(PackedOfCopy(), packed, incoming.View, incoming.Dot)
+                )
+                && !(_hadHead && replica.ReportsExpired(_tree, incoming.Dot)) // watchers need the value of that head
+                && rules.TryMerge(place, ref _copy, incoming, _begun!, _now)
+                && Add(place, ContainerCodec.TypeIn(container, incoming), container[^incoming.ValueLength..], packed, isNew: false);
+            return hasJoined;
+        }
+        finally
+        {
+            LeaveUnless(hasJoined);
+        }
+    }
+
+    /// <summary>Hands all writes to the store. Completes when their outcomes are known.</summary>
+    public ValueTask WriteAsync()
+    {
+        if (_members.Count == 0)
+        {
+            return default;
+        }
+
+        replica.NoteUnsynced(durability);
+        replica.Life?.Wrote();
+        var areOver = true;
+        foreach (ref var part in CollectionsMarshal.AsSpan(_parts))
+        {
+            using (GatheredWrites.Pause()) // these are gathered already
+            {
+                Follow(ref part, replica.Write(part.Batch, durability));
+            }
+
+            areOver &= part.IsOver;
+        }
+
+        foreach (ref var member in CollectionsMarshal.AsSpan(_members))
+        {
+            Leave(ref member, CollectionsMarshal.AsSpan(_parts)[member.Part]);
+        }
+
+        rules.Marks?.Leave(_phase);
+        if (!areOver)
+        {
+            return EndAsync();
+        }
+
+        End();
+        return default;
+    }
+
+    /// <summary>The outcome of a write, by the order in which they joined.</summary>
+    public StoreWrite this[int index] => CollectionsMarshal.AsSpan(_members)[index].Outcome;
+
+    /// <summary>
+    /// Returns the bytes of a copy's container with a write, to be sent to other owners. False if the store has refused it at once.
+    /// </summary>
+    public bool TryChanged(int index, out ReadOnlyMemory<byte> container)
+    {
+        ref var member = ref CollectionsMarshal.AsSpan(_members)[index];
+        container = RecordFormat.ContainerIn(member.Record);
+        return member.State != State.Refused;
+    }
+
+    /// <summary>Returns the context for the answer to a client's write.</summary>
+    public VersionVector SeenByWriter(int index, WriteDetails write) =>
+        write.Covers != Coverage.Seen ? Decode(_members[index].Record).Context : write.Seen.With(_members[index].Newest);
+
+    /// <summary>
+    /// Returns the result of a client's write, in the form used for unbatched writes. <paramref name="ending"/>: the task that
+    /// <see cref="WriteAsync"/> returned; null if it completed synchronously.
+    /// </summary>
+    public LocalWrite Taken(int index, Task? ending)
+    {
+        var result = Decode(_members[index].Record);
+        return new LocalWrite(CopyRefusal.None, result, _members[index].Newest, StoredAsync(index, ending)) { Seen = result.Context };
+    }
+
+    /// <summary>Resets the group, once all outcomes are known.</summary>
+    public void Clear()
+    {
+        if (_reuses)
+        {
+            KeepMemory();
+        }
+
+        _begun = null;
+        _latest = null;
+        _recordsBytes = 0;
+        _members.Clear();
+        _parts.Clear();
+        _storing.Clear();
+    }
+
+    private void KeepMemory()
+    {
+        foreach (var part in _parts)
+        {
+            part.Batch.Clear();
+            _spareBatches.Push(part.Batch);
+        }
+
+        if (_records.Length < Math.Min(_recordsBytes, RecordsBytesMax))
+        {
+            _records = new byte[Math.Min(2 * _recordsBytes, RecordsBytesMax)];
+        }
+    }
+
+    // The container outlives the group's memory, so it gets bytes of its own.
+    private static Container Decode(ReadOnlyMemory<byte> record)
+    {
+        var isSound = ContainerCodec.TryRead(RecordFormat.ContainerIn(record).ToArray(), out var container, out _);
+        Invariant.Require(isSound, "a record that was just made can be read");
+        return container;
+    }
+
+    private static bool IsOver<T>(ValueTask<T> task, [MaybeNullWhen(false)] out T result)
+    {
+        var isOver = task.IsCompletedSuccessfully;
+        result = isOver ? task.Result : default;
+        return isOver;
+    }
+
+    private bool TryEnter(in StoreKey place)
+    {
+        if (_members.Count == 0 && !(IsOver(replica.MayBeginAsync(durability), out var mayBegin) && mayBegin))
+        {
+            return false;
+        }
+
+        if (!turns.TryEnter(place, out _turn, out _latest))
+        {
+            _earlier = _turn?.InGroup ?? _members.Count;
+            return _earlier < _members.Count && _members[_earlier].Turn == _turn;
+        }
+
+        if (_members.Count == 0)
+        {
+            _phase = rules.Marks?.Enter() ?? 0;
+        }
+
+        _earlier = -1;
+        return true;
+    }
+
+    private void LeaveUnless(bool hasJoined)
+    {
+        if (!hasJoined && _earlier < 0)
+        {
+            turns.Leave(_turn!, null);
+            if (_members.Count == 0)
+            {
+                rules.Marks?.Leave(_phase);
+            }
+        }
+    }
+
+    // Reads the copy that a write builds on, if it is plain and whole.
+    private bool TryRead(in StoreKey place, int valueBytes)
+    {
+        var isPlain =
+            _earlier >= 0 ? PlainContainer.TryRead(RecordFormat.ContainerIn(_members[_earlier].Record).Span, out _copy)
+            : _latest is not { } underway ? reader.TryReadPlain(place, valueBytes, _peeked, out _copy)
+            : underway is { Unknowing: false, Trouble: RecordTrouble.None } && PlainContainer.TryFrom(underway.Container, out _copy);
+        isPlain = isPlain && _copy.Kind <= ValueKind.Collection;
+        if (isPlain)
+        {
+            var hash = StoreOrder.HashOf(place.Key);
+            _replaced = _copy.Dot;
+            _hadHead = _copy.Kind == ValueKind.Collection;
+            _wasWhollyPacked = _hadHead && _copy.TypeLength > 0;
+            _tree = new TreeChange(place.Slot, hash, VersionsHash.Of(hash, _copy), default)
+            {
+                Showed = TreeChange.UntilOf(_copy),
+                Tombstones = -TreeChange.TombstonesOf(_copy),
+                Database = Databases.Of(place.Key.Span),
+            };
+        }
+
+        return isPlain;
+    }
+
+    private ReadOnlySpan<byte> PackedOfCopy() =>
+        _copy.Packed.In(RecordFormat.ContainerIn(_earlier >= 0 ? _members[_earlier].Record : _peeked).Span);
+
+    private bool Add(in StoreKey place, ReadOnlySpan<byte> type, ReadOnlySpan<byte> value, ReadOnlySpan<byte> packed, bool isNew)
+    {
+        var length = RecordFormat.LengthOf(_copy);
+        var record = _records.Length - _recordsBytes >= length ? _records.AsMemory(_recordsBytes, length) : new byte[length];
+        _recordsBytes += length;
+        RecordFormat.Encode(place, _copy, type, value, record.Span, packed);
+        var part = PartFor(store.PartOf(place.Slot));
+        var tree = _tree with
+        {
+            After = VersionsHash.Of(_tree.Key, _copy),
+            Shows = TreeChange.UntilOf(_copy),
+            Tombstones = _tree.Tombstones + TreeChange.TombstonesOf(_copy),
+        };
+        _parts[part].Batch.Add(new StoreChange(place, record, Delete: false) { Tree = tree }, makesRoom: _copy.Kind == ValueKind.Tombstone);
+        var followsWrite = _latest is not null;
+        if (_earlier >= 0)
+        {
+            ref var earlier = ref CollectionsMarshal.AsSpan(_members)[_earlier];
+            earlier.ReplacedBy = _members.Count;
+            followsWrite = earlier.FollowsWrite;
+        }
+
+        _turn!.InGroup = _members.Count;
+        _members.Add(
+            new Member(_turn, record, isNew ? _copy.Dot : default, part)
+            {
+                Trace = TraceOf(place, tree, length, isNew),
+                FollowsWrite = followsWrite,
+            }
+        );
+        return true;
+    }
+
+    // Returns the follow-up work of the write being added, whose record has `length` bytes.
+    private Replica.WriteTrace TraceOf(in StoreKey place, in TreeChange tree, int length, bool isNew) =>
+        new(place.Slot, tree.Key, ReplacesUnknown: false, UntidySlots.SweepableAt(_copy), Restores: false)
+        {
+            ShortLived = UntidySlots.BeginsShortLife(tree, _copy.Dot.Time) ? place.Key : default,
+            Change = replica.HasListeners ? ChangeOf(place, tree, length, isNew) : default,
+        };
+
+    private AppliedChange ChangeOf(in StoreKey place, in TreeChange tree, int length, bool isNew) =>
+        new(place.Key, _copy.Dot, _copy.Kind, isNew ? ChangeOrigin.Minted : ChangeOrigin.Arrived)
+        {
+            HadHead = _hadHead,
+            WasWhollyPacked = _wasWhollyPacked,
+            HasHead = _copy.Kind == ValueKind.Collection,
+            Showed = tree.Showed,
+            Shows = tree.Shows,
+            Bytes = _copy.Kind == ValueKind.Tombstone ? 0 : length,
+            Expired = replica.ReportsExpired(tree, _copy.Dot) ? ReplacedCopy() : null,
+        };
+
+    private Container ReplacedCopy() => Container.Empty.Put(new Sibling(_replaced, default, expiresAt: _tree.Showed), default);
+
+    private int PartFor(int number)
+    {
+        for (var index = 0; index < _parts.Count; index++)
+        {
+            if (_parts[index].Number == number)
+            {
+                return index;
+            }
+        }
+
+        _parts.Add(
+            new Part(number, _spareBatches.TryPop(out var spare) ? spare : new StoreBatch { Expected = _expected - _members.Count })
+        );
+        return _parts.Count - 1;
+    }
+
+    private void Follow(ref Part part, ValueTask<StoreWrite> storing)
+    {
+        part.IsOver = IsOver(storing, out part.Outcome);
+        _storing.Add(part.IsOver ? default : storing);
+    }
+
+    // Ends the turn of a write that has been handed to the store.
+    private void Leave(ref Member member, in Part part)
+    {
+        member.State =
+            part.IsOver && Replica.IsRefusal(part.Outcome) ? State.Refused
+            : part is { IsOver: true, Outcome: StoreWrite.Done } && !member.FollowsWrite ? State.Written
+            : State.Underway;
+        if (member.ReplacedBy > 0)
+        {
+            return; // the last write of the key has the turn
+        }
+
+        if (member.State == State.Written)
+        {
+            // The next change finds this one in the store, so no container has to be made for it.
+            replica.NoteOutcome(StoreWrite.Done);
+            replica.Ended(member.Trace, StoreWrite.Done, followsFailure: turns.LeaveWritten(member.Turn));
+        }
+        else
+        {
+            // A write that the store refuses at once leaves no trace, and nobody has seen its dot.
+            var next = new KeyTurns<HeldContainer>.EncodedContent(member.Record, static record => new(Decode(record), Unknowing: false));
+            member.Number = turns.Leave(member.Turn, written: null, member.State == State.Refused ? null : next);
+        }
+    }
+
+    [AsyncMethodBuilder(typeof(PooledBuilder))]
+    private async ValueTask EndAsync()
+    {
+        for (var index = 0; index < _parts.Count; index++)
+        {
+            if (!_parts[index].IsOver)
+            {
+                var outcome = await Replica.OutcomeOfAsync(_storing[index]);
+                CollectionsMarshal.AsSpan(_parts)[index].Outcome = outcome;
+            }
+        }
+
+        End();
+    }
+
+    // Goes backwards, because a write that was replaced within the group shares its successor's outcome.
+    private void End()
+    {
+        var members = CollectionsMarshal.AsSpan(_members);
+        for (var index = members.Length - 1; index >= 0; index--)
+        {
+            ref var member = ref members[index];
+            var outcome = CollectionsMarshal.AsSpan(_parts)[member.Part].Outcome;
+            member.Outcome =
+                member.ReplacedBy > 0 ? members[member.ReplacedBy].Outcome
+                : member.State == State.Underway ? replica.Finish(member.Turn, member.Number, outcome, member.Newest, member.Trace)
+                : outcome;
+        }
+    }
+
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<StoreWrite> StoredAsync(int index, Task? ending)
+    {
+        if (ending is not null)
+        {
+            await ending;
+        }
+
+        return _members[index].Outcome;
+    }
+
+    // The state of a write when its turn ended.
+    private enum State : byte
+    {
+        Underway,
+        Written,
+        Refused,
+    }
+
+    private struct Member(Turn turn, ReadOnlyMemory<byte> record, Dot newest, int part)
+    {
+        public readonly Turn Turn = turn;
+        public readonly ReadOnlyMemory<byte> Record = record;
+        public readonly Dot Newest = newest; // none if it was minted elsewhere
+        public readonly int Part = part;
+        public Replica.WriteTrace Trace;
+        public long Number;
+        public int ReplacedBy; // the number of the next write of the key in this group; 0 for none
+        public bool FollowsWrite; // that was under way when this one joined
+        public State State;
+        public StoreWrite Outcome;
+    }
+
+    private struct Part(int number, StoreBatch batch)
+    {
+        public readonly int Number = number;
+        public readonly StoreBatch Batch = batch;
+        public bool IsOver;
+        public StoreWrite Outcome;
+    }
+}
