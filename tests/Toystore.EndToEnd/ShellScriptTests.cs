@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Runtime.Versioning;
 using System.Text.RegularExpressions;
 using Toystore.EndToEnd.Processes;
@@ -87,18 +86,17 @@ public sealed partial class ShellScriptTests : RealProcessTests
         Assert.EndsWith($"\n{total}\n", (await RunAsync(".ci/run")).Expect(exitCode).Output, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task The_two_checks_of_CI_share_no_seed()
+    [Theory]
+    [InlineData("", "--check basic")]
+    [InlineData("quick", "--check quick")]
+    [InlineData("rest", "--check rest")]
+    [InlineData("full", "--check basic then --check rest then --mutations")]
+    public async Task A_check_asks_one_simulator_for_its_seeds(string form, string arguments)
     {
         FakeDotnet(PassingTests);
-        (await RunAsync(".ci/run")).Expect(0);
-        static int Number(Group group) => int.Parse(group.Value, CultureInfo.InvariantCulture);
-        var seeds = SeedRange()
-            .Matches(Calls)
-            .SelectMany(range => Enumerable.Range(Number(range.Groups[1]), Number(range.Groups[2])))
-            .ToList();
-        Assert.Distinct(seeds);
-        Assert.Empty(Enumerable.Range(1, 18).Concat(Enumerable.Range(500_001, 32)).Except(seeds)); // the first two themes, without a gap
+        (await RunAsync("check", form)).Expect(0);
+        var call = Assert.Single(Calls.Split('\n'), static line => line.Contains("Simulation.dll", StringComparison.Ordinal));
+        Assert.EndsWith($"Simulation.dll {arguments}", call, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -157,7 +155,4 @@ public sealed partial class ShellScriptTests : RealProcessTests
         @"\b(mapfile|readarray|coproc|nproc|(declare|local) -[Agn]|wait -n|sed -[uirz]|date -[dr]|grep -P|readlink -f|stat -c)\b|\$\{\w+[,^]|&>>|\|&"
     )]
     private static partial Regex NotOnMacOS();
-
-    [GeneratedRegex(@"--first (\d+) --seeds (\d+)")]
-    private static partial Regex SeedRange();
 }

@@ -17,6 +17,23 @@ internal sealed class SimulationCommandLine
     private readonly Option<ulong?> _seed = Choices.Whole("--seed", "Run this seed.", 0, ulong.MaxValue);
     private readonly Option<ulong?> _seeds = Choices.Whole("--seeds", "Run so many seeds.", 1, 1_000_000_000);
     private readonly Option<ulong?> _first = Choices.Whole("--first", "The first of them. [default: 1]", 0, ulong.MaxValue - 1_000_000_000);
+    private readonly Option<string?> _theme = new("--theme")
+    {
+        Description = "Run seeds of this theme, from its first. Without --seeds and --minutes: as many as the checks run.",
+        HelpName = "NAME",
+    };
+    private readonly Option<ulong?> _skip = Choices.Whole(
+        "--skip",
+        "Leave out so many of the theme's first seeds, to run fresh ones. [default: 0]",
+        0,
+        1_000_000_000
+    );
+    private readonly Option<bool> _themes = new("--themes") { Description = "List the themes." };
+    private readonly Option<string?> _check = new("--check")
+    {
+        Description = "Run the seeds of ./check (basic), of ./check rest, or of ./check quick.",
+        HelpName = "basic|rest|quick",
+    };
     private readonly Option<TimeSpan?> _minutes = Choices.Minutes(
         "--minutes",
         "Begin no seed after so many minutes of real time. Without --seeds: run as many as there is time for.",
@@ -156,6 +173,10 @@ internal sealed class SimulationCommandLine
                     _seed,
                     _seeds,
                     _first,
+                    _theme,
+                    _skip,
+                    _themes,
+                    _check,
                     _minutes,
                     _trace,
                     _twice,
@@ -181,13 +202,15 @@ internal sealed class SimulationCommandLine
             {
                 try
                 {
-                    return parsed.GetResult(_swim) is not null ? await OnItsOwnThreadAsync(() => MeasureSwim(parsed))
+                    return parsed.GetValue(_themes) ? ListThemes(parsed)
+                        : parsed.GetValue(_check) is { } form ? await OnItsOwnThreadAsync(() => Check(parsed, form, cancellationToken))
+                        : parsed.GetResult(_swim) is not null ? await OnItsOwnThreadAsync(() => MeasureSwim(parsed))
                         : parsed.GetValue(_topology) ? await OnItsOwnThreadAsync(() => MeasureTopology(parsed))
                         : parsed.GetValue(_measureIdle) ? await OnItsOwnThreadAsync(() => MeasureIdle(parsed))
                         : parsed.GetResult(_mutations) is not null ? await HuntAsync(parsed, cancellationToken)
                         : parsed.GetValue(_reaches) is { Length: > 0 } reaches
                             ? await OnItsOwnThreadAsync(() => Find(parsed, reaches, cancellationToken))
-                        : await OnItsOwnThreadAsync(() => Run(parsed, cancellationToken));
+                        : await OnItsOwnThreadAsync(() => Run(parsed, Options(parsed), cancellationToken));
                 }
                 catch (UsageException e)
                 {
@@ -223,6 +246,50 @@ internal sealed class SimulationCommandLine
         return ended.Task;
     }
 
+    private int ListThemes(ParseResult parsed)
+    {
+        if (parsed.Tokens.Count > 1)
+        {
+            throw new UsageException("--themes runs no seeds: leave out everything else, or name one with --theme.");
+        }
+
+        foreach (var theme in NamedTheme.All)
+        {
+            _terminal.Output.WriteLine($"{theme.Name, -16} from {theme.First, -9} {theme.Summary}");
+        }
+
+        return ExitCode.Done;
+    }
+
+    /// <summary>Runs every campaign of a check, also after one has failed. The result is the exit code of the first that failed.</summary>
+    private int Check(ParseResult parsed, string form, CancellationToken cancellationToken)
+    {
+        foreach (var option in parsed.CommandResult.Command.Options.Except([_check, _threads, _shrink]))
+        {
+            if (parsed.GetResult(option) is { Implicit: false })
+            {
+                throw new UsageException($"--check takes --threads and --shrink only: leave out {option.Name}.");
+            }
+        }
+
+        var code = ExitCode.Done;
+        foreach (var campaign in CheckedSeeds.Of(form))
+        {
+            var ended = Run(parsed, campaign with { Threads = Threads(parsed) }, cancellationToken);
+            if (code == ExitCode.Done)
+            {
+                code = ended;
+            }
+
+            if (cancellationToken.IsCancellationRequested)
+            {
+                return code == ExitCode.Done ? ExitCode.Interrupted : code;
+            }
+        }
+
+        return code;
+    }
+
     private int MeasureSwim(ParseResult parsed)
     {
         TakesSeedAndMembersOnly(parsed, _swim, _topology);
@@ -248,7 +315,23 @@ internal sealed class SimulationCommandLine
     {
         foreach (
             var option in (Option[])
-                [_seeds, _first, _minutes, _trace, _twice, _threads, _faults, _shrink, _measureIdle, _mutations, _json, _reaches, other]
+                [
+                    _seeds,
+                    _first,
+                    _theme,
+                    _skip,
+                    _minutes,
+                    _trace,
+                    _twice,
+                    _threads,
+                    _faults,
+                    _shrink,
+                    _measureIdle,
+                    _mutations,
+                    _json,
+                    _reaches,
+                    other,
+                ]
         )
         {
             if (parsed.GetResult(option) is { Implicit: false })
@@ -278,7 +361,7 @@ internal sealed class SimulationCommandLine
 
     private Task<int> HuntAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
-        foreach (var option in (Option[])[_seed, _first, _minutes, _trace, _twice, _faults, _shrink, _json, _reaches])
+        foreach (var option in (Option[])[_seed, _first, _theme, _skip, _minutes, _trace, _twice, _faults, _shrink, _json, _reaches])
         {
             if (parsed.GetResult(option) is { Implicit: false })
             {
@@ -292,7 +375,7 @@ internal sealed class SimulationCommandLine
                 Names = parsed.GetValue(_mutations)?.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
                     ?? [],
                 Seeds = (int)(parsed.GetValue(_seeds) ?? 500),
-                Processes = (int)(parsed.GetValue(_threads) ?? (ulong)Environment.ProcessorCount),
+                Processes = Threads(parsed),
                 Markdown = parsed.GetValue(_markdown),
             },
             cancellationToken
@@ -305,12 +388,12 @@ internal sealed class SimulationCommandLine
         {
             if (parsed.GetResult(option) is { Implicit: false })
             {
-                throw new UsageException($"--reaches takes --first and --seeds only: leave out {option.Name}.");
+                throw new UsageException($"--reaches takes --first, --theme, --skip and --seeds only: leave out {option.Name}.");
             }
         }
 
-        var first = parsed.GetValue(_first) ?? 1;
         var count = parsed.GetValue(_seeds) ?? 1000;
+        var first = Seeds(parsed, count).First;
         for (var seed = first; seed < first + count; seed++)
         {
             if (cancellationToken.IsCancellationRequested)
@@ -335,9 +418,8 @@ internal sealed class SimulationCommandLine
         throw new UsageException($"None of {count} seeds from {first} reaches every text. Check the texts, or raise --seeds.");
     }
 
-    private int Run(ParseResult parsed, CancellationToken cancellationToken)
+    private int Run(ParseResult parsed, CampaignOptions options, CancellationToken cancellationToken)
     {
-        var options = Options(parsed);
         var isJson = parsed.GetValue(_json);
         var run = parsed.GetValue(_faults) is { } numbers
             ? WithFaults(_actions.Run, Replay.Choose(_actions.Run, options.Seeds.First, numbers))
@@ -386,7 +468,7 @@ internal sealed class SimulationCommandLine
         var seed = parsed.GetValue(_seed);
         var seeds = parsed.GetValue(_seeds);
         var minutes = parsed.GetValue(_minutes);
-        if (seed is null && seeds is null && minutes is null)
+        if (seed is null && seeds is null && minutes is null && parsed.GetValue(_theme) is null)
         {
             throw new UsageException(
                 "Say what to run: --seed 42 for one seed, --seeds 1000 or --minutes 10 for many. --help lists everything."
@@ -396,6 +478,11 @@ internal sealed class SimulationCommandLine
         if (seed is not null && (seeds is not null || minutes is not null || parsed.GetValue(_first) is not null))
         {
             throw new UsageException("--seed runs one seed: leave out --seeds, --first and --minutes, or leave out --seed.");
+        }
+
+        if (seed is not null && (parsed.GetValue(_theme) is not null || parsed.GetValue(_skip) is not null))
+        {
+            throw new UsageException("A seed decides its theme: leave out --theme and --skip, or leave out --seed.");
         }
 
         if (seed is null && (parsed.GetValue(_trace) || parsed.GetValue(_faults) is not null))
@@ -410,13 +497,36 @@ internal sealed class SimulationCommandLine
 
         return new CampaignOptions
         {
-            Seeds = seed is { } one ? SeedRange.One(one) : new SeedRange(parsed.GetValue(_first) ?? 1, seeds),
+            Seeds = seed is { } one ? SeedRange.One(one) : Seeds(parsed, seeds),
             TimeMax = minutes,
             Twice = parsed.GetValue(_twice) ?? 0,
-            Threads = seed is null ? (int)(parsed.GetValue(_threads) ?? (ulong)Environment.ProcessorCount) : 1,
+            Threads = seed is null ? Threads(parsed) : 1,
             KeepsResults = false,
         };
     }
+
+    private SeedRange Seeds(ParseResult parsed, ulong? count)
+    {
+        var first = parsed.GetValue(_first);
+        var skipped = parsed.GetValue(_skip);
+        if (parsed.GetValue(_theme) is not { } name)
+        {
+            return skipped is null
+                ? new SeedRange(first ?? 1, count)
+                : throw new UsageException("--skip belongs to --theme: without a theme, say where to begin with --first.");
+        }
+
+        if (first is not null)
+        {
+            throw new UsageException("A theme has its own first seed: leave out --first. --skip begins later in the theme.");
+        }
+
+        var theme = NamedTheme.Of(name);
+        var isOpenEnded = parsed.GetValue(_minutes) is not null;
+        return theme.Seeds(skipped ?? 0, count ?? (isOpenEnded ? null : theme.Rest + theme.Basic));
+    }
+
+    private int Threads(ParseResult parsed) => (int)(parsed.GetValue(_threads) ?? (ulong)Environment.ProcessorCount);
 
     private void Report(
         CampaignResult result,

@@ -1,30 +1,28 @@
-using System.Globalization;
 using Toystore.Simulation.Faults;
+using Toystore.Simulation.Programs;
 using Toystore.Simulation.Worlds;
-using Toystore.Tests.Tidy;
 
 namespace Toystore.Tests.Simulation;
 
-/// <summary>The coverage of the seeds in the table <c>themes</c> of the script <c>check</c>.</summary>
+/// <summary>The coverage of the seeds that the script <c>check</c> runs.</summary>
 public sealed class CheckedSeedsTests
 {
-    private static readonly List<Row> Rows =
-    [
-        .. File.ReadLines(Path.Combine(Sources.Root, "check"))
-            .SkipWhile(static line => line != "themes() {")
-            .TakeWhile(static line => line != "}")
-            .Where(static line => line.StartsWith("  echo ", StringComparison.Ordinal))
-            .Select(Row.Parse),
-    ];
+    private static IEnumerable<ulong> All => Seeds("rest").Concat(Seeds("basic"));
 
-    private static IEnumerable<ulong> All => Rows.SelectMany(static row => row.Rest.Concat(row.Basic));
+    [Fact]
+    public void The_two_checks_of_CI_share_no_seed()
+    {
+        var seeds = All.Select(static seed => (int)seed).ToList();
+        Assert.Distinct(seeds);
+        Assert.Empty(Enumerable.Range(1, 18).Concat(Enumerable.Range(500_001, 32)).Except(seeds)); // the first two themes, without a gap
+    }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public void Two_thirds_of_the_seeds_of_each_check_run_what_users_run(bool isRest)
     {
-        var shapes = Rows.SelectMany(row => isRest ? row.Rest : row.Basic).Select(Shape.Draw).ToList();
+        var shapes = Seeds(isRest ? "rest" : "basic").Select(Shape.Draw).ToList();
         Assert.InRange(shapes.Average(static shape => shape.RunsAsShipped ? 1.0 : 0), 2.0 / 3, 1);
     }
 
@@ -62,17 +60,8 @@ public sealed class CheckedSeedsTests
             select fault.Kind,
         ];
 
-    private sealed record Row(ulong[] Rest, ulong[] Basic)
-    {
-        public static Row Parse(string line)
-        {
-            var words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1..5];
-            var numbers = Array.ConvertAll(words, static word => int.Parse(word, CultureInfo.InvariantCulture));
-            var first = numbers[0];
-            var rest = numbers[1];
-            var basic = numbers[3];
-            var seeds = Enumerable.Range(first, rest + basic).Select(static seed => (ulong)seed).ToArray();
-            return new Row(seeds[..rest], seeds[rest..]);
-        }
-    }
+    private static IEnumerable<ulong> Seeds(string form) =>
+        from campaign in CheckedSeeds.Of(form)
+        from place in Enumerable.Range(0, (int)campaign.Seeds.Count!.Value)
+        select campaign.Seeds.First + (ulong)place;
 }
