@@ -5,9 +5,10 @@ using Toystore.Node;
 using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
+using Toystore.Tests.Node.Voting;
 using Toystore.Tests.Node.Worlds;
 
-namespace Toystore.Tests.Node.Voting;
+namespace Toystore.Tests.Node.Rounds;
 
 /// <summary>
 /// Jobs merge only without a majority (docs/protocols/fallback.md, rule 3). Nodes 1, 2 and 3 own the first key, and 4, 0 and 1 the second.

@@ -4,7 +4,7 @@ using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Voting;
 using Toystore.Tests.Node.Worlds;
 
-namespace Toystore.Tests.Node.Jobs;
+namespace Toystore.Tests.Node.Rounds;
 
 /// <summary>Nodes that get more work than they can do within a timeout. Their disks take simulated time for each record.</summary>
 public sealed class OverloadTests

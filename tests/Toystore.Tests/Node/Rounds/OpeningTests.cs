@@ -1,9 +1,10 @@
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Peers.Messages;
+using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
-namespace Toystore.Tests.Node.Collections;
+namespace Toystore.Tests.Node.Rounds;
 
 /// <summary>Three nodes, N = 3, R = W = 2: how rounds that begin together read the records of their keys.</summary>
 public sealed class OpeningTests

@@ -4,7 +4,7 @@ using Toystore.Node.Cluster;
 using Toystore.Node.Routing;
 using Toystore.Tests.Core.Placement;
 
-namespace Toystore.Tests.Node.Collections;
+namespace Toystore.Tests.Node.Routing;
 
 public sealed class LeaveGateTests
 {

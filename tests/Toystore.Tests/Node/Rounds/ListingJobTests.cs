@@ -5,7 +5,7 @@ using Toystore.Node.Peers.Messages;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
-namespace Toystore.Tests.Node.Jobs;
+namespace Toystore.Tests.Node.Rounds;
 
 /// <summary>Three nodes, N = 3, R = W = 2: scripts that list the keys of the cluster.</summary>
 public sealed class ListingJobTests

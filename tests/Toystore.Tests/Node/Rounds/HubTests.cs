@@ -4,9 +4,10 @@ using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Routing;
 using Toystore.Tests.Node.Collections;
+using Toystore.Tests.Node.Voting;
 using Toystore.Tests.Node.Worlds;
 
-namespace Toystore.Tests.Node.Voting;
+namespace Toystore.Tests.Node.Rounds;
 
 /// <summary>Jobs for several slots (docs/protocols/atomic.md, rules 7 and 8). The hub, node 0, owns neither of their two keys.</summary>
 public sealed class HubTests

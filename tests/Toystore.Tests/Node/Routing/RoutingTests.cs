@@ -3,10 +3,11 @@ using Toystore.Node.Collections;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers;
 using Toystore.Storage;
+using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 using static Toystore.Tests.Node.Collections.ThreeOwners;
 
-namespace Toystore.Tests.Node.Collections;
+namespace Toystore.Tests.Node.Routing;
 
 /// <summary>Which owner runs a command, which quorum it needs, and commands with keys of several slots.</summary>
 public sealed class RoutingTests

@@ -7,7 +7,7 @@ using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
-namespace Toystore.Tests.Node.Jobs;
+namespace Toystore.Tests.Node.Rounds;
 
 /// <summary>The keys that a script uses without naming them (docs/protocols/rounds.md), at three nodes.</summary>
 public sealed class UnnamedKeyTests

@@ -1,12 +1,13 @@
 using Toystore.Commands;
 using Toystore.Node.Jobs;
+using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 using static Toystore.Tests.Node.Collections.ThreeOwners;
 
-namespace Toystore.Tests.Node.Collections;
+namespace Toystore.Tests.Node.Rounds;
 
 /// <summary>Scripts that use keys which they do not name, and so are run again once these are open.</summary>
-public sealed class UnnamedKeyTests
+public sealed class ScriptRerunTests
 {
     [Fact]
     public void A_script_that_is_run_again_for_its_keys_pops_the_same_members() =>

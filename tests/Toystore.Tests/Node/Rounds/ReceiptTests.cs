@@ -4,9 +4,10 @@ using Toystore.Node;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Tests.Node.Collections;
+using Toystore.Tests.Node.Voting;
 using Toystore.Tests.Node.Worlds;
 
-namespace Toystore.Tests.Node.Voting;
+namespace Toystore.Tests.Node.Rounds;
 
 /// <summary>Jobs whose leader is lost on their way (docs/protocols/atomic.md, rule 14). Node 1 leads the list, and node 4 sends.</summary>
 public sealed class ReceiptTests

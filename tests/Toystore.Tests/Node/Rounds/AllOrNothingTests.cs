@@ -2,9 +2,10 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Jobs;
 using Toystore.Tests.Node.Collections;
+using Toystore.Tests.Node.Voting;
 using Toystore.Tests.Node.Worlds;
 
-namespace Toystore.Tests.Node.Voting;
+namespace Toystore.Tests.Node.Rounds;
 
 /// <summary>Transactions that roll back, sent to a leader at another node. Their two keys have no owner in common.</summary>
 public sealed class AllOrNothingTests

@@ -5,10 +5,11 @@ using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
+using Toystore.Tests.Node.Voting;
 using Toystore.Tests.Node.Worlds;
 using static Toystore.Tests.Node.Voting.HoldWorld;
 
-namespace Toystore.Tests.Node.Voting;
+namespace Toystore.Tests.Node.Rounds;
 
 /// <summary>When the holds of rounds begin and end (docs/protocols/holds.md).</summary>
 public sealed class HoldTests

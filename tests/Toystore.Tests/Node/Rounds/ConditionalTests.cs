@@ -3,7 +3,7 @@ using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
 
-namespace Toystore.Tests.Node.Requests;
+namespace Toystore.Tests.Node.Rounds;
 
 public sealed class ConditionalTests
 {

@@ -4,7 +4,7 @@ using Toystore.Node.Rounds;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
-namespace Toystore.Tests.Node.Jobs;
+namespace Toystore.Tests.Node.Rounds;
 
 /// <summary>The images that a leader keeps for the snapshot of a backup.</summary>
 public sealed class SnapshotImageTests

@@ -3,10 +3,11 @@ using Toystore.Node.Blocking;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 using static Toystore.Tests.Node.Collections.ThreeOwners;
 
-namespace Toystore.Tests.Node.Collections;
+namespace Toystore.Tests.Node.Blocking;
 
 /// <summary>Blocking commands: who is woken, in which order, and at what cost. Clients wait at the second owner unless noted.</summary>
 public sealed class WaitingTests

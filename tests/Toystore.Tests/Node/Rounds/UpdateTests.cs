@@ -2,7 +2,7 @@ using System.Text;
 using Toystore.Core.Placement;
 using Toystore.Tests.Node.Worlds;
 
-namespace Toystore.Tests.Node.Requests;
+namespace Toystore.Tests.Node.Rounds;
 
 /// <summary>Read-modify-write operations, which run at the key's leader.</summary>
 public sealed class UpdateTests

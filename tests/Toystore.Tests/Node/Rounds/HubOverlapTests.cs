@@ -5,9 +5,10 @@ using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Rounds;
 using Toystore.Tests.Node.Collections;
+using Toystore.Tests.Node.Voting;
 using Toystore.Tests.Node.Worlds;
 
-namespace Toystore.Tests.Node.Voting;
+namespace Toystore.Tests.Node.Rounds;
 
 /// <summary>Rounds that run at the same time at the hub, which is node 0. Each of the keys a to f has a slot of its own.</summary>
 public sealed class HubOverlapTests

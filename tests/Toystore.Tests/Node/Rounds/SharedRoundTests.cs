@@ -5,7 +5,7 @@ using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
-namespace Toystore.Tests.Node.Jobs;
+namespace Toystore.Tests.Node.Rounds;
 
 /// <summary>Three nodes, N = 3, R = W = 2: work for many slots that the first node leads.</summary>
 public sealed class SharedRoundTests

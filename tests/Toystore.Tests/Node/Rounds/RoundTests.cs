@@ -4,9 +4,10 @@ using Toystore.Node;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
+using Toystore.Tests.Node.Collections;
 using static Toystore.Tests.Node.Collections.ThreeOwners;
 
-namespace Toystore.Tests.Node.Collections;
+namespace Toystore.Tests.Node.Rounds;
 
 /// <summary>What a round stores, and in how many batches.</summary>
 public sealed class RoundTests

@@ -6,9 +6,10 @@ using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
+using Toystore.Tests.Node.Voting;
 using Toystore.Tests.Node.Worlds;
 
-namespace Toystore.Tests.Node.Voting;
+namespace Toystore.Tests.Node.Rounds;
 
 /// <summary>
 /// Shared batches at their leader (docs/protocols/rounds.md), sent as node 4 would. Node 1 leads the keys a, b and c, which begin at 0.

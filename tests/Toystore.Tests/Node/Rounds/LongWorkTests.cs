@@ -4,7 +4,7 @@ using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
-namespace Toystore.Tests.Node.Jobs;
+namespace Toystore.Tests.Node.Rounds;
 
 /// <summary>
 /// Work that grows with a script or a collection: it runs aside, outlasts deadlines and failures, and holds up only its own key.

@@ -6,7 +6,7 @@ using Toystore.Node.Routing;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
-namespace Toystore.Tests.Node.Voting;
+namespace Toystore.Tests.Node.Routing;
 
 /// <summary>A command of several keys is one job (docs/protocols/fallback.md, rule 2). Node 0 is the hub.</summary>
 public sealed class SeveralKeysTests

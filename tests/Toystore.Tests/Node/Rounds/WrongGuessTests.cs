@@ -2,7 +2,7 @@ using Toystore.Commands;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 
-namespace Toystore.Tests.Node.Jobs;
+namespace Toystore.Tests.Node.Rounds;
 
 /// <summary>Five nodes, N = 3: a script at the hub guesses a key that it turns out not to need.</summary>
 public sealed class WrongGuessTests

@@ -3,9 +3,10 @@ using Toystore.Core.Placement;
 using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
+using Toystore.Tests.Node.Voting;
 using Toystore.Tests.Node.Worlds;
 
-namespace Toystore.Tests.Node.Voting;
+namespace Toystore.Tests.Node.Rounds;
 
 /// <summary>The messages and syncs of the hub's rounds. Node 0 is the hub.</summary>
 public sealed class HubCostTests

@@ -5,7 +5,7 @@ using Toystore.Node.Peers.Messages;
 using Toystore.Tests.Core.Placement;
 using Toystore.Tests.Node.Worlds;
 
-namespace Toystore.Tests.Node.Requests;
+namespace Toystore.Tests.Node.Rounds;
 
 /// <summary>
 /// Concurrent increments of one key under faults. The total must include every acknowledged increment, and may include those with an
