@@ -3,6 +3,7 @@ using System.Text;
 using Microsoft.Playwright;
 using Toystore.Client;
 using Toystore.Core.Placement;
+using Toystore.EndToEnd.Dev;
 using Toystore.EndToEnd.Processes;
 
 namespace Toystore.EndToEnd.Console;

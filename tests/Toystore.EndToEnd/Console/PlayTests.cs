@@ -1,4 +1,5 @@
 using Microsoft.Playwright;
+using Toystore.EndToEnd.Dev;
 using Toystore.EndToEnd.Processes;
 
 namespace Toystore.EndToEnd.Console;

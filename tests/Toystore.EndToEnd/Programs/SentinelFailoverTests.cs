@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using StackExchange.Redis;
+using Toystore.EndToEnd.Dev;
 using Toystore.EndToEnd.Processes;
 using Toystore.EndToEnd.Redis;
 

@@ -1,4 +1,5 @@
 using Toystore.EndToEnd.Processes;
+using Toystore.EndToEnd.Workloads;
 
 namespace Toystore.EndToEnd.Regions;
 

@@ -1,4 +1,5 @@
 using Toystore.Client;
+using Toystore.EndToEnd.Dev;
 using Toystore.EndToEnd.Processes;
 using Toystore.EndToEnd.Redis;
 

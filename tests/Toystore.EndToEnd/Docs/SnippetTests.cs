@@ -1,0 +1,105 @@
+using System.Text.RegularExpressions;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+using Toystore.EndToEnd.Processes;
+
+namespace Toystore.EndToEnd.Docs;
+
+/// <summary>Each C# block of the README and the manual compiles, as a program of its own. PackageTests has those of the packages.</summary>
+public sealed partial class SnippetTests
+{
+    // The namespaces that an editor would offer. Toystore's methods for registration must need none of them.
+    private const string Namespaces = """
+        System System.Collections.Generic System.Linq System.Threading System.Threading.Tasks Microsoft.AspNetCore.Builder
+        Microsoft.AspNetCore.DataProtection Microsoft.Extensions.DependencyInjection Microsoft.Extensions.Hosting Context Toystore
+        Toystore.Client Toystore.Locks Toystore.Node Toystore.Server Toystore.Storage.Redis Aspire.Hosting DotNet.Testcontainers.Builders
+        StackExchange.Redis Microsoft.Extensions.Caching.StackExchangeRedis ZiggyCreatures.Caching.Fusion RedLockNet.SERedis
+        ZiggyCreatures.Caching.Fusion.Backplane.StackExchangeRedis ZiggyCreatures.Caching.Fusion.Serialization.SystemTextJson
+        RedLockNet.SERedis.Configuration Hangfire Hangfire.Redis.StackExchange Orleans.Hosting
+        """;
+
+    // The names that the text around a snippet has introduced.
+    private const string Context = """
+        global using static Context.Given;
+        namespace Context;
+        sealed record Cart(string[] Items);
+        static class Given
+        {
+            public static IToystore store = null!;
+            public static WebApplicationBuilder builder = null!;
+            public static WebApplication app = null!;
+            public static ToystoreOptions options = null!;
+            public static ConnectionMultiplexer redis = null!;
+            public static Dictionary<global::Toystore.Core.Key, Cart> carts = [];
+            public static string user = "", token = "", Nodes = "";
+            public static CancellationToken stopping = default;
+            public static Cart Add(Cart? cart) => cart!;
+            public static Cart Merge(Cart one, Cart other) => one;
+            public static Task WriteReportAsync(long token, CancellationToken lost) => Task.CompletedTask;
+        }
+        """;
+
+    private static readonly Lazy<CSharpCompilation> Libraries = new(static () =>
+    {
+        var ours = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator);
+        var hosting = ((string[])["Aspire.Hosting.dll", "Toystore.Aspire.Hosting.dll"]).Select(static name =>
+            Path.Combine(Path.GetDirectoryName(Dotnet.AppHostDll)!, name)
+        );
+        var usings = string.Concat(Namespaces.Split([' ', '\n']).Select(static name => $"global using {name};\n"));
+        return CSharpCompilation.Create(
+            "Snippet",
+            [CSharpSyntaxTree.ParseText(usings + Context)],
+            ours.Concat(hosting).Select(static file => MetadataReference.CreateFromFile(file)),
+            new CSharpCompilationOptions(OutputKind.ConsoleApplication, nullableContextOptions: NullableContextOptions.Enable)
+        );
+    });
+
+    [Fact]
+    public void Every_snippet_compiles()
+    {
+        var snippets = (
+            from page in Dotnet.Pages()
+            from Match block in Block().Matches(File.ReadAllText(Path.Combine(Dotnet.Repository, page)))
+            select (Page: page, Code: block.Groups[1].Value)
+        ).ToList();
+        Assert.InRange(snippets.Count, 25, 1000);
+        Assert.Empty(snippets.SelectMany(static snippet => ErrorsOf(snippet.Code).Select(error => $"{snippet.Page}: {error}")));
+    }
+
+    [Theory]
+    [InlineData("await store.GetSet<string>(\"tags\").AddAsync(1);", "CS1503")]
+    [InlineData("await store.NothingAsync();", "CS1061")]
+    public void A_wrong_snippet_is_found(string code, string error) =>
+        Assert.Contains(error, Assert.Single(ErrorsOf(code)), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("using Toystore.Caching; using Toystore.Node; using Toystore.Server.Console; using Toystore.Server.Http;")]
+    public void Registration_needs_no_using_directive_and_is_not_ambiguous_with_one(string usings) =>
+        Assert.Empty(
+            Errors(
+                Libraries.Value.RemoveAllSyntaxTrees(),
+                $$"""
+                using Microsoft.AspNetCore.Builder; using Microsoft.Extensions.DependencyInjection; {{usings}}
+                var builder = WebApplication.CreateBuilder();
+                builder.Services.AddToystore().AddToystore(options => options.N = 1).AddToystoreConsole().AddToystoreLocks();
+                builder.Services.AddToystoreDistributedCache().AddToystoreHybridCache();
+                builder.Services.AddHealthChecks().AddToystore();
+                builder.Services.AddDataProtection().PersistKeysToToystore();
+                builder.Build().UseToystoreConsole().UseToystoreHttp();
+                """
+            )
+        );
+
+    private static IEnumerable<string> ErrorsOf(string code) => Errors(Libraries.Value, code);
+
+    private static IEnumerable<string> Errors(CSharpCompilation libraries, string code) =>
+        libraries
+            .AddSyntaxTrees(CSharpSyntaxTree.ParseText(code))
+            .GetDiagnostics()
+            .Where(static each => each.Severity == DiagnosticSeverity.Error)
+            .Select(static each => $"{each}");
+
+    [GeneratedRegex(@"(?<!<!-- not tested: [^\n]*\n *)```csharp\n(.*?)```", RegexOptions.Singleline)]
+    private static partial Regex Block();
+}

@@ -1,0 +1,37 @@
+using Toystore.Client;
+using Toystore.EndToEnd.Processes;
+
+namespace Toystore.EndToEnd.Queues;
+
+/// <summary>Workers of typed queues, connected through the client.</summary>
+[ManyProcessors]
+public sealed class QueueFailoverTests : RealProcessTests
+{
+    [Fact]
+    public async Task Idle_workers_get_their_items_after_their_node_is_killed()
+    {
+        var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os" });
+        using var client = new ToystoreHttpClient(
+            new ToystoreHttpOptions { Nodes = [.. cluster.Nodes.Select(static node => node.Http)], Timeout = Patience.Limit }
+        );
+
+        // With this many queues, each node leads some.
+        var queues = Enumerable.Range(0, 12).Select(number => client.GetQueue<int>($"jobs:{number}")).ToList();
+        var workers = queues.ConvertAll(queue => queue.DequeueAsync(Cancel).AsTask());
+        Assert.False((await queues[0].TryDequeueAsync(TimeSpan.FromSeconds(2), Cancel)).Found);
+        await cluster[1].KillAsync();
+
+        using var producer = cluster[2].Connect();
+        foreach (var (number, queue) in queues.Index())
+        {
+            await Patience.UntilAsync(
+                "the queue has a leader",
+                async () => await producer.ExecuteAsync(KeyCommand.Of("LPOP", queue.Key), Cancel) is CommandOutcome.Nothing,
+                Cancel
+            );
+            await producer.GetQueue<int>(queue.Key).EnqueueAsync(number, Cancel);
+        }
+
+        Assert.Equal(Enumerable.Range(0, queues.Count), await Task.WhenAll(workers).WaitAsync(Patience.Limit, Cancel));
+    }
+}

@@ -1,0 +1,114 @@
+using Toystore.EndToEnd.Dev;
+using Toystore.EndToEnd.Processes;
+using Toystore.EndToEnd.Workloads;
+
+namespace Toystore.EndToEnd.Rounds;
+
+/// <summary>Atomic operations in and across slots, while real nodes fail. The hub, n1, fails most.</summary>
+[ManyProcessors]
+public sealed class AtomicTests : LocalClusterTests
+{
+    [Fact]
+    public async Task Increments_and_transfers_stay_atomic_when_nodes_die_hang_lose_their_disk_join_and_leave()
+    {
+        var cluster = await StartClusterAsync(new ClusterShape(4));
+        using var bank = new BankLoad(token: null, Cancel);
+        foreach (var node in cluster.Nodes.Concat(cluster.Nodes))
+        {
+            bank.AddClient(node.RedisAddress);
+        }
+
+        await bank.UntilProgressAsync();
+        await cluster[1].KillAsync();
+        await bank.UntilProgressAsync();
+        await cluster[1].StartAsync(Cancel);
+        await bank.UntilProgressAsync();
+
+        cluster[1].Process.Pause();
+        await bank.UntilProgressAsync();
+        cluster[1].Process.Continue();
+        await bank.UntilProgressAsync();
+
+        await cluster[2].KillAsync();
+        Directory.Delete(cluster[2].DataDirectory, recursive: true);
+        await cluster[2].StartAsync(Cancel);
+        await bank.UntilProgressAsync();
+
+        var joining = cluster.NewNode(cluster[3], isNamed: true);
+        await joining.StartAsync(Cancel);
+        bank.AddClient(joining.RedisAddress);
+        await UntilSettledAsync(cluster[3], members: 5);
+        (await cluster[3].RunAsync("cluster", "leave", "n1", "--watch")).Expect(0);
+        await UntilSettledAsync(cluster[3], members: 4);
+        await cluster[1].StopAsync(Cancel);
+        await bank.UntilProgressAsync();
+        await bank.CheckAsync(cluster[3].RedisAddress);
+    }
+
+    [Fact]
+    [Smoke]
+    public async Task Increments_and_transfers_stay_atomic_when_partitions_come_and_heal()
+    {
+        var dev = await StartAsync();
+        using var bank = new BankLoad(token: null, Cancel);
+        for (var client = 0; client < 10; client++)
+        {
+            bank.AddClient(RedisAddressOf(1 + (client % 5)));
+        }
+
+        // One node at a time, so that every slot has a majority on the larger side.
+        foreach (var side in (string[])["n1", "n2", "n1"])
+        {
+            await bank.UntilProgressAsync();
+            (await ToystoreAsync("dev", "cut", side, "--data", Data)).Expect(0);
+            await bank.UntilProgressAsync();
+            (await ToystoreAsync("dev", "heal", "--data", Data)).Expect(0);
+        }
+
+        await bank.UntilProgressAsync();
+        await bank.CheckAsync(RedisAddressOf(3));
+        dev.Interrupt();
+        (await dev.EndAsync(Cancel)).Expect(0);
+    }
+
+    [Fact]
+    public async Task Increments_and_transfers_stay_atomic_when_the_hub_is_cut_off_one_way()
+    {
+        const string token = "known-to-all-three-nodes";
+        var network = KeepLongest(await PrivateNetwork.CreateAsync(Cancel));
+        var cluster = await StartClusterAsync(
+            new ClusterShape(3) { Token = token, PlaceOf = node => node == 1 ? network.There : new NodePlace(network.Here, []) }
+        );
+        using var bank = new BankLoad(token, Cancel);
+        foreach (var node in cluster.Nodes.Concat(cluster.Nodes))
+        {
+            bank.AddClient(node.RedisAddress);
+        }
+
+        // First n1 reaches the others, but they cannot reach it. Then the other way round.
+        foreach (var (isInbound, unreachable) in ((bool, RealNode[])[])[(true, [cluster[1]]), (false, [cluster[2], cluster[3]])])
+        {
+            await bank.UntilProgressAsync();
+            await network.CutOneWayAsync(isInbound, unreachable.Select(static node => node.PeerPort), Cancel);
+            await bank.UntilProgressAsync();
+            await bank.UntilProgressAsync();
+            await network.MendAsync(Cancel);
+        }
+
+        await bank.UntilProgressAsync();
+        await bank.CheckAsync(cluster[3].RedisAddress);
+    }
+
+    private static async Task UntilSettledAsync(RealNode node, int members)
+    {
+        using var client = node.Connect();
+        await Patience.UntilAsync(
+            $"there are {members} members and nothing moves",
+            async () =>
+                await client.MovesAsync(Cancel) is { Settled: true } moves && moves.Members.Count(member => member.Copies > 0) == members,
+            Cancel
+        );
+    }
+
+    private string RedisAddressOf(int node) => $"127.0.0.1:{7100 + Offset + node}";
+}

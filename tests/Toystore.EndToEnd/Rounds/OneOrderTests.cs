@@ -1,0 +1,105 @@
+using System.Text.Json;
+using Toystore.EndToEnd.Processes;
+using Toystore.EndToEnd.Workloads;
+using Toystore.Simulation.Linearizability;
+
+namespace Toystore.EndToEnd.Rounds;
+
+/// <summary>Histories of all kinds of command on the same keys, while real nodes fail one at a time. The hub, n1, fails most.</summary>
+[ManyProcessors]
+public sealed class OneOrderTests : RealProcessTests
+{
+    private static readonly RequestMix Mix = new()
+    {
+        Tags = [.. Enumerable.Range(0, 12).Select(static tag => $"{tag}")],
+        Scope = OrderScope.All,
+        PipelineMax = 3,
+    };
+
+    // Five nodes have stand-ins. They refuse, since a busy machine can make a second owner look unreachable, and writes would then merge.
+    [Theory]
+    [InlineData(3, "merge")]
+    [InlineData(5, "refuse")]
+    public async Task Commands_are_linearizable_while_nodes_die_hang_lose_a_link_and_restart(int nodes, string withoutMajority)
+    {
+        var cluster = NewCluster(new ClusterShape(nodes) { IsStandalone = true, Policy = "replace" });
+        foreach (var node in cluster.Nodes)
+        {
+            node.Flags = ["--initial-order", "all", "--initial-without-majority", withoutMajority, "--dev", FaultsFolderOf(node)];
+        }
+
+        await cluster.StartAsync(Cancel);
+        using var load = new OrderLoad(cluster, "mixed", Mix);
+        await load.UntilProgressAsync("in a healthy cluster");
+
+        var hub = cluster[1];
+        hub.Process.Pause();
+        await load.UntilProgressAsync("while n1 hangs", away: hub);
+        hub.Process.Continue();
+        await load.UntilProgressAsync("after n1 has woken up");
+
+        await hub.KillAsync();
+        await load.UntilProgressAsync("while n1 is dead", away: hub);
+        await hub.StartAsync(Cancel);
+        await load.UntilProgressAsync("after n1 is back");
+
+        SetUnreachable(hub, [cluster[2]]);
+        SetUnreachable(cluster[2], [hub]);
+        await load.UntilProgressAsync("without the link between n1 and n2");
+        SetUnreachable(hub, []);
+        SetUnreachable(cluster[2], []);
+
+        await RestartInTurnAsync(cluster);
+        await load.UntilProgressAsync("after a rolling restart");
+        await load.CheckAsync();
+    }
+
+    [Fact]
+    public async Task Atomic_operations_stay_linearizable_while_the_level_is_raised_and_all_commands_are_from_then_on()
+    {
+        var cluster = await StartEarlierAsync("f0b1760", new ClusterShape(3));
+        await RestartWithLastReleaseAsync(cluster);
+        using var atomic = new OrderLoad(cluster, "atomic", Mix with { Scope = OrderScope.Key, IsAtomicOnly = true });
+        using var unordered = new OrderLoad(cluster, "before", Mix); // level 6 only has to answer these
+        await Task.WhenAll(atomic.UntilProgressAsync("at level 6"), unordered.UntilProgressAsync("at level 6"));
+
+        await UpgradeAsync(cluster[1]);
+        await Task.WhenAll(atomic.UntilProgressAsync("after n1 is upgraded"), unordered.UntilProgressAsync("after n1 is upgraded"));
+        foreach (var node in cluster.Nodes)
+        {
+            await RealCluster.UntilStatusAsync(node, "the order is slot", static status => status.Settings?["order"] == "slot", Cancel);
+        }
+
+        using var ordered = new OrderLoad(cluster, "after", Mix with { Scope = OrderScope.Slot });
+        await Task.WhenAll(unordered.EndAsync(), atomic.CheckAsync());
+        await ordered.UntilProgressAsync("at level 7");
+        await UpgradeAsync(cluster[2]);
+        await ordered.UntilProgressAsync("after n2 is upgraded");
+        await ordered.CheckAsync();
+    }
+
+    private static async Task UpgradeAsync(RealNode node)
+    {
+        await node.StopAsync(Cancel);
+        node.Program = Dotnet.ToystoreDll;
+        await node.StartAsync(Cancel);
+    }
+
+    private static async Task RestartInTurnAsync(RealCluster cluster)
+    {
+        foreach (var node in cluster.Nodes)
+        {
+            await node.StopAsync(Cancel);
+            await node.StartAsync(Cancel);
+        }
+    }
+
+    // The nodes of `toystore dev` share one file of faults, which cuts between sides. With a file for each node, it cuts single links.
+    private void SetUnreachable(RealNode from, RealNode[] others)
+    {
+        var faults = new { Cuts = others.Select(static other => new[] { other.PeerAddress }) };
+        File.WriteAllText(Path.Combine(FaultsFolderOf(from), "faults.json"), JsonSerializer.Serialize(faults));
+    }
+
+    private string FaultsFolderOf(RealNode node) => Directory.CreateDirectory(Path.Combine(Root, $"faults-{node.Id}")).FullName;
+}
