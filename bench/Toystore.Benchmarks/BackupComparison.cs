@@ -11,7 +11,7 @@ internal static class BackupComparison
     private const int FirstPort = 20_900;
     private const double Share = 0.3;
 
-    private static readonly int[] Doors = [1, 2, 3];
+    private static readonly int[] Nodes = [1, 2, 3];
 
     public static async Task<int> RunAsync(TextWriter output, string[] args)
     {
@@ -20,7 +20,7 @@ internal static class BackupComparison
         var place = Directory.CreateTempSubdirectory("toystore-bench-backups-");
         try
         {
-            await using (var source = new BenchCluster(Doors.Length, FirstPort, "os"))
+            await using (var source = new BenchCluster(Nodes.Length, FirstPort, "os"))
             {
                 await source.StartAsync();
                 await WriteAsync(source, Enumerable.Range(0, keys));
@@ -33,7 +33,7 @@ internal static class BackupComparison
                 await BackUpAsync(output, "at rest", place);
             }
 
-            await using var target = new BenchCluster(Doors.Length, FirstPort, "fsync");
+            await using var target = new BenchCluster(Nodes.Length, FirstPort, "fsync");
             await target.StartAsync();
             var began = Stopwatch.GetTimestamp();
             var added = (await RunAsync("restore", place.FullName)).GetProperty("counts").GetProperty("Added").GetInt64();
@@ -55,7 +55,7 @@ internal static class BackupComparison
         await cluster.RestAsync();
         var rate =
             Share
-            * (await cluster.BenchAsync(Doors, [.. load, "--duration", "5s", "--warmup", "5s"]))
+            * (await cluster.BenchAsync(Nodes, [.. load, "--duration", "5s", "--warmup", "5s"]))
                 .GetProperty("operationsPerSecond")
                 .GetDouble();
         string[] open = [.. load, "--no-preload", "--rate", BenchCluster.Text(rate), "--duration", "8s", "--warmup", "3s", "--retry", "1"];
@@ -65,8 +65,8 @@ internal static class BackupComparison
             for (var pair = 0; pair < pairs; pair++)
             {
                 await cluster.RestAsync();
-                var idle = await cluster.TryBenchAsync(Doors, open);
-                var measuring = cluster.TryBenchAsync(Doors, open);
+                var idle = await cluster.TryBenchAsync(Nodes, open);
+                var measuring = cluster.TryBenchAsync(Nodes, open);
                 await Task.Delay(TimeSpan.FromSeconds(1));
                 using var work = Begin(
                     verb == "backup"

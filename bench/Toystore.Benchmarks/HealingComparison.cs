@@ -17,7 +17,7 @@ internal static class HealingComparison
     private const string Window = "8s";
     private const int ValueBytes = 4000; // so that there is as much to give back as takes longer than what is measured
 
-    private static readonly int[] Doors = [1, 2, 3, 4]; // of those that are there all the while
+    private static readonly int[] LoadedNodes = [1, 2, 3, 4]; // of those that are there all the while
 
     public static async Task<int> RunAsync(TextWriter output, string[] args)
     {
@@ -27,7 +27,7 @@ internal static class HealingComparison
         await using var cluster = new BenchCluster(Nodes, FirstPort, "os");
         await cluster.StartAsync();
         string[] load = ["--keys", $"{keys}", "--value-size", $"{ValueBytes}", "--connections", $"{Connections}"];
-        var most = await cluster.BenchAsync(Doors, [.. load, "--reads", "50", "--duration", "15s", "--warmup", "15s"]);
+        var most = await cluster.BenchAsync(LoadedNodes, [.. load, "--reads", "50", "--duration", "15s", "--warmup", "15s"]);
         var rate = Share * most.GetProperty("operationsPerSecond").GetDouble();
         await output.WriteLineAsync(
             FormattableString.Invariant(
@@ -69,14 +69,14 @@ internal static class HealingComparison
                 await HealedAsync();
                 await before();
                 var began = cluster.Processor;
-                var idle = await cluster.BenchAsync(Doors, open);
+                var idle = await cluster.BenchAsync(LoadedNodes, open);
                 var idleProcessor = cluster.Processor - began;
                 await hurt();
                 foreach (var (window, ratios) in ((string, List<(double Reads, double Writes)>)[])[("first", first), ("later", later)])
                 {
                     var leftFirst = await left();
                     began = cluster.Processor;
-                    var healing = await cluster.BenchAsync(Doors, open);
+                    var healing = await cluster.BenchAsync(LoadedNodes, open);
                     var processor = cluster.Processor - began;
                     var reads = P99(idle, "reads");
                     var writes = P99(idle, "writes");
@@ -116,7 +116,8 @@ internal static class HealingComparison
         static Task NothingAsync() => Task.CompletedTask;
 
         // What was written keeps the disks busy for a while, whoever missed it: so as much is written before either of the two.
-        Task WriteAsync() => cluster.BenchAsync(Doors, [.. load, "--no-preload", "--reads", "0", "--duration", "20s", "--warmup", "100ms"]);
+        Task WriteAsync() =>
+            cluster.BenchAsync(LoadedNodes, [.. load, "--no-preload", "--reads", "0", "--duration", "20s", "--warmup", "100ms"]);
 
         async Task MissAsync()
         {

@@ -101,7 +101,7 @@ internal static class RedisCollections
         await RestartAsync(cluster);
         using var again = await ConnectAsync(cluster);
         began = Stopwatch.GetTimestamp();
-        var found = await PatientlyAsync(again.GetDatabase(), length, "k");
+        var found = await RetryAsync(again.GetDatabase(), length, "k");
         await output.WriteLineAsync(
             string.Create(
                 CultureInfo.InvariantCulture,
@@ -173,7 +173,7 @@ internal static class RedisCollections
         }
     }
 
-    private static async Task<long> PatientlyAsync(IDatabase database, string verb, string key)
+    private static async Task<long> RetryAsync(IDatabase database, string verb, string key)
     {
         while (true)
         {

@@ -13,7 +13,7 @@ namespace Toystore.Caching;
 internal sealed class ToystoreXmlRepository(IToystore store, Key key, TimeProvider time) : IXmlRepository
 {
     // ASP.NET Core reads the keys as soon as the application starts, and a node in the same process may need a moment longer.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     private static readonly ReadOptions Read = new() { Policy = ConflictPolicy.LastWriteWins, Sloppy = false };
@@ -25,7 +25,7 @@ internal sealed class ToystoreXmlRepository(IToystore store, Key key, TimeProvid
         {
             var began = time.GetTimestamp();
             var outcome = await store.GetAsync(key, Read);
-            while (outcome is ReadOutcome.Unavailable && time.GetElapsedTime(began) < Patience)
+            while (outcome is ReadOutcome.Unavailable && time.GetElapsedTime(began) < WaitTimeout)
             {
                 await Task.Delay(Pause, time);
                 outcome = await store.GetAsync(key, Read);

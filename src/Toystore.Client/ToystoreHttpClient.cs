@@ -185,9 +185,9 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
     )
     {
         options ??= new ElementWriteOptions();
-        if (ElementRules.Check(type, elements, options) is { } problem)
+        if (ElementRules.RefusalOf(type, elements, options) is { } refusal)
         {
-            return new(ElementRules.RefusalOf(problem));
+            return new(refusal);
         }
 
         var page = new ElementReadOutcome.Page(type, elements.Count, elements, null)
@@ -204,8 +204,8 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
         IReadOnlyList<ReadOnlyMemory<byte>> names,
         CancellationToken cancellationToken = default
     ) =>
-        ElementRules.Check(names.Count) is { } problem
-            ? new(ElementRules.RefusalOf(problem))
+        ElementRules.RefusalOf(names.Count) is { } refusal
+            ? new(refusal)
             : WriteAsync(HttpMethod.Delete, key, ElementJson.OfNames(names), cancellationToken);
 
     /// <summary>

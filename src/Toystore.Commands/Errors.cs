@@ -14,7 +14,10 @@ internal static class Errors
     public static readonly Reply Overflow = new Reply.Error("ERR increment or decrement would overflow");
     public static readonly Reply NotFinite = new Reply.Error("ERR increment would produce NaN or Infinity");
     public static readonly Reply NoSuchKey = new Reply.Error("ERR no such key");
-    public static readonly Reply TooLong = new Reply.Error("ERR string exceeds maximum allowed size (proto-max-bulk-len)");
+    public static readonly Reply TooLong = new Reply.Error("ERR string exceeds maximum allowed size (proto-max-bulk-len)")
+    {
+        Excess = SizeExcess.OfValue,
+    };
     public static readonly Reply OffsetOutOfRange = new Reply.Error("ERR offset is out of range");
     public static readonly Reply Stranger = new Reply.Error("NOAUTH Authentication required.");
     public static readonly Reply WrongType = Of(ErrorCause.WrongType, "Operation against a key holding the wrong kind of value");

@@ -32,6 +32,9 @@ internal abstract record Reply
         /// <summary>The cause (<see cref="Errors.Of(ErrorCause, string)"/>); null for a command's or a script's own error.</summary>
         public ErrorCause? Cause { get; init; }
 
+        /// <summary>The size limit that was exceeded, for an error without a <see cref="Cause"/> (<see cref="SizeErrors"/>).</summary>
+        public SizeExcess? Excess { get; init; }
+
         /// <summary>The sentence, without the word before it.</summary>
         public string Detail => Text[(Text.IndexOf(' ', StringComparison.Ordinal) + 1)..];
     }

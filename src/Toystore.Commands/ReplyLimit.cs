@@ -12,7 +12,7 @@ internal sealed class ReplyLimit(long bytesMax)
     public const int ItemBytes = 48;
 
     /// <summary>The limit in this process, in bytes.</summary>
-    public static readonly long BytesMaxOfProcess = MemoryShares.OfProcess.OneRequest;
+    public static readonly long BytesMaxOfProcess = MemoryBudgets.OfProcess.OneRequest;
 
     private long _bytes;
 
@@ -25,7 +25,7 @@ internal sealed class ReplyLimit(long bytesMax)
 
     /// <summary>The error in the place of a reply that exceeds the limit.</summary>
     public Reply Refusal =>
-        new Reply.Error($"ERR The result would take more than {bytesMax >> 20} MiB of memory; nothing was done. Ask for it in parts.");
+        SizeErrors.Of($"The result would take more than {bytesMax >> 20} MiB of memory; nothing was done. Ask for it in parts.");
 
     /// <summary>Returns an estimate of the memory that a reply keeps in use, in bytes.</summary>
     public static long MemoryOf(Reply reply) =>

@@ -10,7 +10,7 @@ namespace Toystore.Locks;
 /// <param name="Lease">The time to live of the key.</param>
 internal sealed record LockCommands(IToystore Store, Key Key, Key Counter, TimeSpan Lease)
 {
-    private static readonly TimeSpan ReleasePatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReleaseTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ReleasePause = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The clock of the store.</summary>
@@ -59,7 +59,7 @@ internal sealed record LockCommands(IToystore Store, Key Key, Key Counter, TimeS
         var began = Time.GetTimestamp();
         for (var tries = 1; !await TryReleaseAsync(id); tries++)
         {
-            if (tries > 1 && Time.GetElapsedTime(began) >= ReleasePatience)
+            if (tries > 1 && Time.GetElapsedTime(began) >= ReleaseTimeout)
             {
                 _ = KeepReleasingAsync(id, began);
                 return;
@@ -76,7 +76,7 @@ internal sealed record LockCommands(IToystore Store, Key Key, Key Counter, TimeS
         {
             do
             {
-                await Task.Delay(ReleasePatience, Time, CancellationToken.None);
+                await Task.Delay(ReleaseTimeout, Time, CancellationToken.None);
             } while (Time.GetElapsedTime(began) < Lease && !await TryReleaseAsync(id));
         }
         catch (ObjectDisposedException)

@@ -162,7 +162,7 @@ public sealed partial class ToystoreNode
     private NodeLifetime Node =>
         _node ?? throw new InvalidOperationException("The Toystore node is not running: it starts and stops with the host.");
 
-    /// <summary>The users that this node's doors judge by, and its audit log.</summary>
+    /// <summary>The users that this node's endpoints judge by, and its audit log.</summary>
     internal NodeAccess Access { get; }
 
     /// <summary>The slow and frequent requests of this node's clients.</summary>
@@ -175,7 +175,7 @@ public sealed partial class ToystoreNode
     /// <summary>The cluster for backups and restores, and this node's own backups.</summary>
     internal BackupParts Backup { get; }
 
-    /// <summary>The operators' interface to users, for doors that say who orders a change.</summary>
+    /// <summary>The operators' interface to users, for endpoints that say who orders a change.</summary>
     internal ClusterAccess Users => Node.Access!.Cluster;
 
     /// <summary>Completes when the running node knows whether its disk has a topology, or has failed to start.</summary>
@@ -277,8 +277,8 @@ public sealed partial class ToystoreNode
             Cluster = setup.Topology.ClusterId,
             Self = setup.Self,
             Tls = secrets.Tls,
-            QueuedBytesMax = MemoryShares.OfProcess.PeerQueue,
-            ServedBytesMax = MemoryShares.OfProcess.PeerRequests,
+            QueuedBytesMax = MemoryBudgets.OfProcess.PeerQueue,
+            ServedBytesMax = MemoryBudgets.OfProcess.PeerRequests,
         };
         var hasPort = !await NoNetwork.SuitsAsync(_options, setup, store, _time, cancellationToken);
         IPeerTransport transport = hasPort ? new TcpTransport(_loggers) { Loops = _options.Loops } : new NoNetwork();
@@ -345,8 +345,8 @@ public sealed partial class ToystoreNode
             var saying = SayAsync(node, hasPort, () =>
                 Backup.Start(_options.Backup, secrets.BackupKey, meter, _loggers.CreateLogger<BackupOptions>())
             );
-            var patience = setup is { Joins: false, Topology.Members.Length: 1 } ? AloneTimeout : FoundingTimeout;
-            await Task.WhenAny(saying, Task.Delay(patience, _time, cancellationToken));
+            var timeout = setup is { Joins: false, Topology.Members.Length: 1 } ? AloneTimeout : FoundingTimeout;
+            await Task.WhenAny(saying, Task.Delay(timeout, _time, cancellationToken));
             if (saying.IsCompleted)
             {
                 if (node.Departure is null)

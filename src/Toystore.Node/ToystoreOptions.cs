@@ -285,13 +285,13 @@ public sealed class ToystoreOptions
     /// The memory for blocks and unwritten records of the store, in bytes: at least 8 MiB. Default: a tenth of the memory that .NET may
     /// use, 64 MiB to 4 GiB. The cache fills only as needed.
     /// </summary>
-    public long BlockCacheBytes { get; set; } = MemoryShares.OfProcess.Blocks;
+    public long BlockCacheBytes { get; set; } = MemoryBudgets.OfProcess.Blocks;
 
     /// <summary>
     /// The memory for small records that were written or read recently, in bytes. Each takes about 150 bytes in addition to its key and
     /// value. 0 for none. Default: up to a fifth of the memory that .NET may use, 8 GiB at most. The cache fills only as needed.
     /// </summary>
-    public long RecordCacheBytes { get; set; } = MemoryShares.OfProcess.Records;
+    public long RecordCacheBytes { get; set; } = MemoryBudgets.OfProcess.Records;
 }
 
 /// <summary>The distance between the members of a cluster.</summary>

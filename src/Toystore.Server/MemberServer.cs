@@ -40,7 +40,7 @@ internal sealed class MemberServer(
 ) : IHostedService, IDisposable
 {
     private readonly ConfiguredOptions? _configured = services.GetService<ConfiguredOptions>();
-    private DoorMetrics? _metrics;
+    private EndpointMetrics? _metrics;
     private KestrelServer? _kestrel;
 
     /// <inheritdoc/>
@@ -63,9 +63,9 @@ internal sealed class MemberServer(
         var member = services.GetRequiredService<ToystoreNode>();
         await doors.CheckAsync(member, node.Value, loggers.CreateLogger<MemberServer>());
         var admission = doors.AccessTo(member.Access, time);
-        _metrics = new DoorMetrics(node.Value);
+        _metrics = new EndpointMetrics(node.Value);
         var options = new KestrelServerOptions { ApplicationServices = services };
-        var rooms = new ValueRooms(MemoryShares.OfProcess.ClientValues, time);
+        var rooms = new ValueMemoryPools(MemoryBudgets.OfProcess.ClientValues, time);
         doors.Open(options, http, node.Value, rooms, admission, _metrics);
         var sockets = new SparingSockets(
             Options.Create(new SocketTransportOptions { UnsafePreferInlineScheduling = true }),

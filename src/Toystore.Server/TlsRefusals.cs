@@ -25,7 +25,7 @@ internal static class TlsRefusals
                     : RefuseAsync(context, refusal)
         );
 
-    /// <summary>Answers them with a Redis error, and closes them. Must follow <see cref="DoorCertificate.Protect"/>.</summary>
+    /// <summary>Answers them with a Redis error, and closes them. Must follow <see cref="EndpointTls.Protect"/>.</summary>
     public static void UseRedisTlsRefusals(this ListenOptions listen) =>
         listen.Use(static next =>
             connection => connection.Features.Get<TlsRefusal>() is { } refusal ? RefuseAsync(connection, refusal) : next(connection)
@@ -45,7 +45,7 @@ internal static class TlsRefusals
         var error = refusal is TlsRefusal.Certificate certificate
             ? $"WRONGPASS {certificate.Sentence}"
             : "ERR This node requires TLS: use rediss://, redis-cli --tls, or ssl=true.";
-        _ = await DoorCertificate.PeekAsync(connection, TimeProvider.System); // a client only reads after it has sent a request
+        _ = await EndpointTls.PeekAsync(connection, TimeProvider.System); // a client only reads after it has sent a request
         await connection.Transport.Output.WriteAsync(Encoding.UTF8.GetBytes($"-{error}\r\n"));
     }
 }

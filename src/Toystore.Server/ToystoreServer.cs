@@ -57,9 +57,9 @@ public static class ToystoreServer
         builder.Services.AddSingleton(services =>
             doors.AccessTo(services.GetRequiredService<ToystoreNode>().Access, services.GetRequiredService<TimeProvider>())
         );
-        var rooms = new ValueRooms(MemoryShares.OfProcess.ClientValues, TimeProvider.System);
-        builder.Services.AddSingleton(DoorServices.SpacedStore);
-        builder.Services.AddSingleton(services => doors.ForHttp(options, rooms, services.GetRequiredService<DoorAccess>()));
+        var rooms = new ValueMemoryPools(MemoryBudgets.OfProcess.ClientValues, TimeProvider.System);
+        builder.Services.AddSingleton(EndpointServices.SpacedStore);
+        builder.Services.AddSingleton(services => doors.ForHttp(options, rooms, services.GetRequiredService<EndpointAccess>()));
 
         builder.Services.AddToystoreConsole();
         KeepPageKeysInMemory(builder.Services);
@@ -68,7 +68,7 @@ public static class ToystoreServer
             builder.Services.AddSingleton(local);
         }
 
-        builder.Services.AddSingleton(_ => new DoorMetrics(options));
+        builder.Services.AddSingleton(_ => new EndpointMetrics(options));
 
         // Requests never block their thread, so they may run where their bytes were read.
         builder.WebHost.UseSockets(sockets => sockets.UnsafePreferInlineScheduling = true);
@@ -80,8 +80,8 @@ public static class ToystoreServer
                     doors.Http,
                     options,
                     rooms,
-                    server.ApplicationServices.GetRequiredService<DoorAccess>(),
-                    server.ApplicationServices.GetRequiredService<DoorMetrics>()
+                    server.ApplicationServices.GetRequiredService<EndpointAccess>(),
+                    server.ApplicationServices.GetRequiredService<EndpointMetrics>()
                 )
             );
 

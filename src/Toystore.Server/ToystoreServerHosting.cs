@@ -48,7 +48,7 @@ public static class ToystoreServerHosting
     private static IServiceCollection AddMemberServer(this IServiceCollection services, Action<OpenedAddresses> open)
     {
         services.ConfigureFrom<ToystoreAccessOptions>(ConfiguredOptions.Access, always: true).Configure(open);
-        services.TryAddSingleton(DoorServices.SpacedStore);
+        services.TryAddSingleton(EndpointServices.SpacedStore);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, MemberServer>());
         return services;
     }

@@ -53,17 +53,17 @@ public sealed record ToystoreServerOptions
     /// <summary>The names of the access settings as the user knows them, for messages.</summary>
     internal AccessNames Names { get; init; } = AccessNames.CommandLine;
 
-    /// <summary>The reason why doors that others reach let nobody in while the cluster has no users, and what to do.</summary>
+    /// <summary>The reason why endpoints that others reach let nobody in while the cluster has no users, and what to do.</summary>
     internal string ClosedWithoutUsers =>
         $"Other machines can reach this node, but it has no token and the cluster has no user who can log in, so it refuses all clients. Restart it with a token in {Names.Token}, or add a user at another member.";
 
-    /// <summary>Returns the access control of these doors in front of a node.</summary>
-    internal DoorAccess AccessTo(NodeAccess node, TimeProvider time)
+    /// <summary>Returns the access control of these endpoints in front of a node.</summary>
+    internal EndpointAccess AccessTo(NodeAccess node, TimeProvider time)
     {
         node.TakesToken |= Tokens.Count > 0;
         node.TakesCertificates |= ClientAuthority is not null;
         var isOpen = !AsksWho && !Unguarded().Any();
-        return new DoorAccess(Tokens, node, time)
+        return new EndpointAccess(Tokens, node, time)
         {
             IsOpen = isOpen,
             ChecksHost = isOpen,
@@ -75,9 +75,9 @@ public sealed record ToystoreServerOptions
     /// <summary>Returns the problems of these options, in sentences.</summary>
     internal IEnumerable<string> Problems()
     {
-        if (!Tokens.All(DoorAccess.IsToken))
+        if (!Tokens.All(EndpointAccess.IsToken))
         {
-            yield return $"A token ({Names.Token}) must have {DoorAccess.TokenCharsMin} to {DoorAccess.TokenCharsMax} visible ASCII characters, without commas or semicolons: 'openssl rand -hex 32' makes one.";
+            yield return $"A token ({Names.Token}) must have {EndpointAccess.TokenCharsMin} to {EndpointAccess.TokenCharsMax} visible ASCII characters, without commas or semicolons: 'openssl rand -hex 32' makes one.";
         }
 
         if (Certificate is null && (CertificateKey ?? ClientAuthority) is not null)

@@ -23,7 +23,7 @@ internal sealed class RedisWriter : IAsyncDisposable
 
     private readonly RedisLink _link;
     private readonly MemoryStore _memory;
-    private readonly WriteRoom _room;
+    private readonly WriteCapacity _room;
     private readonly ITimer _lookAgain;
     private readonly string _name = Convert.ToHexString(RandomNumberGenerator.GetBytes(8));
 
@@ -47,7 +47,7 @@ internal sealed class RedisWriter : IAsyncDisposable
     {
         _link = link;
         _memory = memory;
-        _room = new WriteRoom(options.QueueBytesMax, options.QueueBatchesMax);
+        _room = new WriteCapacity(options.QueueBytesMax, options.QueueBatchesMax);
         _level = memory.Level;
         _last = FirstStep;
         _lookAgain = time.CreateTimer(static self => ((RedisWriter)self!).Look(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -133,7 +133,7 @@ internal sealed class RedisWriter : IAsyncDisposable
     {
         if (TakeGroup() && _trouble is not { IsFinal: true })
         {
-            await MendAsync();
+            await RepairAsync();
         }
 
         Refuse(RefusalOf);
@@ -319,7 +319,7 @@ internal sealed class RedisWriter : IAsyncDisposable
     }
 
     // Checks whether Redis takes writes. The same step gives Redis back the records in doubt.
-    private async Task MendAsync()
+    private async Task RepairAsync()
     {
         if (await _link.SettingsProblemAsync() is { } problem)
         {

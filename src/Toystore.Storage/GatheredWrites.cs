@@ -16,7 +16,7 @@ internal static class GatheredWrites
 
     /// <summary>
     /// True while the current thread begins writes whose callers only finish their own work and answer a peer. They never wait and run no
-    /// client's code, so they go on in the thread that has synced, once it has given up the pen.
+    /// client's code, so they go on in the thread that has synced, once it has given up the write lock.
     /// </summary>
     [field: ThreadStatic]
     public static bool AreForPeer { get; set; }

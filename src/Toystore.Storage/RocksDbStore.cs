@@ -27,7 +27,7 @@ public sealed class RocksDbStore : IStore
     private readonly Shard[] _shards;
     private readonly ShardWriter[] _writers;
     private readonly WriteQueue _queue;
-    private readonly DiskRoom _room;
+    private readonly FreeSpace _room;
     private readonly string _directory;
     private readonly long _reserve;
     private readonly DiskThreads _reads;
@@ -55,12 +55,12 @@ public sealed class RocksDbStore : IStore
         _shards = shards;
         _reserve = options.FreeBytesReserve;
         _queue = new WriteQueue(options.QueueBytesMax, options.QueueBatchesMax);
-        _room = new DiskRoom(directory, time);
+        _room = new FreeSpace(directory, time);
         _reads = new DiskThreads("toystore-read", options.ReadThreads, time);
         _scans = new DiskThreads("toystore-scan", 1, time);
         _writers =
         [
-            .. shards.Select((shard, index) => new ShardWriter(shard, new ShardShare(index, shards.Length), Trees, _room, _reserve, time)),
+            .. shards.Select((shard, index) => new ShardWriter(shard, new ShardSlots(index, shards.Length), Trees, _room, _reserve, time)),
         ];
         _heap = new NativeHeap(time);
     }
@@ -240,7 +240,7 @@ public sealed class RocksDbStore : IStore
     {
         for (var index = 0; index < _shards.Length; index++)
         {
-            _shards[index].Records.Prefetch(keys, new ShardShare(index, _shards.Length));
+            _shards[index].Records.Prefetch(keys, new ShardSlots(index, _shards.Length));
         }
     }
 

@@ -14,21 +14,21 @@ internal static class MovesComparison
     private const int ValueBytes = 4000;
     private const int Keys = 100_000;
 
-    private static readonly int[] Doors = [1, 2, 3, 4];
+    private static readonly int[] Nodes = [1, 2, 3, 4];
 
     public static async Task<int> RunAsync(TextWriter output, string[] args)
     {
         var pairs = args.Length > 0 ? int.Parse(args[0], CultureInfo.InvariantCulture) : 5;
-        await using var cluster = new BenchCluster(Doors.Length, FirstPort, "os");
+        await using var cluster = new BenchCluster(Nodes.Length, FirstPort, "os");
         await cluster.StartAsync();
         var moves = new Moves(cluster);
         string[] load = ["--keys", $"{Keys}", "--value-size", $"{ValueBytes}", "--connections", "64", "--reads", "50"];
-        var most = await cluster.BenchAsync(Doors, [.. load, "--duration", "15s", "--warmup", "15s"]);
+        var most = await cluster.BenchAsync(Nodes, [.. load, "--duration", "15s", "--warmup", "15s"]);
         var rate = Share * most.GetProperty("operationsPerSecond").GetDouble();
         string[] open = [.. load, "--no-preload", "--rate", BenchCluster.Text(rate), "--duration", "8s", "--warmup", "1s", "--retry", "1"];
         await output.WriteLineAsync(
             FormattableString.Invariant(
-                $"{Doors.Length} nodes, N=3, R=W=2, os, {Keys} keys of {ValueBytes} bytes, half reads; an open loop of {rate:0}/s"
+                $"{Nodes.Length} nodes, N=3, R=W=2, os, {Keys} keys of {ValueBytes} bytes, half reads; an open loop of {rate:0}/s"
             )
         );
         var reads = new List<double>();
@@ -37,10 +37,10 @@ internal static class MovesComparison
         for (var pair = 1; pair <= pairs; pair++)
         {
             await moves.SettleAsync();
-            var idle = await cluster.TryBenchAsync(Doors, open);
+            var idle = await cluster.TryBenchAsync(Nodes, open);
             await moves.BeginAsync();
             await moves.ChangeAsync(new ClusterChange("weight", "n4") { Weight = pair % 2 == 1 ? 3 : 1 });
-            var moving = await cluster.TryBenchAsync(Doors, open);
+            var moving = await cluster.TryBenchAsync(Nodes, open);
             var left = (await cluster.Client.MovesAsync()).Copies;
             reads.Add(P99(moving, "reads") / P99(idle, "reads"));
             writes.Add(P99(moving, "writes") / P99(idle, "writes"));

@@ -13,7 +13,7 @@ namespace Toystore.Benchmarks.Membership;
 /// </summary>
 internal static class MembershipComparison
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(150);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(150);
 
     public static async Task<int> RunAsync(TextWriter output, string[] args)
     {
@@ -183,9 +183,9 @@ internal static class MembershipComparison
         {
             while (!isSo())
             {
-                if (Stopwatch.GetElapsedTime(began) > Patience)
+                if (Stopwatch.GetElapsedTime(began) > WaitTimeout)
                 {
-                    throw new InvalidOperationException($"not so after {Patience.TotalSeconds} s");
+                    throw new InvalidOperationException($"not so after {WaitTimeout.TotalSeconds} s");
                 }
 
                 await Task.Delay(pauseMs);

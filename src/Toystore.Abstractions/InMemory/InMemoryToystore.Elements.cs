@@ -67,9 +67,12 @@ public sealed partial class InMemoryToystore
     {
         cancellationToken.ThrowIfCancellationRequested();
         options ??= new ElementWriteOptions();
-        if ((RequestRules.Check(key) ?? ElementRules.Check(type, elements, options with { IsRaw = false })) is { } problem)
+        if (
+            (ElementRules.InvalidIf(RequestRules.Check(key)) ?? ElementRules.RefusalOf(type, elements, options with { IsRaw = false })) is
+            { } refusal
+        )
         {
-            return new(ElementRules.RefusalOf(problem));
+            return new(refusal);
         }
 
         if (elements.Any(element => (long)element.Name.Length + element.Value.Length > ValueBytesMax))
@@ -111,9 +114,9 @@ public sealed partial class InMemoryToystore
     )
     {
         cancellationToken.ThrowIfCancellationRequested();
-        if ((RequestRules.Check(key) ?? ElementRules.Check(names.Count)) is { } problem)
+        if ((ElementRules.InvalidIf(RequestRules.Check(key)) ?? ElementRules.RefusalOf(names.Count)) is { } refusal)
         {
-            return new(ElementRules.RefusalOf(problem));
+            return new(refusal);
         }
 
         lock (_lock)

@@ -65,16 +65,16 @@ internal static class CommandJson
         });
 
     /// <summary>Reads the body of a request for one command; null, with the problem, if it is invalid.</summary>
-    public static CommandRequest? ReadCommand(ReadOnlyMemory<byte> bytes, out string problem) =>
-        ElementJson.Read(bytes, out problem, isWrite: true, read: static root =>
+    public static CommandRequest? ReadCommand(ReadOnlyMemory<byte> bytes, out ElementProblem problem) =>
+        ElementJson.Parse(bytes, out problem, isWrite: true, read: static root =>
             ElementJson.Given(root, "key") is null
                 ? new CommandRequest([CommandOf(WithOnly(root, CommandMembers))])
                 : new CommandRequest([CommandOf(root)]) { IsOnOneKey = true } // released nodes ignore unknown properties in this form
         );
 
     /// <summary>Reads the body of a request for a transaction; null, with the problem, if it is invalid.</summary>
-    public static CommandRequest? ReadTransaction(ReadOnlyMemory<byte> bytes, out string problem) =>
-        ElementJson.Read(bytes, out problem, isWrite: true, read: static root =>
+    public static CommandRequest? ReadTransaction(ReadOnlyMemory<byte> bytes, out ElementProblem problem) =>
+        ElementJson.Parse(bytes, out problem, isWrite: true, read: static root =>
         {
             var commands = ElementJson.Needed(WithOnly(root, "commands"), "commands").EnumerateArray();
             return new CommandRequest([.. commands.Select(static each => CommandOf(WithOnly(each, CommandMembers)))])

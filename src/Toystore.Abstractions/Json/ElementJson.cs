@@ -16,8 +16,7 @@ internal static class ElementJson
     /// <summary>The number of JSON tokens that the body of a write may have.</summary>
     public const int WriteTokensMax = 64 * ElementReadOptions.LimitMax; // an element has up to 14
 
-    /// <summary>The end of the problem of a body that has more.</summary>
-    public static readonly string TooManyTokens =
+    private static readonly string TooManyTokens =
         $"A write must have 1 to {ElementReadOptions.LimitMax} elements; this JSON has far more tokens than those need.";
 
     private const int MemberNameBytesMax = 256;
@@ -99,38 +98,25 @@ internal static class ElementJson
     public static ElementReadOutcome.Page? ReadPage(ReadOnlyMemory<byte> bytes, out string problem) => Read(bytes, out problem, PageOf);
 
     /// <summary>Reads the body of a write, which is a page without unknown members; null, with the problem, if it is none.</summary>
-    public static ElementReadOutcome.Page? ReadWrite(ReadOnlyMemory<byte> bytes, out string problem) =>
-        Read(bytes, out problem, isWrite: true, read: static root =>
+    public static ElementReadOutcome.Page? ReadWrite(ReadOnlyMemory<byte> bytes, out ElementProblem problem) =>
+        Parse(bytes, out problem, isWrite: true, read: static root =>
             root.EnumerateObject().Select(static member => member.Name).Except(PageMembers).FirstOrDefault() is { } unknown
                 ? throw new FormatException($"Unknown property '{unknown}'. A write has type, elements, expiresAt and raw.")
                 : PageOf(root)
         );
 
     /// <summary>Reads the body of a removal; null, with the problem, if it is none.</summary>
-    public static List<ReadOnlyMemory<byte>>? ReadNames(ReadOnlyMemory<byte> bytes, out string problem) =>
-        Read(bytes, out problem, isWrite: true, read: static root => Bounded(Needed(root, "names")).Select(ReadBytes).ToList());
+    public static List<ReadOnlyMemory<byte>>? ReadNames(ReadOnlyMemory<byte> bytes, out ElementProblem problem) =>
+        Parse(bytes, out problem, isWrite: true, read: static root => Bounded(Needed(root, "names")).Select(ReadBytes).ToList());
 
     /// <summary>Reads a document with <paramref name="read"/>; null, with the problem, if it has another form.</summary>
     /// <remarks><paramref name="isWrite"/>: true to refuse, before it is parsed, a document that has more parts than any write.</remarks>
     public static T? Read<T>(ReadOnlyMemory<byte> bytes, out string problem, Func<JsonElement, T> read, bool isWrite = false)
         where T : class
     {
-        try
-        {
-            if (isWrite)
-            {
-                CheckTokens(bytes.Span);
-            }
-
-            using var document = JsonDocument.Parse(bytes);
-            problem = "";
-            return read(document.RootElement);
-        }
-        catch (Exception e) when (e is JsonException or FormatException or InvalidOperationException)
-        {
-            problem = $"The JSON cannot be read. {e.Message}";
-            return null;
-        }
+        var result = Parse(bytes, out var found, read, isWrite);
+        problem = found.Detail;
+        return result;
     }
 
     /// <summary>Reads what <see cref="WriteBytes"/> has written, within <see cref="Read"/>.</summary>
@@ -150,6 +136,28 @@ internal static class ElementJson
     public static JsonElement Needed(JsonElement parent, string name) =>
         Given(parent, name) ?? throw new FormatException($"'{name}' is missing.");
 
+    /// <summary>Like <see cref="Read"/>, and tells whether the problem is the size.</summary>
+    public static T? Parse<T>(ReadOnlyMemory<byte> bytes, out ElementProblem problem, Func<JsonElement, T> read, bool isWrite)
+        where T : class
+    {
+        try
+        {
+            if (isWrite)
+            {
+                CheckTokens(bytes.Span);
+            }
+
+            using var document = JsonDocument.Parse(bytes);
+            problem = new ElementProblem("", IsTooLarge: false);
+            return read(document.RootElement);
+        }
+        catch (Exception e) when (e is JsonException or FormatException or InvalidOperationException)
+        {
+            problem = new ElementProblem($"The JSON cannot be read. {e.Message}", IsTooLarge: e is TooManyElementsException);
+            return null;
+        }
+    }
+
     // A parsed document takes 12 bytes for each token, which may be one byte long.
     private static void CheckTokens(ReadOnlySpan<byte> bytes)
     {
@@ -158,7 +166,7 @@ internal static class ElementJson
         {
             if (tokens == WriteTokensMax)
             {
-                throw new FormatException(TooManyTokens);
+                throw new TooManyElementsException(TooManyTokens);
             }
 
             if (reader.TokenType == JsonTokenType.PropertyName && reader.ValueSpan.Length > MemberNameBytesMax)
@@ -244,7 +252,9 @@ internal static class ElementJson
     private static JsonElement.ArrayEnumerator Bounded(JsonElement array)
     {
         var count = array.GetArrayLength();
-        return count > 2 * ElementReadOptions.LimitMax ? throw new FormatException(ElementRules.Check(count)) : array.EnumerateArray();
+        return count > 2 * ElementReadOptions.LimitMax
+            ? throw new TooManyElementsException(ElementRules.Check(count))
+            : array.EnumerateArray();
     }
 
     private static List<CollectionElement> ReadAll(JsonElement array, CollectionType type, bool isRaw) =>
@@ -277,4 +287,6 @@ internal static class ElementJson
         moment.TryGetDateTime(out var plain) && plain.Kind != DateTimeKind.Unspecified
             ? moment.GetDateTimeOffset()
             : throw new FormatException("'expiresAt' must be a time with a time zone, such as 2030-01-31T12:00:00Z.");
+
+    private sealed class TooManyElementsException(string? message) : FormatException(message);
 }

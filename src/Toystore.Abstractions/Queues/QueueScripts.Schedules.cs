@@ -12,7 +12,7 @@ internal static partial class QueueScripts
     /// time after which it has occurrences, and the triggers of all schedules.
     /// </summary>
     /// <remarks>
-    /// A version that has not been seen for three minutes while another was is forgotten, so a rollback counts as a change too. An outage
+    /// A version that has not been seen for three minutes while another was is forgotten, so a downgrade counts as a change too. An outage
     /// or a step of the clock counts as one minute. Times in the future come from a clock that has been corrected since.
     /// </remarks>
     public const string ReadSchedules = $$"""

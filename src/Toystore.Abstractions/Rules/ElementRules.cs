@@ -19,7 +19,6 @@ internal static class ElementRules
     public const string TooLarge = "An element and its name together exceed the cluster's value size limit.";
     public const string StreamIsReadOnly = "Only Redis commands change a stream: use XADD, XDEL or XTRIM.";
 
-    private static readonly string TooMany = $"A write has at most {ElementReadOptions.LimitMax} elements.";
     private static readonly SearchValues<byte> HexDigits = SearchValues.Create("0123456789abcdef"u8);
 
     /// <summary>Returns the problem of a key that holds a single value (null), or a collection of a type that was not meant.</summary>
@@ -40,21 +39,27 @@ internal static class ElementRules
         count switch
         {
             < 1 => $"A write must have 1 to {ElementReadOptions.LimitMax} elements; this one has none.",
-            > ElementReadOptions.LimitMax => $"{TooMany} This one has {count}. Split it.",
+            > ElementReadOptions.LimitMax => $"A write has at most {ElementReadOptions.LimitMax} elements. This one has {count}. Split it.",
             _ => null,
         };
 
     /// <summary>Returns the problem of adding elements.</summary>
     public static string? Check(CollectionType type, IReadOnlyList<CollectionElement> elements, ElementWriteOptions options) =>
-        !Enum.IsDefined(type) ? $"{type} is not a collection type."
-        : type == CollectionType.Stream && !options.IsRaw ? StreamIsReadOnly
-        : Check(elements.Count) ?? elements.Select(element => Check(type, element)).FirstOrDefault(static problem => problem is not null);
+        CheckType(type, options) ?? Check(elements.Count) ?? CheckEach(type, elements);
 
-    /// <summary>Returns the outcome of a write that has a problem.</summary>
-    public static ElementWriteOutcome RefusalOf(string problem) =>
-        problem.Contains(TooMany, StringComparison.Ordinal) || problem.Contains(ElementJson.TooManyTokens, StringComparison.Ordinal)
-            ? new ElementWriteOutcome.NotDone(NotDoneReason.TooLarge, problem)
-            : new ElementWriteOutcome.Invalid(problem);
+    /// <summary>Returns the outcome of a write of so many elements; null if it may begin.</summary>
+    public static ElementWriteOutcome? RefusalOf(int count) =>
+        Check(count) is { } problem ? new ElementProblem(problem, IsTooLarge: count > ElementReadOptions.LimitMax).Outcome : null;
+
+    /// <summary>Returns the outcome of adding elements; null if the write may begin.</summary>
+    public static ElementWriteOutcome? RefusalOf(
+        CollectionType type,
+        IReadOnlyList<CollectionElement> elements,
+        ElementWriteOptions options
+    ) => InvalidIf(CheckType(type, options)) ?? RefusalOf(elements.Count) ?? InvalidIf(CheckEach(type, elements));
+
+    /// <summary>Returns the outcome of a write that has a problem other than its size; null if it has none.</summary>
+    public static ElementWriteOutcome? InvalidIf(string? problem) => problem is null ? null : new ElementWriteOutcome.Invalid(problem);
 
     /// <summary>
     /// True if a name has the form of a position in a list. Such positions always have room for others before and after them.
@@ -67,6 +72,14 @@ internal static class ElementRules
         && !name.StartsWith("ff"u8)
         && !name.EndsWith("00"u8);
 
+    private static string? CheckType(CollectionType type, ElementWriteOptions options) =>
+        !Enum.IsDefined(type) ? $"{type} is not a collection type."
+        : type == CollectionType.Stream && !options.IsRaw ? StreamIsReadOnly
+        : null;
+
+    private static string? CheckEach(CollectionType type, IReadOnlyList<CollectionElement> elements) =>
+        elements.Select(element => Check(type, element)).FirstOrDefault(static problem => problem is not null);
+
     private static string? Check(CollectionType type, CollectionElement element) =>
         !element.Value.IsEmpty && !type.HasValues(isRaw: true) ? $"The members of a {type.Noun()} have names, but no values."
         : element.Score != 0 && type != CollectionType.SortedSet ? $"The elements of a {type.Noun()} have no scores."
@@ -77,4 +90,12 @@ internal static class ElementRules
         : type == CollectionType.List && !element.Name.IsEmpty && !IsPosition(element.Name.Span)
             ? "The name of a list item must be a position from a page. Omit it to append the item."
         : null;
+}
+
+/// <summary>The reason why a write of elements is refused. <paramref name="IsTooLarge"/>: true if smaller writes would succeed.</summary>
+internal readonly record struct ElementProblem(string Detail, bool IsTooLarge)
+{
+    /// <summary>The outcome of the write.</summary>
+    public ElementWriteOutcome Outcome =>
+        IsTooLarge ? new ElementWriteOutcome.NotDone(NotDoneReason.TooLarge, Detail) : new ElementWriteOutcome.Invalid(Detail);
 }

@@ -35,7 +35,7 @@ internal static class Rehearsal
             };
             await using var node = new ToystoreNode(Options.Create(options), TimeProvider.System, NullLoggerFactory.Instance);
             await node.StartAsync(cancellationToken);
-            var cluster = new PatientCluster(node.Backup, PatientCluster.UsualPatience, TimeProvider.System);
+            var cluster = new RetryingCluster(node.Backup, RetryingCluster.UsualTimeout, TimeProvider.System);
             var restored = await RestoreAsync("Restoring", isDryRun: false);
             var again = await RestoreAsync("Comparing", isDryRun: true);
 

@@ -12,7 +12,7 @@ internal static class BackupCommand
 
     /// <summary>Returns the option for the time during which calls are repeated.</summary>
     public static Option<Duration?> RetryFor() =>
-        Durations.Option("--retry-for", "Keep retrying for this long while nodes are down.", PatientCluster.UsualPatience);
+        Durations.Option("--retry-for", "Keep retrying for this long while nodes are down.", RetryingCluster.UsualTimeout);
 
     public static Command Create(SharedOptions shared, Terminal terminal)
     {
@@ -63,7 +63,7 @@ internal static class BackupCommand
                 );
             }
 
-            var cluster = new PatientCluster(client, parsed.GetValue(retryFor)!.Value, TimeProvider.System);
+            var cluster = new RetryingCluster(client, parsed.GetValue(retryFor)!.Value, TimeProvider.System);
             var archive = arguments.ArchiveOf(parsed, (await client.BackupStateAsync(cancellationToken)).Cluster);
             var keys = parsed.GetValue(prefix) ?? "";
             var run = parsed.GetValue(resume) ? await BackupRun.ResumeAsync(cluster, archive, keys, cancellationToken) : null;

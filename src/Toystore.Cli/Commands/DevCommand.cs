@@ -16,7 +16,7 @@ internal static class DevCommand
     private const int NodesDefault = 5;
     private const int CopiesDefault = 3;
 
-    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(10);
 
     public static Command Create(SharedOptions shared, Terminal terminal)
     {
@@ -299,12 +299,12 @@ internal static class DevCommand
             var members = DevCluster.Read(layout.ClusterFile).Members;
             if (layout.RunningSupervisor() is { } supervisor)
             {
-                await NodeProcess.StopAllAsync([supervisor], StopPatience + StopPatience, TimeProvider.System);
+                await NodeProcess.StopAllAsync([supervisor], StopTimeout + StopTimeout, TimeProvider.System);
             }
 
             await NodeProcess.StopAllAsync(
                 [.. members.Select(member => layout.RunningNode(member.Id)).OfType<ProcessMark>()],
-                StopPatience,
+                StopTimeout,
                 TimeProvider.System
             );
             await terminal.Output.WriteLineAsync($"The cluster in {layout.Root} is stopped.");

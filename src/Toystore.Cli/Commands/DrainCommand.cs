@@ -8,7 +8,7 @@ internal static class DrainCommand
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan PatienceDefault = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(30);
 
     public static Command Create(SharedOptions shared, Terminal terminal)
     {
@@ -77,7 +77,7 @@ internal static class DrainCommand
             return await WaitAsync(
                 client,
                 id,
-                parsed.GetValue(shared.Timeout) ?? PatienceDefault,
+                parsed.GetValue(shared.Timeout) ?? DefaultTimeout,
                 parsed.GetValue(shared.Json),
                 terminal,
                 cancellationToken
@@ -98,7 +98,7 @@ internal static class DrainCommand
         var begun = time.GetTimestamp();
         while (status.Members.Any(member => member.Id != id && member.Node is { SlotsUnconfirmed: > 0 }))
         {
-            if (time.GetElapsedTime(begun) >= PatienceDefault)
+            if (time.GetElapsedTime(begun) >= DefaultTimeout)
             {
                 return false;
             }
@@ -113,7 +113,7 @@ internal static class DrainCommand
     private static async Task<int> WaitAsync(
         ToystoreHttpClient client,
         string id,
-        TimeSpan patience,
+        TimeSpan timeout,
         bool isJson,
         Terminal terminal,
         CancellationToken cancellationToken
@@ -126,10 +126,10 @@ internal static class DrainCommand
         var since = begun;
         while (report.Underway > 0 || report.Requests != requests || time.GetElapsedTime(since) < Quiet)
         {
-            if (time.GetElapsedTime(begun) >= patience)
+            if (time.GetElapsedTime(begun) >= timeout)
             {
                 await terminal.Error.WriteLineAsync(
-                    $"Clients still use {id} after {patience.TotalSeconds:0.#} s. They are served until it stops; then each may see one request fail, and must send it to another node."
+                    $"Clients still use {id} after {timeout.TotalSeconds:0.#} s. They are served until it stops; then each may see one request fail, and must send it to another node."
                 );
                 return ExitCode.Unavailable;
             }

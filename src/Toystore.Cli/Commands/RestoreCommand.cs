@@ -109,7 +109,12 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
             $"Backup {backup.Id} of {BackupTexts.Time(backup.Begun)}: {Sizes.Count(backup.Summary.Keys, "key")}, {BackupTexts.State(backup.Summary)}."
         );
         await CheckAsync(parsed, archive, backup, target, cancellationToken);
-        var run = new RestoreRun(new PatientCluster(client, parsed.GetValue(_retryFor)!.Value, TimeProvider.System), archive, backup, state)
+        var run = new RestoreRun(
+            new RetryingCluster(client, parsed.GetValue(_retryFor)!.Value, TimeProvider.System),
+            archive,
+            backup,
+            state
+        )
         {
             IsDryRun = isDryRun,
             SkipsDamage = parsed.GetValue(_skipDamaged),

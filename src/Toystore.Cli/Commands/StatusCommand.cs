@@ -7,7 +7,7 @@ namespace Toystore.Cli.Commands;
 internal static class StatusCommand
 {
     /// <summary>The timeout of a request. The asked node itself waits a second for the others, so this must be longer.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(3);
 
     public static Command Create(SharedOptions shared, Terminal terminal)
     {
@@ -33,7 +33,7 @@ internal static class StatusCommand
             {
                 var options = shared.ClientOptions(parsed);
                 using var source = new StatusSource(
-                    parsed.GetValue(shared.Timeout) is null ? options with { Timeout = Patience } : options
+                    parsed.GetValue(shared.Timeout) is null ? options with { Timeout = WaitTimeout } : options
                 );
                 await new StatusWatch(terminal, source, parsed.GetValue(interval) ?? TimeSpan.FromSeconds(1)).RunAsync(
                     json,

@@ -8,7 +8,7 @@ namespace Toystore.Cli.Commands;
 internal static class TopCommand
 {
     /// <summary>The timeout of a request. The asked node itself waits a second for the others, so this must be longer.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(3);
 
     public static Command Create(SharedOptions shared, Terminal terminal)
     {
@@ -27,7 +27,7 @@ internal static class TopCommand
             var json = parsed.GetValue(shared.Json);
             var options = shared.ClientOptions(parsed);
             var time = TimeProvider.System;
-            using var status = new StatusSource(parsed.GetValue(shared.Timeout) is null ? options with { Timeout = Patience } : options);
+            using var status = new StatusSource(parsed.GetValue(shared.Timeout) is null ? options with { Timeout = WaitTimeout } : options);
             var source = new TopSource(status, time);
             if (terminal.Live && !json && !parsed.GetValue(once))
             {

@@ -12,8 +12,8 @@ internal sealed class DevSupervisor(Terminal terminal, DevLayout layout, DevClus
 {
     private const int LogLinesShown = 20;
 
-    private static readonly TimeSpan ReadyPatience = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(500);
 
     private readonly Dictionary<string, ProcessMark?> _seen = new(StringComparer.Ordinal);
@@ -57,7 +57,7 @@ internal sealed class DevSupervisor(Terminal terminal, DevLayout layout, DevClus
     {
         using var readiness = new Readiness { Notices = terminal.Error };
         var answers = await Task.WhenAll(
-            cluster.Members.Select(member => readiness.WaitAsync(member, _seen[member.Id]!, ReadyPatience, time, cancellationToken))
+            cluster.Members.Select(member => readiness.WaitAsync(member, _seen[member.Id]!, ReadyTimeout, time, cancellationToken))
         );
         foreach (var (member, unready) in cluster.Members.Zip(answers))
         {
@@ -180,11 +180,11 @@ internal sealed class DevSupervisor(Terminal terminal, DevLayout layout, DevClus
             await terminal.Output.WriteLineAsync($"Stopping {running.Count} {Sizes.Plural(running.Count, "node")}.");
         }
 
-        var killed = await NodeProcess.StopAllAsync(running, StopPatience, time);
+        var killed = await NodeProcess.StopAllAsync(running, StopTimeout, time);
         if (killed > 0)
         {
             await terminal.Error.WriteLineAsync(
-                $"Killed {killed} {Sizes.Plural(killed, "node")} that did not stop within {StopPatience.TotalSeconds:0} s."
+                $"Killed {killed} {Sizes.Plural(killed, "node")} that did not stop within {StopTimeout.TotalSeconds:0} s."
             );
         }
 

@@ -5,8 +5,8 @@ namespace Toystore.Cli.Dev;
 /// <summary>The local cluster of a folder, with the actions that people can take while it runs.</summary>
 internal sealed class LocalCluster
 {
-    private static readonly TimeSpan ReadyPatience = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan EndPatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>The longest delay that a member can be given.</summary>
     public static readonly TimeSpan DelayMax = TimeSpan.FromMinutes(1);
@@ -140,7 +140,7 @@ internal sealed class LocalCluster
     {
         var process = NodeProcess.Start(Layout, Cluster, member, Layout.RunningSupervisor()?.Id);
         using var readiness = new Readiness();
-        if (await readiness.WaitAsync(member, process, ReadyPatience, _time, cancellationToken) is { } unready)
+        if (await readiness.WaitAsync(member, process, ReadyTimeout, _time, cancellationToken) is { } unready)
         {
             if (unready.IsGone)
             {
@@ -199,7 +199,7 @@ internal sealed class LocalCluster
         if (Layout.RunningNode(id) is { } running)
         {
             NodeProcess.Kill(running);
-            await NodeProcess.StopAllAsync([running], EndPatience, _time);
+            await NodeProcess.StopAllAsync([running], EndTimeout, _time);
         }
 
         foreach (

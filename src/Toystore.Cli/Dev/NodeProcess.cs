@@ -102,10 +102,10 @@ internal static class NodeProcess
     public static void Kill(ProcessMark process) => Send(process, SigKill);
 
     /// <summary>
-    /// Asks all processes to end, waits up to <paramref name="patience"/>, and kills those that still run. Returns the number of killed
+    /// Asks all processes to end, waits up to <paramref name="timeout"/>, and kills those that still run. Returns the number of killed
     /// ones.
     /// </summary>
-    public static async Task<int> StopAllAsync(IReadOnlyList<ProcessMark> processes, TimeSpan patience, TimeProvider time)
+    public static async Task<int> StopAllAsync(IReadOnlyList<ProcessMark> processes, TimeSpan timeout, TimeProvider time)
     {
         foreach (var process in processes)
         {
@@ -114,7 +114,7 @@ internal static class NodeProcess
 
         var begun = time.GetTimestamp();
         var left = processes;
-        while ((left = [.. left.Where(IsRunning)]).Count > 0 && time.GetElapsedTime(begun) < patience)
+        while ((left = [.. left.Where(IsRunning)]).Count > 0 && time.GetElapsedTime(begun) < timeout)
         {
             await Task.Delay(TimeSpan.FromMilliseconds(50), time, CancellationToken.None);
         }

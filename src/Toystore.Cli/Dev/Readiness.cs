@@ -29,14 +29,14 @@ internal sealed class Readiness : IDisposable
     public async Task<Unready?> WaitAsync(
         DevMember member,
         ProcessMark process,
-        TimeSpan patience,
+        TimeSpan timeout,
         TimeProvider time,
         CancellationToken cancellationToken
     )
     {
         var begun = time.GetTimestamp();
         var last = "it did not answer";
-        while (time.GetElapsedTime(begun) < patience)
+        while (time.GetElapsedTime(begun) < timeout)
         {
             try
             {
@@ -72,7 +72,7 @@ internal sealed class Readiness : IDisposable
             await Task.Delay(Pause, time, cancellationToken);
         }
 
-        return new Unready($"it is not ready after {patience.TotalSeconds:0} s ({last})");
+        return new Unready($"it is not ready after {timeout.TotalSeconds:0} s ({last})");
     }
 
     /// <inheritdoc/>

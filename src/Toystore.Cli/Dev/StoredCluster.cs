@@ -33,7 +33,7 @@ internal sealed class StoredCluster(DevLayout layout, DevCluster cluster, TimePr
     private const int LargeBytes = 60_000;
 
     private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web) { WriteIndented = true };
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private static readonly WriteOptions Beside = new() { Policy = ConflictPolicy.Siblings };
     private static readonly WriteOptions LastWrite = new() { Policy = ConflictPolicy.LastWriteWins };
 
@@ -56,7 +56,7 @@ internal sealed class StoredCluster(DevLayout layout, DevCluster cluster, TimePr
             using var readiness = new Readiness();
             foreach (var member in cluster.Members)
             {
-                if (await readiness.WaitAsync(member, nodes[member.Id], Patience, time, cancellationToken) is { } unready)
+                if (await readiness.WaitAsync(member, nodes[member.Id], WaitTimeout, time, cancellationToken) is { } unready)
                 {
                     throw new IOException($"{member.Id} did not start: {unready.Problem}. See {layout.LogFile(member.Id)}");
                 }
@@ -80,7 +80,7 @@ internal sealed class StoredCluster(DevLayout layout, DevCluster cluster, TimePr
         }
         finally
         {
-            await NodeProcess.StopAllAsync([.. nodes.Values], Patience, time);
+            await NodeProcess.StopAllAsync([.. nodes.Values], WaitTimeout, time);
         }
 
         Tidy();

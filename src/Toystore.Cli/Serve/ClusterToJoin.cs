@@ -14,8 +14,8 @@ namespace Toystore.Cli.Serve;
 /// </summary>
 internal sealed class ClusterToJoin : ISettingSource
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan PatienceAtFirst = TimeSpan.FromSeconds(30); // longer, because a busy member is better than none
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan FirstTimeout = TimeSpan.FromSeconds(30); // longer, because a busy member is better than none
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
     {
         WriteIndented = true,
@@ -67,7 +67,7 @@ internal sealed class ClusterToJoin : ISettingSource
     {
         var hasJoined = Said(SettingNames.Data) is { } data && File.Exists(Path.Combine(data.Text, FileNameOfCluster));
         var pod = Said(SettingNames.Join) is null
-            ? await JoiningPod.FindAsync(sources, hasJoined, members => ClientAsync(members, Patience), cancellationToken)
+            ? await JoiningPod.FindAsync(sources, hasJoined, members => ClientAsync(members, WaitTimeout), cancellationToken)
             : null;
         if (pod is not null)
         {
@@ -82,7 +82,7 @@ internal sealed class ClusterToJoin : ISettingSource
         var directory = Said(SettingNames.Data)?.Text
             ?? throw new UsageException($"The data directory is missing: set --data DIR or {SettingNames.Variable(SettingNames.Data)}.");
         var peer = AddressForOthers(Said(SettingNames.Peer));
-        var client = await ClientAsync(join, hasJoined ? Patience : PatienceAtFirst);
+        var client = await ClientAsync(join, hasJoined ? WaitTimeout : FirstTimeout);
         var isSwitchedToTls = !client.Nodes.SequenceEqual(clientOf(AddressesIn(join)).Nodes);
         var (cluster, report) = await AskAsync(client, Path.Combine(directory, FileNameOfCluster), isSwitchedToTls, cancellationToken);
         var named = pod is null ? Said(SettingNames.Id) : pod.IdIn(report);
@@ -102,7 +102,7 @@ internal sealed class ClusterToJoin : ISettingSource
 
         if (isNew && report is not null)
         {
-            using var members = new ToystoreHttpClient(client with { Timeout = PatienceAtFirst });
+            using var members = new ToystoreHttpClient(client with { Timeout = FirstTimeout });
             var status = await members.StatusAsync(cancellationToken);
             CheckRelease(status);
             if (entry is null)

@@ -14,7 +14,7 @@ namespace Toystore.Cli.Serve;
 internal sealed class JoiningPod : ISettingSource
 {
     /// <summary>
-    /// The setting with the address through which pods join. It is only a variable, which an earlier release ignores after a rollback.
+    /// The setting with the address through which pods join. It is only a variable, which an earlier release ignores after a downgrade.
     /// </summary>
     public const string SettingName = "pods-join";
 

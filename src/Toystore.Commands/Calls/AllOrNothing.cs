@@ -166,7 +166,7 @@ internal static class AllOrNothing
         var name = ReferenceEquals(command, TypedSet) ? "SET" : command.Name.ToUpperInvariant();
         var place = !command.IsScript && keys.MoveNext() ? $" (in {name} {Errors.Shown(request.Text(keys.Current))})" : "";
         var start = error.Text.Split(' ', 2) is ["ERR" or "WRONGTYPE", _] ? "" : "ERR ";
-        return error with { Text = start + error.Text + place };
+        return error with { Text = start + error.Text + place, Excess = error.Excess is { } excess ? excess with { Place = place } : null };
     }
 
     private static Reply SetWithType(Keyspace keys, Words request)

@@ -2,14 +2,16 @@ using Toystore.Commands.Scripts.Lua;
 
 namespace Toystore.Commands.Scripts;
 
-/// <summary>The commands <c>EVAL</c> and <c>EVAL_RO</c>. A door turns <c>EVALSHA</c> into these, so a request has its source.</summary>
+/// <summary>
+/// The commands <c>EVAL</c> and <c>EVAL_RO</c>. An endpoint turns <c>EVALSHA</c> into these, so a request has its source.
+/// </summary>
 internal static class EvalCommands
 {
     /// <summary>The work that a script may do: about a second.</summary>
     public const long StepsMax = 200_000_000;
 
     /// <summary>The memory that a script may allocate, garbage included.</summary>
-    public static readonly long BytesMax = MemoryShares.OfProcess.ClientValues;
+    public static readonly long BytesMax = MemoryBudgets.OfProcess.ClientValues;
 
     public static IEnumerable<StoreCommand> All =>
         (

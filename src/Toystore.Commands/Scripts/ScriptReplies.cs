@@ -92,7 +92,7 @@ internal static class ScriptReplies
         if ((table[Error].AsString ?? table[Ok].AsString) is { } line)
         {
             run.Budget.Allocate(4L * line.Length);
-            return table[Error].AsString is null ? new Reply.Simple(Line(line)) : new Reply.Error(Line(line).TrimEnd(' '));
+            return table[Error].AsString is null ? new Reply.Simple(Line(line)) : SizeErrors.FromText(Line(line).TrimEnd(' '));
         }
 
         if (table[Double] is { IsNumber: true, Number: var number })

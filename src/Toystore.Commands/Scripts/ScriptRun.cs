@@ -94,7 +94,7 @@ internal sealed class ScriptRun(Keyspace keys, Budget budget, bool mayWrite)
         var place = error.Site is { } site
             ? $" script: {script.Digest}, on {(site.Chunk == Script.Chunk ? "@" : "")}{site.Chunk}:{site.Line}."
             : "";
-        throw new CommandException(ScriptReplies.Line(text) + ScriptReplies.Line(place));
+        throw new CommandException(SizeErrors.FromText(ScriptReplies.Line(text) + ScriptReplies.Line(place)));
     }
 
     private LuaTable TableOf(Words request, int from, int to)

@@ -11,7 +11,7 @@ namespace Toystore.Core.Placement;
 /// </para>
 /// <para>
 /// The choice. Owners are not computed from a hash at every look-up; they are <em>recorded</em> in the topology, and the allocator computes
-/// the next record from the last. It begins with the shares (<see cref="FairShares"/>), which fix how many copies each member will hold, to
+/// the next record from the last. It begins with the shares (<see cref="FairQuotas"/>), which fix how many copies each member will hold, to
 /// within one. Then
 /// </para>
 /// <list type="number">
@@ -66,7 +66,7 @@ public static class Allocator
         random.Shuffle<ushort>(order);
 
         var owners = previous is null
-            ? Mix(FairShares.Of(weights, zones, copies, new int[ids.Length]), copies, zones, ref random)
+            ? Mix(FairQuotas.Of(weights, zones, copies, new int[ids.Length]), copies, zones, ref random)
             : Rebalance(Draft.From(previous, ids, copies, zones), weights, copies, zones, order, SetBySet(previous, order));
         return TableOf(owners, copies, ids, order);
     }
@@ -95,7 +95,7 @@ public static class Allocator
     {
         var sorted = Sorted(members, copies);
         copies = Math.Min(copies, sorted.Length);
-        return FairShares.Of(
+        return FairQuotas.Of(
             Array.ConvertAll(sorted, member => member.Weight),
             ZoneMap.Create(sorted, copies),
             copies,
@@ -191,7 +191,7 @@ public static class Allocator
 
     private static ushort[] Rebalance(Draft draft, int[] weights, int copies, ZoneMap zones, ushort[] shuffled, ushort[] order)
     {
-        var shares = FairShares.Of(weights, zones, copies, draft.Loads);
+        var shares = FairQuotas.Of(weights, zones, copies, draft.Loads);
         draft.Trim(shares, shuffled);
         var owners = draft.Complete(shares, order);
         new CopyBalancer(owners, copies, zones, draft, shares, Array.ConvertAll(shares, share => share + (share / SlackDivisor))).Balance(
@@ -210,7 +210,7 @@ public static class Allocator
             first[owners[i]] += i % copies == 0 ? 1 : 0;
         }
 
-        new DutyBalancer(owners, copies, first, FairShares.OfDuty(held, copies, [.. first])).Balance(order);
+        new DutyBalancer(owners, copies, first, FairQuotas.OfDuty(held, copies, [.. first])).Balance(order);
         _ = OwnerTable.TryCreate(ids, Enumerable.Repeat((byte)copies, Slot.Count).ToArray(), owners, out var table);
         return table ?? throw new InvariantException("Every slot has different owners");
     }

@@ -10,7 +10,7 @@ public enum ConflictPolicy : byte
     LastWriteWins = 1,
 
     /// <summary>
-    /// A write without a context replaces every value that was acknowledged before it began. Writes on both sides of a broken network are
+    /// A write without a context replaces every value that was acknowledged before it began. Writes on both sides of a partition are
     /// all kept, as with <see cref="Siblings"/>.
     /// </summary>
     Replace = 2,

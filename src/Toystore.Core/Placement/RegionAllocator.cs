@@ -22,7 +22,7 @@ internal static class RegionAllocator
         }
 
         NodeId[] nodes = [.. members.Select(static member => member.Id).Order()];
-        var shares = new List<Share>();
+        var shares = new List<RegionOwners>();
         foreach (var name in layout.Voting.Union(layout.All.Select(static region => region.Name)))
         {
             var inRegion = Array.FindAll(members, member => member.Region == name);
@@ -31,7 +31,7 @@ internal static class RegionAllocator
                 var present = previous?.Among([.. inRegion.Select(static member => member.Id).Order()]);
                 var table = allocate(inRegion, layout.Find(name)!.Copies, present?.Copies > 0 ? present : null);
                 var places = Array.ConvertAll(table.Nodes.ToArray(), id => (ushort)Array.BinarySearch(nodes, id));
-                shares.Add(new Share(table, places, Math.Min(layout.VotersIn(name), inRegion.Length)));
+                shares.Add(new RegionOwners(table, places, Math.Min(layout.VotersIn(name), inRegion.Length)));
             }
         }
 
@@ -58,5 +58,5 @@ internal static class RegionAllocator
     }
 
     /// <summary>The owners in one region, the position of each of its members among all nodes, and the number of its voters.</summary>
-    private sealed record Share(OwnerTable Table, ushort[] Places, int Voters);
+    private sealed record RegionOwners(OwnerTable Table, ushort[] Places, int Voters);
 }

@@ -25,7 +25,7 @@ internal sealed class SetChoice(int[] weights, int copies, ZoneMap zones, List<S
     private const int PartsOfSlot = 16;
     private const int AllParts = PartsOfSlot * Slot.Count;
 
-    private readonly int[] _lacking = FairShares.Of(weights, zones, copies, new int[weights.Length], AllParts);
+    private readonly int[] _lacking = FairQuotas.Of(weights, zones, copies, new int[weights.Length], AllParts);
     private readonly ILookup<ushort, SlotsOfOwners> _presentOf = present
         .SelectMany(static set => set.Owners, static (set, owner) => (set, owner))
         .ToLookup(static each => each.owner, static each => each.set);

@@ -15,8 +15,8 @@ namespace Toystore.Node.Access;
 internal sealed class AccessCalls(TopologyAgreement agreement, IPeers peers, NodeAccess access, bool requiresTls, TimeProvider time)
 {
     private const int ReadsMax = 4; // of the audit log at a time, each on a thread
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan PatienceForEntries = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan EntriesTimeout = TimeSpan.FromSeconds(10);
 
     private int _reads;
 
@@ -67,7 +67,7 @@ internal sealed class AccessCalls(TopologyAgreement agreement, IPeers peers, Nod
 
     private async Task<(NodeId, AccessStanding?)> AskAsync(NodeId node, PeerRequest.AskAccess question, CancellationToken cancellationToken)
     {
-        var deadline = Deadline.After(question.Entries == 0 ? Patience : PatienceForEntries, time);
+        var deadline = Deadline.After(question.Entries == 0 ? WaitTimeout : EntriesTimeout, time);
         var reply =
             node == agreement.Self
                 ? await AnswerAsync(question)

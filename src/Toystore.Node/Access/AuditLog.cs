@@ -31,7 +31,7 @@ internal sealed class AuditLog(string node, AuditOptions options, AuditFiles? fi
 
     private const int KeyBytesMax = 128;
     private const int DetailCharsMax = 1000;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ReadingMax = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
@@ -127,7 +127,7 @@ internal sealed class AuditLog(string node, AuditOptions options, AuditFiles? fi
         using var late = time.CreateTimer(
             static it => ((TaskCompletionSource<bool>)it!).TrySetResult(false),
             kept,
-            Patience,
+            WaitTimeout,
             Timeout.InfiniteTimeSpan
         );
         return await kept.Task;
@@ -176,7 +176,7 @@ internal sealed class AuditLog(string node, AuditOptions options, AuditFiles? fi
 
         if (!writing.IsCompleted)
         {
-            await Task.WhenAny(writing, Task.Delay(Patience, time));
+            await Task.WhenAny(writing, Task.Delay(WaitTimeout, time));
         }
     }
 

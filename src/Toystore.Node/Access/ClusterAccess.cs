@@ -8,7 +8,7 @@ using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Access;
 
-/// <summary>The operators' interface to users and audit logs. It asks for no rights: doors do.</summary>
+/// <summary>The operators' interface to users and audit logs. It asks for no rights: endpoints do.</summary>
 /// <param name="agreement">The part of this node that has the topology.</param>
 /// <param name="changes">The part that has changes of users agreed on.</param>
 /// <param name="members">The other members.</param>

@@ -6,7 +6,7 @@ using Toystore.Core.Placement;
 namespace Toystore.Node.Access;
 
 /// <summary>
-/// The users that a node judges by, for its doors. It exists before the node starts, and has no users until the node has a topology; no
+/// The users that a node judges by, for its endpoints. It exists before the node starts, and has no users until the node has a topology; no
 /// data can be reached before. Safe to call from any thread.
 /// </summary>
 /// <param name="audit">The audit log.</param>
@@ -32,13 +32,13 @@ internal sealed class NodeAccess(AuditLog audit, TimeProvider time)
     /// <summary>The audit log.</summary>
     public AuditLog Audit => audit;
 
-    /// <summary>The check of secrets, which all doors share.</summary>
+    /// <summary>The check of secrets, which all endpoints share.</summary>
     public SecretCheck Secrets { get; } = new(time);
 
-    /// <summary>True if a door of this node lets in whoever has a token.</summary>
+    /// <summary>True if an endpoint of this node lets in whoever has a token.</summary>
     public bool TakesToken { get; set; }
 
-    /// <summary>True if a door of this node has an authority for the certificates of clients.</summary>
+    /// <summary>True if an endpoint of this node has an authority for the certificates of clients.</summary>
     public bool TakesCertificates { get; set; }
 
     /// <summary>Judges by the users of a topology from now on. To be called in order.</summary>

@@ -16,7 +16,7 @@ internal sealed class UserChanges(TopologyAgreement agreement, TimeProvider time
         "To let everybody in without a login, run `ACL SETUSER default on nopass +%admin`, or `toystore user set default on nopass +%admin`.";
 
     private const int WaitingMax = 1024;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
     private static readonly Right SetUser = Rights.Of("acl|setuser");
 
     private readonly Lock _lock = new(); // guards the two fields below
@@ -141,7 +141,7 @@ internal sealed class UserChanges(TopologyAgreement agreement, TimeProvider time
     {
         while (Take() is { Count: > 0 } all)
         {
-            using var limit = new CancellationTokenSource(Patience, time);
+            using var limit = new CancellationTokenSource(WaitTimeout, time);
             try
             {
                 var outcome = await agreement.ChangeAsync("Users were changed.", edition => Judge(edition.Topology, all), limit.Token);

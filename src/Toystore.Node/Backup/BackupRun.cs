@@ -13,7 +13,7 @@ internal sealed class BackupRun
 {
     private const int RowsAtOnce = 3;
 
-    private readonly PatientCluster _cluster;
+    private readonly RetryingCluster _cluster;
     private readonly Archive _archive;
     private readonly BackupManifest _begun;
     private readonly RowNote?[] _rows = new RowNote?[BackupManifest.RowCount];
@@ -21,7 +21,7 @@ internal sealed class BackupRun
     private volatile bool _hasFailed;
     private long _noted;
 
-    private BackupRun(PatientCluster cluster, Archive archive, BackupManifest begun)
+    private BackupRun(RetryingCluster cluster, Archive archive, BackupManifest begun)
     {
         _cluster = cluster;
         _archive = archive;
@@ -48,7 +48,7 @@ internal sealed class BackupRun
 
     /// <summary>Begins a backup. Its base is the newest one with the same prefix and key, unless it is to be full.</summary>
     public static async Task<BackupRun> BeginAsync(
-        PatientCluster cluster,
+        RetryingCluster cluster,
         Archive archive,
         string prefix,
         bool isFull,
@@ -85,7 +85,7 @@ internal sealed class BackupRun
     /// there is none.
     /// </summary>
     public static async Task<BackupRun?> ResumeAsync(
-        PatientCluster cluster,
+        RetryingCluster cluster,
         Archive archive,
         string prefix,
         CancellationToken cancellationToken

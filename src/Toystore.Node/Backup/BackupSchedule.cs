@@ -14,7 +14,7 @@ namespace Toystore.Node.Backup;
 /// <param name="cluster">The cluster.</param>
 /// <param name="position">The function that returns this node's position among the members.</param>
 /// <param name="logger">The log.</param>
-internal sealed class BackupSchedule(BackupOptions options, Archive archive, PatientCluster cluster, Func<int> position, ILogger logger)
+internal sealed class BackupSchedule(BackupOptions options, Archive archive, RetryingCluster cluster, Func<int> position, ILogger logger)
     : IBackgroundJob
 {
     private const int Shown = 20;

@@ -1,16 +1,27 @@
 using Toystore.Commands;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
 using Toystore.Node.Healing;
 using Toystore.Node.Requests;
 using Toystore.Node.Rounds;
 using Toystore.Node.Routing;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Backup;
 
 /// <summary>The cluster for backups and restores, through this node. Its work gives way to clients, as healing does.</summary>
-internal sealed class ClusterBackup(CoordinationParts parts, Coordinator coordinator, LocalSlots local, CommandRouter commands)
-    : IClusterBackup
+internal sealed class ClusterBackup(
+    CurrentCluster current,
+    Foreground foreground,
+    Replica replica,
+    ServingState serving,
+    TimeProvider time,
+    SlotSurvey survey,
+    KeyRestorer restorer,
+    CommandRouter commands
+) : IClusterBackup
 {
     // The work for a key or an element, as the number of bytes whose healing costs as much. A restored key is a quorum read and a
     // synced write: 0.1 ms of processor time or more, in which healing moves 6 KB.
@@ -20,9 +31,7 @@ internal sealed class ClusterBackup(CoordinationParts parts, Coordinator coordin
     private const int HoweverBusy = 512 << 10;
     private const int EntriesAtOnceMax = 256;
 
-    private readonly HealingPace _pace = new(parts.Time, parts.Foreground, HoweverBusy);
-    private readonly SlotSurvey _survey = new(parts, local, commands);
-    private readonly KeyRestorer _restorer = new(parts, coordinator, commands);
+    private readonly HealingPace _pace = new(time, foreground, HoweverBusy);
 
     // Clients wait behind one piece of work, so that is as much as the pace allows in a hundredth of a second.
     private double BytesAtOnce => _pace.BytesPerSecond / 100;
@@ -30,9 +39,9 @@ internal sealed class ClusterBackup(CoordinationParts parts, Coordinator coordin
     /// <inheritdoc/>
     public Task<BackupState> BackupStateAsync(CancellationToken cancellationToken)
     {
-        var cluster = parts.Cluster.Now;
+        var cluster = current.Now;
         string[] policies = [.. cluster.Topology.Policies.Rules.ToArray().Select(static rule => rule.ToString())];
-        var now = parts.Replica.Clock.Physical.ToDateTimeOffset();
+        var now = replica.Clock.Physical.ToDateTimeOffset();
         return Task.FromResult(
             new BackupState($"{cluster.ClusterId}", $"{cluster.Self}", cluster.Topology.Level.Number, policies, now)
             {
@@ -44,7 +53,7 @@ internal sealed class ClusterBackup(CoordinationParts parts, Coordinator coordin
     /// <inheritdoc/>
     public Task<BackupState> BeginBackupAsync(CancellationToken cancellationToken) =>
         throw new BackupException(
-            $"{parts.Cluster.Now.Self} has no backup destination. Name one, as in `toystore backup ./backups`, or start the nodes with --backup-to."
+            $"{current.Now.Self} has no backup destination. Name one, as in `toystore backup ./backups`, or start the nodes with --backup-to."
         );
 
     /// <inheritdoc/>
@@ -67,7 +76,7 @@ internal sealed class ClusterBackup(CoordinationParts parts, Coordinator coordin
         if (order.Step == SnapshotStep.Begin)
         {
             var query = new SlotQuery([.. asked.Select(static each => each.Slot)], SlotDetail.Hashes, [], null);
-            var states = (await _survey.ReadAsync(query, BytesAtOnce, cancellationToken)).Slots;
+            var states = (await survey.ReadAsync(query, BytesAtOnce, cancellationToken)).Slots;
             empty = [.. states.Where(static state => state.Hash == 0).Select(static state => state.Slot)];
             var safe = states.Where(static state => !state.MayMissWrites).Select(static state => state.Slot).ToHashSet();
             asked = [.. query.Slots.Except(empty).Select(slot => new SlotSnapshot(slot, 0, MayMissWrites: !safe.Contains(slot)))];
@@ -82,7 +91,7 @@ internal sealed class ClusterBackup(CoordinationParts parts, Coordinator coordin
     {
         RequireReady();
         var bytes = BytesAtOnce;
-        var page = await _survey.ReadAsync(query, bytes, cancellationToken);
+        var page = await survey.ReadAsync(query, bytes, cancellationToken);
 
         // A page may be full of records that show nothing.
         await SpendAsync(
@@ -121,12 +130,12 @@ internal sealed class ClusterBackup(CoordinationParts parts, Coordinator coordin
 
         // Entries that are not reached in time are sent again, so that an answer is never long in coming.
         var answer = new RestoreAnswer(new byte[batch.Entries.Count], []);
-        var until = Deadline.After(TimeSpan.FromSeconds(2), parts.Time);
+        var until = Deadline.After(TimeSpan.FromSeconds(2), time);
         Array.Fill(answer.Outcomes, (byte)Restored.Again);
-        for (var next = 0; next < batch.Entries.Count && !until.HasPassed(parts.Time); )
+        for (var next = 0; next < batch.Entries.Count && !until.HasPassed(time); )
         {
             var some = batch.Entries.Skip(next).Take((int)Math.Clamp(BytesAtOnce / CostOfWrite, 1, EntriesAtOnceMax)).ToList();
-            foreach (var (outcome, problem) in await Task.WhenAll(some.Select(entry => _restorer.RestoreAsync(batch, entry))))
+            foreach (var (outcome, problem) in await Task.WhenAll(some.Select(entry => restorer.RestoreAsync(batch, entry))))
             {
                 _ = problem is not null && answer.Problems.TryAdd(next, problem);
                 answer.Outcomes[next++] = (byte)outcome;
@@ -164,7 +173,7 @@ internal sealed class ClusterBackup(CoordinationParts parts, Coordinator coordin
 
     private void RequireReady()
     {
-        if (parts.Doubt is { } doubt)
+        if (serving.Doubt is { } doubt)
         {
             throw new BackupException(doubt) { IsTransient = true };
         }

@@ -5,8 +5,10 @@ using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Backup;
 
@@ -24,7 +26,17 @@ namespace Toystore.Node.Backup;
 /// and nothing else, and a read tells them from the writes of clients.
 /// </para>
 /// </remarks>
-internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinator, Routing.CommandRouter commands)
+internal sealed class KeyRestorer(
+    CurrentCluster current,
+    Replica replica,
+    Followers followers,
+    TopologyLearner learner,
+    QuorumReader reader,
+    QuorumWriteCallServices quorumWriteCallServices,
+    NodeLimits limits,
+    TimeProvider time,
+    Routing.CommandRouter commands
+)
 {
     // The low bits of an actor's generation, which tell processes apart. The others are those of the restore's id.
     private const ulong OfProcess = (1 << 24) - 1;
@@ -57,31 +69,31 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
         ?? entry.Versions.Select(RequestRules.Check).FirstOrDefault(static problem => problem is not null)
         ?? (entry.Part is { Elements.Count: > 0 } part ? ElementRules.Check(part.Type, part.Elements, OptionsOf(part)) : null)
         ?? (
-            entry.Part is not null && parts.Cluster.Now.Topology.Regions.LocalPrefixOf(entry.Key.Span) is { } prefix
+            entry.Part is not null && current.Now.Topology.Regions.LocalPrefixOf(entry.Key.Span) is { } prefix
                 ? $"A collection cannot have the local prefix '{prefix}'. Restore it under another prefix with --to, or make the prefix global."
                 : null
         )
         ?? (entry.IsBare && batch.Mode != RestoreMode.Exact ? "Only an exact restore deletes keys." : null)
         ?? (
-            entry.Versions.Max(static version => version?.Bytes.Length) is { } bytes && bytes > parts.Limits.ValueBytesMax
-                ? $"The value has {bytes} bytes; this cluster's limit is {parts.Limits.ValueBytesMax}. Start its nodes with a higher --value-limit."
+            entry.Versions.Max(static version => version?.Bytes.Length) is { } bytes && bytes > limits.ValueBytesMax
+                ? $"The value has {bytes} bytes; this cluster's limit is {limits.ValueBytesMax}. Start its nodes with a higher --value-limit."
                 : null
         );
 
     // isUnchanged: the result of comparing a collection with the entry; null before that is done.
     private async Task<(Restored Outcome, string? Problem)> DecideAsync(RestoreBatch batch, BackupEntry entry, bool? isUnchanged = null)
     {
-        var cluster = parts.Cluster.Now.For(entry.Key);
+        var cluster = current.Now.For(entry.Key);
         var key = entry.Key;
         var slot = Slot.Of(entry.Key);
-        var deadline = Deadline.After(parts.Limits.TimeoutOf(entry.Bytes + parts.Replica.Large.BytesOf(key)), parts.Time);
-        var reading = await coordinator.Reader.ReadAsync(cluster, key, cluster.Ring.QuorumsOf(slot).Strict.Reads, false, deadline, default);
+        var deadline = Deadline.After(limits.TimeoutOf(entry.Bytes + replica.Large.BytesOf(key)), time);
+        var reading = await reader.ReadAsync(cluster, key, cluster.Ring.QuorumsOf(slot).Strict.Reads, false, deadline, default);
         if (reading.Container is not { } held)
         {
             return await AgainAsync(reading.Newer, deadline, $"Too few owners of a key answered. {reading.Detail}");
         }
 
-        var now = UnixTime.From(parts.Time.GetUtcNow());
+        var now = UnixTime.From(time.GetUtcNow());
         if (isUnchanged is null && entry.Part is { Elements.Count: > 0 } && Presentation.HeadOf(held, now) is not null)
         {
             // The key is read again afterwards: the comparison takes time, and a write has to follow its read closely.
@@ -114,7 +126,7 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
     private HybridTime[] Mint(int count, params HybridTime[] lower)
     {
         var readings = new HybridTime[count];
-        var highest = lower.Append(parts.Replica.EarlyReading).Max();
+        var highest = lower.Append(replica.EarlyReading).Max();
         lock (_lock)
         {
             if (highest > _last)
@@ -142,7 +154,7 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
     )
     {
         var siblings = held.Siblings.ToArray();
-        var policy = parts.Cluster.Now.Topology.PolicyFor(entry.Key);
+        var policy = current.Now.Topology.PolicyFor(entry.Key);
         var shown = Presentation.Values(held, policy, now);
         var isCollection = Presentation.HeadOf(held, now) is not null;
         var begun = UnixTime.From(batch.Begun);
@@ -190,8 +202,8 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
 
     private Container ContainerOf(RestoreBatch batch, Value?[] versions, HybridTime[] readings, Container replaced)
     {
-        var actor = new ActorId(parts.Cluster.Now.Self, (GenerationOf(batch) & ~OfProcess) | (parts.Replica.Actor.Generation & OfProcess));
-        var counter = MergingCounter.Replacing(replaced, versions.LastOrDefault(), readings[0], UnixTime.From(parts.Time.GetUtcNow()));
+        var actor = new ActorId(current.Now.Self, (GenerationOf(batch) & ~OfProcess) | (replica.Actor.Generation & OfProcess));
+        var counter = MergingCounter.Replacing(replaced, versions.LastOrDefault(), readings[0], UnixTime.From(time.GetUtcNow()));
         Sibling[] siblings =
         [
             .. (counter is not null ? [counter] : versions.DefaultIfEmpty()).Select(
@@ -224,27 +236,34 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
     )
     {
         var slot = Slot.Of(key);
-        var store = new PeerRequest.Store(key, container, parts.Limits.Durability.ToStore(), TellHigher: false, Completes: false)
+        var store = new PeerRequest.Store(key, container, limits.Durability.ToStore(), TellHigher: false, Completes: false)
         {
             Newest = container.Siblings[0].Dot, // the lowest, which owners compare with their marks
         };
-        var gathering = new WriteGathering(parts, cluster, store, OwnersNeeded.Of(cluster, slot, isStrict: true), deadline, Shares.Keep);
+        var quorumCall = new QuorumWriteCall(
+            quorumWriteCallServices,
+            cluster,
+            store,
+            OwnersNeeded.Of(cluster, slot, isStrict: true),
+            deadline,
+            MissedCopy.Keep
+        );
         for (var owner = 0; owner < cluster.Ring.AllOwners(slot).Length; owner++)
         {
             if (owner == cluster.PositionOfSelf(slot))
             {
-                gathering.StoreHere(owner);
+                quorumCall.StoreHere(owner);
             }
             else
             {
-                gathering.Send(owner);
+                quorumCall.Send(owner);
             }
         }
 
-        var written = await gathering.DecideAsync();
+        var written = await quorumCall.DecideAsync();
         if (written.State != WriteState.NotDone)
         {
-            parts.Followers.Send(cluster, slot, store);
+            followers.Send(cluster, slot, store);
         }
 
         _ = Mint(0, written.TooLow); // the next try is above that mark
@@ -256,7 +275,7 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
     private async Task<(Restored, string?)> AddAsync(RestoreBatch batch, BackupEntry entry, Restored outcome)
     {
         var part = entry.Part!;
-        var until = Deadline.After(parts.Limits.Timeout, parts.Time);
+        var until = Deadline.After(limits.Timeout, time);
         var request = ElementCommands.ToRestore(entry.Key, part.Type, part.Elements, OptionsOf(part), creates: part.IsFirst);
         while (!batch.IsDryRun)
         {
@@ -271,11 +290,11 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
                     return (Restored.Refused, problem);
                 case ElementWriteOutcome.NotDone(var reason, var detail):
                     return (reason == NotDoneReason.TooLarge ? Restored.Refused : Restored.Again, detail);
-                case ElementWriteOutcome.Unknown(var detail) when until.HasPassed(parts.Time):
+                case ElementWriteOutcome.Unknown(var detail) when until.HasPassed(time):
                     return (Restored.Again, detail);
             }
 
-            await Task.Delay(TimeSpan.FromMilliseconds(50), parts.Time);
+            await Task.Delay(TimeSpan.FromMilliseconds(50), time);
         }
 
         return (outcome, null);
@@ -285,7 +304,7 @@ internal sealed class KeyRestorer(CoordinationParts parts, Coordinator coordinat
     {
         if (newer.IsThere)
         {
-            await parts.LearnAsync(newer, deadline);
+            await learner.LearnAsync(newer, deadline);
         }
 
         return (Restored.Again, problem);

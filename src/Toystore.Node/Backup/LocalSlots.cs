@@ -5,13 +5,12 @@ using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
 using Toystore.Storage;
 
 namespace Toystore.Node.Backup;
 
 /// <summary>Reads this node's copies or hints of some slots, as its part of a <see cref="SlotSurvey"/>.</summary>
-internal sealed class LocalSlots(CoordinationParts parts, SlotFloors floors)
+internal sealed class LocalSlots(CurrentCluster current, IStore store, Replica replica, HintStore hintStore, SlotFloors floors)
 {
     private const int RecordsMax = 16 << 10;
     private const int BytesMax = 4 << 20;
@@ -23,7 +22,7 @@ internal sealed class LocalSlots(CoordinationParts parts, SlotFloors floors)
         CancellationToken cancellationToken
     )
     {
-        if (!floors.IsLoaded || !parts.HintStore.IsLoaded)
+        if (!floors.IsLoaded || !hintStore.IsLoaded)
         {
             return new PeerReply.Failed("it has not read its disk yet");
         }
@@ -33,7 +32,7 @@ internal sealed class LocalSlots(CoordinationParts parts, SlotFloors floors)
             var reply = await (
                 request.OfHints ? ReadHintsAsync(request, cancellationToken) : ReadCopiesAsync(cluster, request, cancellationToken)
             );
-            return parts.Cluster.Now.Epoch == cluster.Epoch ? reply : new PeerReply.StaleEpoch(parts.Cluster.Now.Epoch);
+            return current.Now.Epoch == cluster.Epoch ? reply : new PeerReply.StaleEpoch(current.Now.Epoch);
         }
         catch (Exception problem) when (problem is StoreException or ObjectDisposedException)
         {
@@ -58,13 +57,13 @@ internal sealed class LocalSlots(CoordinationParts parts, SlotFloors floors)
         }
 
         // A tree counts a damaged record as absent, so its root would be that of a backup from before the record was written.
-        var sound = parts.Replica.Known?.KnownOf(new SlotSet(owned));
+        var sound = replica.Known?.KnownOf(new SlotSet(owned));
         known = known.ConvertAll(slot => sound?.Contains(slot.Slot) == false ? slot with { Root = null } : slot);
         return new PeerReply.Slots(known.FindAll(slot => Knows(slot.Slot)), new PeerReply.Keys(found, covered));
 
         void Take(StoreRecord record)
         {
-            var held = parts.Replica.Decode(record);
+            var held = replica.Decode(record);
             found.Add(new HeldKey(record.Key.Key, Trimmed(request, held.Container), held.Unknowing));
         }
     }
@@ -73,7 +72,7 @@ internal sealed class LocalSlots(CoordinationParts parts, SlotFloors floors)
     {
         var found = new List<HeldKey>();
         var covered = new List<ScanPosition>();
-        foreach (var target in parts.HintStore.Tallies().Select(static tally => tally.Target))
+        foreach (var target in hintStore.Tallies().Select(static tally => tally.Target))
         {
             if (await ScanAsync(request, [.. request.Slots], slot => StorePlace.Hints(target, slot), Take, cancellationToken) is { } end)
             {
@@ -112,14 +111,7 @@ internal sealed class LocalSlots(CoordinationParts parts, SlotFloors floors)
             }
 
             var after = request.After is { } key && Slot.Of(key) == slots[first] ? request.After : null;
-            var page = await parts.Store.ScanAsync(
-                placeOf(slots[first]),
-                after,
-                placeOf(slots[last]),
-                RecordsMax,
-                bytesLeft,
-                cancellationToken
-            );
+            var page = await store.ScanAsync(placeOf(slots[first]), after, placeOf(slots[last]), RecordsMax, bytesLeft, cancellationToken);
             foreach (var record in page.Records)
             {
                 bytesLeft -= record.Bytes.Length + record.Key.Key.Length;
@@ -148,7 +140,7 @@ internal sealed class LocalSlots(CoordinationParts parts, SlotFloors floors)
             ? container
             : container.WithoutValues();
 
-    private bool Knows(Slot slot) => parts.Replica.Known?.Knows(slot) != false && !floors.IsLost(slot);
+    private bool Knows(Slot slot) => replica.Known?.Knows(slot) != false && !floors.IsLost(slot);
 
-    private ulong? RootOf(Slot slot) => parts.Store.Trees.TryReadRoot(slot, out var root) ? root : null;
+    private ulong? RootOf(Slot slot) => store.Trees.TryReadRoot(slot, out var root) ? root : null;
 }

@@ -10,7 +10,7 @@ namespace Toystore.Node.Backup;
 /// One restore: reads a backup row by row, and sends its entries to the cluster. Its state is stored at the place every second. An entry
 /// that is sent again after an interruption does no harm, since a key that was written after the restore first began stays as it is.
 /// </summary>
-internal sealed class RestoreRun(PatientCluster cluster, Archive archive, BackupManifest backup, RestoreState state)
+internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, BackupManifest backup, RestoreState state)
 {
     private const string GoneMeanwhile =
         "A client emptied, deleted or replaced it during the restore. Stop the clients that remove its elements, and restore it again.";
@@ -338,7 +338,7 @@ internal sealed class RestoreRun(PatientCluster cluster, Archive archive, Backup
         }
     }
 
-    // Sends entries until each has an outcome, or none has got one for the whole patience.
+    // Sends entries until each has an outcome, or none has got one for the whole timeout.
     private async Task<(Restored Outcome, string? Problem)[]> SendAsync(BackupEntry[] entries, CancellationToken cancellationToken)
     {
         var outcomes = new (Restored Outcome, string? Problem)[entries.Length];
@@ -360,9 +360,9 @@ internal sealed class RestoreRun(PatientCluster cluster, Archive archive, Backup
             {
                 advanced = cluster.Time.GetTimestamp();
             }
-            else if (cluster.Time.GetElapsedTime(advanced) < cluster.Patience)
+            else if (cluster.Time.GetElapsedTime(advanced) < cluster.WaitTimeout)
             {
-                await Task.Delay(PatientCluster.Pause, cluster.Time, cancellationToken);
+                await Task.Delay(RetryingCluster.Pause, cluster.Time, cancellationToken);
             }
             else
             {

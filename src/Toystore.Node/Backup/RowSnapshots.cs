@@ -1,7 +1,7 @@
 namespace Toystore.Node.Backup;
 
 /// <summary>The snapshots under which a backup reads some slots of a row, from their beginning to their end.</summary>
-internal sealed class RowSnapshots(PatientCluster cluster)
+internal sealed class RowSnapshots(RetryingCluster cluster)
 {
     private static readonly TimeSpan BetweenRenewals = Rounds.SlotSnapshots.UnusedMax / 6;
 

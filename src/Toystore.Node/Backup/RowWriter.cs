@@ -250,7 +250,7 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
     /// <param name="Stored">The length of each file of a pack that is there, and is not known to be damaged.</param>
     /// <param name="BeatAsync">The function that says at the place that the run goes on.</param>
     public sealed record Shared(
-        PatientCluster Cluster,
+        RetryingCluster Cluster,
         Archive Archive,
         byte[] Prefix,
         string Terms,
@@ -269,11 +269,11 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
         public bool Has(Pack pack) => Stored.GetValueOrDefault(Archive.PackFile(pack.Name)) == pack.Bytes;
 
         /// <summary>
-        /// Waits before slots in doubt are read again. Returns false once all rows together have waited for the run's patience.
+        /// Waits before slots in doubt are read again. Returns false once all rows together have waited for the run's timeout.
         /// </summary>
         public async Task<bool> WaitAsync(CancellationToken cancellationToken)
         {
-            if (Interlocked.Increment(ref _pauses) * Pause > Cluster.Patience)
+            if (Interlocked.Increment(ref _pauses) * Pause > Cluster.WaitTimeout)
             {
                 return false;
             }

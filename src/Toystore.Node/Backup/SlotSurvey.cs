@@ -3,6 +3,7 @@ using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Node.Rounds;
@@ -15,11 +16,18 @@ namespace Toystore.Node.Backup;
 /// own copies afterwards. A hint is dropped only after owners have it, so in this order a write on its way is seen in one of its places.
 /// With regions, only the members of the groups that serve the prefix are asked (regions.md, rule 15).
 /// </summary>
-internal sealed class SlotSurvey(CoordinationParts parts, LocalSlots local, CommandRouter commands)
+internal sealed class SlotSurvey(
+    CurrentCluster current,
+    IPeers peers,
+    TopologyLearner learner,
+    TimeProvider time,
+    LocalSlots local,
+    CommandRouter commands
+)
 {
     private const int BytesOfAllMax = 8 << 20;
     private const int BytesOfOneMin = 16 << 10;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// Reads a page, for which all members together send about so many bytes. Starts again if the topology changes meanwhile.
@@ -27,9 +35,9 @@ internal sealed class SlotSurvey(CoordinationParts parts, LocalSlots local, Comm
     /// <exception cref="BackupException">The question is invalid, or the members do not settle on one topology in time.</exception>
     public async Task<SlotPage> ReadAsync(SlotQuery query, double bytes, CancellationToken cancellationToken)
     {
-        for (var deadline = Deadline.After(Patience, parts.Time); !deadline.HasPassed(parts.Time); )
+        for (var deadline = Deadline.After(WaitTimeout, time); !deadline.HasPassed(time); )
         {
-            var cluster = parts.Cluster.Now;
+            var cluster = current.Now;
             var members = cluster.MembersOf(cluster.ViewsOf(query.Prefix));
             var request = RequestOf(query, Math.Max(BytesOfOneMin, (int)Math.Min(BytesOfAllMax, bytes) / Math.Max(1, members.Count)));
             var hints = await Task.WhenAll(members.Select(member => AskAsync(cluster, member, request, cancellationToken)));
@@ -44,11 +52,11 @@ internal sealed class SlotSurvey(CoordinationParts parts, LocalSlots local, Comm
             var newer = members
                 .Zip(copies, (member, reply) => reply is PeerReply.StaleEpoch(var theirs) ? Newer.Of(cluster, member, theirs) : default)
                 .FirstOrDefault(static newer => newer.IsThere);
-            if (!newer.IsThere || await parts.LearnAsync(newer, deadline) is null)
+            if (!newer.IsThere || await learner.LearnAsync(newer, deadline) is null)
             {
                 await Task.Yield(); // leaves the thread that has read the last answer to its sockets
                 var answers = members.Select((member, index) => new MemberAnswer(member, hints[index], copies[index]));
-                var fold = new SurveyFold(cluster, request, [.. answers], UnixTime.From(parts.Time.GetUtcNow()));
+                var fold = new SurveyFold(cluster, request, [.. answers], UnixTime.From(time.GetUtcNow()));
                 return fold.ToPage(await ReadImagesAsync(query, request, fold.End));
             }
         }
@@ -106,6 +114,6 @@ internal sealed class SlotSurvey(CoordinationParts parts, LocalSlots local, Comm
         CancellationToken cancellationToken
     ) =>
         member == cluster.Self ? await local.AnswerAsync(cluster, request, cancellationToken)
-        : !parts.Peers.Health(member).IsCountedOn ? new PeerReply.Unreachable("it is down")
-        : await parts.Peers.CallAsync(member, cluster.Epoch, request, Deadline.After(Patience, parts.Time), cancellationToken);
+        : !peers.Health(member).IsCountedOn ? new PeerReply.Unreachable("it is down")
+        : await peers.CallAsync(member, cluster.Epoch, request, Deadline.After(WaitTimeout, time), cancellationToken);
 }

@@ -1,8 +1,11 @@
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
 using Toystore.Node.Jobs;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 using ReadCommands = Toystore.Commands.Streams.ReadCommands;
 using StreamOptions = Toystore.Commands.Streams.ReadOptions;
 
@@ -14,8 +17,18 @@ namespace Toystore.Node.Blocking;
 /// </summary>
 /// <param name="job">The job, of one blocking command that writes.</param>
 /// <param name="run">Runs another job.</param>
-/// <param name="parts">The parts of the node.</param>
-internal sealed class ElementProbe(Job job, Func<Job, ValueTask<Reply>> run, CoordinationParts parts)
+/// <param name="current">The cluster as this node sees it.</param>
+/// <param name="replica">This node's records.</param>
+/// <param name="limits">The timeouts and limits.</param>
+/// <param name="time">The clock.</param>
+internal sealed class ElementProbe(
+    Job job,
+    Func<Job, ValueTask<Reply>> run,
+    CurrentCluster current,
+    Replica replica,
+    NodeLimits limits,
+    TimeProvider time
+)
 {
     private readonly (List<Key> Keys, string? Group, long? ClaimsAfterMs) _awaited = BlockedClients.AwaitedBy(job);
 
@@ -30,7 +43,7 @@ internal sealed class ElementProbe(Job job, Func<Job, ValueTask<Reply>> run, Coo
     /// <summary>True if the command would find nothing. False after any error, which is left to the command itself.</summary>
     public async Task<bool> FindsNothingAsync()
     {
-        if (parts.Cluster.Now.Topology.Regions.LocalPrefixAmong(job.Keys) is not null)
+        if (current.Now.Topology.Regions.LocalPrefixAmong(job.Keys) is not null)
         {
             return false; // the reads would succeed, but the command is refused
         }
@@ -62,8 +75,8 @@ internal sealed class ElementProbe(Job job, Func<Job, ValueTask<Reply>> run, Coo
     /// <summary>True if a quorum shows that none of the keys was written after a moment, by the clocks of their writers.</summary>
     public async Task<bool> AreUnchangedSinceAsync(DateTimeOffset moment, QuorumReader reader)
     {
-        var cluster = parts.Cluster.Now;
-        var deadline = Deadline.After(parts.Limits.Timeout, parts.Time);
+        var cluster = current.Now;
+        var deadline = Deadline.After(limits.Timeout, time);
         foreach (var key in _awaited.Keys)
         {
             var needed = cluster.Ring.QuorumsOf(Slot.Of(key)).Strict.Reads;
@@ -94,8 +107,7 @@ internal sealed class ElementProbe(Job job, Func<Job, ValueTask<Reply>> run, Coo
     private static bool Is(Reply? reply, ReadOnlySpan<byte> text) => reply is Reply.Bulk(var bytes) && bytes.Span.SequenceEqual(text);
 
     // A follower learns of a pop only after its client does, so its copy would show the last element to that client's next command.
-    private bool ShowsElements(Key key) =>
-        (parts.Cluster.Now.Region is null || parts.Cluster.Now.Owns(Slot.Of(key))) && parts.Replica.HasHead(key);
+    private bool ShowsElements(Key key) => (current.Now.Region is null || current.Now.Owns(Slot.Of(key))) && replica.HasHead(key);
 
     private async Task<bool> AreAbsentAsync(IEnumerable<Key> keys) =>
         await RunAsync(Words.Of(["exists", .. keys.Cast<object>()])) is Reply.Integer(0);

@@ -38,7 +38,7 @@ internal sealed class AbsenceTimes(NodeId self, Func<NodeId, MemberVerdict?> ver
     private long? _looked;
     private Deadline _writesFrom;
 
-    /// <summary>The members that this node held dead at the last look, in ascending order of id.</summary>
+    /// <summary>The members that this node declared dead at the last look, in ascending order of id.</summary>
     public IReadOnlyList<MemberAbsence> All => _all;
 
     /// <summary>Reads the record from the disk. To be called once, before the first look.</summary>
@@ -116,7 +116,7 @@ internal sealed class AbsenceTimes(NodeId self, Func<NodeId, MemberVerdict?> ver
 
     private bool IsAlive(NodeId member) => member == self || verdicts(member) is { State: MemberState.Alive };
 
-    // True if the member was not held dead before.
+    // True if the member was not declared dead before.
     private bool Count(NodeId member, long since, TimeSpan passed)
     {
         var isKnown = _absent.TryGetValue(member, out var absence) && (absence.Since == 0 || absence.Since == since);

@@ -21,7 +21,7 @@ internal sealed class ClusterChanges(
 ) : IClusterChanges
 {
     // Without a majority of the acceptors an attempt would never end. Clients wait a little longer than this.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
 
     private readonly MovePace _pace = new(time);
     private readonly LevelChange _level = new(agreement, view, time);
@@ -182,7 +182,7 @@ internal sealed class ClusterChanges(
             );
         }
 
-        using var limit = new CancellationTokenSource(Patience, time);
+        using var limit = new CancellationTokenSource(WaitTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
         try
         {

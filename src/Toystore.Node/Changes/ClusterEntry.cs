@@ -26,7 +26,7 @@ internal sealed class ClusterEntry(
 )
 {
     // Lasts until the change is final, and changes that are under way may come first.
-    private static readonly TimeSpan EntryPatience = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan EntryTimeout = TimeSpan.FromSeconds(15);
 
     /// <summary>Returns how this node ceased to be a member, and what can be done, in sentences; null if it is no former member.</summary>
     public string? DepartureOf(Edition edition)
@@ -87,7 +87,7 @@ internal sealed class ClusterEntry(
             asked,
             known.Epoch,
             new PeerRequest.Enter(setup.Member),
-            Deadline.After(EntryPatience, time),
+            Deadline.After(EntryTimeout, time),
             stopping
         );
         switch (reply)

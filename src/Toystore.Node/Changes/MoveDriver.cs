@@ -50,7 +50,7 @@ internal sealed class MoveDriver(
 ) : BackgroundLoop
 {
     // Without a majority of the acceptors an attempt would never end, and other changes of this node wait for it.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(5);
 
     private readonly HeardStandings _heard = new();
     private readonly Dictionary<NodeId, string> _kept = []; // why lost members could not be removed
@@ -177,7 +177,7 @@ internal sealed class MoveDriver(
         }
 
         // A new topology costs the same for one slot as for thousands, and all members receive it.
-        if (steps.Count * 2 < now.MovingCount && steps.Gone.Count == 0 && age < timing.Gathering)
+        if (steps.Count * 2 < now.MovingCount && steps.Gone.Count == 0 && age < timing.AnswerSignal)
         {
             return Pause(now);
         }
@@ -203,7 +203,7 @@ internal sealed class MoveDriver(
 
     private async Task<bool> DecideAsync(string what, Func<Edition, TopologyVerdict> verdict)
     {
-        using var limit = new CancellationTokenSource(Patience, time);
+        using var limit = new CancellationTokenSource(WaitTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(Stopping, limit.Token);
         TopologyOutcome outcome;
         try

@@ -20,7 +20,7 @@ internal sealed record MoveTiming
     /// <summary>
     /// The time for which a new topology waits for more steps, as long as fewer than half of the moving slots would take one. Default 10 s.
     /// </summary>
-    public TimeSpan Gathering { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan AnswerSignal { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// The time without a change after which the next member steps in, in case the first one cannot drive; twice as long for the member

@@ -12,7 +12,7 @@ internal sealed class OperatorDecisions(TopologyAgreement agreement, TimeProvide
         + "Repeat the command when they are back.";
 
     // An order takes two such steps. Clients wait a little longer than both together.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(50);
 
@@ -26,7 +26,7 @@ internal sealed class OperatorDecisions(TopologyAgreement agreement, TimeProvide
         CancellationToken cancellationToken
     )
     {
-        using var limit = new CancellationTokenSource(Patience, time);
+        using var limit = new CancellationTokenSource(WaitTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
         try
         {
@@ -43,7 +43,7 @@ internal sealed class OperatorDecisions(TopologyAgreement agreement, TimeProvide
     /// <summary>Waits until the reachable members use a topology, so that the operator finds the change at each of them.</summary>
     public async ValueTask SpreadAsync(Epoch epoch, CancellationToken cancellationToken)
     {
-        var until = Deadline.After(Patience, time);
+        var until = Deadline.After(WaitTimeout, time);
         bool isThere;
         do
         {

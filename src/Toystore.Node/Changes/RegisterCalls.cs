@@ -17,8 +17,8 @@ internal readonly record struct RegisterWord(Epoch Newest, DiskId Disk, ulong Op
 internal sealed class RegisterCalls(NodeId self, HostedAcceptor acceptor, IPeers peers, Func<Epoch> epoch, TimeProvider time)
 {
     // A decree of 100 KB takes a while over a line that is nearly full.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan WordPatience = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WordTimeout = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Sends a request to one acceptor; null if there was no answer.</summary>
     public async Task<RegisterReply?> AskAsync(NodeId to, RegisterRequest request, CancellationToken cancellationToken)
@@ -34,7 +34,7 @@ internal sealed class RegisterCalls(NodeId self, HostedAcceptor acceptor, IPeers
             to,
             epoch(),
             new PeerRequest.Register(message.WrittenMemory),
-            Deadline.After(Patience, time),
+            Deadline.After(WaitTimeout, time),
             cancellationToken
         );
         return reply is PeerReply.Register(var answer) && RegisterCodec.ReadReply(answer.Span) is { } read && read.Name.Node == to
@@ -52,7 +52,7 @@ internal sealed class RegisterCalls(NodeId self, HostedAcceptor acceptor, IPeers
             to,
             epoch(),
             new PeerRequest.AskTopology(tells ? epoch() : default),
-            Deadline.After(WordPatience, time),
+            Deadline.After(WordTimeout, time),
             cancellationToken
         )
             is PeerReply.Topology(var newest, var disk, var options)

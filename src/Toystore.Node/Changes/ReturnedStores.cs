@@ -27,7 +27,7 @@ internal sealed class ReturnedStores(
     ILogger logger
 ) : BackgroundLoop
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
 
@@ -126,7 +126,7 @@ internal sealed class ReturnedStores(
     )
     {
         var request = new PeerRequest.Store(key, container, Durability.Fsync, TellHigher: false, Completes: false) { IsOffer = true };
-        switch (await peers.CallAsync(owner, epoch, request, Deadline.After(Patience, time), cancellationToken))
+        switch (await peers.CallAsync(owner, epoch, request, Deadline.After(WaitTimeout, time), cancellationToken))
         {
             case PeerReply.Stored:
                 return OfferAnswer.Taken;

@@ -11,13 +11,13 @@ namespace Toystore.Node.Changes;
 /// <param name="cluster">Returns the topology that this node uses.</param>
 /// <param name="peers">The other nodes.</param>
 /// <param name="own">Returns this node's own answer.</param>
-/// <param name="patience">The timeout of a question.</param>
+/// <param name="timeout">The timeout of a question.</param>
 /// <param name="time">The clock.</param>
 internal sealed class StandingCalls(
     Func<ClusterSnapshot> cluster,
     IPeers peers,
     Func<RoundsAnswer> own,
-    TimeSpan patience,
+    TimeSpan timeout,
     TimeProvider time
 )
 {
@@ -32,7 +32,7 @@ internal sealed class StandingCalls(
             return own() as RoundsAnswer.Standing;
         }
 
-        var reply = await peers.CallAsync(member, now.Epoch, Question, Deadline.After(patience, time), cancellationToken);
+        var reply = await peers.CallAsync(member, now.Epoch, Question, Deadline.After(timeout, time), cancellationToken);
         return reply is PeerReply.Rounds(var message) ? RoundsCodec.ReadAnswer(message) as RoundsAnswer.Standing : null;
     }
 

@@ -21,7 +21,7 @@ internal sealed class Succession(
     HintStore results,
     Marks marks,
     IStore store,
-    RoundsService rounds,
+    RepairService rounds,
     ExchangeResults exchanges,
     ExchangeLoop loop,
     FormerCopies former,

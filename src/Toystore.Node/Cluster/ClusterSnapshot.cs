@@ -1,6 +1,7 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
+using Toystore.Core.Versions;
 
 namespace Toystore.Node.Cluster;
 
@@ -169,6 +170,12 @@ internal sealed class ClusterSnapshot
 
     /// <summary>True if an owner is still a member of the cluster. A removed owner gets no requests, and nothing is kept for it.</summary>
     public bool IsMember(NodeId owner) => !NamesRemoved || Ring.Member(owner) is not null;
+
+    /// <summary>Encodes a context as a token for clients.</summary>
+    public ContextToken TokenOf(Slot slot, VersionVector seen) => new(new CausalContext(slot, seen).ToToken(ClusterId));
+
+    /// <summary>True if a node is a member, and is not this one.</summary>
+    public bool IsOtherMember(NodeId node) => node != Self && IsMember(node);
 
     /// <summary>Returns the positions of removed owners among <see cref="Ring.AllOwners"/>.</summary>
     public OwnerSet RemovedOf(Slot slot)

@@ -3,6 +3,8 @@ using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
@@ -15,7 +17,21 @@ namespace Toystore.Node.Collections;
 /// Brings a collection in memory up to date with its head. This node's own records are enough if their stamps add up to the head's digest,
 /// as they nearly always do. Otherwise the other owners list theirs, and those that differ are read with a quorum, which repairs them.
 /// </summary>
-internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coordinator, LocalElements local, CollectionCache cache)
+internal sealed class CollectionLoader(
+    IPeers peers,
+    Replica replica,
+    DiskCheck diskCheck,
+    LeaderCalls leaders,
+    LeaderFitness fitness,
+    Reach reach,
+    ExtraOwner extraOwner,
+    QuorumReader reader,
+    NodeLimits limits,
+    TimerWheel wheel,
+    TimeProvider time,
+    LocalElements local,
+    CollectionCache cache
+)
 {
     private const int ReadsAtOnce = 128;
     private const int WithheldMax = 1000; // each costs every round of its collection a few reads
@@ -24,7 +40,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
     private static readonly TimeSpan UntilUsed = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan OverloadPause = TimeSpan.FromMilliseconds(10);
 
-    private Deadline Soon => Deadline.After(parts.Limits.Timeout, parts.Time);
+    private Deadline Soon => Deadline.After(limits.Timeout, time);
 
     /// <summary>
     /// Loads what is missing. Afterwards <see cref="CachedCollection.WholeUnder"/> says whether that was all. Never throws.
@@ -44,10 +60,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         cached.WholeUnder = null;
         try
         {
-            var unstored =
-                hasQuorum || !head.IsAlive(UnixTime.From(parts.Time.GetUtcNow()))
-                    ? null
-                    : parts.Replica.BeingWritten(cached.Records.Prefix);
+            var unstored = hasQuorum || !head.IsAlive(UnixTime.From(time.GetUtcNow())) ? null : replica.BeingWritten(cached.Records.Prefix);
             if (!cached.IsLoaded)
             {
                 await ReadOwnAsync(cluster, cached);
@@ -66,9 +79,9 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
             }
 
             // A quorum may miss an element that memory had, if it was written with a small W. It is awaited, so that its head stays.
-            if (isWhole && cached.Digest != before && cached.Digest != head.Digest && parts.Replica.Clock > cached.AwaitsUntil)
+            if (isWhole && cached.Digest != before && cached.Digest != head.Digest && replica.Clock > cached.AwaitsUntil)
             {
-                cached.AwaitsUntil = parts.Replica.Clock;
+                cached.AwaitsUntil = replica.Clock;
             }
 
             if (!isRead)
@@ -104,7 +117,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
     // enough of them no job would ever run. The wait must not keep a collection in memory that was used and evicted meanwhile.
     private async Unawaited AwaitUseAsync(WeakReference<CachedCollection> loaded)
     {
-        await Task.Delay(UntilUsed, parts.Time);
+        await Task.Delay(UntilUsed, time);
         if (loaded.TryGetTarget(out var cached))
         {
             cache.NoteLoaded(cached);
@@ -133,7 +146,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         var slot = Slot.Of(cached.Key);
         if (head.Digest == cached.Digest && !cluster.Owns(slot) && cluster.Whole.Owns(slot))
         {
-            arrivals.RemoveAll(record => parts.Replica.PeekKnown(StoreKey.Data(record)) is { } own && cached.Agrees(record, own));
+            arrivals.RemoveAll(record => replica.PeekKnown(StoreKey.Data(record)) is { } own && cached.Agrees(record, own));
         }
 
         return arrivals;
@@ -152,7 +165,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
             var overloaded = 0;
             while (reads.Count < atOnce && left.TryDequeue(out var key))
             {
-                reads.Add((key, coordinator.Reader.ReadAsync(cluster, key, needed, sloppy: false, Soon, CancellationToken.None).AsTask()));
+                reads.Add((key, reader.ReadAsync(cluster, key, needed, sloppy: false, Soon, CancellationToken.None).AsTask()));
             }
 
             foreach (var (key, reading) in reads)
@@ -167,7 +180,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
                     // Full disks must not keep the other elements from being popped. A later read may miss this one, so it is awaited.
                     cached.Take(key, refused);
                     (cached.Refused ??= []).Add(key);
-                    cached.AwaitsUntil = ((HybridTime[])[cached.AwaitsUntil, parts.Replica.Clock, ((VersionView)refused).Listed]).Max();
+                    cached.AwaitsUntil = ((HybridTime[])[cached.AwaitsUntil, replica.Clock, ((VersionView)refused).Listed]).Max();
                 }
                 else
                 {
@@ -235,7 +248,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
     // A quorum read leaves out another owner that alone has a version, but never this node.
     private async Task<QuorumReading> ReadSpreadAsync(ClusterSnapshot cluster, Key record, int needed)
     {
-        var reading = await coordinator.Reader.ReadAsync(cluster, record, needed, sloppy: false, Soon, CancellationToken.None);
+        var reading = await reader.ReadAsync(cluster, record, needed, sloppy: false, Soon, CancellationToken.None);
         var position = cluster.PositionToRead(Slot.Of(record));
         if (reading.Refused is null || position < 0)
         {
@@ -243,7 +256,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         }
 
         var self = OwnerSet.Of(position);
-        return await coordinator.Reader.ReadAsync(cluster, record, needed, sloppy: false, Soon, CancellationToken.None, without: self);
+        return await reader.ReadAsync(cluster, record, needed, sloppy: false, Soon, CancellationToken.None, without: self);
     }
 
     // An owner whose elements do not add up to a confirmed head is behind, and another one may be able to lead at once.
@@ -252,7 +265,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         var slot = Slot.Of(cached.Key);
         var isBehind = cluster.Owns(slot) && head.ConfirmedDigest is { } confirmed && confirmed != cached.Digest;
         var comparing = CompareAsync(cluster, cached, head, needed);
-        return isBehind ? parts.Fitness.CatchUp.TrackAsync(slot, comparing) : comparing;
+        return isBehind ? fitness.CatchUp.TrackAsync(slot, comparing) : comparing;
     }
 
     // A busy queue has far more tombstones than items, so they are listed only if a fallback may have removed something.
@@ -273,7 +286,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         // Writes that were done without these owners may have more elements than have come so far.
         if (head.Digest != cached.Digest)
         {
-            cached.AwaitsUntil = parts.Replica.Clock;
+            cached.AwaitsUntil = replica.Clock;
         }
 
         return true;
@@ -286,9 +299,9 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         var others = cluster
             .Ring.Owners(slot)
             .ToArray()
-            .Where(owner => owner != cluster.Self && cluster.IsMember(owner) && parts.Peers.Health(owner).IsCountedOn)
+            .Where(owner => owner != cluster.Self && reach.IsUp(cluster, owner, Up.CountedOn))
             .ToList();
-        var knowing = cluster.PositionToRead(slot) >= 0 && parts.Replica.Known?.Knows(slot) != false ? 1 : 0;
+        var knowing = cluster.PositionToRead(slot) >= 0 && replica.Known?.Knows(slot) != false ? 1 : 0;
         var enoughCopies = cluster.Ring.QuorumsOf(slot).Strict.Writes + 1 - knowing; // this node's page is there even if it does not count
         var listed = new HashSet<Key>();
         for (byte[]? from = []; from is not null; )
@@ -329,22 +342,22 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
     )
     {
         var epoch = cluster.EpochOf(Slot.Of(request.Key));
-        var late = Deadline.After(TimeoutsForPage * parts.Limits.Timeout, parts.Time);
+        var late = Deadline.After(TimeoutsForPage * limits.Timeout, time);
         var calls = owners.ConvertAll(CallAsync);
         var all = Task.WhenAll(calls);
         var soon = Soon;
-        var extraOwnerDue = ExtraOwner.Due(parts, parts.Limits.Timeout);
-        while (!await Alarm.EndsBeforeAsync(all, Deadline.After(parts.Limits.Timeout / LooksInTimeout, parts.Time), parts.Wheel))
+        var extraOwnerDue = extraOwner.Due(limits.Timeout);
+        while (!await Alarm.EndsBeforeAsync(all, Deadline.After(limits.Timeout / LooksInTimeout, time), wheel))
         {
             var awaited = owners.Where((_, index) => !calls[index].IsCompleted).ToList();
-            var mayLackWrites = parts.Check.IsUnverified || calls.Exists(IsUnverified); // restarts.md, rule 2
-            var areQuiet = awaited.TrueForAll(parts.Leaders.IsQuiet) && (!mayLackWrites || extraOwnerDue.HasPassed(parts.Time));
-            if (calls.Count(HasPage) >= needed && (areQuiet || soon.HasPassed(parts.Time)))
+            var mayLackWrites = diskCheck.IsUnverified || calls.Exists(IsUnverified); // restarts.md, rule 2
+            var areQuiet = awaited.TrueForAll(leaders.IsQuiet) && (!mayLackWrites || extraOwnerDue.HasPassed(time));
+            if (calls.Count(HasPage) >= needed && (areQuiet || soon.HasPassed(time)))
             {
                 break;
             }
 
-            awaited.ForEach(parts.Leaders.Ping);
+            awaited.ForEach(leaders.Ping);
         }
 
         var pages = new List<PeerReply.Keys>();
@@ -366,7 +379,7 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
         {
             for (var retryUntil = Soon; ; )
             {
-                var reply = await parts.Peers.CallAsync(owner, epoch, request, late, CancellationToken.None);
+                var reply = await peers.CallAsync(owner, epoch, request, late, CancellationToken.None);
                 if (reply is not PeerReply.Overloaded || !await TryPauseAsync(retryUntil))
                 {
                     return reply;
@@ -382,12 +395,12 @@ internal sealed class CollectionLoader(CoordinationParts parts, Coordinator coor
     // Waits before a call that a full link has refused is sent again. Returns false if the time for retries is up.
     private async Task<bool> TryPauseAsync(Deadline retryUntil)
     {
-        if (retryUntil.HasPassed(parts.Time))
+        if (retryUntil.HasPassed(time))
         {
             return false;
         }
 
-        await Task.Delay(OverloadPause, parts.Time);
+        await Task.Delay(OverloadPause, time);
         return true;
     }
 

@@ -2,9 +2,9 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
 
@@ -17,7 +17,9 @@ namespace Toystore.Node.Collections;
 /// by that of a new collection, so all elements are looked through after a start, and again after each <c>betweenWalks</c>.
 /// </summary>
 internal sealed class CollectionTidier(
-    CoordinationParts parts,
+    CurrentCluster current,
+    Replica replica,
+    TimeProvider time,
     LocalElements local,
     CollectionCache cache,
     ReplacedElements replaced,
@@ -63,8 +65,8 @@ internal sealed class CollectionTidier(
     {
         while (true)
         {
-            await Task.Delay(BetweenLooks, parts.Time, Stopping);
-            _pausedAt = parts.Time.GetTimestamp();
+            await Task.Delay(BetweenLooks, time, Stopping);
+            _pausedAt = time.GetTimestamp();
             if (floors.IsLoaded)
             {
                 await replaced.RemoveAsync(Stopping);
@@ -82,10 +84,10 @@ internal sealed class CollectionTidier(
             due = [.. _noted.Where(each => each.Value <= floors[Slot.Of(each.Key)]).Select(static each => each.Key)];
             due.ForEach(key => _noted.Remove(key));
             _notedSinceLook = 0;
-            walks = (_mayHaveMissed || parts.Time.GetElapsedTime(_walkedAt) >= betweenWalks) && _noted.Count < NotedMax / 2;
+            walks = (_mayHaveMissed || time.GetElapsedTime(_walkedAt) >= betweenWalks) && _noted.Count < NotedMax / 2;
             if (walks)
             {
-                _walkedAt = parts.Time.GetTimestamp();
+                _walkedAt = time.GetTimestamp();
             }
 
             _mayHaveMissed &= !walks;
@@ -150,22 +152,22 @@ internal sealed class CollectionTidier(
     // Returns the record of a key if it says for good which elements show. Otherwise the key is noted again, unless others own it.
     private async ValueTask<Container?> SettleAsync(Key key, bool isSuspect)
     {
-        if (!parts.Cluster.Now.Whole.Owns(Slot.Of(key)))
+        if (!current.Now.Whole.Owns(Slot.Of(key)))
         {
             return null;
         }
 
-        var (record, unknowing, _) = await parts.Replica.ReadAsync(key, Stopping);
+        var (record, unknowing, _) = await replica.ReadAsync(key, Stopping);
         if (!unknowing && CollectionHead.WithoutOutdatedRepairs(record) is { } uncovered)
         {
             // This needs no dot, so the string keeps its place among later writes that have not arrived yet.
-            await parts.Replica.MergeAsync(key, uncovered, Durability.Os, completes: false);
+            await replica.MergeAsync(key, uncovered, Durability.Os, completes: false);
             Note(key, default);
             return null;
         }
 
         var isPlain = !isSuspect && record.Siblings is [{ Kind: ValueKind.Collection }];
-        var head = CollectionHead.Of(record, UnixTime.From(parts.Time.GetUtcNow()));
+        var head = CollectionHead.Of(record, UnixTime.From(time.GetUtcNow()));
         if (head is null && !unknowing && cache.Find(key) is { Loading.IsCompleted: true })
         {
             cache.Remove(key);
@@ -219,7 +221,7 @@ internal sealed class CollectionTidier(
     private async Task PurgePagesAsync(Dictionary<Key, Purge> purges)
     {
         // Each page has a watch of its own, which would otherwise fill up with the purges of a large collection.
-        var watch = parts.Replica.WatchWrites();
+        var watch = replica.WatchWrites();
         try
         {
             await local.ReadPagesAsync([.. purges.Keys], async page =>
@@ -227,7 +229,7 @@ internal sealed class CollectionTidier(
                 await PurgePageAsync(page, purges, watch);
                 await PauseAsync();
                 watch.Dispose();
-                watch = parts.Replica.WatchWrites();
+                watch = replica.WatchWrites();
             });
         }
         finally
@@ -267,7 +269,7 @@ internal sealed class CollectionTidier(
             }
         }
 
-        foreach (var ((purge, container), outcome) in swept.Zip(await parts.Replica.SweepAsync(sweeps, watch)))
+        foreach (var ((purge, container), outcome) in swept.Zip(await replica.SweepAsync(sweeps, watch)))
         {
             if (outcome != StoreWrite.Done)
             {
@@ -290,10 +292,10 @@ internal sealed class CollectionTidier(
     private async ValueTask PauseAsync()
     {
         Stopping.ThrowIfCancellationRequested();
-        if (parts.Time.GetElapsedTime(_pausedAt) >= WithoutPause)
+        if (time.GetElapsedTime(_pausedAt) >= WithoutPause)
         {
-            await Task.Delay(WithoutPause, parts.Time, Stopping);
-            _pausedAt = parts.Time.GetTimestamp();
+            await Task.Delay(WithoutPause, time, Stopping);
+            _pausedAt = time.GetTimestamp();
         }
     }
 

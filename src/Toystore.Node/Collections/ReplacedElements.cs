@@ -5,6 +5,7 @@ using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Node.Collections;
@@ -14,7 +15,16 @@ namespace Toystore.Node.Collections;
 /// write covers the head and the packed elements, but no record, so a concurrent head would show all records again.
 /// </summary>
 /// <remarks>Once all owners have the write, the records are left to the purge, which needs no tombstones.</remarks>
-internal sealed class ReplacedElements(CoordinationParts parts, Coordinator coordinator, LocalElements local, SlotFloors floors)
+internal sealed class ReplacedElements(
+    CurrentCluster current,
+    Reach reach,
+    QuorumReader reader,
+    CommitServices commitServices,
+    NodeLimits limits,
+    TimeProvider time,
+    LocalElements local,
+    SlotFloors floors
+)
 {
     private const int NotedMax = 10_000; // further collections are left to the purge
     private const int AtOnce = 500; // few, since clients' writes wait behind them
@@ -27,7 +37,7 @@ internal sealed class ReplacedElements(CoordinationParts parts, Coordinator coor
     private readonly Lock _lock = new(); // guards the field below
     private readonly HashSet<Replaced> _noted = [];
 
-    private Deadline Soon => Deadline.After(parts.Limits.Timeout, parts.Time);
+    private Deadline Soon => Deadline.After(limits.Timeout, time);
 
     /// <summary>Notes that the write with this dot has replaced a record with heads.</summary>
     public void Note(Key key, Container record, Dot dot)
@@ -50,11 +60,11 @@ internal sealed class ReplacedElements(CoordinationParts parts, Coordinator coor
         lock (_lock)
         {
             _noted.RemoveWhere(each => each.By.Time <= floors[Slot.Of(each.Key)]);
-            due = [.. _noted.Where(each => each.RetryAt?.HasPassed(parts.Time) != false).OrderBy(static each => (each.Pause, each.By))];
+            due = [.. _noted.Where(each => each.RetryAt?.HasPassed(time) != false).OrderBy(static each => (each.Pause, each.By))];
         }
 
-        var until = Deadline.After(WorkMax, parts.Time);
-        foreach (var replaced in due.TakeWhile(_ => !until.HasPassed(parts.Time)))
+        var until = Deadline.After(WorkMax, time);
+        foreach (var replaced in due.TakeWhile(_ => !until.HasPassed(time)))
         {
             cancellationToken.ThrowIfCancellationRequested();
             if (!LacksOwner(Slot.Of(replaced.Key)))
@@ -65,7 +75,7 @@ internal sealed class ReplacedElements(CoordinationParts parts, Coordinator coor
 
             ForgetIf(await TryRemoveAsync(replaced, cancellationToken), replaced);
             replaced.Pause = TimeSpan.FromTicks(Math.Clamp(replaced.Pause.Ticks * 2, BetweenFirstTries.Ticks, BetweenTriesMax.Ticks));
-            replaced.RetryAt = Deadline.After(replaced.Pause, parts.Time);
+            replaced.RetryAt = Deadline.After(replaced.Pause, time);
         }
     }
 
@@ -86,7 +96,7 @@ internal sealed class ReplacedElements(CoordinationParts parts, Coordinator coor
     // A read sees one group of owners, so it cannot tell with regions or during a move. It is brief, since an owner may just have gone.
     private async Task<bool> IsOnAllOwnersAsync(Replaced replaced, CancellationToken cancellationToken)
     {
-        var cluster = parts.Cluster.Now;
+        var cluster = current.Now;
         var slot = Slot.Of(replaced.Key);
         if (!cluster.Topology.Regions.IsEmpty || cluster.Ring.StageOf(slot) != MoveStage.Settled)
         {
@@ -94,22 +104,22 @@ internal sealed class ReplacedElements(CoordinationParts parts, Coordinator coor
         }
 
         var owners = cluster.Ring.AllOwners(slot).Length;
-        var until = Deadline.After(parts.Limits.Timeout / 4, parts.Time);
-        var reading = await coordinator.Reader.ReadAsync(cluster, replaced.Key, owners, sloppy: false, until, cancellationToken);
+        var until = Deadline.After(limits.Timeout / 4, time);
+        var reading = await reader.ReadAsync(cluster, replaced.Key, owners, sloppy: false, until, cancellationToken);
         return reading.Container?.Context.Covers(replaced.By) == true;
     }
 
     private bool LacksOwner(Slot slot)
     {
-        var cluster = parts.Cluster.Now.Whole;
-        return cluster.Ring.AllOwners(slot).ToArray().Any(owner => !parts.IsUp(cluster, owner, Up.Likely));
+        var cluster = current.Now.Whole;
+        return cluster.Ring.AllOwners(slot).ToArray().Any(owner => !reach.IsUp(cluster, owner, Up.Likely));
     }
 
     private async Task<bool> TryRemoveAsync(Replaced replaced, CancellationToken cancellationToken)
     {
-        var cluster = parts.Cluster.Now;
+        var cluster = current.Now;
         var slot = Slot.Of(replaced.Key);
-        if (parts.GivesUpVoters(cluster, slot))
+        if (reach.GivesUpVoters(cluster, slot))
         {
             cluster = cluster.Fallback;
         }
@@ -121,7 +131,7 @@ internal sealed class ReplacedElements(CoordinationParts parts, Coordinator coor
 
         // While a quorum still shows the collection, its readers would see it lose its elements one by one.
         var needed = cluster.Ring.QuorumsOf(slot).Reads;
-        var reading = await coordinator.Reader.ReadAsync(cluster, replaced.Key, needed, sloppy: true, Soon, cancellationToken);
+        var reading = await reader.ReadAsync(cluster, replaced.Key, needed, sloppy: true, Soon, cancellationToken);
         if (reading.Container is not { } record || !record.Context.Covers(replaced.By) || replaced.IsListedIn(record))
         {
             return false;
@@ -190,7 +200,7 @@ internal sealed class ReplacedElements(CoordinationParts parts, Coordinator coor
             BeginBy = Soon,
             Deadline = Soon,
         };
-        return Commit.OfOneAsync(parts, coordinator, cluster, set);
+        return Commit.OfOneAsync(commitServices, cluster, set);
 
         // The context of the key says nothing about this record, so the tombstone covers only versions that the record has.
         ClientWrite TombstoneOf(Container element)

@@ -8,9 +8,9 @@ using Toystore.Storage;
 namespace Toystore.Node.Copies;
 
 /// <summary>
-/// The disk's record of its own history, used to detect rollbacks and lost writes. Its <em>tide</em> is a number that only grows: at every
-/// start, and while there are writes. Other members remember the highest tide that they were told, so a disk with a lower one is an older
-/// copy. The record also tells whether there were unsynced writes, which are lost if power has failed since.
+/// The disk's record of its own history, used to detect older copies and lost writes. Its <em>tide</em> is a number that only grows: at
+/// every start, and while there are writes. Other members remember the highest tide that they were told, so a disk with a lower one is an
+/// older copy. The record also tells whether there were unsynced writes, which are lost if power has failed since.
 /// </summary>
 /// <remarks>
 /// Stored under <c>healing/life</c>: u8 version 1, u64 tide, u8 flags (1: there are unsynced writes), 16 bytes that identify the boot of
@@ -44,7 +44,7 @@ internal sealed class DiskLife(IStore store, DotMint mint, ulong life, Guid boot
     /// <summary>The current tide of the disk.</summary>
     public ulong Tide => Volatile.Read(ref _tide);
 
-    /// <summary>The disk's tide at the start of this process. It is raised once data that was lost in a rollback is restored.</summary>
+    /// <summary>The disk's tide at the start of this process. It is raised once data that an older copy lacks is restored.</summary>
     public ulong TideAtStart { get; set; }
 
     /// <summary>True if this process has written any key, or <see cref="LookForKeysAsync"/> has found one.</summary>

@@ -313,7 +313,7 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
     }
 
     // A new hold that waits for the notices of its key. It resumes on another thread, so it may be woken under a lock.
-    private sealed class Waiter(Slot slot, KeyHash key, ulong round) : Gathering
+    private sealed class Waiter(Slot slot, KeyHash key, ulong round) : AnswerSignal
     {
         public Slot Slot => slot;
 

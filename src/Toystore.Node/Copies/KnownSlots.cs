@@ -9,8 +9,9 @@ namespace Toystore.Node.Copies;
 
 /// <summary>
 /// The slots that this node <em>knows</em>, meaning that it has lost none of their data (docs/protocols/floors.md, rules 14 and 17). A node
-/// whose disk is new, was wiped or rolled back, or lost unsynced writes may once have acknowledged data that it no longer holds. For such a
-/// slot it accepts writes, but answers reads with "I do not know" until it has merged from enough other owners (<see cref="Refilling"/>).
+/// whose disk is new, was wiped, is an older copy, or lost unsynced writes may once have acknowledged data that it no longer holds. For
+/// such a slot it accepts writes, but answers reads with "I do not know" until it has merged from enough other owners
+/// (<see cref="Refilling"/>).
 /// </summary>
 /// <remarks>
 /// Stored under <c>healing/known</c>: u8 version 2, u64 number of the topology that the record refers to, 2 KiB in which bit i of byte j is

@@ -8,7 +8,7 @@ namespace Toystore.Node.Copies;
 
 /// <summary>
 /// This node's memory of the other members' disks (<see cref="DiskWord"/>). A member that restarts is sent its entry, so that it can detect
-/// a disk that was rolled back or replaced.
+/// a disk that was replaced, or restored from an older copy.
 /// </summary>
 /// <remarks>
 /// Stored under <c>healing/met</c>: u8 version 1, then for each member u64 id, u64 life, u64 tide, u8 1 if an earlier life had another

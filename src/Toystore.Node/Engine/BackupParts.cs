@@ -29,7 +29,7 @@ internal sealed class BackupParts(Func<NodeEngine?> engine, Func<string> problem
             var schedule = new BackupSchedule(
                 options,
                 new Archive(place, $"{running.Snapshot.ClusterId}", key),
-                new PatientCluster(this, PatientCluster.UsualPatience, time),
+                new RetryingCluster(this, RetryingCluster.UsualTimeout, time),
                 () => Array.FindIndex(running.Snapshot.Topology.Members.ToArray(), member => member.Id == running.Snapshot.Self),
                 logger
             );

@@ -31,7 +31,7 @@ internal sealed class ChangeParts
             copies.Hints,
             copies.Marks,
             seams.Store,
-            healing.Rounds,
+            healing.Service,
             healing.Results,
             healing.Exchanges,
             healing.Former,
@@ -39,7 +39,7 @@ internal sealed class ChangeParts
         );
         Returned = new ReturnedStores(seams.FormerStores, basis.Cluster, peers, copies.Replica, healing.Pace, seams.Time, seams.Log);
         _absences = new AbsenceTimes(basis.Self, node => membership?.VerdictOf(node), seams.Store, seams.Time);
-        healing.Rounds.Standing = ReportAndCloseIfEmptied;
+        healing.Service.Standing = ReportAndCloseIfEmptied;
     }
 
     public Succession Succession { get; }

@@ -51,7 +51,7 @@ internal sealed class CopyParts
         };
         HintLimits = new HintLimits(options.HintBytesMax, options.HintAgeMax, options.HintBytesPerSecond);
         Hints = new HintStore(seams.Store, Mint, rules, HintLimits, basis.Counters, seams.Time, seams.Log);
-        HintRoom = new HintRoom(HintLimits.BytesPerSecond, seams.Time, basis.Foreground);
+        HintPace = new HintPace(HintLimits.BytesPerSecond, seams.Time, basis.Foreground);
 
         Trees.FoundDamaged += (key, isLost) =>
         {
@@ -104,7 +104,7 @@ internal sealed class CopyParts
 
     public HintStore Hints { get; }
 
-    public HintRoom HintRoom { get; }
+    public HintPace HintPace { get; }
 
     /// <summary>Reads the disk's records about itself. The floors come last: no key is read before they are there.</summary>
     public async Task LoadAsync(CancellationToken cancellationToken)

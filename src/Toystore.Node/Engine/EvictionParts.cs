@@ -9,12 +9,23 @@ internal sealed class EvictionParts
     public EvictionParts(NodeBasis basis, RequestParts requests, JobParts jobs, LocalChanges local)
     {
         var parts = requests.Coordination;
-        var fields = new ExpiredFields(parts, local, hash => Caches!.Now?.CacheOf(hash) is not null, () => jobs.Commands);
-        Caches = new MarkedCaches(parts, basis.Seams.CacheMemory, fields.Timers);
-        Survey = new CacheSurvey(parts, Caches);
-        Evictor = new Evictor(parts, Caches, Survey, fields, jobs.Commands, basis.Seams.Log);
+        var fields = new ExpiredFields(parts.Replica, local, hash => Caches!.Now?.CacheOf(hash) is not null, () => jobs.Commands);
+        Caches = new MarkedCaches(parts.Cluster, parts.Store, parts.Limits, parts.Time, basis.Seams.CacheMemory, fields.Timers);
+        Survey = new CacheSurvey(parts.Cluster, parts.Peers, parts.Replica, parts.HintStore, parts.Time, Caches);
+        Evictor = new Evictor(
+            parts.Cluster,
+            parts.Store,
+            parts.Limits,
+            parts.Wheel,
+            parts.Time,
+            Caches,
+            Survey,
+            fields,
+            jobs.Commands,
+            basis.Seams.Log
+        );
         parts.Replica.Applied += Caches.NoteApplied;
-        parts.NoteCacheUse = Caches.NoteUse;
+        jobs.CacheUsed = Caches.NoteUse;
         if (basis.Seams.Meter is { } meter)
         {
             CacheMetrics.Publish(meter, Caches);

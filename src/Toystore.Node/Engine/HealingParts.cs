@@ -33,7 +33,7 @@ internal sealed class HealingParts
             seams.Log
         )
         {
-            Patience = slot => cluster.Now.Whole.Ring.AllOwners(slot).Length > 1 ? SweepsAfterTurns * seams.Healing.Soon : TimeSpan.Zero,
+            WaitTimeout = slot => cluster.Now.Whole.Ring.AllOwners(slot).Length > 1 ? SweepsAfterTurns * seams.Healing.Soon : TimeSpan.Zero,
             Announce = () => Exchanges!.Spread(),
         };
         Delivery = new HintDelivery(
@@ -50,23 +50,31 @@ internal sealed class HealingParts
             seams.Log
         );
 
-        Mender = new RecordMender(
+        Repairer = new RecordRepairer(
             () => cluster.Now.Whole,
             seams.Store,
             replica,
             links,
-            new RecordHealing(requests.Coordination),
+            new RecordHealing(
+                requests.Coordination.Counters,
+                requests.Coordination.Peers,
+                requests.Coordination.Replica,
+                requests.Coordination.QuorumReadCallServices,
+                requests.Coordination.QuorumWriteCallServices,
+                requests.Coordination.Limits,
+                requests.Coordination.Time
+            ),
             basis.Limits.Timeout,
             seams.Time,
             seams.Log
         );
-        copies.Trees.FoundDamaged += (key, _) => Mender.AddScanned(key);
-        Mender.Mended += copies.Trees.TryAgain;
+        copies.Trees.FoundDamaged += (key, _) => Repairer.AddScanned(key);
+        Repairer.Mended += copies.Trees.TryAgain;
         var scrubs = new ScrubLimits(basis.Options.ScrubBytesPerSecond, basis.Options.ScrubPause);
-        Scrubber = new Scrubber(seams.Store, replica, Mender, hints, basis.Foreground, scrubs, copies.Trees.Built, seams.Time, seams.Log);
+        Scrubber = new Scrubber(seams.Store, replica, Repairer, hints, basis.Foreground, scrubs, copies.Trees.Built, seams.Time, seams.Log);
 
         var reader = new SlotReader(seams.Store, replica, cluster);
-        Rounds = new RoundsService(
+        Service = new RepairService(
             cluster,
             seams.Store,
             hints,
@@ -84,14 +92,14 @@ internal sealed class HealingParts
             Check = copies.Check,
         };
         Pace = new HealingPace(seams.Time, basis.Foreground, seams.Healing.HoweverBusy);
-        Results = new ExchangeResults(seams.Time, Rounds.Sharing());
+        Results = new ExchangeResults(seams.Time, Service.Sharing());
         hints.Missed += Results.NoteMissed;
         Run = new ExchangeClient(
             () => cluster.Now.Whole,
             links,
             seams.Store,
             reader,
-            Rounds,
+            Service,
             Results,
             Pace,
             seams.Healing,
@@ -102,7 +110,7 @@ internal sealed class HealingParts
         Exchanges = new ExchangeLoop(
             () => cluster.Now.Whole,
             Run,
-            Rounds,
+            Service,
             copies.Marks,
             Introductions,
             copies.Known,
@@ -121,7 +129,7 @@ internal sealed class HealingParts
         {
             Check = copies.Check,
         };
-        Former = Rounds.Former = new FormerCopies(
+        Former = Service.Former = new FormerCopies(
             cluster,
             seams.Store,
             replica,
@@ -140,7 +148,7 @@ internal sealed class HealingParts
             copies.Floors,
             copies.Known,
             Results,
-            new BackgroundWork(Pace, basis.Foreground, Mender, Scrubber),
+            new BackgroundWork(Pace, basis.Foreground, Repairer, Scrubber),
             basis.Counters,
             peers.Health,
             seams.Time
@@ -153,11 +161,11 @@ internal sealed class HealingParts
 
     public HintDelivery Delivery { get; }
 
-    public RecordMender Mender { get; }
+    public RecordRepairer Repairer { get; }
 
     public Scrubber Scrubber { get; }
 
-    public RoundsService Rounds { get; }
+    public RepairService Service { get; }
 
     public HealingPace Pace { get; }
 

@@ -1,4 +1,5 @@
 using Toystore.Commands;
+using Toystore.Core;
 using Toystore.Node.Collections;
 using Toystore.Node.Copies;
 using Toystore.Node.Operators;
@@ -27,37 +28,166 @@ internal sealed class JobParts
     )
     {
         var parts = requests.Coordination;
-        var coordinator = requests.Coordinator;
+
         var seams = basis.Seams;
-        Events = new LeaderEvents(seams.Log, seams.Time);
+        Voting = new VotingParts(basis, copies, requests);
         Reloads = new CollectionReloads(seams.Log, seams.Time);
         Cache = new CollectionCache(seams.CollectionCacheBytes, seams.Heap, Reloads, seams.Time);
         Local = new LocalElements(seams.Store, copies.Replica, copies.Floors);
-        _replaced = new ReplacedElements(parts, coordinator, Local, copies.Floors);
-        Tidier = new CollectionTidier(parts, Local, Cache, _replaced, copies.Floors, copies.Untidy, basis.Options.ScrubPause, () =>
-            Commands!
+        _replaced = new ReplacedElements(
+            parts.Cluster,
+            parts.Reach,
+            parts.Reader,
+            parts.CommitServices,
+            parts.Limits,
+            parts.Time,
+            Local,
+            copies.Floors
         );
-        var leader = new LeaderParts(
+        Tidier = new CollectionTidier(
+            parts.Cluster,
+            parts.Replica,
+            parts.Time,
+            Local,
+            Cache,
+            _replaced,
+            copies.Floors,
+            copies.Untidy,
+            basis.Options.ScrubPause,
+            () => Commands!
+        );
+        var keyspaceLimits = new KeyspaceLimits((int)basis.Limits.ValueBytesMax, MemoryBudgets.OfProcess.Collections);
+        var snapshots = new SlotSnapshots(keyspaceLimits.CollectionBytesMax, basis.Random, seams.Time);
+
+        // The queues start rounds, whose ballots in turn need the queues.
+        LeaderParts leader = null!;
+        var queues = new WorkQueues(
+            work => Round.Run(leader.RoundServices, work),
+            () => new CommandWork(leader.CommandWorkServices),
+            parts.Limits,
+            parts.Wheel,
+            parts.Time
+        )
+        {
+            Snapshots = snapshots,
+        };
+        var leads = new Leads(
+            parts.Check,
+            parts.Leaders,
+            Voting.Log,
+            Voting.Known,
+            Voting.Events,
+            Voting.Voter,
+            Voting.VoteRefusals,
+            parts.Time,
+            queues
+        );
+        Claims = new LeadClaims(
+            parts.Cluster,
+            parts.Leaders,
+            parts.Reach,
+            Voting.Log,
+            Voting.Events,
+            Voting.VoteRefusals,
+            Voting.Metrics,
+            Voting.ElectionServices,
+            Voting.ProposerServices,
+            parts.Limits,
+            parts.Time,
+            leads,
+            queues
+        );
+        Claims.Won += new BallotsAhead(
+            parts.Cluster,
+            parts.Leaders,
+            parts.Fitness,
+            parts.Serving,
+            parts.Handover,
+            Voting.Ahead,
+            Voting.VoteRefusals,
+            parts.Limits,
+            parts.Time,
+            leads,
+            Claims,
+            queues
+        ).NoteDemand;
+        Yielding = new LeadYielding(
+            parts.Cluster,
+            parts.Fitness,
+            parts.Handover,
+            Voting.Log,
+            Voting.FinishedVotes,
+            Voting.ElectionServices,
+            leads,
+            Claims,
+            queues
+        );
+        var keyReader = new KeyReader(
+            parts.Peers,
+            parts.Hedges,
+            parts.Reach,
+            parts.Learner,
+            parts.Reader,
+            parts.OwnCopies,
+            parts.HoldingReadServices,
+            parts.Wheel,
+            parts.Time
+        );
+        leader = new LeaderParts(
             parts,
-            coordinator,
-            new KeyOpener(parts, coordinator, Cache, new CollectionLoader(parts, coordinator, Local, Cache), Tidier),
+            keyReader,
+            new KeyOpener(
+                parts.Wheel,
+                parts.Time,
+                keyReader,
+                Cache,
+                new CollectionLoader(
+                    parts.Peers,
+                    parts.Replica,
+                    parts.Check,
+                    parts.Leaders,
+                    parts.Fitness,
+                    parts.Reach,
+                    parts.ExtraOwner,
+                    parts.Reader,
+                    parts.Limits,
+                    parts.Wheel,
+                    parts.Time,
+                    Local,
+                    Cache
+                ),
+                Tidier
+            ),
             Cache,
             Tidier,
             copies.Floors,
-            new KeyspaceLimits((int)basis.Limits.ValueBytesMax, MemoryShares.OfProcess.Collections),
+            keyspaceLimits,
             new LongWork(seams.RunAside, new Turnstile(seams.ThreadsAside, basis.Wheel))
         )
         {
             LargeWrites = new Turnstile(
-                seams.LargeWritesMax ?? (int)Math.Max(1, MemoryShares.OfProcess.Jobs / basis.Limits.ValueBytesMax),
+                seams.LargeWritesMax ?? (int)Math.Max(1, MemoryBudgets.OfProcess.Jobs / basis.Limits.ValueBytesMax),
                 basis.Wheel
             ),
+            Leads = leads,
+            Claims = Claims,
+            Snapshots = snapshots,
+            NoteCacheUse = key => CacheUsed?.Invoke(key),
             Streams = streams,
             Packing = seams.Packing,
-            Releases = new HoldReleases(parts),
+            Releases = new HoldReleases(parts.Cluster, parts.Peers, parts.Serving, parts.Limits, parts.Time),
             OpenBytesMax = seams.OpenBytesMax,
             Refused = (user, refusals) => seams.Access?.NoteRefusals(user, refusals),
-            Lister = new KeyLister(parts, requests.Scanner, coordinator, requests.Counter),
+            Lister = new KeyLister(
+                parts.Peers,
+                parts.Check,
+                parts.Learner,
+                parts.ReadCoordinator,
+                parts.Wheel,
+                parts.Time,
+                requests.Scanner,
+                requests.Counter
+            ),
             AskServerAsync = (user, request) =>
                 seams.RedisServer()?.Invoke(user, request)
                 ?? new(new Reply.Error("ERR The node that runs the script needs a Redis endpoint to answer commands about the server.")),
@@ -67,37 +197,113 @@ internal sealed class JobParts
                 || !log.IsStrict,
             Publisher = publisher,
         };
-        Voting = new VotingParts(
-            parts,
-            coordinator,
-            copies.Votes,
-            copies.Known,
-            new Voter(parts, copies.Votes, copies.Known, copies.Marks, copies.Floors.Loaded)
+        Leader = new Leader(
+            parts.Cluster,
+            parts.Fitness,
+            parts.Reach,
+            parts.Handover,
+            parts.WriteCoordinator,
+            leader.Leads,
+            leader.Waiters,
+            leader.Snapshots,
+            leader.RecordWorkServices,
+            parts.Wheel,
+            parts.Time,
+            queues,
+            new OpenShares(basis.Random, seams.ShareTime)
+        );
+        parts.WriteRouter.Leader = Leader;
+        var reads = new PackedReads(new OpenBatches(requests.BatchAfter, seams.Time), parts.Counters);
+        var dispatcher = new JobDispatcher(
+            parts.Cluster,
+            parts.Waits,
+            parts.Window,
+            parts.Limits,
+            parts.Time,
+            new BatchSender(
+                parts.Cluster,
+                parts.Random,
+                parts.Peers,
+                parts.Leaders,
+                parts.Reach,
+                parts.LeaderSearchServices,
+                parts.Limits,
+                parts.Time,
+                Leader,
+                seams.Log
+            )
+        );
+        Commands = new CommandRouter(
+            parts.Cluster,
+            parts.Counters,
+            parts.Random,
+            parts.Replica,
+            parts.Window,
+            parts.Observer,
+            parts.Serving,
+            parts.Reach,
+            parts.Limits,
+            parts.Time,
+            requests.Router,
+            new JobRouter(parts.Cluster, parts.Leaders, parts.Reach, dispatcher.Queue),
+            reads
         )
         {
-            Events = Events,
-            Ahead = seams.BallotsAhead,
+            Reader = parts.Reader,
         };
-        requests.Router.Leader = Leader = new Leader(leader, Voting);
-        var reads = new PackedReads(new OpenBatches(requests.BatchAfter, seams.Time), parts.Counters);
-        Commands = new CommandRouter(parts, requests.Router, new JobRouter(parts, Leader, seams.Log), reads)
-        {
-            Reader = coordinator.Reader,
-        };
-        VoteUpkeep = new VoteUpkeep(Voting, Commands.RecoverAsync);
-        VoteRefill = new VoteRefill(Voting, isReady);
+        VoteUpkeep = new VoteUpkeep(
+            parts.Cluster,
+            Voting.Holds,
+            Voting.Log,
+            Voting.VoteRefusals,
+            parts.Limits,
+            parts.Time,
+            Commands.RecoverAsync
+        );
+        VoteRefill = new VoteRefill(
+            parts.Cluster,
+            parts.Peers,
+            Voting.Holds,
+            Voting.Log,
+            Voting.Known,
+            Voting.Events,
+            Voting.SlotCallsServices,
+            parts.Limits,
+            parts.Time,
+            isReady
+        );
         copies.Replica.Applied += Follow;
         if (seams.Meter is { } meter)
         {
             Voting.Metrics.Publish(meter, () => Leader.Borrowed);
             Commands.PublishWaits(meter);
             Reloads.Publish(meter, Cache);
-            new QueueMetrics(parts, new KeyLister(parts, requests.Scanner, coordinator, requests.Counter), Commands).Publish(meter);
+            new QueueMetrics(
+                parts.Cluster,
+                parts.Leaders,
+                parts.Limits,
+                parts.Time,
+                new KeyLister(
+                    parts.Peers,
+                    parts.Check,
+                    parts.Learner,
+                    parts.ReadCoordinator,
+                    parts.Wheel,
+                    parts.Time,
+                    requests.Scanner,
+                    requests.Counter
+                ),
+                Commands
+            ).Publish(meter);
         }
     }
 
     /// <summary>The parts that ballots and votes work with.</summary>
     public VotingParts Voting { get; }
+
+    public LeadClaims Claims { get; }
+
+    public LeadYielding Yielding { get; }
 
     public VoteUpkeep VoteUpkeep { get; }
 
@@ -117,7 +323,10 @@ internal sealed class JobParts
     public Leader Leader { get; }
 
     /// <summary>Logs and counts changes of leadership.</summary>
-    public LeaderEvents Events { get; }
+    public LeaderEvents Events => Voting.Events;
+
+    /// <summary>The action that tells the marked caches of a key that a job uses without naming it.</summary>
+    public Action<Key>? CacheUsed { get; set; }
 
     /// <summary>Runs the commands of this node's clients.</summary>
     public CommandRouter Commands { get; }

@@ -16,6 +16,7 @@ using Toystore.Node.Requests;
 using Toystore.Node.Rounds;
 using Toystore.Node.Routing;
 using Toystore.Node.Runtime;
+using Toystore.Node.Voting;
 using Toystore.Node.Watching;
 using Toystore.Storage;
 
@@ -41,7 +42,7 @@ internal sealed class NodeEngine : IAsyncDisposable
     private readonly ChangeParts _changes;
     private readonly OperatorParts _operators;
     private readonly PeerService _service;
-    private readonly RollbackGate _rollbackGate;
+    private readonly OlderDiskGate _olderDiskGate;
     private readonly ClockMonitor _clockMonitor;
     private readonly CancellationTokenSource _stopping = new();
     private Task _loading = Task.CompletedTask;
@@ -56,8 +57,8 @@ internal sealed class NodeEngine : IAsyncDisposable
         _copies = new CopyParts(_basis);
         var links = seams.Network.Peers;
         Membership = seams.Gossip is { } gossip ? MembershipOver(gossip, links) : null;
-        _rollbackGate = new RollbackGate(() => Introductions, GreetAsync, _basis.Limits.Timeout, _basis.Wheel, seams.Time);
-        Peers = _rollbackGate.Around(Membership is null ? links : new SteeredPeers(links, Membership.VerdictOf));
+        _olderDiskGate = new OlderDiskGate(() => Introductions, GreetAsync, _basis.Limits.Timeout, _basis.Wheel, seams.Time);
+        Peers = _olderDiskGate.Around(Membership is null ? links : new SteeredPeers(links, Membership.VerdictOf));
         _copies.Check.IsDown = IsDown;
         _requests = new RequestParts(_basis, _copies, Peers, () => Introductions.IsInDoubt);
         _healing = new HealingParts(_basis, _copies, _requests, links, Peers);
@@ -68,13 +69,34 @@ internal sealed class NodeEngine : IAsyncDisposable
         }
 
         Introductions.HearClock = _clockMonitor.HearAsync;
-        Introductions.ServedFromOlder = _rollbackGate.NoteRollback;
+        Introductions.ServedFromOlder = _olderDiskGate.NoteOlderDisk;
         Known.IsInDoubt = () => Introductions.IsInDoubt;
         var others = new OtherMembers(() => _basis.Cluster.Now, Peers, _basis.Limits, seams.Time);
         Publisher = new Publisher(seams.Listeners, others.Ask);
         Scripts = new SharedScripts(seams.Scripts, others.Ask);
-        Streams = new ChangeStreams(_requests.Coordination, _copies.Floors, () => Introductions.MayServe, () => Commands);
-        Feed = new Feed(_requests.Coordination, _requests.Coordinator.Reader, Streams);
+        Streams = new ChangeStreams(
+            Coordination.Cluster,
+            Coordination.Store,
+            Coordination.Replica,
+            Coordination.Limits,
+            Coordination.Wheel,
+            Coordination.Time,
+            _copies.Floors,
+            () => Introductions.MayServe,
+            () => Commands
+        );
+        Feed = new Feed(
+            Coordination.Cluster,
+            Coordination.Random,
+            Coordination.Peers,
+            Coordination.Replica,
+            Coordination.Serving,
+            Coordination.Limits,
+            Coordination.Wheel,
+            Coordination.Time,
+            Coordination.Reader,
+            Streams
+        );
         _jobs = new JobParts(_basis, _copies, _requests, Publisher, Streams, () => Introductions is { IsDecided: true, MayServe: true });
         _eviction = new EvictionParts(_basis, _requests, _jobs, Streams.Local);
         _operators = new OperatorParts(_basis, _copies, _requests, _healing, _jobs, _eviction, Membership, Peers);
@@ -87,10 +109,37 @@ internal sealed class NodeEngine : IAsyncDisposable
             Watch.RunAsync(Feed, _requests.Router, prefix, wanted, cancellationToken)
         );
         Store = new CacheAwareStore(store, Caches);
-        var slots = new LocalSlots(_requests.Coordination, _copies.Floors);
-        Backup = new ClusterBackup(_requests.Coordination, _requests.Coordinator, slots, _jobs.Commands);
-        var insight = new LocalInsight(_requests.Coordination, seams.Activity);
-        Insight = new ClusterInsight(_requests.Coordination, insight);
+        var slots = new LocalSlots(Coordination.Cluster, Coordination.Store, Coordination.Replica, Coordination.HintStore, _copies.Floors);
+        var survey = new SlotSurvey(
+            Coordination.Cluster,
+            Coordination.Peers,
+            Coordination.Learner,
+            Coordination.Time,
+            slots,
+            _jobs.Commands
+        );
+        Backup = new ClusterBackup(
+            Coordination.Cluster,
+            Coordination.Foreground,
+            Coordination.Replica,
+            Coordination.Serving,
+            Coordination.Time,
+            survey,
+            new KeyRestorer(
+                Coordination.Cluster,
+                Coordination.Replica,
+                Coordination.Followers,
+                Coordination.Learner,
+                Coordination.Reader,
+                Coordination.QuorumWriteCallServices,
+                Coordination.Limits,
+                Coordination.Time,
+                _jobs.Commands
+            ),
+            _jobs.Commands
+        );
+        var insight = new LocalInsight(Coordination.Cluster, Coordination.Store, Coordination.Replica, Coordination.Time, seams.Activity);
+        Insight = new ClusterInsight(Coordination.Cluster, Coordination.Peers, Coordination.Time, insight);
         _service = new PeerService(
             _basis,
             _copies,
@@ -113,6 +162,9 @@ internal sealed class NodeEngine : IAsyncDisposable
 
     /// <summary>The parts that requests work with.</summary>
     public CoordinationParts Coordination => _requests.Coordination;
+
+    /// <summary>The ways in which this node gets ballots.</summary>
+    public LeadClaims Claims => _jobs.Claims;
 
     /// <summary>The applications' interface to the cluster.</summary>
     public IToystore Store { get; }
@@ -215,7 +267,7 @@ internal sealed class NodeEngine : IAsyncDisposable
     public HintStore Hints => _copies.Hints;
 
     /// <summary>The pace at which this node accepts hints that others keep for it.</summary>
-    public HintRoom HintRoom => _copies.HintRoom;
+    public HintPace HintPace => _copies.HintPace;
 
     /// <summary>The greetings between this node and the others when one of them starts.</summary>
     public Introductions Introductions => _healing.Introductions;
@@ -237,7 +289,7 @@ internal sealed class NodeEngine : IAsyncDisposable
             _jobs.Leader.Upkeep,
             _requests.Detours,
             _requests.Fitness,
-            _healing.Mender,
+            _healing.Repairer,
             _healing.Scrubber,
             _healing.Exchanges,
             _changes.Succession,
@@ -265,7 +317,7 @@ internal sealed class NodeEngine : IAsyncDisposable
     /// Returns the lengths of this node's queues and tables, except those of its connections, which <see cref="IPeers.Health"/> reports.
     /// </summary>
     public IEnumerable<QueueReading> Queues() =>
-        [.. _requests.Router.Queues(), .. _jobs.Leader.Queues(), .. _copies.Replica.Queues(), new("alarms", _basis.Wheel.Count, null)];
+        [.. _requests.Queues(), .. _jobs.Leader.Queues(), .. _copies.Replica.Queues(), new("alarms", _basis.Wheel.Count, null)];
 
     /// <summary>Called when another node has a topology that this node does not have.</summary>
     public Action<NodeId, Epoch> HeardOf
@@ -308,7 +360,7 @@ internal sealed class NodeEngine : IAsyncDisposable
 
         _loading = _copies.LoadAsync(_stopping.Token);
         await EndsBeforeAsync(Floors.Loaded, JoinTimeout);
-        await _seams.Network.StartAsync(_rollbackGate.Around(_service, _copies.Check), cancellationToken);
+        await _seams.Network.StartAsync(_olderDiskGate.Around(_service, _copies.Check), cancellationToken);
         var isGated = Snapshot.AwaitsRaise;
         IBackgroundJob[] beforeRaise = isGated ? [_clockMonitor, _healing.Exchanges] : [];
         if (isGated)
@@ -348,7 +400,7 @@ internal sealed class NodeEngine : IAsyncDisposable
         }
 
         await UntilAsync(() => _requests.Coordination.Followers.AreIdle, 2 * _basis.Limits.Timeout); // unanswered writes become hints
-        await UntilAsync(() => !_requests.Coordination.Hints.AnyWait, _basis.Limits.Timeout);
+        await UntilAsync(() => !Coordination.Hints.AnyWait, _basis.Limits.Timeout);
         _stopping.Cancel();
         await _loading;
         await _healing.Delivery.DisposeAsync();
@@ -359,7 +411,7 @@ internal sealed class NodeEngine : IAsyncDisposable
 
         await _seams.Network.DisposeAsync();
         await _copies.Life.CloseAsync();
-        _requests.Coordination.IsClosed = true;
+        Coordination.Serving.IsClosed = true;
         await _seams.Store.DisposeAsync();
         _basis.Wheel.DisarmIfIdle();
         _stopping.Dispose();
@@ -386,16 +438,16 @@ internal sealed class NodeEngine : IAsyncDisposable
 
     private async Task HandOverAsync(MembershipLoop membership)
     {
-        var handover = _requests.Coordination.Handover;
+        var handover = Coordination.Handover;
         handover.Close();
         await UntilAsync(() => handover.Underway == 0, _basis.Limits.Timeout);
         handover.End();
         await EndsBeforeAsync(membership.LeaveAsync(), FarewellTimeout);
     }
 
-    private async Task UntilAsync(Func<bool> isReached, TimeSpan patience)
+    private async Task UntilAsync(Func<bool> isReached, TimeSpan waitTimeout)
     {
-        var deadline = Deadline.After(patience, _seams.Time);
+        var deadline = Deadline.After(waitTimeout, _seams.Time);
         while (!isReached() && !deadline.HasPassed(_seams.Time))
         {
             await Task.Delay(TimeSpan.FromMilliseconds(5), _seams.Time);

@@ -76,7 +76,7 @@ internal sealed class NodeLifetime : IAsyncDisposable
     /// <summary>The operators' interface to changes of the cluster.</summary>
     public IClusterChanges Changes { get; }
 
-    /// <summary>The parts that keep and change users; null for a node that has no doors.</summary>
+    /// <summary>The parts that keep and change users; null for a node that has no endpoints.</summary>
     public AccessParts? Access { get; }
 
     /// <summary>The engine; null before there is a topology.</summary>

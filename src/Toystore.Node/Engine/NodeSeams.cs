@@ -85,11 +85,11 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     /// </summary>
     public RecentEvents? Events { get; init; }
 
-    /// <summary>The memory for collections, in bytes (<see cref="MemoryShares.Collections"/>).</summary>
-    public long CollectionCacheBytes { get; init; } = MemoryShares.OfProcess.Collections;
+    /// <summary>The memory for collections, in bytes (<see cref="MemoryBudgets.Collections"/>).</summary>
+    public long CollectionCacheBytes { get; init; } = MemoryBudgets.OfProcess.Collections;
 
-    /// <summary>The memory for the keys of recent tombstones, in bytes (<see cref="MemoryShares.RecentKeys"/>).</summary>
-    public long RecentKeyBytes { get; init; } = MemoryShares.OfProcess.RecentKeys;
+    /// <summary>The memory for the keys of recent tombstones, in bytes (<see cref="MemoryBudgets.RecentKeys"/>).</summary>
+    public long RecentKeyBytes { get; init; } = MemoryBudgets.OfProcess.RecentKeys;
 
     /// <summary>The heap from which collections borrow more memory; null to borrow none, so that a run can be repeated.</summary>
     public IHeap? Heap { get; init; }
@@ -98,7 +98,7 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     public PackingLimits Packing { get; init; } = PackingLimits.Default;
 
     /// <summary>The memory for the keys that one job opens, in bytes: enough for two collections of the largest size.</summary>
-    public long OpenBytesMax { get; init; } = 2 * MemoryShares.OfProcess.Collections;
+    public long OpenBytesMax { get; init; } = 2 * MemoryBudgets.OfProcess.Collections;
 
     /// <summary>
     /// Runs a long computation on a thread that serves no sockets. By default it runs at once, for nodes that share a thread.
@@ -111,7 +111,7 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
         };
 
     /// <summary>
-    /// The number of slots whose jobs change large strings at a time; null for as many as <see cref="MemoryShares.Jobs"/> holds.
+    /// The number of slots whose jobs change large strings at a time; null for as many as <see cref="MemoryBudgets.Jobs"/> holds.
     /// </summary>
     public int? LargeWritesMax { get; init; }
 
@@ -169,7 +169,7 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     /// <summary>Called when the running node learns that it has left the cluster, or was removed.</summary>
     public Action? Departed { get; init; }
 
-    /// <summary>The users that this node's doors judge by; null for a node that has no doors.</summary>
+    /// <summary>The users that this node's endpoints judge by; null for a node that has no endpoints.</summary>
     public NodeAccess? Access { get; init; }
 
     /// <summary>Returns the processor time and memory that the node's process uses.</summary>

@@ -84,7 +84,7 @@ internal sealed class OperatorParts
     public IClusterInspection Inspection { get; }
 
     private string? WhyNoWrites =>
-        _healing.Introductions.IsInDoubt ? CoordinationParts.InDoubt
+        _healing.Introductions.IsInDoubt ? ServingState.InDoubt
         : _basis.Clock.State == ClockState.Checking ? ClusterClock.Checking
         : _copies.Marks.TakesNew ? null
         : "The node has just started, and refuses writes until it has heard from another member.";
@@ -125,7 +125,7 @@ internal sealed class OperatorParts
         var counters = _basis.Counters;
         var hints = _copies.Hints;
         var clients = seams.CountClients();
-        var status = BaseStatus(seams, _basis.Options, _started, counters, () => _healing.Mender.Problem ?? WhyNoWrites);
+        var status = BaseStatus(seams, _basis.Options, _started, counters, () => _healing.Repairer.Problem ?? WhyNoWrites);
         return _fitness.AddTo(status) with
         {
             IsDraining = seams.IsDraining(),

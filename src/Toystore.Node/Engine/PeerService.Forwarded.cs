@@ -56,7 +56,7 @@ internal sealed partial class PeerService
                 : jobs.Leader.AnswerAsync(run, role, snapshot.Topology.SinceOf(run.Slot), call.Deadline),
             PeerRequest.CoordinateWrite write => Fence(snapshot, call, write.Key, owns: false)
                 ?? CoordinateAsync(snapshot, write, role, call),
-            PeerRequest.Votes { Kind: VoteKind.Yield or VoteKind.Lend } votes => jobs.Leader.Leads.AnswerAsync(votes, call.Deadline),
+            PeerRequest.Votes { Kind: VoteKind.Yield or VoteKind.Lend } votes => jobs.Yielding.AnswerAsync(votes, call.Deadline),
             _ => VoteAsync((PeerRequest.Votes)request),
         };
 
@@ -76,7 +76,9 @@ internal sealed partial class PeerService
     )
     {
         var view = snapshot.ForClientOf(call.From, read.Key, fallsBack: false);
-        return new PeerReply.Read(await requests.Coordinator.ReadAsync(view, read.Key, read.Options, call.Deadline, cancellationToken));
+        return new PeerReply.Read(
+            await requests.Coordination.ReadCoordinator.ReadAsync(view, read.Key, read.Options, call.Deadline, cancellationToken)
+        );
     }
 
     private async ValueTask<PeerReply> CoordinateAsync(
@@ -91,12 +93,12 @@ internal sealed partial class PeerService
         var deadline = call.Deadline;
         var refused =
             options.DependsOnValue ? requests.Coordination.Fitness.RefusalOfWrite(Slot.Of(key), value)
-            : requests.Coordinator.CanStore(value) ? null
-            : requests.Coordinator.Unwritable();
+            : requests.Coordination.StoreRefusals.CanStore(value) ? null
+            : requests.Coordination.StoreRefusals.Unwritable();
         (WriteAttempt attempt, Redirect? redirect) =
             refused is not null ? (refused, null)
             : options.DependsOnValue ? await jobs.Leader.WriteAsync(snapshot, role, key, value, options, deadline)
-            : (await requests.Coordinator.CoordinateWriteAsync(view, key, value, options, deadline), null);
+            : (await requests.Coordination.WriteCoordinator.CoordinateWriteAsync(view, key, value, options, deadline), null);
         return redirect is not null ? new PeerReply.Redirected(redirect)
             : attempt.StartsAgain ? new PeerReply.StaleEpoch(basis.Cluster.Now.Epoch)
             : new PeerReply.Written(attempt.Outcome);

@@ -134,7 +134,11 @@ internal sealed partial class PeerService
         await batch.EndAsync(call.Deadline);
         for (var write = 0; write < joined.Count; write++)
         {
-            replies[joined[write]] = batch.OutcomeOf(write) is { } outcome ? new PeerReply.Written(outcome) : null!;
+            var attempt = batch.AttemptOf(write);
+            if (!attempt.StartsAgain)
+            {
+                replies[joined[write]] = new PeerReply.Written(attempt.Outcome);
+            }
         }
 
         requests.Return(batch);

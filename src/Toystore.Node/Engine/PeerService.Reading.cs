@@ -92,7 +92,7 @@ internal sealed partial class PeerService
     private async ValueTask<PeerReply> HoldAsync(ClusterSnapshot snapshot, PeerCall call, PeerRequest.HoldKey request)
     {
         var place = StoreKey.Data(request.Key);
-        if (!await HoldingRead.HoldHereAsync(requests.Coordination, place, request.Hold))
+        if (!await HoldingRead.HoldHereAsync(requests.Coordination.HoldingReadServices, place, request.Hold))
         {
             return new PeerReply.Failed("it is starting or being refilled, or cannot store a promise");
         }

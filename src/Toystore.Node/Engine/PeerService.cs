@@ -87,7 +87,7 @@ internal sealed partial class PeerService(
             );
         }
 
-        if (IsForLeader(snapshot, call.Request) && requests.Coordination.IsCutOffFrom(call.From))
+        if (IsForLeader(snapshot, call.Request) && requests.Coordination.Reach.IsCutOffFrom(call.From))
         {
             return new ValueTask<PeerReply>(PeerReply.Overloaded.Instance);
         }
@@ -234,18 +234,18 @@ internal sealed partial class PeerService(
         CancellationToken cancellationToken
     )
     {
-        var reply = await healing.Rounds.AnswerAsync(snapshot, from, message, cancellationToken);
+        var reply = await healing.Service.AnswerAsync(snapshot, from, message, cancellationToken);
         await healing.Pace.SpendAsync(message.Length + ((reply as PeerReply.Rounds)?.Message.Length ?? 0), cancellationToken);
         return reply;
     }
 
     private PeerReply.Room GiveRoom(PeerRequest.AskRoom ask)
     {
-        if (HintRoom.IsBacklog(ask))
+        if (HintPace.IsBacklog(ask))
         {
             requests.Coordination.Fitness.CatchUp.NoteBacklog();
         }
 
-        return copies.HintRoom.Ask(ask);
+        return copies.HintPace.Ask(ask);
     }
 }

@@ -13,51 +13,75 @@ internal sealed class RequestParts
     public RequestParts(NodeBasis basis, CopyParts copies, IPeers peers, Func<bool> isInDoubt)
     {
         var seams = basis.Seams;
-        var hints = copies.Hints;
+
         var metrics = seams.Meter is null
             ? null
             : new RequestMetrics(seams.Meter, () => Router?.Underway ?? 0, basis.Options.RequestsMax, basis.Counters);
-        var leaders = new LeaderCalls(basis.Cluster, peers, seams.Time);
-        var missed = new MissedShares(basis.Cluster, peers, copies.Replica, hints, basis.Limits, seams.PromptHintsMax, seams.Time);
-        Coordination = new CoordinationParts(
-            basis.Cluster,
-            peers,
-            copies.Replica,
-            hints,
-            missed,
-            basis.Wheel,
-            new Hedging(seams.Time),
-            new PeerChoice(peers, leaders, new Laggards(hints, seams.Time), basis.Random),
-            seams.Store,
-            basis.Counters,
-            basis.Limits,
-            seams.Time
-        )
-        {
-            Leaders = leaders,
-            Followers = new Followers(basis.Cluster, peers, copies.Replica, hints, missed, basis.Limits, seams.Time),
-            Clock = basis.Clock,
-            Fitness = new LeaderFitness(seams.Store, leaders, basis.Cluster, basis.Clock),
-            Foreground = basis.Foreground,
-            Observer = new RequestObserver(basis.Self, basis.Counters, basis.Foreground, metrics, seams.Time),
-            Waits = seams.Activity?.Waits,
-            Random = basis.Random,
-            ShareTime = seams.ShareTime,
-            BatchesSingleWrites = seams.BatchesSingleWrites,
-            IsInDoubt = isInDoubt,
-            Check = copies.Check,
-        };
-        Detours = new DetourSurvey(Coordination, copies.Known, copies.Votes, seams.Log);
-        Fitness = new FitnessSurvey(Coordination, copies.Known, seams.Log);
-        Coordinator = new Coordinator(Coordination);
+        Coordination = new CoordinationParts(basis, copies, peers, isInDoubt, metrics);
+        Detours = new DetourSurvey(
+            Coordination.Cluster,
+            Coordination.Store,
+            Coordination.Check,
+            Coordination.Leaders,
+            Coordination.Time,
+            new MemberReports(
+                Coordination.Cluster,
+                Coordination.Peers,
+                Coordination.Leaders,
+                Coordination.Limits,
+                Coordination.Wheel,
+                Coordination.Time
+            ),
+            copies.Known,
+            copies.Votes,
+            seams.Log
+        );
+        Fitness = new FitnessSurvey(
+            Coordination.Cluster,
+            Coordination.Store,
+            Coordination.Leaders,
+            Coordination.Fitness,
+            Coordination.Limits,
+            Coordination.Time,
+            new MemberReports(
+                Coordination.Cluster,
+                Coordination.Peers,
+                Coordination.Leaders,
+                Coordination.Limits,
+                Coordination.Wheel,
+                Coordination.Time
+            ),
+            copies.Known,
+            seams.Log
+        );
+
         Scanner = new KeyScanner(basis.Cluster, seams.Store, copies.Replica, seams.Time);
-        Counter = new KeyCounter(Coordination, copies.Known);
-        Router = new Router(Coordination, Coordinator, new KeyLister(Coordination, Scanner, Coordinator, Counter));
+        Counter = new KeyCounter(Coordination.Cluster, Coordination.Store, Coordination.Peers, Coordination.Time, copies.Known);
+        Router = new Router(
+            Coordination.Cluster,
+            Coordination.Replica,
+            Coordination.Window,
+            Coordination.Observer,
+            Coordination.Serving,
+            Coordination.Reach,
+            Coordination.ReadRouter,
+            Coordination.WriteRouter,
+            Coordination.Limits,
+            Coordination.Time,
+            new KeyLister(
+                Coordination.Peers,
+                Coordination.Check,
+                Coordination.Learner,
+                Coordination.ReadCoordinator,
+                Coordination.Wheel,
+                Coordination.Time,
+                Scanner,
+                Counter
+            )
+        );
     }
 
     public CoordinationParts Coordination { get; }
-
-    public Coordinator Coordinator { get; }
 
     /// <summary>This node's part of a listing.</summary>
     public KeyScanner Scanner { get; }
@@ -70,15 +94,24 @@ internal sealed class RequestParts
 
     public Router Router { get; }
 
+    /// <summary>Returns the lengths of the queues of clients' requests, and of what they leave behind.</summary>
+    public IEnumerable<QueueReading> Queues() =>
+        [
+            .. Router.Queues(),
+            new("keys being healed", Coordination.Reader.Healing, null),
+            .. Coordination.Hints.Queues,
+            .. Coordination.HintStore.Queues(),
+        ];
+
     /// <summary>Returns a batch for requests that a client sends together: <paramref name="last"/>, if it belongs to this node.</summary>
     public RequestBatch BatchAfter(RequestBatch? last) =>
-        last?.IsOf(Coordination) == true ? last : new RequestBatch(Coordination, Coordinator);
+        last?.IsOf(Coordination.Replica) == true ? last : new RequestBatch(Coordination.RequestBatchServices);
 
     /// <summary>
     /// Returns a batch for writes that another node has sent together for its clients. To be returned when they have ended.
     /// </summary>
     public RequestBatch RentBatch() =>
-        Interlocked.Exchange(ref _spare, null) ?? new RequestBatch(Coordination, Coordinator) { IsRouted = true };
+        Interlocked.Exchange(ref _spare, null) ?? new RequestBatch(Coordination.RequestBatchServices) { IsRouted = true };
 
     /// <summary>Takes a batch back.</summary>
     public void Return(RequestBatch batch)

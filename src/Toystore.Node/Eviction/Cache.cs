@@ -55,7 +55,7 @@ internal sealed class Cache(CacheMark mark, CacheIndex index, WriteGate gate)
     public bool CountWritten(long bytes) => Interlocked.Add(ref _written, bytes) > Unmeasured / 2 * Mark.BytesMax;
 
     /// <summary>Takes the members' shares from a survey. Returns the allowance for writes until the next one.</summary>
-    public long Update(IReadOnlyList<(NodeId Member, CacheShare Share)> shares, long timestamp)
+    public long Update(IReadOnlyList<(NodeId Member, CachePortion Share)> shares, long timestamp)
     {
         var bytesBefore = Bytes;
         var evictedBefore = Evicted;

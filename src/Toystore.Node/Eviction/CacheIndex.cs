@@ -84,15 +84,15 @@ internal sealed class CacheIndex(CacheMemory memory, RecentReads reads)
     }
 
     /// <summary>Returns the size of some slots, with their oldest keys up to a number of bytes.</summary>
-    public CacheShare ShareOf(SlotSet slots, long wantedBytes)
+    public CachePortion ShareOf(SlotSet slots, long wantedBytes)
     {
         lock (_lock)
         {
             var oldest = _pool
-                .Oldest(slots, wantedBytes, CacheShare.KeysMax, reads)
+                .Oldest(slots, wantedBytes, CachePortion.KeysMax, reads)
                 .ConvertAll(each => new OldKey(each.Used, each.Bytes + _sample.ElementBytesOf(each.Id), each));
-            var hasMore = oldest.Count == CacheShare.KeysMax || oldest.Sum(static each => each.Bytes) >= wantedBytes;
-            return new CacheShare(_sample.BytesIn(slots), oldest, hasMore);
+            var hasMore = oldest.Count == CachePortion.KeysMax || oldest.Sum(static each => each.Bytes) >= wantedBytes;
+            return new CachePortion(_sample.BytesIn(slots), oldest, hasMore);
         }
     }
 

@@ -1,6 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Node.Requests;
+using Toystore.Node.Cluster;
 using Toystore.Node.Watching;
 using Toystore.Storage;
 
@@ -11,7 +11,7 @@ namespace Toystore.Node.Eviction;
 /// mark and a move, and finds the fields for which there was no timer left. Otherwise the scanner only refills partial pools. Not
 /// thread-safe.
 /// </summary>
-internal sealed class CacheScanner(CoordinationParts parts, ExpiryQueue fieldTimers)
+internal sealed class CacheScanner(CurrentCluster current, IStore store, TimeProvider time, ExpiryQueue fieldTimers)
 {
     /// <summary>The number of keys that a page counts for even if it has fewer. This bounds the work for a sparse cache.</summary>
     public const int PageKeysMin = PageRecords / 6;
@@ -48,12 +48,12 @@ internal sealed class CacheScanner(CoordinationParts parts, ExpiryQueue fieldTim
     /// <summary>Reads the records that are due: the heads that samples lack, and some pages.</summary>
     public async Task AdvanceAsync(CacheSet set, CancellationToken cancellationToken)
     {
-        var cluster = parts.Cluster.Now;
+        var cluster = current.Now;
         var hasMoved = cluster.Topology.IsSettled && cluster.Ring.LastChange != _scannedMoves;
-        if (set.All.Except(_scanned).Any() || (!IsInFullScan && (hasMoved || _nextFullScan.HasPassed(parts.Time) || LacksFieldTimers())))
+        if (set.All.Except(_scanned).Any() || (!IsInFullScan && (hasMoved || _nextFullScan.HasPassed(time) || LacksFieldTimers())))
         {
             _scannedMoves = cluster.Ring.LastChange;
-            _nextFullScan = Deadline.After(BetweenFullScans, parts.Time);
+            _nextFullScan = Deadline.After(BetweenFullScans, time);
             IsInFullScan = true;
             MoveTo(0);
         }
@@ -74,32 +74,32 @@ internal sealed class CacheScanner(CoordinationParts parts, ExpiryQueue fieldTim
     public void Clear() => _scanned = [];
 
     private bool LacksFieldTimers() =>
-        _nextScanForFields.HasPassed(parts.Time) && fieldTimers.TakeDropped(UnixTime.From(parts.Time.GetUtcNow())) is not null;
+        _nextScanForFields.HasPassed(time) && fieldTimers.TakeDropped(UnixTime.From(time.GetUtcNow())) is not null;
 
     private async Task ReadAsync(CacheSet set, bool readsPage, CancellationToken cancellationToken)
     {
-        var cluster = parts.Cluster.Now;
-        var now = UnixTime.From(parts.Time.GetUtcNow());
+        var cluster = current.Now;
+        var now = UnixTime.From(time.GetUtcNow());
         var heads = set.All.SelectMany(static cache => cache.Index.BeginRead()).ToList();
         var found = 0;
         try
         {
             if (heads.Count > 0)
             {
-                await parts.Store.ShowKeysAsync(heads, Visit, cancellationToken);
+                await store.ShowKeysAsync(heads, Visit, cancellationToken);
             }
 
             if (readsPage)
             {
                 var from = new StorePlace(StoreArea.Data, new Slot((ushort)_slot));
-                var last = await parts.Store.ShowAsync(from, _after, End, PageRecords, PageBytes, Visit, cancellationToken);
+                var last = await store.ShowAsync(from, _after, End, PageRecords, PageBytes, Visit, cancellationToken);
                 MoveTo(last?.Slot.Index ?? Slot.Count, last?.Key);
             }
         }
         catch (StoreException)
         {
             MoveTo(_slot + 1); // one damaged slot must not hide the others
-            _nextFullScan = Deadline.After(AfterFailure, parts.Time);
+            _nextFullScan = Deadline.After(AfterFailure, time);
         }
 
         _owed -= readsPage ? Math.Max(found, PageKeysMin) : 0;
@@ -114,7 +114,7 @@ internal sealed class CacheScanner(CoordinationParts parts, ExpiryQueue fieldTim
         {
             if (IsInFullScan)
             {
-                _nextScanForFields = Deadline.After(BetweenScansForFields, parts.Time);
+                _nextScanForFields = Deadline.After(BetweenScansForFields, time);
             }
 
             IsInFullScan = false;

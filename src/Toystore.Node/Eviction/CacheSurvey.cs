@@ -1,8 +1,9 @@
 using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
 
 namespace Toystore.Node.Eviction;
 
@@ -10,7 +11,14 @@ namespace Toystore.Node.Eviction;
 /// Asks all members for their shares of the caches, and for the keys that their clients have read. The asking node assigns each slot to
 /// one owner, so no key is counted twice. One survey runs at a time; <see cref="Answer"/> is safe to call from any thread.
 /// </summary>
-internal sealed class CacheSurvey(CoordinationParts parts, MarkedCaches caches)
+internal sealed class CacheSurvey(
+    CurrentCluster current,
+    IPeers links,
+    Replica replica,
+    HintStore hintStore,
+    TimeProvider time,
+    MarkedCaches caches
+)
 {
     private const int HintsMax = 64; // a member that has missed more writes is behind
 
@@ -31,21 +39,19 @@ internal sealed class CacheSurvey(CoordinationParts parts, MarkedCaches caches)
     /// <summary>True if a member has so many reads that its log may overflow before an idle node's next survey.</summary>
     public bool HasManyReads { get; private set; }
 
-    private UnixTime Now => UnixTime.From(parts.Time.GetUtcNow());
+    private UnixTime Now => UnixTime.From(time.GetUtcNow());
 
     /// <summary>Returns the answers, ascending by member; null if the survey has to be repeated with other assignments.</summary>
     public async Task<List<(NodeId Member, SurveyAnswer Answer)>?> RunAsync(CacheSet set, CancellationToken cancellationToken)
     {
-        var cluster = parts.Cluster.Now;
+        var cluster = current.Now;
         Assign(cluster);
         var slots = _peers.GetValueOrDefault(cluster.Self)?.Slots ?? new SlotSet();
         Array.ForEach(set.All, cache => cache.Index.Assign(slots));
         var isOver = Array.Exists(set.All, static cache => cache.Excess > 0);
         var question = new SurveyQuestion(set.Fingerprint, isOver, 0, slots, Array.ConvertAll(set.All, static cache => cache.WantedBytes));
         var others = _peers.Values.Where(peer => peer.Id != cluster.Self).ToList();
-        foreach (
-            var peer in others.Where(peer => peer.Standing != Standing.Away || parts.Time.GetElapsedTime(peer.AskedAt) >= BetweenProbes)
-        )
+        foreach (var peer in others.Where(peer => peer.Standing != Standing.Away || time.GetElapsedTime(peer.AskedAt) >= BetweenProbes))
         {
             peer.Call ??= AskAsync(cluster, peer, question with { ReadsFrom = peer.ReadsFrom, Slots = peer.Slots }, cancellationToken);
         }
@@ -96,7 +102,7 @@ internal sealed class CacheSurvey(CoordinationParts parts, MarkedCaches caches)
             caches.SurveyDue.Set();
         }
 
-        var ring = parts.Cluster.Now.Ring;
+        var ring = current.Now.Ring;
         var (keys, next) = set.Reads.Poll(question.ReadsFrom, Now);
         var reads = keys.Where(key => ring.AllOwners(key.Slot).Contains(from)).Select(key => (key, set.Reads.LastOf(key))).ToArray();
         return new PeerReply.Caches((AnswerOf(set, question) with { Reads = reads, ReadsNext = next }).Encode());
@@ -104,10 +110,10 @@ internal sealed class CacheSurvey(CoordinationParts parts, MarkedCaches caches)
 
     private SurveyAnswer AnswerOf(CacheSet set, SurveyQuestion question)
     {
-        var behind = parts.HintStore.Tallies().Where(static tally => tally.Count > HintsMax).Select(static tally => tally.Target).ToList();
-        if (Array.Exists(set.All, static cache => !cache.IsScanned) || parts.Replica.Known is { LackingCount: > 0 })
+        var behind = hintStore.Tallies().Where(static tally => tally.Count > HintsMax).Select(static tally => tally.Target).ToList();
+        if (Array.Exists(set.All, static cache => !cache.IsScanned) || replica.Known is { LackingCount: > 0 })
         {
-            behind.Add(parts.Cluster.Now.Self);
+            behind.Add(current.Now.Self);
         }
 
         var shares = set
@@ -129,9 +135,9 @@ internal sealed class CacheSurvey(CoordinationParts parts, MarkedCaches caches)
     )
     {
         var asked = Now;
-        peer.AskedAt = parts.Time.GetTimestamp();
+        peer.AskedAt = time.GetTimestamp();
         var request = new PeerRequest.Caches(question.Encode());
-        var reply = await parts.Peers.CallAsync(peer.Id, cluster.Epoch, request, Deadline.After(Timeout, parts.Time), cancellationToken);
+        var reply = await links.CallAsync(peer.Id, cluster.Epoch, request, Deadline.After(Timeout, time), cancellationToken);
         return reply is PeerReply.Caches(var bytes) ? SurveyAnswer.Decode(bytes.Span, asked, Now) : null;
     }
 

@@ -1,9 +1,10 @@
 using Microsoft.Extensions.Logging;
 using Toystore.Commands;
 using Toystore.Core;
-using Toystore.Node.Requests;
+using Toystore.Node.Cluster;
 using Toystore.Node.Runtime;
 using Toystore.Node.Watching;
+using Toystore.Storage;
 
 namespace Toystore.Node.Eviction;
 
@@ -12,7 +13,11 @@ namespace Toystore.Node.Eviction;
 /// cache that make up its excess, and evicts those that are in its own slots.
 /// </summary>
 internal sealed class Evictor(
-    CoordinationParts parts,
+    CurrentCluster current,
+    IStore store,
+    NodeLimits limits,
+    TimerWheel wheel,
+    TimeProvider time,
     MarkedCaches caches,
     CacheSurvey survey,
     ExpiredFields fields,
@@ -27,7 +32,7 @@ internal sealed class Evictor(
     private static readonly TimeSpan LongPause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(5);
 
-    private readonly CacheScanner _scanner = new(parts, fields.Timers);
+    private readonly CacheScanner _scanner = new(current, store, time, fields.Timers);
     private readonly Dictionary<KeyId, Task<Reply>> _underway = []; // the eviction of a large collection outlasts many surveys
     private Task _removingFields = Task.CompletedTask; // beside the surveys, for which writers wait
     private long _tidiedAt;
@@ -42,7 +47,7 @@ internal sealed class Evictor(
         Failed,
     }
 
-    private UnixTime Now => UnixTime.From(parts.Time.GetUtcNow());
+    private UnixTime Now => UnixTime.From(time.GetUtcNow());
 
     /// <inheritdoc/>
     public override void Start()
@@ -67,7 +72,7 @@ internal sealed class Evictor(
     }
 
     /// <summary>Returns this node's keys among the oldest ones of all shares that together have the excess bytes.</summary>
-    internal static IEnumerable<Candidate> Choose(IReadOnlyList<CacheShare> shares, long excess)
+    internal static IEnumerable<Candidate> Choose(IReadOnlyList<CachePortion> shares, long excess)
     {
         // A member's unlisted keys may be older than any key that comes after its last listed one.
         var known = shares
@@ -122,12 +127,12 @@ internal sealed class Evictor(
         else if (turn == Turn.Idle)
         {
             var pause = survey.HasManyReads ? LongPause : IdlePause;
-            using var timer = parts.Time.CreateTimer(_ => caches.SurveyDue.Set(), null, pause, Timeout.InfiniteTimeSpan);
+            using var timer = time.CreateTimer(_ => caches.SurveyDue.Set(), null, pause, Timeout.InfiniteTimeSpan);
             await caches.SurveyDue.WaitAsync();
         }
         else
         {
-            await Task.Delay(turn == Turn.Failed ? LongPause : ShortPause, parts.Time, Stopping);
+            await Task.Delay(turn == Turn.Failed ? LongPause : ShortPause, time, Stopping);
         }
     }
 
@@ -141,7 +146,7 @@ internal sealed class Evictor(
         catch (Exception problem) when (problem is not (OperationCanceledException or ObjectDisposedException))
         {
             logger.EvictionFailed(problem);
-            await Task.Delay(StallTime, parts.Time, Stopping);
+            await Task.Delay(StallTime, time, Stopping);
             return Turn.Failed;
         }
     }
@@ -165,7 +170,7 @@ internal sealed class Evictor(
         foreach (var (index, cache) in set.All.Index())
         {
             var shares = answers.ConvertAll(each => (each.Member, Share: each.Answer.Shares[index]));
-            var allowance = cache.Update(shares, parts.Time.GetTimestamp());
+            var allowance = cache.Update(shares, time.GetTimestamp());
             CheckStall(cache);
             cache.Gate.EndSurvey(measured[index], cache.IsStalled ? long.MaxValue : allowance);
             if (cache.Excess > 0)
@@ -177,7 +182,7 @@ internal sealed class Evictor(
 
         if (evictions.Count > 0)
         {
-            await Alarm.EndsBeforeAsync(Task.WhenAll(evictions), Deadline.After(LongPause, parts.Time), parts.Wheel);
+            await Alarm.EndsBeforeAsync(Task.WhenAll(evictions), Deadline.After(LongPause, time), wheel);
         }
 
         if (await CollectEvictionsAsync() is { } outcome)
@@ -194,16 +199,16 @@ internal sealed class Evictor(
         return over.Length > 0 ? Turn.Failed : Turn.Idle;
     }
 
-    private bool IsStuckFor(Cache cache, TimeSpan span) => cache.StuckSince is { } since && parts.Time.GetElapsedTime(since) >= span;
+    private bool IsStuckFor(Cache cache, TimeSpan span) => cache.StuckSince is { } since && time.GetElapsedTime(since) >= span;
 
     private void Tidy(CacheSet set)
     {
-        if (parts.Time.GetElapsedTime(_tidiedAt) < IdlePause / 2)
+        if (time.GetElapsedTime(_tidiedAt) < IdlePause / 2)
         {
             return;
         }
 
-        _tidiedAt = parts.Time.GetTimestamp();
+        _tidiedAt = time.GetTimestamp();
         if (_removingFields.IsCompleted)
         {
             _removingFields = RemoveFieldsAsync();
@@ -211,7 +216,7 @@ internal sealed class Evictor(
 
         foreach (var cache in set.All)
         {
-            if (cache.Index.Tidy(parts.Cluster.Now, Now))
+            if (cache.Index.Tidy(current.Now, Now))
             {
                 _scanner.Rescan(cache);
             }
@@ -251,9 +256,9 @@ internal sealed class Evictor(
     }
 
     // The caches that are too large share the evictions that may be under way. Those count towards the node's limit of requests.
-    private List<Task<Reply>> BeginEvictions(Cache cache, List<CacheShare> shares, int overCount)
+    private List<Task<Reply>> BeginEvictions(Cache cache, List<CachePortion> shares, int overCount)
     {
-        var underwayMax = Math.Clamp(parts.Limits.RequestsMax / 4, 1, CacheShare.KeysMax);
+        var underwayMax = Math.Clamp(limits.RequestsMax / 4, 1, CachePortion.KeysMax);
         var countMax = Math.Min(underwayMax - _underway.Count, Math.Max(1, underwayMax / overCount));
         var evictions = new List<Task<Reply>>();
         foreach (var candidate in Choose(shares, cache.Excess).Where(each => !_underway.ContainsKey(each.Id)).Take(countMax))

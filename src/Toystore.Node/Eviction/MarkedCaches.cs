@@ -3,10 +3,11 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Bytes;
 using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
-using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
 using Toystore.Node.Watching;
+using Toystore.Storage;
 
 namespace Toystore.Node.Eviction;
 
@@ -14,7 +15,14 @@ namespace Toystore.Node.Eviction;
 /// The caches that the topology marks, and the place where requests and stored writes are reported to them. While none is marked, each
 /// call only finds that out. Writes pass the <see cref="PurgeGate"/> here too. Safe to call from any thread.
 /// </summary>
-internal sealed class MarkedCaches(CoordinationParts parts, CacheMemory memory, ExpiryQueue fieldTimers)
+internal sealed class MarkedCaches(
+    CurrentCluster current,
+    IStore store,
+    NodeLimits limits,
+    TimeProvider time,
+    CacheMemory memory,
+    ExpiryQueue fieldTimers
+)
 {
     private const int RecordBytes = 64; // about what a record takes beside its key and value
 
@@ -24,7 +32,7 @@ internal sealed class MarkedCaches(CoordinationParts parts, CacheMemory memory, 
     public CacheSet? Now => _now;
 
     /// <summary>The gate for all writes while purging is behind.</summary>
-    public PurgeGate Purges { get; } = new(parts.Store.Trees, parts.Time);
+    public PurgeGate Purges { get; } = new(store.Trees, time);
 
     /// <summary>False if requests need not be reported.</summary>
     public bool WantsRequests => _now is not null || Purges.IsEngaged;
@@ -32,7 +40,7 @@ internal sealed class MarkedCaches(CoordinationParts parts, CacheMemory memory, 
     /// <summary>The signal that starts the next survey.</summary>
     public Signal SurveyDue { get; } = new();
 
-    private UnixTime Time => UnixTime.From(parts.Time.GetUtcNow());
+    private UnixTime Time => UnixTime.From(time.GetUtcNow());
 
     /// <summary>Returns the figures of the last survey; null if there are no caches.</summary>
     public IReadOnlyList<CacheStatus>? Status() =>
@@ -49,7 +57,7 @@ internal sealed class MarkedCaches(CoordinationParts parts, CacheMemory memory, 
     /// <summary>Takes the marks of the present topology. A cache keeps its state if it has the same keys as before.</summary>
     public void Follow()
     {
-        var (before, now) = parts.Cluster.While(cluster =>
+        var (before, now) = current.While(cluster =>
         {
             var last = _now;
             _now = SetOf(cluster.Topology, last);
@@ -172,7 +180,7 @@ internal sealed class MarkedCaches(CoordinationParts parts, CacheMemory memory, 
     // Estimates the bytes that a request adds, as if each argument became a record.
     private long BytesOf(StoreCommand command, Words request, int keyBytes)
     {
-        var padded = Math.Clamp(command.PadsTo?.Invoke(request) ?? 0, 0, parts.Limits.ValueBytesMax);
+        var padded = Math.Clamp(command.PadsTo?.Invoke(request) ?? 0, 0, limits.ValueBytesMax);
         var bytes = padded + (Math.Max(1L, request.Count - 2) * (RecordBytes + keyBytes));
         for (var word = 2; word < request.Count; word++)
         {
@@ -204,7 +212,7 @@ internal sealed class MarkedCaches(CoordinationParts parts, CacheMemory memory, 
                 return kept;
             }
 
-            var gate = new WriteGate(Cache.AllowanceOf(mark, topology.Members.Length), SurveyDue, parts.Time);
+            var gate = new WriteGate(Cache.AllowanceOf(mark, topology.Members.Length), SurveyDue, time);
             return new Cache(mark, new CacheIndex(memory, reads), gate);
         }
 

@@ -57,7 +57,7 @@ internal sealed record SurveyQuestion(ulong Fingerprint, bool IsOver, long Reads
 /// <param name="Reads">The reads of the sender's clients in the receiver's slots.</param>
 /// <param name="ReadsNext">The position in the log after these reads.</param>
 /// <param name="Shares">The sender's share of each cache.</param>
-internal sealed record SurveyAnswer(UnixTime Now, NodeId[] Behind, (KeyId Key, UnixTime At)[] Reads, long ReadsNext, CacheShare[] Shares)
+internal sealed record SurveyAnswer(UnixTime Now, NodeId[] Behind, (KeyId Key, UnixTime At)[] Reads, long ReadsNext, CachePortion[] Shares)
 {
     public ReadOnlyMemory<byte> Encode()
     {
@@ -117,16 +117,16 @@ internal sealed record SurveyAnswer(UnixTime Now, NodeId[] Behind, (KeyId Key, U
         }
 
         var next = Amount(ref from);
-        var shares = new CacheShare[from.Count(4, CacheMarks.CountMax)];
+        var shares = new CachePortion[from.Count(4, CacheMarks.CountMax)];
         foreach (ref var share in shares.AsSpan())
         {
-            var oldest = new OldKey[from.Count(2, CacheShare.KeysMax)];
+            var oldest = new OldKey[from.Count(2, CachePortion.KeysMax)];
             foreach (ref var key in oldest.AsSpan())
             {
                 key = new OldKey(new UnixTime(now - Amount(ref from)), Amount(ref from), Own: null);
             }
 
-            share = new CacheShare(Amount(ref from), oldest, from.Bool()) { Evicted = Amount(ref from) };
+            share = new CachePortion(Amount(ref from), oldest, from.Bool()) { Evicted = Amount(ref from) };
         }
 
         return from.IsWhole ? new SurveyAnswer(new UnixTime(now), behind, reads, next, shares) : null;
@@ -142,7 +142,7 @@ internal sealed record SurveyAnswer(UnixTime Now, NodeId[] Behind, (KeyId Key, U
 /// <param name="Bytes">The size of the part.</param>
 /// <param name="Oldest">The least recently used keys, the oldest first.</param>
 /// <param name="HasMore">True if the member could list further keys.</param>
-internal sealed record CacheShare(long Bytes, IReadOnlyList<OldKey> Oldest, bool HasMore)
+internal sealed record CachePortion(long Bytes, IReadOnlyList<OldKey> Oldest, bool HasMore)
 {
     /// <summary>The most keys that a member lists.</summary>
     public const int KeysMax = 1024;

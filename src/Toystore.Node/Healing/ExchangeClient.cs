@@ -12,7 +12,7 @@ using Toystore.Storage;
 namespace Toystore.Node.Healing;
 
 /// <summary>
-/// Asks other members the questions that <see cref="RoundsService"/> answers, and carries out the exchanges that this node begins.
+/// Asks other members the questions that <see cref="RepairService"/> answers, and carries out the exchanges that this node begins.
 /// </summary>
 /// <remarks>
 /// An <see cref="Exchange"/> has one page in flight, so a long link would limit it to 64 records a round trip. There the differing slots
@@ -24,7 +24,7 @@ internal sealed class ExchangeClient(
     IPeers links,
     IStore store,
     SlotReader reader,
-    RoundsService rounds,
+    RepairService rounds,
     ExchangeResults results,
     HealingPace pace,
     HealingTiming timing,

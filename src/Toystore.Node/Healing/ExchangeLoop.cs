@@ -18,7 +18,7 @@ namespace Toystore.Node.Healing;
 internal sealed partial class ExchangeLoop(
     Func<ClusterSnapshot> cluster,
     ExchangeClient run,
-    RoundsService rounds,
+    RepairService rounds,
     Marks marks,
     Introductions introductions,
     KnownSlots known,
@@ -352,7 +352,7 @@ internal sealed partial class ExchangeLoop(
     private async Task<bool> ExchangeAsync(NodeId other, Course course)
     {
         // The other owner may be refilling from this one, and must not count an older disk for that.
-        if (introductions.MayRevealRollback(other))
+        if (introductions.MayRevealOlderDisk(other))
         {
             await GreetAsync([other]);
             if (!introductions.HasAnyAnswer)

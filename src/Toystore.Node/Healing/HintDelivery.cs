@@ -10,7 +10,7 @@ namespace Toystore.Node.Healing;
 
 /// <summary>
 /// Delivers hints to the owners that missed the writes, once these can be reached: page by page, in the order of the disk, at the pace that
-/// the receiver grants (<see cref="HintRoom"/>). A hint is removed when the owner has merged it with an fsync, unless it has changed
+/// the receiver grants (<see cref="HintPace"/>). A hint is removed when the owner has merged it with an fsync, unless it has changed
 /// meanwhile. If the owner no longer owns the slot, or is no longer a member, the present owners get the hint. A distant owner gets
 /// many pages at a time (<see cref="HintWindow"/>).
 /// </summary>

@@ -12,7 +12,7 @@ internal sealed class HintWindow
     /// <summary>The maximum size of a page that has more than one hint, in bytes.</summary>
     public const int PageBytes = 64 << 10;
 
-    private const int BacklogPageHints = 2 * HintRoom.WidePageHints;
+    private const int BacklogPageHints = 2 * HintPace.WidePageHints;
     private const int BacklogMin = 1024;
     private const int PagesMax = 32; // half of the calls that a link takes
     private const int SamplesMin = 4;
@@ -33,9 +33,9 @@ internal sealed class HintWindow
     /// away. The largest page tells the owner that it is far behind (<see cref="Requests.CatchUp"/>).
     /// </summary>
     public int PageHints(long backlog) =>
-        IsWide ? HintRoom.WidePageHints
+        IsWide ? HintPace.WidePageHints
         : backlog >= BacklogMin ? BacklogPageHints
-        : HintRoom.SmallPageHints;
+        : HintPace.SmallPageHints;
 
     /// <summary>True if the next page has to wait for one of those in flight.</summary>
     public bool IsFull(int pages, long bytes) => pages >= _pages || bytes >= _pages * PageBytes;

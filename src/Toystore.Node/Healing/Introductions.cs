@@ -113,7 +113,7 @@ internal sealed class Introductions(
     }
 
     /// <summary>True if this node relies on the disk of an earlier process, and a member has yet to say what it remembers of it.</summary>
-    public bool MayRevealRollback(NodeId other) => !known.IsNew && !HasFoundOlderDisk && !HasAnswered(other);
+    public bool MayRevealOlderDisk(NodeId other) => !known.IsNew && !HasFoundOlderDisk && !HasAnswered(other);
 
     /// <summary>Ends the moment in which other members may say what they remember of this disk.</summary>
     public void Open() => _isOpen = true;

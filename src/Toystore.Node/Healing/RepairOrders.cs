@@ -30,7 +30,7 @@ internal sealed class RepairOrders(
     public double Share => work.Foreground.Look().Share;
 
     /// <summary>The number of records that are damaged and not restored yet.</summary>
-    public int Damaged => work.Mender.Count;
+    public int Damaged => work.Repairer.Count;
 
     /// <summary>The progress of verifying the disk; null if that is switched off.</summary>
     public ScrubProgress? Scrub => work.Scrubber.IsOn ? work.Scrubber.Progress : null;
@@ -114,4 +114,4 @@ internal sealed class RepairOrders(
 }
 
 /// <summary>The work behind clients' requests, and its limits.</summary>
-internal sealed record BackgroundWork(HealingPace Pace, Foreground Foreground, RecordMender Mender, Scrubber Scrubber);
+internal sealed record BackgroundWork(HealingPace Pace, Foreground Foreground, RecordRepairer Repairer, Scrubber Scrubber);

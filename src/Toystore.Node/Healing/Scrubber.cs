@@ -16,7 +16,7 @@ namespace Toystore.Node.Healing;
 internal sealed class Scrubber(
     IStore store,
     Replica replica,
-    RecordMender mender,
+    RecordRepairer repairer,
     HintStore hintStore,
     Foreground foreground,
     ScrubLimits limits,
@@ -99,7 +99,7 @@ internal sealed class Scrubber(
             catch (StoreException problem)
             {
                 Log.NotScrubbed(logger, first, problem.Message);
-                await mender.SearchAsync(first);
+                await repairer.SearchAsync(first);
                 (unreadable ??= new()).Add(first);
                 slot = slot + 1;
                 last = null;
@@ -111,7 +111,7 @@ internal sealed class Scrubber(
                 var held = replica.Decode(record);
                 if (held.Unknowing)
                 {
-                    mender.Add(record.Key.Key);
+                    repairer.Add(record.Key.Key);
                 }
 
                 heads.See(record.Key, held.Container);
@@ -129,7 +129,7 @@ internal sealed class Scrubber(
         heads.EndSlot();
         if (unreadable is not null)
         {
-            await mender.SearchOwnAsync(unreadable);
+            await repairer.SearchOwnAsync(unreadable);
         }
     }
 

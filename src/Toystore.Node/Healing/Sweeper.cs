@@ -46,7 +46,7 @@ internal sealed class Sweeper(
     private TimeSpan _worked; // the time worked since the last pause
 
     /// <summary>Returns the time between the rise of a slot's floor and its sweep.</summary>
-    public Func<Slot, TimeSpan> Patience { get; init; } = static _ => TimeSpan.Zero;
+    public Func<Slot, TimeSpan> WaitTimeout { get; init; } = static _ => TimeSpan.Zero;
 
     /// <summary>Called when slots begin to wait for their sweep.</summary>
     public Action Announce { get; init; } = static () => { };
@@ -86,7 +86,7 @@ internal sealed class Sweeper(
             if (untidy.Has(slot, floors[slot]) && Interlocked.Exchange(ref _isQueued[slot.Index], 1) == 0)
             {
                 _risen.Writer.TryWrite((slot, time.GetTimestamp()));
-                isWaiting |= Patience(slot) > TimeSpan.Zero;
+                isWaiting |= WaitTimeout(slot) > TimeSpan.Zero;
             }
         }
 
@@ -135,7 +135,7 @@ internal sealed class Sweeper(
         }
     }
 
-    private TimeSpan WaitOf((Slot Slot, long RoseAt) risen) => Patience(risen.Slot) - time.GetElapsedTime(risen.RoseAt);
+    private TimeSpan WaitOf((Slot Slot, long RoseAt) risen) => WaitTimeout(risen.Slot) - time.GetElapsedTime(risen.RoseAt);
 
     private bool IsLate((Slot Slot, long RoseAt) risen) => -WaitOf(risen) >= LateAfter;
 

@@ -28,7 +28,7 @@ internal static class StoreOpening
             RecordCacheBytes = options.RecordCacheBytes,
             WriteBufferBytes = 512 << 20, // one sorted file for each file of the log: the fewer files, the less merging
             FreeBytesReserve = options.FreeBytesReserve,
-            QueueBytesMax = MemoryShares.OfProcess.DiskQueue,
+            QueueBytesMax = MemoryBudgets.OfProcess.DiskQueue,
         };
         IStore store;
         try

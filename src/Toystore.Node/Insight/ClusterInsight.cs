@@ -2,15 +2,16 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
 
 namespace Toystore.Node.Insight;
 
 /// <summary>
 /// Gathers the slow, hot and big keys of all members. Each method takes the user whose keys are shown, or null for all keys.
 /// </summary>
-internal sealed class ClusterInsight(CoordinationParts parts, LocalInsight local)
+internal sealed class ClusterInsight(CurrentCluster current, IPeers peers, TimeProvider time, LocalInsight local)
 {
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan PageTimeout = TimeSpan.FromSeconds(10);
@@ -45,13 +46,13 @@ internal sealed class ClusterInsight(CoordinationParts parts, LocalInsight local
     )
     {
         var scan = new SizeScan(prefix);
-        var nextReport = Deadline.After(TimeSpan.Zero, parts.Time);
-        while (scan.Next(parts.Cluster.Now.Local.Ring) is var (owner, query))
+        var nextReport = Deadline.After(TimeSpan.Zero, time);
+        while (scan.Next(current.Now.Local.Ring) is var (owner, query))
         {
-            if (nextReport.HasPassed(parts.Time))
+            if (nextReport.HasPassed(time))
             {
                 yield return scan.ToReport(rows);
-                nextReport = Deadline.After(BetweenReports, parts.Time);
+                nextReport = Deadline.After(BetweenReports, time);
             }
 
             var reply = await AskAndPauseAsync(owner, new InsightQuestion(user) { Sizes = query }, cancellationToken);
@@ -78,10 +79,10 @@ internal sealed class ClusterInsight(CoordinationParts parts, LocalInsight local
         try
         {
             await Task.Yield(); // a store in memory never waits, and this thread serves sockets too
-            var began = parts.Time.GetTimestamp();
+            var began = time.GetTimestamp();
             var reply = await AskAsync(owner, question, PageTimeout, cancellationToken);
-            var took = parts.Time.GetElapsedTime(began);
-            await Task.Delay((took < PauseMax ? took : PauseMax) * ((2 * scans) - 1), parts.Time, cancellationToken);
+            var took = time.GetElapsedTime(began);
+            await Task.Delay((took < PauseMax ? took : PauseMax) * ((2 * scans) - 1), time, cancellationToken);
             return reply;
         }
         finally
@@ -95,7 +96,7 @@ internal sealed class ClusterInsight(CoordinationParts parts, LocalInsight local
         CancellationToken cancellationToken
     )
     {
-        Member[] members = [.. parts.Cluster.Now.Topology.Members];
+        Member[] members = [.. current.Now.Topology.Members];
         var replies = await Task.WhenAll(members.Select(member => AskAsync(member.Id, question, AnswerTimeout, cancellationToken)));
         cancellationToken.ThrowIfCancellationRequested();
         var answers = Array.ConvertAll(replies, AnswerOf);
@@ -106,16 +107,16 @@ internal sealed class ClusterInsight(CoordinationParts parts, LocalInsight local
     // A member learns this node's topology before it answers, so it applies rights that are at least as new.
     private async Task<PeerReply> AskAsync(NodeId member, InsightQuestion question, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var cluster = parts.Cluster.Now;
+        var cluster = current.Now;
         var request = new PeerRequest.Insight(JsonSerializer.SerializeToUtf8Bytes(question, InsightJson.Default.InsightQuestion));
         if (member != cluster.Self)
         {
-            return await parts.Peers.CallAsync(member, cluster.Epoch, request, Deadline.After(timeout, parts.Time), cancellationToken);
+            return await peers.CallAsync(member, cluster.Epoch, request, Deadline.After(timeout, time), cancellationToken);
         }
 
         try
         {
-            return await local.AnswerAsync(request, cancellationToken).AsTask().WaitAsync(timeout, parts.Time, cancellationToken);
+            return await local.AnswerAsync(request, cancellationToken).AsTask().WaitAsync(timeout, time, cancellationToken);
         }
         catch (Exception problem) when (problem is TimeoutException or ObjectDisposedException)
         {

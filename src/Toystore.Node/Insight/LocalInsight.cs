@@ -2,13 +2,15 @@ using System.Text.Json;
 using Toystore.Core;
 using Toystore.Core.Access;
 using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
+using Toystore.Storage;
 
 namespace Toystore.Node.Insight;
 
 /// <summary>Answers questions about this node's slow, hot and big keys. Keys that the user may not read never leave the node.</summary>
-internal sealed class LocalInsight(CoordinationParts parts, ClientActivity? activity)
+internal sealed class LocalInsight(CurrentCluster current, IStore store, Replica replica, TimeProvider time, ClientActivity? activity)
 {
     private const int ClientNameMax = 128;
     private const int HotKeysMax = 2 * InsightLimits.RowsMax; // a key may rank lower here than in the whole cluster
@@ -29,7 +31,9 @@ internal sealed class LocalInsight(CoordinationParts parts, ClientActivity? acti
         var answer = new InsightAnswer(
             question.Slow is { } last ? Slow(last, permit) : null,
             question.Hot && activity is not null ? Hot(activity.Sampler.Read(), permit) : null,
-            question.Sizes is { } query ? await new SizePageReader(parts, query, permit).ReadAsync(cancellationToken) : null
+            question.Sizes is { } query
+                ? await new SizePageReader(current, store, replica, time, query, permit).ReadAsync(cancellationToken)
+                : null
         );
         return new PeerReply.Insight(JsonSerializer.SerializeToUtf8Bytes(answer, InsightJson.Default.InsightAnswer));
     }
@@ -99,7 +103,7 @@ internal sealed class LocalInsight(CoordinationParts parts, ClientActivity? acti
                 .Take(InsightLimits.RowsMax)
                 .Select(entry => new SlowCommand(
                     entry.At,
-                    parts.Cluster.Now.Self.ToString(),
+                    current.Now.Self.ToString(),
                     entry.Command!,
                     Databases.Of(entry.Key),
                     entry.Key.Length == 0 ? null : Printable.Escaped(Databases.NameOf(entry.Key)),
@@ -115,7 +119,7 @@ internal sealed class LocalInsight(CoordinationParts parts, ClientActivity? acti
 
     private Permit? PermitOf(string? name)
     {
-        var access = parts.Cluster.Now.Topology.Access;
+        var access = current.Now.Topology.Access;
         return name is null ? Permit.Everything
             : access.Find(name) is { IsOn: true } user ? access.PermitOf(user)
             : null;

@@ -3,8 +3,9 @@ using Toystore.Core;
 using Toystore.Core.Access;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
 using Toystore.Node.Collections;
-using Toystore.Node.Requests;
+using Toystore.Node.Copies;
 using Toystore.Storage;
 
 namespace Toystore.Node.Insight;
@@ -16,7 +17,14 @@ namespace Toystore.Node.Insight;
 /// Element records are scattered over their slot, and one slot may hold millions of collections. So elements are skipped where the scan
 /// meets them, and looked up by name when it reaches their key. Only one collection is unfinished at a time.
 /// </remarks>
-internal sealed class SizePageReader(CoordinationParts parts, SizeQuery query, Permit permit)
+internal sealed class SizePageReader(
+    CurrentCluster current,
+    IStore store,
+    Replica replica,
+    TimeProvider time,
+    SizeQuery query,
+    Permit permit
+)
 {
     private const int PageRecords = 2048;
     private const int ReadRecords = 512;
@@ -24,7 +32,7 @@ internal sealed class SizePageReader(CoordinationParts parts, SizeQuery query, P
     private const int ReadCost = 4; // each call to the store counts as this many records
 
     private readonly SizeTotals _totals = new();
-    private readonly UnixTime _now = UnixTime.From(parts.Time.GetUtcNow());
+    private readonly UnixTime _now = UnixTime.From(time.GetUtcNow());
     private SizeCursor? _cursor = query.From;
     private int _recordsLeft = PageRecords;
 
@@ -59,7 +67,7 @@ internal sealed class SizePageReader(CoordinationParts parts, SizeQuery query, P
     private static long SizeOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> record) =>
         (long)key.Length + record.Length + LargeRecord.MissingLengthOf(record);
 
-    private bool HasWhole(Slot slot) => parts.Cluster.Now.Whole.PositionToRead(slot) >= 0 && parts.Replica.Known?.Knows(slot) != false;
+    private bool HasWhole(Slot slot) => current.Now.Whole.PositionToRead(slot) >= 0 && replica.Known?.Knows(slot) != false;
 
     // Counts the next keys of a slot. Returns true at its end.
     private async ValueTask<bool> AdvanceAsync(Slot slot, CancellationToken cancellationToken)
@@ -69,7 +77,7 @@ internal sealed class SizePageReader(CoordinationParts parts, SizeQuery query, P
             return false;
         }
 
-        if (parts.Store.Trees.IsReady(slot) && parts.Store.Trees.KeysOf(slot) == 0)
+        if (store.Trees.IsReady(slot) && store.Trees.KeysOf(slot) == 0)
         {
             return true;
         }
@@ -78,7 +86,7 @@ internal sealed class SizePageReader(CoordinationParts parts, SizeQuery query, P
         var after = _cursor is null ? default(Key?) : Key.From(_cursor.After);
         var found = new List<(byte[] Key, byte[] Record)>();
         _recordsLeft -= ReadCost;
-        var last = await parts.Store.ShowAsync(place, after, place, ReadRecords, ReadBytes, Visit, cancellationToken);
+        var last = await store.ShowAsync(place, after, place, ReadRecords, ReadBytes, Visit, cancellationToken);
         foreach (var (key, record) in found)
         {
             _cursor = new SizeCursor(key, await CountAsync(key, record, cancellationToken));
@@ -124,7 +132,7 @@ internal sealed class SizePageReader(CoordinationParts parts, SizeQuery query, P
 
     private void AddToTotals(byte[] key, string type, long bytes)
     {
-        var isEvictable = parts.Cluster.Now.Topology.Settings.Caches.WouldJoin(key, query.Prefix.Length);
+        var isEvictable = current.Now.Topology.Settings.Caches.WouldJoin(key, query.Prefix.Length);
         _totals.Add(key, type, bytes, query.Prefix.Length, isEvictable);
     }
 
@@ -142,12 +150,12 @@ internal sealed class SizePageReader(CoordinationParts parts, SizeQuery query, P
         }
 
         return container.Has(ValueKind.Collection) || container.Has(ValueKind.Counter)
-            ? (await parts.Replica.ReadRecordAsync(place.Key, cancellationToken)).Container
+            ? (await replica.ReadRecordAsync(place.Key, cancellationToken)).Container
             : container;
     }
 
     private bool HasValue(Key key, Container container) =>
-        Presentation.Values(container, parts.Cluster.Now.Topology.PolicyFor(key), _now).Length > 0;
+        Presentation.Values(container, current.Now.Topology.PolicyFor(key), _now).Length > 0;
 
     // Adds up the elements of the cursor's collection, if it has one. Returns false if the page is full before their end.
     private async ValueTask<bool> TryFinishCollectionAsync(CancellationToken cancellationToken)
@@ -159,7 +167,7 @@ internal sealed class SizePageReader(CoordinationParts parts, SizeQuery query, P
                 return false;
             }
 
-            var names = await parts.Store.NamesAsync(ElementKeys.PrefixOf(Key.From(key)), collection.From, ReadRecords, cancellationToken)
+            var names = await store.NamesAsync(ElementKeys.PrefixOf(Key.From(key)), collection.From, ReadRecords, cancellationToken)
                 ?? throw new StoreException("The index of key names is still being built.");
             var bytes = collection.Bytes + await SizeOfElementsAsync(names, collection.Generations, cancellationToken);
             if (names.Count == ReadRecords)
@@ -180,7 +188,7 @@ internal sealed class SizePageReader(CoordinationParts parts, SizeQuery query, P
     {
         var bytes = 0L;
         _recordsLeft -= 2 * ReadCost;
-        await parts.Store.ShowKeysAsync(names, Visit, cancellationToken);
+        await store.ShowKeysAsync(names, Visit, cancellationToken);
         return bytes;
 
         void Visit(in StorePlace place, ReadOnlySpan<byte> key, ReadOnlySpan<byte> record)

@@ -32,8 +32,8 @@ internal static class JobCodec
     private const int DepthMax = Commands.Scripts.ScriptReplies.NestingMax + 100;
 
     /// <summary>The error in the place of a reply that does not fit into a frame.</summary>
-    public static readonly Reply TooLarge = new Reply.Error(
-        $"ERR The reply exceeds {BytesMax >> 20} MiB, the limit between nodes; nothing was done. Ask for it in parts."
+    public static readonly Reply TooLarge = SizeErrors.Of(
+        $"The reply exceeds {BytesMax >> 20} MiB, the limit between nodes; nothing was done. Ask for it in parts."
     );
 
     /// <summary>
@@ -430,21 +430,21 @@ internal static class JobCodec
             Tag.Boolean => new Reply.Boolean(from.Bool()),
             Tag.Bulk => new Reply.Bulk(ReadBytes(ref from)),
             Tag.Simple => new Reply.Simple(Encoding.UTF8.GetString(ReadBytes(ref from).Span)),
-            Tag.Error => new Reply.Error(Encoding.UTF8.GetString(ReadBytes(ref from).Span)),
+            Tag.Error => SizeErrors.FromText(Encoding.UTF8.GetString(ReadBytes(ref from).Span)),
             Tag.Verbatim => new Reply.Verbatim(Encoding.UTF8.GetString(ReadBytes(ref from).Span)),
             Tag.Again => Reply.SendAgain.Instance,
             Tag.Alone => Reply.SendAlone.Instance,
             var tag => Joined(tag, ReadReplies(ref from, depth)) ?? Fail(ref from),
         };
 
-    // Errors travel as text, and this is the only place that parses it. An error inside an array is a result, and has no cause.
+    // Errors travel as text, so their causes are parsed here. An error inside an array is a result, and has no cause.
     private static Reply WithCause(Reply reply) =>
         reply switch
         {
             Reply.Error { Cause: not null } => reply,
             Reply.Stale(Reply.Error error) => new Reply.Stale(WithCause(error)),
             Reply.Error error when Refusals.Find(error.Detail) is { } refusal => Errors.Of(refusal),
-            Reply.Error error when CauseOf(error) is { } cause => error with { Cause = cause },
+            Reply.Error error when CauseOf(error) is { } cause => new Reply.Error(error.Text) { Cause = cause },
             _ => reply,
         };
 

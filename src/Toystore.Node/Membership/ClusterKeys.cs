@@ -13,7 +13,7 @@ namespace Toystore.Node.Membership;
 /// </summary>
 internal sealed class ClusterKeys(NodeId self, Func<Topology> topology, KeyDistribution distribution) : IClusterKeys
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(2);
 
     /// <inheritdoc/>
     public async ValueTask<KeysReport> KeysAsync(CancellationToken cancellationToken = default)
@@ -206,7 +206,7 @@ internal sealed class ClusterKeys(NodeId self, Func<Topology> topology, KeyDistr
         var members = topology().Members.ToArray().Select(member => member.Id).Order().ToList();
         var asked = members
             .Where(node => node != self && !without.Contains(node))
-            .Select(node => (Node: node, Asking: distribution.AskAsync(Order(KeyStep.Tell, node), Patience, cancellationToken).AsTask()))
+            .Select(node => (Node: node, Asking: distribution.AskAsync(Order(KeyStep.Tell, node), WaitTimeout, cancellationToken).AsTask()))
             .ToList();
         var states = members.ConvertAll(node => new State(node) { IsLeftOut = without.Contains(node) });
         foreach (var (node, asking) in asked)
@@ -222,7 +222,7 @@ internal sealed class ClusterKeys(NodeId self, Func<Topology> topology, KeyDistr
             && newest.Revision > distribution.Ring.Revision
         )
         {
-            await distribution.CatchUpAsync(most.Node, Patience, cancellationToken);
+            await distribution.CatchUpAsync(most.Node, WaitTimeout, cancellationToken);
         }
 
         states.Find(each => each.Node == self)!.Answer = await distribution.DoAsync(Order(KeyStep.Tell, self), cancellationToken);
@@ -270,7 +270,7 @@ internal sealed class ClusterKeys(NodeId self, Func<Topology> topology, KeyDistr
     {
         if (order.To != self)
         {
-            return await distribution.AskAsync(order, Patience, cancellationToken);
+            return await distribution.AskAsync(order, WaitTimeout, cancellationToken);
         }
 
         var answer = await distribution.DoAsync(order, cancellationToken);

@@ -178,7 +178,7 @@ internal sealed class KeyDistribution
     /// <returns>The answer, null if there is none; and the problem, if there is one, in words that come after "n1: ".</returns>
     public async ValueTask<(KeyAnswer? Answer, string Problem)> AskAsync(
         KeyOrder order,
-        TimeSpan patience,
+        TimeSpan timeout,
         CancellationToken cancellationToken
     )
     {
@@ -189,7 +189,7 @@ internal sealed class KeyDistribution
         }
 
         var ring = seal.Keys;
-        var deadline = Deadline.After(patience, _time);
+        var deadline = Deadline.After(timeout, _time);
         KeyAnswer? notOpened = null;
         for (var i = 0; i < ring.Keys.Length + (ring.TakesOpen ? 1 : 0); i++)
         {
@@ -237,11 +237,11 @@ internal sealed class KeyDistribution
 
     /// <summary>Takes over the keys of another member if that member has changed them more often.</summary>
     /// <returns>A task that ends when the keys are taken over, or cannot be.</returns>
-    public async ValueTask CatchUpAsync(NodeId with, TimeSpan patience, CancellationToken cancellationToken)
+    public async ValueTask CatchUpAsync(NodeId with, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var ring = Ring;
         var order = new KeyOrder(ring.Keys.IsEmpty ? KeyStep.Tell : KeyStep.Give, _self, with, NewQuestion()) { Expected = ring.Revision };
-        var (answer, problem) = await AskAsync(order, patience, cancellationToken);
+        var (answer, problem) = await AskAsync(order, timeout, cancellationToken);
         if (answer is { End: KeyEnd.NotOpened } && !answer.Keys.IsEmpty)
         {
             Complain(with, problem);

@@ -80,12 +80,12 @@ internal sealed partial class MembershipLoop
         Finish(after);
     }
 
-    private async Task<PeerReply> CallAsync(NodeId node, PeerRequest request, TimeSpan patience)
+    private async Task<PeerReply> CallAsync(NodeId node, PeerRequest request, TimeSpan timeout)
     {
         Count(node, 1);
         try
         {
-            return await _links.CallAsync(node, Epoch, request, Deadline.After(patience, _time), _stopping.Token);
+            return await _links.CallAsync(node, Epoch, request, Deadline.After(timeout, _time), _stopping.Token);
         }
         finally
         {

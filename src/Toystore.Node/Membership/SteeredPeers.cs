@@ -10,9 +10,9 @@ namespace Toystore.Node.Membership;
 /// <summary>
 /// The other nodes, as their links and membership together see them. The later evidence counts: a verdict of membership holds until the
 /// link has had an answer after it, except for a node that has left, which still answers what it was asked before. A suspect is asked last;
-/// if its link is silent too, it is not counted on. A node that is held dead, or has left, counts as one that refuses connections. Requests
-/// to it fail at once, so they cost nobody a timeout; only questions for its status are still sent. Membership itself goes on probing the
-/// node, and brings it back once it takes requests.
+/// if its link is silent too, it is not counted on. A node that is declared dead, or has left, counts as one that refuses connections.
+/// Requests to it fail at once, so they cost nobody a timeout; only questions for its status are still sent. Membership itself goes on
+/// probing the node, and brings it back once it takes requests.
 /// </summary>
 /// <param name="links">The links to the other nodes.</param>
 /// <param name="verdicts">Returns the verdict of membership on a node; null if it knows nothing of the node.</param>

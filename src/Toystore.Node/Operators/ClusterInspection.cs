@@ -15,7 +15,7 @@ namespace Toystore.Node.Operators;
 internal sealed class ClusterInspection(Func<ClusterSnapshot> cluster, Replica replica, NodeMemory memory, IPeers peers, TimeProvider time)
     : IClusterInspection
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(1);
 
     private readonly MemberCalls _calls = new(peers, time);
 
@@ -33,7 +33,7 @@ internal sealed class ClusterInspection(Func<ClusterSnapshot> cluster, Replica r
     {
         var snapshot = cluster().Whole;
         var slot = Slot.Of(key);
-        var deadline = Deadline.After(Patience, time);
+        var deadline = Deadline.After(WaitTimeout, time);
         var asked = snapshot
             .Ring.Placement(slot)
             .All.ToArray()
@@ -72,7 +72,7 @@ internal sealed class ClusterInspection(Func<ClusterSnapshot> cluster, Replica r
 
         try
         {
-            var held = await replica.ReadAsync(key, cancellationToken).AsTask().WaitAsync(Patience, time, cancellationToken);
+            var held = await replica.ReadAsync(key, cancellationToken).AsTask().WaitAsync(WaitTimeout, time, cancellationToken);
             return held.Trouble == RecordTrouble.Unreadable
                 ? new PeerReply.Failed(HeldContainer.CannotBeRead)
                 : new PeerReply.Held(held.Container, held.Unknowing);

@@ -8,7 +8,7 @@ namespace Toystore.Node.Operators;
 /// <summary>Puts an operator's question to several members at once, and gives them a second to answer.</summary>
 internal sealed class MemberCalls(IPeers peers, TimeProvider time)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>Returns the replies of the members that are asked, in the topology's order. This node's own needs no call.</summary>
     public async Task<List<(Member Member, PeerReply Reply)>> AskAsync(
@@ -19,7 +19,7 @@ internal sealed class MemberCalls(IPeers peers, TimeProvider time)
         CancellationToken cancellationToken
     )
     {
-        var deadline = Deadline.After(Patience, time);
+        var deadline = Deadline.After(WaitTimeout, time);
         var members = snapshot.Topology.Members.ToArray().Where(isAsked).ToList();
         var calls = members.ConvertAll(member =>
             member.Id == snapshot.Self

@@ -1,8 +1,10 @@
 using System.Diagnostics.Metrics;
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Node.Cluster;
 using Toystore.Node.Requests;
 using Toystore.Node.Routing;
+using Toystore.Node.Runtime;
 using Toystore.Queues;
 
 namespace Toystore.Node.Operators;
@@ -11,7 +13,14 @@ namespace Toystore.Node.Operators;
 /// The dead letters and the oldest job of each work queue, so that alerts fire even if no worker runs. The reachable member with the lowest
 /// id reports all queues. It reads them in the background when its metrics are collected, so the values are those of an earlier collection.
 /// </summary>
-internal sealed class QueueMetrics(CoordinationParts parts, KeyLister lister, CommandRouter commands)
+internal sealed class QueueMetrics(
+    CurrentCluster current,
+    LeaderCalls leaders,
+    NodeLimits limits,
+    TimeProvider time,
+    KeyLister lister,
+    CommandRouter commands
+)
 {
     private const int QueuesMax = 1000; // of a database
     private static readonly TimeSpan AgeMax = TimeSpan.FromSeconds(30);
@@ -34,8 +43,8 @@ internal sealed class QueueMetrics(CoordinationParts parts, KeyLister lister, Co
 
     private IEnumerable<Measurement<double>> Observe(Func<Backlog, double> valueOf)
     {
-        var self = parts.Cluster.Now.Self;
-        if (parts.Leaders.Others().Exists(other => other.CompareTo(self) < 0 && parts.Leaders.CanReach(other)))
+        var self = current.Now.Self;
+        if (leaders.Others().Exists(other => other.CompareTo(self) < 0 && leaders.CanReach(other)))
         {
             _backlogs = [];
         }
@@ -55,9 +64,9 @@ internal sealed class QueueMetrics(CoordinationParts parts, KeyLister lister, Co
     {
         try
         {
-            if (_readAt is not { } last || parts.Time.GetElapsedTime(last) >= AgeMax)
+            if (_readAt is not { } last || time.GetElapsedTime(last) >= AgeMax)
             {
-                _readAt = parts.Time.GetTimestamp();
+                _readAt = time.GetTimestamp();
                 _backlogs = await ReadAllAsync();
             }
         }
@@ -88,7 +97,7 @@ internal sealed class QueueMetrics(CoordinationParts parts, KeyLister lister, Co
     }
 
     private ValueTask<ListOutcome> ListAsync(ListOptions options) =>
-        lister.ListAsync(parts.Cluster.Now, options, silent: [], Deadline.After(parts.Limits.Timeout, parts.Time), CancellationToken.None);
+        lister.ListAsync(current.Now, options, silent: [], Deadline.After(limits.Timeout, time), CancellationToken.None);
 
     // A job whose lease has expired waits for a worker too. Returns null if the queue cannot be read.
     private async Task<Backlog?> ReadAsync(QueueKeys queue, int database)
@@ -101,7 +110,7 @@ internal sealed class QueueMetrics(CoordinationParts parts, KeyLister lister, Co
             return null;
         }
 
-        var ageMs = parts.Time.GetUtcNow().ToUnixTimeMilliseconds() - Math.Min(due, leaseEnd);
+        var ageMs = time.GetUtcNow().ToUnixTimeMilliseconds() - Math.Min(due, leaseEnd);
         return new Backlog(queue.Name, database, count, Math.Max(0, ageMs / 1000));
 
         async Task<double?> FirstOfAsync(Key key) =>

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace Toystore.Node.Peers;
 
 /// <summary>
-/// A TLS certificate, and the authorities that are trusted on the other side, for the doors or for the peers. Certificates are renewed
+/// A TLS certificate, and the authorities that are trusted on the other side, for the endpoints or for the peers. Certificates are renewed
 /// every few weeks, so a handshake has the files read again if they have changed, at most every 10 s. If one of them cannot be read, all
 /// that was read before stays in use.
 /// </summary>

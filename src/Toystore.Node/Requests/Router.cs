@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Tasks;
@@ -9,15 +10,23 @@ using Toystore.Tasks;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// Accepts any request at any node, checks it, and has an owner of the key coordinate it: this node if it is one, otherwise the one that
-/// answers fastest (Dynamo §6.4). A request is forwarded once. If no owner can be reached, a stand-in coordinates the request (§4.6): for
-/// a read this node itself, for a write the first stand-in that can be reached, so that readers find the write.
+/// Accepts any plain request at any node: checks it, counts it against the node's limits, and measures it. The <see cref="ReadRouter"/> or
+/// the <see cref="WriteRouter"/> then has an owner of the key coordinate it. A request is forwarded once.
 /// </summary>
-internal sealed partial class Router(CoordinationParts parts, Coordinator coordinator, KeyLister lister) : IToystore
+internal sealed class Router(
+    CurrentCluster current,
+    Replica replica,
+    WorkWindow window,
+    RequestObserver observer,
+    ServingState serving,
+    Reach reach,
+    ReadRouter readRouter,
+    WriteRouter writeRouter,
+    NodeLimits limits,
+    TimeProvider time,
+    KeyLister lister
+) : IToystore
 {
-    // The part of its timeout for which a read waits for a quorum if it may be answered without one. Silent owners would take all of it.
-    private const double QuorumShare = 0.75;
-
     // Further conditional writes of a slot queue at its leader, so that one slot cannot fill the WorkWindow.
     private const int PlacesOfSlotMax = 4;
 
@@ -35,7 +44,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default)
     {
-        var request = options is { IsRepeated: true } ? default : parts.Observer.Begin(Operation.Get, key);
+        var request = options is { IsRepeated: true } ? default : observer.Begin(Operation.Get, key);
         options ??= DefaultRead;
 
         if (RequestRules.Check(key, options) is { } problem)
@@ -43,7 +52,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             return request.End(new ReadOutcome.Invalid(problem));
         }
 
-        var snapshot = parts.Cluster.Now.For(key);
+        var snapshot = current.Now.For(key);
         var isLocal = snapshot.View == OwnerView.Local;
         if (!TryEnter(isLocal))
         {
@@ -54,25 +63,25 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
         {
             if (options.IsOrdered)
             {
-                options = OptionsOfRedis(snapshot, key, options);
+                options = ReadRouter.OptionsOfRedis(snapshot, key, options);
             }
 
-            var began = parts.Time.GetTimestamp();
-            var timeout = options.Timeout ?? parts.Limits.TimeoutOf(parts.Replica.Large.BytesOf(key));
-            var acceptsStale = parts.AcceptsStale(options);
-            var deadline = Deadline.After(acceptsStale ? timeout * QuorumShare : timeout, parts.Time);
+            var began = time.GetTimestamp();
+            var timeout = options.Timeout ?? limits.TimeoutOf(replica.Large.BytesOf(key));
+            var acceptsStale = reach.AcceptsStale(options);
+            var deadline = Deadline.After(acceptsStale ? timeout * ReadRouter.QuorumShare : timeout, time);
             var outcome =
-                parts.Doubt is { } doubt
-                    ? new ReadOutcome.Unavailable(options.R ?? parts.Cluster.Now.Topology.Quorums.Reads, 0, doubt) { IsTransient = true }
-                : acceptsStale && parts.SkipsVoters(snapshot, Slot.Of(key))
-                    ? await ReadThroughVoterAsync(snapshot, key, options, deadline, cancellationToken)
-                : options.IsOrdered ? await ReadInOrderAsync(snapshot, key, options, deadline, cancellationToken)
-                : await ReadAsync(snapshot, key, options, deadline, cancellationToken);
-            if (parts.Doubt is null && parts.MayFallBack(key, outcome))
+                serving.Doubt is { } doubt
+                    ? new ReadOutcome.Unavailable(options.R ?? current.Now.Topology.Quorums.Reads, 0, doubt) { IsTransient = true }
+                : acceptsStale && reach.SkipsVoters(snapshot, Slot.Of(key))
+                    ? await readRouter.ReadThroughVoterAsync(snapshot, key, options, deadline, cancellationToken)
+                : options.IsOrdered ? await readRouter.ReadInOrderAsync(snapshot, key, options, deadline, cancellationToken)
+                : await readRouter.ReadAsync(snapshot, key, options, deadline, cancellationToken);
+            if (serving.Doubt is null && reach.MayFallBack(key, outcome))
             {
-                var end = Deadline.After(timeout - parts.Time.GetElapsedTime(began), parts.Time);
-                snapshot = snapshot.ContinueIn(parts.Cluster.Now, key);
-                outcome = await ReadWithoutQuorumAsync(snapshot, key, options, end, cancellationToken) ?? outcome;
+                var end = Deadline.After(timeout - time.GetElapsedTime(began), time);
+                snapshot = snapshot.ContinueIn(current.Now, key);
+                outcome = await readRouter.ReadWithoutQuorumAsync(snapshot, key, options, end, cancellationToken) ?? outcome;
             }
 
             cancellationToken.ThrowIfCancellationRequested();
@@ -112,21 +121,21 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
         ArgumentNullException.ThrowIfNull(update);
         options ??= DefaultWrite;
         return RequestRules.Check(update, options) is { } problem
-            ? parts.Observer.Begin(Operation.Update, key).End(new WriteOutcome.Invalid(problem))
+            ? observer.Begin(Operation.Update, key).End(new WriteOutcome.Invalid(problem))
             : await AcceptWriteAsync(key, null, options with { Update = update });
     }
 
     /// <inheritdoc/>
     public async ValueTask<ListOutcome> ListAsync(ListOptions? options = null, CancellationToken cancellationToken = default)
     {
-        var request = parts.Observer.Begin(Operation.List);
+        var request = observer.Begin(Operation.List);
         options ??= DefaultList;
         if (RequestRules.Check(options) is { } problem)
         {
             return request.End(new ListOutcome.Invalid(problem));
         }
 
-        var isLocal = parts.Cluster.Now.IsLocal(options.Prefix.Span);
+        var isLocal = current.Now.IsLocal(options.Prefix.Span);
         if (!TryEnter(isLocal))
         {
             return request.End(new ListOutcome.Overloaded(RetryAfter));
@@ -134,13 +143,13 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
 
         try
         {
-            var outcome = parts.Doubt is { } doubt
+            var outcome = serving.Doubt is { } doubt
                 ? new ListOutcome.Unavailable(doubt) { IsTransient = true }
                 : await lister.ListAsync(
-                    parts.Cluster.Now,
+                    current.Now,
                     options,
                     silent: [],
-                    Deadline.After(options.Timeout ?? ListTimeout, parts.Time),
+                    Deadline.After(options.Timeout ?? ListTimeout, time),
                     cancellationToken
                 );
             return request.End(outcome);
@@ -164,10 +173,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
 
     /// <summary>Returns the lengths of the queues of clients' requests.</summary>
     public IEnumerable<QueueReading> Queues() =>
-        [
-            new("requests of clients", Math.Max(UnderwayFor(isLocal: false), UnderwayFor(isLocal: true)), parts.Limits.RequestsMax),
-            .. coordinator.Queues(),
-        ];
+        [new("requests of clients", Math.Max(UnderwayFor(isLocal: false), UnderwayFor(isLocal: true)), limits.RequestsMax)];
 
     // A write cannot be cancelled: a client that stops waiting does not know how it ends, and the owners do not stop.
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
@@ -177,25 +183,25 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
             options.Update is not null ? Operation.Update
             : value is null ? Operation.Delete
             : Operation.Put;
-        var request = parts.Observer.Begin(operation, key);
+        var request = observer.Begin(operation, key);
         if (RequestRules.Check(key, value, options) is { } problem)
         {
             return request.End(new WriteOutcome.Invalid(problem));
         }
 
         var bytes = RequestRules.BytesOf(value, options.Update);
-        if (bytes > parts.Limits.ValueBytesMax)
+        if (bytes > limits.ValueBytesMax)
         {
-            return request.End(RequestRules.TooLarge(bytes, parts.Limits.ValueBytesMax));
+            return request.End(RequestRules.TooLarge(bytes, limits.ValueBytesMax));
         }
 
-        var isLocal = parts.Cluster.Now.IsLocal(key.Span);
+        var isLocal = current.Now.IsLocal(key.Span);
         if (!TryEnter(isLocal))
         {
             return request.End(
                 new WriteOutcome.NotDone(
                     NotDoneReason.Overloaded,
-                    $"This node has reached its limit of concurrent requests ({parts.Limits.RequestsMax})."
+                    $"This node has reached its limit of concurrent requests ({limits.RequestsMax})."
                 )
             );
         }
@@ -208,23 +214,23 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
         {
             if (windowed is { } slot && Interlocked.Increment(ref _windowedWrites[slot.Index]) <= PlacesOfSlotMax)
             {
-                place = await parts.Window.EnterAsync(WorkWindow.LaneOf(parts.Cluster.Now, slot));
+                place = await window.EnterAsync(WorkWindow.LaneOf(current.Now, slot));
                 if (!place.IsGranted)
                 {
                     return request.End(new WriteOutcome.NotDone(NotDoneReason.Overloaded, "The write timed out behind other requests."));
                 }
             }
 
-            var deadline = Deadline.After(options.Timeout ?? parts.Limits.TimeoutOf(bytes), parts.Time);
-            var attempt = parts.Doubt is { } doubt
+            var deadline = Deadline.After(options.Timeout ?? limits.TimeoutOf(bytes), time);
+            var attempt = serving.Doubt is { } doubt
                 ? Refusals.Transient(doubt)
-                : await RouteWriteAsync(new RoutedWrite(parts.Cluster.Now.For(key), Slot.Of(key), key, value, options, deadline));
+                : await writeRouter.RouteWriteAsync(new RoutedWrite(current.Now.For(key), Slot.Of(key), key, value, options, deadline));
             while (attempt.StartsAgain)
             {
                 // The owners of the key have changed before anything was stored. The write starts again with the current owners.
-                attempt = deadline.HasPassed(parts.Time)
+                attempt = deadline.HasPassed(time)
                     ? Refusals.Transient("The owners of the key changed, and the request timed out; nothing was written.")
-                    : await RouteWriteAsync(new RoutedWrite(parts.Cluster.Now.For(key), Slot.Of(key), key, value, options, deadline));
+                    : await writeRouter.RouteWriteAsync(new RoutedWrite(current.Now.For(key), Slot.Of(key), key, value, options, deadline));
             }
 
             hasSucceeded = attempt.Outcome is not (WriteOutcome.NotDone or WriteOutcome.Unknown);
@@ -242,7 +248,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
                 Interlocked.Decrement(ref _windowedWrites[slot.Index]);
             }
 
-            parts.Window.Leave(place, hasSucceeded);
+            window.Leave(place, hasSucceeded);
             Leave(isLocal);
         }
     }
@@ -250,7 +256,7 @@ internal sealed partial class Router(CoordinationParts parts, Coordinator coordi
     /// <summary>Counts a request as under way until <see cref="Leave"/>. False if too many are.</summary>
     public bool TryEnter(bool isLocal = false)
     {
-        if (Interlocked.Increment(ref CounterOf(isLocal)) <= parts.Limits.RequestsMax)
+        if (Interlocked.Increment(ref CounterOf(isLocal)) <= limits.RequestsMax)
         {
             return true;
         }

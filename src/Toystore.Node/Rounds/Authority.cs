@@ -7,6 +7,7 @@ using Toystore.Node.Copies;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 using Toystore.Node.Voting;
 using Toystore.Storage;
 
@@ -22,18 +23,18 @@ namespace Toystore.Node.Rounds;
 /// holds and reads a key, and <c>Finish</c> says what has to happen before the client is answered. The defaults are those of work in one
 /// slot.
 /// </remarks>
-/// <param name="parts">The parts.</param>
+/// <param name="services">The node's services that it uses.</param>
 /// <param name="cluster">The topology of the round.</param>
 /// <param name="home">The slot for which the work was queued.</param>
 /// <param name="claim">The result of the round's attempt to lead that slot.</param>
-internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Slot home, Claim claim)
+internal abstract class Authority(AuthorityServices services, ClusterSnapshot cluster, Slot home, Claim claim)
 {
     private List<ProposalEntry>? _savedReads; // null unless keys are read from this node's copies alone
     private bool _mustVote; // even without records
     private RoundHolds? _holds; // null until a key is held
 
     /// <summary>The parts of the leader.</summary>
-    public LeaderParts Parts => parts;
+    protected AuthorityServices Services => services;
 
     /// <summary>The topology of the round.</summary>
     public ClusterSnapshot Cluster => cluster;
@@ -42,7 +43,7 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     public Slot Home => home;
 
     /// <summary>The value of <see cref="SlotSnapshots.Begun"/> before the round.</summary>
-    public long SnapshotsBefore { get; } = parts.Snapshots.Begun;
+    public long SnapshotsBefore { get; } = services.Snapshots.Begun;
 
     /// <summary>The reason why the work's slot has no ballot; null if none was refused.</summary>
     public WriteOutcome.NotDone? Refusal => claim.Refusal;
@@ -54,7 +55,7 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     public bool SavesReads => _savedReads is not null;
 
     /// <inheritdoc cref="WriteSet.ReadAloneAt"/>
-    public long? ReadAloneAt { get; private set; } = parts.Coordination.Replica.WriteCounter;
+    public long? ReadAloneAt { get; private set; } = services.Replica.WriteCounter;
 
     /// <summary>False if the work may read its keys without holding them (<see cref="RoundHolds.AreNeededBy"/>).</summary>
     public bool NeedsHolds { get; set; } = true;
@@ -84,25 +85,25 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     protected virtual bool CanVote => !IsAtomicWithoutVote;
 
     /// <summary>Returns the authority of work that is about to read its keys.</summary>
-    public static Authority For(RoundWork work, LeaderParts parts, ClusterSnapshot cluster)
+    public static Authority For(RoundWork work, AuthorityServices services, ClusterSnapshot cluster)
     {
         if (work is { IsShared: true, IsAtHub: false })
         {
-            return new SharedBallots(parts, cluster, work);
+            return new SharedBallots(services, cluster, work);
         }
 
         if (work.IsInRegion)
         {
-            return new Unvoted(parts, cluster, work.Slot, Refusals.TooFewVoters);
+            return new Unvoted(services, cluster, work.Slot, Refusals.TooFewVoters);
         }
 
         if (work.IsAtHub && work is not { IsFallback: true, Claim.Refusal: not null })
         {
             // Jobs enter each slot when they first use it, so that their proposal has no other slots.
-            return new Borrowed(parts, cluster, work, work is RecordWork ? work.Claim : default);
+            return new Borrowed(services, cluster, work, work is RecordWork ? work.Claim : default);
         }
 
-        return work.Claim.Lead is { } lead ? new OwnBallot(parts, cluster, lead) : new Unvoted(parts, cluster, work.Slot, work.Claim);
+        return work.Claim.Lead is { } lead ? new OwnBallot(services, cluster, lead) : new Unvoted(services, cluster, work.Slot, work.Claim);
     }
 
     /// <summary>Decides whether a batch of jobs runs here.</summary>
@@ -152,7 +153,7 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     public virtual ValueTask<bool> EnterAsync(IEnumerable<Slot> slots) => default;
 
     /// <summary>True if a backup may need the images of the keys that the work changes in a slot.</summary>
-    public bool HasSnapshotIn(Slot slot) => SnapshotsBefore > 0 && parts.Snapshots.Has(slot);
+    public bool HasSnapshotIn(Slot slot) => SnapshotsBefore > 0 && services.Snapshots.Has(slot);
 
     /// <summary>Notes that a job for several slots uses a slot.</summary>
     public virtual void NoteUse(Slot slot) { }
@@ -233,12 +234,12 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     public Ending FinishRetry(Key key, Container record, WriteOptions options, Deadline deadline)
     {
         var proposal = NewProposal(deadline);
-        proposal.Repeat(parts.Coordination, key, record, options);
+        proposal.Repeat(services.ProposalServices, key, record, options);
         return Ending.Propose(proposal);
     }
 
     /// <inheritdoc cref="RoundHolds.End"/>
-    public void EndHolds() => _holds?.End(parts, cluster);
+    public void EndHolds() => _holds?.End(services.Replica, services.Releases, cluster);
 
     /// <summary>Ends the authority, once the work is done with its keys.</summary>
     public virtual void Release() { }
@@ -253,7 +254,7 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     /// True if a slot allows a saved read. Ask once for each round. A backup's image has to be right even if the proposal is refused, so it
     /// is never made from this node's copy alone.
     /// </summary>
-    protected bool MaySaveReadUnder(SlotLead lead) => parts.Leads.MaySaveRead(cluster, lead) && !HasSnapshotIn(lead.Slot);
+    protected bool MaySaveReadUnder(SlotLead lead) => services.Leads.MaySaveRead(cluster, lead) && !HasSnapshotIn(lead.Slot);
 
     private HoldName HoldIn(Slot slot)
     {
@@ -262,14 +263,14 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
             return default;
         }
 
-        _holds ??= new RoundHolds(parts.Coordination.Replica.Holds.NewName());
+        _holds ??= new RoundHolds(services.Replica.Holds.NewName());
         _holds.Add(slot);
         return new HoldName(_holds.Name, LeadOf(slot)?.Ballot ?? default);
     }
 
     // Returns false if the key's hold has to wait for a plain write.
     private bool TryHoldHere(Key key, Slot slot, HoldName hold) =>
-        hold == default || !cluster.Owns(slot) || parts.Coordination.Replica.Holds.TryHold(new StoreKey(StoreArea.Data, slot, key), hold);
+        hold == default || !cluster.Owns(slot) || services.Replica.Holds.TryHold(new StoreKey(StoreArea.Data, slot, key), hold);
 
     private DigestRead? TrySaveRead(Key key, Slot slot, HoldName hold)
     {
@@ -282,7 +283,7 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
 
         _savedReads.Add(new ProposalEntry(slot, key, own));
         NeedsOwners = true;
-        _holds?.NoteSavedRead(own, parts.Coordination.Time);
+        _holds?.NoteSavedRead(own, services.Time);
         return new DigestRead(own) { MustNotExpire = _holds?.ChecksExpiries == true };
     }
 
@@ -291,14 +292,14 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
     private Container? PeekSettled(Key key, Slot slot)
     {
         var place = new StoreKey(StoreArea.Data, slot, key);
-        return parts.Coordination.Replica.IsBeingWritten(place) ? null : parts.Coordination.Replica.PeekKnown(place);
+        return services.Replica.IsBeingWritten(place) ? null : services.Replica.PeekKnown(place);
     }
 
     private async ValueTask<Ending> DraftAsync(WriteSet set)
     {
         var proposal = NewProposal(set.Deadline);
-        var draft = await proposal.DraftAsync(parts.Coordination, cluster, set);
-        return draft.Refusal == CopyRefusal.None ? Ending.Propose(proposal) : Ending.Decided(parts.Coordinator.OutcomeOf(draft));
+        var draft = await proposal.DraftAsync(services.ProposalServices, cluster, set);
+        return draft.Refusal == CopyRefusal.None ? Ending.Propose(proposal) : Ending.Decided(services.StoreRefusals.OutcomeOf(draft));
     }
 
     private Proposal NewProposal(Deadline deadline)
@@ -307,7 +308,7 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
         if (_mustVote)
         {
             proposal.IsVoted = true;
-            proposal.Durability = parts.Coordination.Limits.Durability;
+            proposal.Durability = services.Limits.Durability;
         }
 
         _holds?.AddTo(proposal);
@@ -316,3 +317,19 @@ internal abstract class Authority(LeaderParts parts, ClusterSnapshot cluster, Sl
         return proposal;
     }
 }
+
+/// <summary>The services that every <see cref="Authority"/> of a node uses.</summary>
+internal sealed record AuthorityServices(
+    CurrentCluster Cluster,
+    IStore Store,
+    Replica Replica,
+    LeaderCalls Leaders,
+    StoreRefusals StoreRefusals,
+    Leads Leads,
+    LeadClaims Claims,
+    SlotSnapshots Snapshots,
+    HoldReleases Releases,
+    ProposalServices ProposalServices,
+    NodeLimits Limits,
+    TimeProvider Time
+);

@@ -14,8 +14,8 @@ namespace Toystore.Node.Rounds;
 /// The work starts with the slots that its jobs name. It takes others if they are free, and never waits for one. A batch that needs a busy
 /// slot goes back into the queues instead (<see cref="JobRequest.TryRestart"/>).
 /// </remarks>
-internal sealed class Borrowed(LeaderParts parts, ClusterSnapshot cluster, RoundWork work, Claim claim)
-    : ManyBallots(parts, cluster, work, claim)
+internal sealed class Borrowed(AuthorityServices services, ClusterSnapshot cluster, RoundWork work, Claim claim)
+    : ManyBallots(services, cluster, work, claim)
 {
     private HashSet<Slot>? _found; // the slots of the keys that jobs have missed
     private HashSet<Slot>? _busy; // those of them that other work has
@@ -75,7 +75,7 @@ internal sealed class Borrowed(LeaderParts parts, ClusterSnapshot cluster, Round
             (job.OnlySlot == slot || job.Purpose != SlotPurpose.None) && (request.Role != LeaderRole.Borrower || !job.IsAtomic);
         return failed.Redirect is { } leader ? new Admission.Redirected(leader)
             : needsNoHub ? new Admission.Redirected(Fallbacks.RedirectOfHub(request, job, failed.Refusal))
-            : Parts.Coordination.Cluster.IsSince(slot, Cluster.Topology.SinceOf(slot)) ? new Admission.Refused(failed.Refusal!)
+            : Services.Cluster.IsSince(slot, Cluster.Topology.SinceOf(slot)) ? new Admission.Refused(failed.Refusal!)
             : Admission.Later;
     }
 
@@ -117,7 +117,7 @@ internal sealed class Borrowed(LeaderParts parts, ClusterSnapshot cluster, Round
             return false;
         }
 
-        var loans = await Parts.Leads.ClaimAsync(Cluster, lacking, asHub: true);
+        var loans = await Services.Claims.ClaimAsync(Cluster, lacking, asHub: true);
         lacking.ForEach(slot => Enter(slot, loans[slot]));
         return lacking.TrueForAll(TryEnter);
     }
@@ -133,12 +133,12 @@ internal sealed class Borrowed(LeaderParts parts, ClusterSnapshot cluster, Round
     {
         foreach (var slot in Unusable)
         {
-            Parts.Leads.Return(slot);
+            Services.Leads.Return(slot);
         }
     }
 
     /// <inheritdoc/>
-    protected override SlotLead? TakeReady(Slot slot) => TryTake(slot) ? Parts.Leads.ReadyAtHub(Cluster, slot) : null;
+    protected override SlotLead? TakeReady(Slot slot) => TryTake(slot) ? Services.Leads.ReadyAtHub(Cluster, slot) : null;
 
     private bool TryTake(Slot slot) => _busy?.Contains(slot) != true && Queues.TryTake(Work, slot);
 }

@@ -4,8 +4,11 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Publishing;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
+using Toystore.Node.Voting;
+using Toystore.Node.Watching;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Rounds;
@@ -19,12 +22,12 @@ namespace Toystore.Node.Rounds;
 /// stores them. They are new in each round. This object is reused for its keyspace and its lists, which are a third of what a job would
 /// allocate otherwise.
 /// </remarks>
-internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default)
+internal sealed partial class CommandWork(CommandWorkServices services) : RoundWork(default)
 {
     private const int RequestsMax = 256;
     private const int RepliesBytesMax = 4 << 20; // the later jobs of a batch wait for the next round
 
-    private readonly Keyspace _keys = new(default, parts.Coordination.Random, parts.Limits);
+    private readonly Keyspace _keys = new(default, services.Random, services.KeyspaceLimits);
     private readonly List<JobRequest> _requests = new(1);
     private readonly List<(Key Key, DigestRead Read)> _reads = new(1);
     private readonly List<UncommittedReply> _uncommitted = [];
@@ -53,9 +56,9 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
     /// <summary>The batches. The lock of the queues guards them until the work starts.</summary>
     public IReadOnlyList<JobRequest> Requests => _requests;
 
-    private TimeProvider Time => parts.Coordination.Time;
+    private TimeProvider Time => services.Time;
 
-    private bool ReportsTimes => parts.Coordination.Waits is not null;
+    private bool ReportsTimes => services.Waits is not null;
 
     /// <summary>Adds a request before the work has begun. Returns false if it needs other work.</summary>
     public bool TryAdd(JobRequest request)
@@ -83,7 +86,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
     /// <inheritdoc/>
     public override LeadNeed TakeNeed()
     {
-        var need = parts.Leads.TakeWanted(Slot) ? LeadNeed.Ballot : LeadNeed.None;
+        var need = services.Leads.TakeWanted(Slot) ? LeadNeed.Ballot : LeadNeed.None;
         foreach (var request in _requests)
         {
             foreach (var job in request.Batch.IsToFallback ? [] : request.Jobs)
@@ -126,11 +129,21 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
         _round.Deadline = Admit(round);
         _keys.Now = round.Now;
         _keys.Until = (_round.Deadline.Timestamp, Time);
-        _keys.NotesEvents = parts.Streams.AreEventsWanted;
+        _keys.NotesEvents = services.Streams.AreEventsWanted;
 
-        _round.Commit = new PendingCommit(Authority, _round.Deadline);
-        _round.Opened = new OpenedKeys(Authority, _round.Commit, _keys, _reads, _round.Deadline) { ClockShifts = round.ClockShifts };
-        _round.Changes = new JobChanges(Authority, _round.Commit, _round.Opened, _uncommitted, _round.Deadline);
+        _round.Commit = new PendingCommit(services.Snapshots, services.Streams, services.Publisher, Authority, _round.Deadline);
+        _round.Opened = new OpenedKeys(services.OpenedKeysServices, Authority, _round.Commit, _keys, _reads, _round.Deadline)
+        {
+            ClockShifts = round.ClockShifts,
+        };
+        _round.Changes = new JobChanges(
+            services.JobChangesServices,
+            Authority,
+            _round.Commit,
+            _round.Opened,
+            _uncommitted,
+            _round.Deadline
+        );
         _round.Opened.BeginNamed(_requests, round.Reads);
     }
 
@@ -142,7 +155,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
         if (_round.Opened.AwaitsLargeString() && _requests.Exists(static request => request.IsWrite))
         {
             var wait = IsShared ? WorkQueues.SharedWaitMax : _round.Deadline.Remaining(Time) / 4;
-            _round.WritesLarge = await parts.LargeWrites.TryEnterAsync(Deadline.After(wait, Time));
+            _round.WritesLarge = await services.LargeWrites.TryEnterAsync(Deadline.After(wait, Time));
             if (!_round.WritesLarge)
             {
                 return Ending.RunAgain;
@@ -152,7 +165,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
         await _round.Opened.OpenNamedAsync();
 
         // Step 5 of an INCR (ARCHITECTURE.md): the jobs run in memory, and their changes become records.
-        var runner = new JobRunner(Authority, _round.Opened, _round.Changes, _requests, _round.Deadline);
+        var runner = new JobRunner(services.JobRunnerServices, Authority, _round.Opened, _round.Changes, _requests, _round.Deadline);
         Deadline? stopAt = null; // so that many long scripts leave time for the commit
         foreach (var request in _requests)
         {
@@ -227,7 +240,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
     {
         if (_round.WritesLarge)
         {
-            parts.LargeWrites.Leave();
+            services.LargeWrites.Leave();
         }
 
         _round.Changes?.Close(hasFailed); // work may fail before it is opened
@@ -281,7 +294,7 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
         foreach (var request in _requests)
         {
             var isCurrent = request.Since == round.Cluster.Topology.SinceOf(request.Slot);
-            var hasTime = request.HasTimeToRun(parts.Coordination, round.Timestamp);
+            var hasTime = request.HasTimeToRun(services.Limits, services.Time, round.Timestamp);
             if (!request.TryPass(Authority.Admit(request)) || !isCurrent || !hasTime || HasLostTimeToBallots(request))
             {
                 request.Jobs = [];
@@ -313,3 +326,20 @@ internal sealed partial class CommandWork(LeaderParts parts) : RoundWork(default
         public bool WritesLarge; // true while the work has a place among the large writes
     }
 }
+
+/// <summary>The services that every <see cref="CommandWork"/> of a node uses.</summary>
+internal sealed record CommandWorkServices(
+    NodeRandom Random,
+    RecentWaits? Waits,
+    Leads Leads,
+    SlotSnapshots Snapshots,
+    ChangeStreams Streams,
+    Publisher Publisher,
+    Turnstile LargeWrites,
+    KeyspaceLimits KeyspaceLimits,
+    JobChangesServices JobChangesServices,
+    JobRunnerServices JobRunnerServices,
+    OpenedKeysServices OpenedKeysServices,
+    NodeLimits Limits,
+    TimeProvider Time
+);

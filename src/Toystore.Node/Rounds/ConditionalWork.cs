@@ -10,13 +10,13 @@ namespace Toystore.Node.Rounds;
 
 /// <summary>A conditional write or an update: reads its record with a strict quorum, and writes what follows from that.</summary>
 internal sealed class ConditionalWork(
-    LeaderParts parts,
+    RecordWorkServices services,
     ClusterSnapshot cluster,
     Key key,
     Value? value,
     WriteOptions options,
     Deadline deadline
-) : RecordWork(parts, cluster, key, options, deadline)
+) : RecordWork(services, cluster, key, options, deadline)
 {
     private DigestRead _read;
     private ContextToken _context; // of a write that is voted on
@@ -71,11 +71,11 @@ internal sealed class ConditionalWork(
         }
 
         Authority.NoteAtomic();
-        var reading = await Parts.Opener.ReadStrictlyAsync(Cluster, Key, _read, Deadline);
+        var reading = await Services.KeyReader.ReadStrictlyAsync(Cluster, Key, _read, Deadline);
         if (reading.Container is not { } current)
         {
             return Ending.Decided(
-                await Parts.Coordinator.IsOvertakenAsync(reading.Newer, Deadline)
+                await Services.Learner.IsOvertakenAsync(reading.Newer, Deadline)
                     ? WriteAttempt.StartAgain
                     : reading.Transient
                         ?? new WriteOutcome.NotDone(
@@ -86,14 +86,14 @@ internal sealed class ConditionalWork(
         }
 
         var isRetry = Options.RequestId is { } id && Presentation.WrittenBy(id, current) is not null;
-        var now = Parts.Coordination.Time.GetUtcNow();
+        var now = Services.Time.GetUtcNow();
         if (
             !isRetry
             && Options.Precondition is { } condition
             && !Presentation.Meets(current, condition, Since, UnixTime.From(now), IsLastWrite)
         )
         {
-            return Commit.Confirm(new WriteOutcome.PreconditionFailed(Coordinator.Token(Cluster, Slot, current.Context)));
+            return Commit.Confirm(new WriteOutcome.PreconditionFailed(Cluster.TokenOf(Slot, current.Context)));
         }
 
         if (Options.Update is { } update)
@@ -124,15 +124,16 @@ internal sealed class ConditionalWork(
         if (Authority.HasSnapshotIn(Slot))
         {
             // The record may be the head of a collection, whose image has the elements too.
-            if (await Parts.Opener.OpenAsync(Authority, Key, new DigestRead(current), now, Deadline) is not { } before)
+            var before = await Services.Opener.OpenAsync(Authority, Key, new DigestRead(current), now, Deadline);
+            if (!before.IsOpen)
             {
                 return Ending.RunAgain;
             }
 
-            Commit.KeepImage(before);
+            Commit.KeepImage(before.Key);
         }
 
-        var set = SetOf(Parts.Coordinator.KeepingShares(write, current, now), write.Value, isAtomic: true);
+        var set = SetOf(Services.CounterWrites.KeepingShares(write, current, now), write.Value, isAtomic: true);
         var ending = await Commit.StoreAsync(set);
         if (ending.Kind == EndingKind.Propose)
         {
@@ -142,7 +143,7 @@ internal sealed class ConditionalWork(
         return ending;
     }
 
-    private ContextToken ContextOf(VersionVector seen) => Options.OmitsContext ? default : Coordinator.Token(Cluster, Slot, seen);
+    private ContextToken ContextOf(VersionVector seen) => Options.OmitsContext ? default : Cluster.TokenOf(Slot, seen);
 
     private async ValueTask<Ending> PlanUpdateAsync(Update update, Container current, int answers, DateTimeOffset now)
     {
@@ -163,7 +164,7 @@ internal sealed class ConditionalWork(
         }
 
         (var updated, Result, var problem) = update.ApplyTo(values.Length == 0 ? null : values[0], now);
-        var limits = Parts.Coordination.Limits;
+        var limits = Services.Limits;
         if (Result is null)
         {
             return Commit.Confirm(CannotAdd(problem));
@@ -182,7 +183,7 @@ internal sealed class ConditionalWork(
         if (!Result.IsChanged)
         {
             return Commit.Confirm(
-                new WriteOutcome.Done(Coordinator.Token(Cluster, Slot, current.Context), answers, Options.Durability ?? limits.Durability)
+                new WriteOutcome.Done(Cluster.TokenOf(Slot, current.Context), answers, Options.Durability ?? limits.Durability)
             );
         }
 

@@ -6,15 +6,21 @@ using Toystore.Node.Voting;
 namespace Toystore.Node.Rounds;
 
 /// <summary>Carries out several <see cref="Ending"/>s together, so that they share their messages and syncs. For one use.</summary>
-internal struct EndingBatch(LeaderParts parts, ClusterSnapshot cluster)
+internal struct EndingBatch(LeadClaims claims, CommitServices commitServices, ClusterSnapshot cluster)
 {
     private Commit? _commit;
     private Proposer? _proposer;
 
     /// <summary>Carries out one ending by itself.</summary>
-    public static void RunAlone(LeaderParts parts, ClusterSnapshot cluster, Ending ending, ICommitListener listener)
+    public static void RunAlone(
+        LeadClaims claims,
+        CommitServices commitServices,
+        ClusterSnapshot cluster,
+        Ending ending,
+        ICommitListener listener
+    )
     {
-        var batch = new EndingBatch(parts, cluster);
+        var batch = new EndingBatch(claims, commitServices, cluster);
         batch.Add(ending, listener, mayShareProposal: false);
         batch.Run();
     }
@@ -28,11 +34,11 @@ internal struct EndingBatch(LeaderParts parts, ClusterSnapshot cluster)
                 listener.Committed(ending.Attempt);
                 break;
             case EndingKind.Store:
-                _commit ??= new Commit(parts.Coordination, parts.Coordinator, cluster);
+                _commit ??= new Commit(commitServices, cluster);
                 _commit.Add(ending.Set, listener);
                 break;
             case EndingKind.Propose:
-                _proposer ??= parts.Leads.NewProposer(cluster);
+                _proposer ??= claims.NewProposer(cluster);
                 _proposer.Add(ending.Proposal, listener, mayShareProposal);
                 break;
             default:

@@ -2,9 +2,13 @@ using System.Runtime.CompilerServices;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Blocking;
+using Toystore.Node.Cluster;
 using Toystore.Node.Collections;
+using Toystore.Node.Copies;
 using Toystore.Node.Jobs;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 using Toystore.Node.Voting;
 using Toystore.Storage;
 using Toystore.Tasks;
@@ -15,12 +19,14 @@ namespace Toystore.Node.Rounds;
 /// The changes of a <see cref="CommandWork"/> in one round, and the replies that depend on them. They go to the work's
 /// <see cref="PendingCommit"/> as one write set, or as several if they are too large. If that fails, memory and the replies are taken back.
 /// </summary>
+/// <param name="services">The node's services that it uses.</param>
 /// <param name="authority">The authority under which the changes are stored.</param>
 /// <param name="commit">The commit that stores them.</param>
 /// <param name="opened">The keys, whose journal has the changes.</param>
 /// <param name="uncommitted">An empty list for the replies that depend on the commit.</param>
 /// <param name="deadline">The deadline of the work.</param>
 internal sealed class JobChanges(
+    JobChangesServices services,
     Authority authority,
     PendingCommit commit,
     OpenedKeys opened,
@@ -65,9 +71,7 @@ internal sealed class JobChanges(
     /// <summary>True if so much has changed that further jobs have to wait for the next round.</summary>
     public bool IsFull => Keys.Journal.Count >= WriteSetLimits.RecordsMax / 4 || Keys.ReplacedBytes + Keys.AddedBytes >= ChangedBytesMax;
 
-    private LeaderParts Parts => authority.Parts;
-
-    private TimeProvider Time => Parts.Coordination.Time;
+    private TimeProvider Time => services.Time;
 
     private Keyspace Keys => opened.Keys;
 
@@ -79,33 +83,10 @@ internal sealed class JobChanges(
     /// </summary>
     public bool TryAdd(JobRequest request, Job job, Reply reply, int before)
     {
-        var hasChanged = Keys.Journal.Count > before;
-        if (Parts.RefusedReads.AreRecent && !IsLikeFirst(ref _changes, hasChanged))
+        if (!IsOfFirstJobsKind(before) || !TryFitDisks(request, job, ref reply, before))
         {
             Keys.UndoTo(before);
             return false;
-        }
-
-        // A job that needs space would fail the commit of the removals beside it, if this disk is full or those of other owners are.
-        var isDiskFull = hasChanged && IsStoppedByOwnDisk(request);
-        if (isDiskFull || (hasChanged && Parts.Coordinator.HasMetFullDisks))
-        {
-            var needsRoom = !Keys.Journal.Skip(before).All(static change => change.NeedsNoRoom);
-            if (needsRoom && isDiskFull)
-            {
-                Keys.UndoTo(before);
-                if (job.IsWrite && !request.Batch.IsLastResort && !Leads.IsSoleOwner(Parts.Coordination.Cluster.Now, request.Slot))
-                {
-                    return false; // the disk has filled since the batch arrived, so its next try goes to another node
-                }
-
-                reply = Errors.Of(Parts.Coordinator.Unwritable());
-            }
-            else if (!IsLikeFirst(ref _needsRoom, needsRoom))
-            {
-                Keys.UndoTo(before);
-                return false;
-            }
         }
 
         if (LargeChange.LacksTime(job, Keys, before, request.Deadline, Time))
@@ -115,20 +96,7 @@ internal sealed class JobChanges(
             return false;
         }
 
-        // Nothing is popped for a reply that cannot be sent.
-        request.RepliesBytes += JobCodec.SizeBound(reply);
-        if (request.RepliesBytes > JobCodec.BytesMax && (request.Replies.Count > 0 || Keys.Journal.Count > before))
-        {
-            Keys.UndoTo(before);
-            if (request.Replies.Count > 0)
-            {
-                return false;
-            }
-
-            reply = JobCodec.TooLarge;
-        }
-
-        if (!TryKeepInOneSet(job, before))
+        if (!TryFitMessage(request, ref reply, before) || !TryKeepInOneSet(job, before))
         {
             Keys.UndoTo(before);
             return false;
@@ -191,7 +159,7 @@ internal sealed class JobChanges(
         {
             if (hasFailed && key.Changes > 0)
             {
-                Parts.Cache.Remove(key.Key);
+                services.Cache.Remove(key.Key);
             }
         }
 
@@ -210,8 +178,66 @@ internal sealed class JobChanges(
         return value == first;
     }
 
+    // While commits fail, reads and writes get separate rounds, so that the reads do not fail with them.
+    private bool IsOfFirstJobsKind(int before) =>
+        !services.RefusedReads.AreRecent || IsLikeFirst(ref _changes, Keys.Journal.Count > before);
+
+    // A job that needs space would fail the commit of the removals beside it, if this disk is full or those of other owners are. Returns
+    // false if the job has to wait. If no other node can run it, it is undone, and gets an error.
+    private bool TryFitDisks(JobRequest request, Job job, ref Reply reply, int before)
+    {
+        if (Keys.Journal.Count <= before)
+        {
+            return true;
+        }
+
+        var isDiskFull = IsStoppedByOwnDisk(request);
+        if (!isDiskFull && !services.StoreRefusals.HasMetFullDisks)
+        {
+            return true;
+        }
+
+        var needsRoom = !Keys.Journal.Skip(before).All(static change => change.NeedsNoRoom);
+        if (!needsRoom || !isDiskFull)
+        {
+            return IsLikeFirst(ref _needsRoom, needsRoom);
+        }
+
+        if (job.IsWrite && !request.Batch.IsLastResort && !Leads.IsSoleOwner(services.Cluster.Now, request.Slot))
+        {
+            return false; // the disk has filled since the batch arrived, so its next try goes to another node
+        }
+
+        Keys.UndoTo(before);
+        reply = Errors.Of(services.StoreRefusals.Unwritable());
+        return true;
+    }
+
+    // Returns false if the reply has to wait for the next message. A job whose reply fits no message is undone, so that it pops nothing.
+    private bool TryFitMessage(JobRequest request, ref Reply reply, int before)
+    {
+        request.RepliesBytes += JobCodec.SizeBound(reply);
+        if (request.RepliesBytes <= JobCodec.BytesMax)
+        {
+            return true;
+        }
+
+        if (request.Replies.Count > 0)
+        {
+            return false;
+        }
+
+        if (Keys.Journal.Count > before)
+        {
+            Keys.UndoTo(before);
+            reply = JobCodec.TooLarge;
+        }
+
+        return true;
+    }
+
     private bool IsStoppedByOwnDisk(JobRequest request) =>
-        Parts.Coordination.Store.Writable == StoreWrite.Full && !Parts.Coordination.Fitness.LeadsWhileFull(request.Role, request.Slot);
+        services.Store.Writable == StoreWrite.Full && !services.Fitness.LeadsWhileFull(request.Role, request.Slot);
 
     // An all-or-nothing transaction shares a round only with changes that fit into its write set. The plan has the exact check.
     private bool TryKeepInOneSet(Job job, int before)
@@ -266,9 +292,9 @@ internal sealed class JobChanges(
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<Ending> StoreAsync()
     {
-        _plan = new CommitPlan(Parts.Cache, Parts.Coordination.Random, UnixTime.From(Keys.Now), Parts.Floors, authority.Cluster.Topology)
+        _plan = new CommitPlan(services.Cache, services.Random, UnixTime.From(Keys.Now), services.Floors, authority.Cluster.Topology)
         {
-            Limits = Parts.Packing,
+            Limits = services.Packing,
             View = authority.Cluster.View,
             IsAtomic = authority.CommitsAtomically,
         };
@@ -310,32 +336,44 @@ internal sealed class JobChanges(
                 return ending;
             }
 
-            if (ending.Kind == EndingKind.Propose)
-            {
-                ending.Proposal.IsPartial = true;
-            }
-
-            var storing = new AwaitedOutcome();
-            EndingBatch.RunAlone(Parts, authority.Cluster, ending, storing);
-            var attempt = await storing.Result;
+            var attempt = await StoreAheadAsync(ending);
             if (attempt.Outcome is not WriteOutcome.Done)
             {
                 return Ending.Decided(attempt);
             }
 
-            NoteDots();
-            foreach (var dot in _set.Dots)
-            {
-                _plan.NoteStored(_stored++, dot);
-            }
-
-            if (_stored == _plan.Writes.Count)
-            {
-                _plan.AddPostponedDrops();
-            }
+            NoteSetStored(_plan, _set);
         }
 
         return FinishWithoutRecords();
+    }
+
+    // Stores a set that is not the last, without waiting for the end of the round.
+    private async ValueTask<WriteAttempt> StoreAheadAsync(Ending ending)
+    {
+        if (ending.Kind == EndingKind.Propose)
+        {
+            ending.Proposal.IsPartial = true;
+        }
+
+        var storing = new AwaitedOutcome();
+        EndingBatch.RunAlone(services.Claims, services.CommitServices, authority.Cluster, ending, storing);
+        return await storing.Result;
+    }
+
+    private void NoteSetStored(CommitPlan plan, WriteSet set)
+    {
+        NoteDots();
+        foreach (var dot in set.Dots)
+        {
+            plan.NoteStored(_stored, dot);
+            _stored++;
+        }
+
+        if (_stored == plan.Writes.Count)
+        {
+            plan.AddPostponedDrops();
+        }
     }
 
     private Ending FinishWithoutRecords()
@@ -360,7 +398,7 @@ internal sealed class JobChanges(
             places[index] = planned.PlaceIn(authority.SlotOf(planned.Key));
         }
 
-        var storeBy = Deadline.After(Parts.Coordination.Limits.TimeoutOf(bytes + (BytesOfRecord * count)), Time);
+        var storeBy = Deadline.After(services.Limits.TimeoutOf(bytes + (BytesOfRecord * count)), Time);
         return new WriteSet(places, index => all[first + index].Write, Options)
         {
             IsAtomic = _isAtomic,
@@ -396,7 +434,7 @@ internal sealed class JobChanges(
             else
             {
                 request.Replies[index] = mayBeStored && request == withLaterWrite ? Undone : Reply.SendAgain.Instance;
-                Parts.RefusedReads.Note();
+                services.RefusedReads.Note();
             }
         }
     }
@@ -405,7 +443,7 @@ internal sealed class JobChanges(
     private void PostponeReads(WriteAttempt attempt)
     {
         var isRefused = attempt.Outcome is WriteOutcome.NotDone { Reason: not (NotDoneReason.Unavailable or NotDoneReason.Overloaded) };
-        opened.HeadsToRepair!.ForEach(key => Parts.Opener.Repairs.Note(key.Key, isRefused ? HeadRepair.Refused : HeadRepair.Due));
+        opened.HeadsToRepair!.ForEach(key => services.Opener.Repairs.Note(key.Key, isRefused ? HeadRepair.Refused : HeadRepair.Due));
         PostponeJobs(mayBeStored: _stored > 0 || attempt.Outcome is WriteOutcome.Unknown);
     }
 
@@ -430,36 +468,36 @@ internal sealed class JobChanges(
         {
             if (authority.SpansSlots && !authority.Cluster.Owns(Slot.Of(key)))
             {
-                Parts.Wake(key);
+                services.Waiters.Wake(key);
             }
 
             if (cached is not null)
             {
-                Parts.Cache.NoteUse(cached);
+                services.Cache.NoteUse(cached);
             }
             else if (Keys.IfOpen(key) is StoredKey { Cached: not null })
             {
-                Parts.Cache.Remove(key);
+                services.Cache.Remove(key);
             }
 
             if (cached is { Collection.Count: 0 })
             {
-                Parts.Tidier.Note(key);
+                services.Tidier.Note(key);
             }
         }
 
         if (_leftovers is not null)
         {
-            _ = _leftovers.RemoveAsync(Parts, Options, authority.Cluster.View);
+            _ = _leftovers.RemoveAsync(services.LeftoversServices, Options, authority.Cluster.View);
         }
     }
 
     // The key counts as loading meanwhile, so that its jobs wait and no others do.
     private void Sort(OrderNeededException needed)
     {
-        if (needed.Key is StoredKey { Cached: { Loading.IsCompleted: true } cached } && Parts.Cache.Find(cached.Key) == cached)
+        if (needed.Key is StoredKey { Cached: { Loading.IsCompleted: true } cached } && services.Cache.Find(cached.Key) == cached)
         {
-            cached.Loading = Parts.LongWork.TryRunAsync(() => cached.Collection.OrderOf(needed.Order));
+            cached.Loading = services.LongWork.TryRunAsync(() => cached.Collection.OrderOf(needed.Order));
         }
     }
 }
@@ -469,3 +507,25 @@ internal sealed class JobChanges(
 /// <param name="Index">The position among its replies.</param>
 /// <param name="HasChanged">True if the job has changed something itself.</param>
 internal readonly record struct UncommittedReply(JobRequest Request, int Index, bool HasChanged);
+
+/// <summary>The services that every <see cref="JobChanges"/> of a node uses.</summary>
+internal sealed record JobChangesServices(
+    CurrentCluster Cluster,
+    NodeRandom Random,
+    IStore Store,
+    LeaderFitness Fitness,
+    StoreRefusals StoreRefusals,
+    LeadClaims Claims,
+    KeyWaiters Waiters,
+    RefusedReads RefusedReads,
+    PackingLimits Packing,
+    KeyOpener Opener,
+    CollectionCache Cache,
+    CollectionTidier Tidier,
+    SlotFloors Floors,
+    LongWork LongWork,
+    CommitServices CommitServices,
+    LeftoversServices LeftoversServices,
+    NodeLimits Limits,
+    TimeProvider Time
+);

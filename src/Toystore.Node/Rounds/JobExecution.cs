@@ -1,15 +1,27 @@
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
 using Toystore.Node.Jobs;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Rounds;
 
 /// <summary>Runs a job once, on the keys that are open. It never waits, and undoes a job that cannot reply.</summary>
+/// <param name="current">The cluster as this node sees it.</param>
+/// <param name="counters">The node's counters.</param>
+/// <param name="watchedVersions">The versions of keys that clients watch.</param>
 /// <param name="authority">The authority of the job's work.</param>
 /// <param name="keys">The open keys.</param>
 /// <param name="changes">The changes of the job's work.</param>
-internal readonly struct JobExecution(Authority authority, Keyspace keys, JobChanges changes)
+internal readonly struct JobExecution(
+    CurrentCluster current,
+    NodeCounters counters,
+    WatchedVersions watchedVersions,
+    Authority authority,
+    Keyspace keys,
+    JobChanges changes
+)
 {
     private static readonly Reply JustLocal = Errors.Of(ErrorCause.Busy, "The key has just become local; nothing was done. Try again.");
 
@@ -26,7 +38,7 @@ internal readonly struct JobExecution(Authority authority, Keyspace keys, JobCha
     {
         if (job.IsScriptOrTransaction)
         {
-            authority.Parts.Coordination.Counters.CountScriptRun();
+            counters.CountScriptRun();
         }
 
         var before = keys.Journal.Count;
@@ -39,7 +51,7 @@ internal readonly struct JobExecution(Authority authority, Keyspace keys, JobCha
             keys.UseResults(results);
             keys.SpansSlots = authority.LetsSpanSlots(job);
             keys.Regions = RegionsFor(job);
-            keys.Watched = authority.Parts.Watched;
+            keys.Watched = watchedVersions;
             foreach (var key in foreign)
             {
                 keys.Open(key);
@@ -116,7 +128,7 @@ internal readonly struct JobExecution(Authority authority, Keyspace keys, JobCha
 
     // The sender of an eviction may not know yet that the mark was removed.
     private bool IsInCache(ReadOnlySpan<Key> evicted) =>
-        evicted is [var key] && authority.Parts.Coordination.Cluster.Now.Topology.Settings.Caches.IndexOf(key.Span) >= 0;
+        evicted is [var key] && current.Now.Topology.Settings.Caches.IndexOf(key.Span) >= 0;
 
     private JobOutcome RunCommands(Job job)
     {

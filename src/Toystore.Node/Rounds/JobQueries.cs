@@ -3,19 +3,23 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
 using Toystore.Node.Jobs;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Publishing;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Rounds;
 
 /// <summary>Runs the queries of a job between two of its runs. None of them waits for a round, since the job holds up its own.</summary>
-/// <param name="parts">The parts of the leader.</param>
+/// <param name="services">The node's services that it uses.</param>
 /// <param name="job">The job.</param>
 /// <param name="until">The deadline for all queries of the job in this round.</param>
 /// <param name="state">The findings of its queries so far.</param>
-internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until, QueryState state)
+internal sealed class JobQueries(JobQueriesServices services, Job job, Deadline until, QueryState state)
 {
     private const int ListingsAtOnce = 32;
     private const int ReadsOfQueryMax = 5000;
@@ -30,7 +34,7 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until, Que
         "The audit log of the node that runs the script cannot be written; nothing was done."
     );
 
-    private TimeProvider Time => parts.Coordination.Time;
+    private TimeProvider Time => services.Time;
 
     /// <summary>Adds the result of a query to those of the job. Returns the job's error if that fails; otherwise null.</summary>
     public async Task<Reply?> RunAsync(Query query)
@@ -55,7 +59,7 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until, Que
                     results.Add(counts with { Result = (await ListAsync(new ListOptions { Counts = true, Limit = 1 })).Counts });
                     return null;
                 case Query.Server asked:
-                    results.Add(asked with { Result = await InTimeAsync(parts.AskServerAsync(job.User, asked.Request).AsTask()) });
+                    results.Add(asked with { Result = await InTimeAsync(services.AskServerAsync(job.User, asked.Request).AsTask()) });
                     return null;
                 case Query.Receivers(var channels):
                     await CountReceiversAsync(channels);
@@ -64,7 +68,7 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until, Que
                     results.Add(asked, await IsUpToDateAsync(asked));
                     return null;
                 case Query.Audit audit:
-                    var isLogged = await InTimeAsync(parts.AuditAsync(job.User, audit.Command).AsTask());
+                    var isLogged = await InTimeAsync(services.AuditAsync(job.User, audit.Command).AsTask());
                     results.Add(audit);
                     return isLogged ? null : Unlogged;
                 default:
@@ -87,18 +91,18 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until, Que
         }
 
         var giveUpAt = BriefDeadline();
-        foreach (var (channel, receivers) in await parts.Publisher.CountReceiversAsync(channels, WaitAsync))
+        foreach (var (channel, receivers) in await services.Publisher.CountReceiversAsync(channels, WaitAsync))
         {
             state.Results.Add(channel, receivers);
         }
 
-        Task WaitAsync(Task answers) => Alarm.EndsBeforeAsync(answers, giveUpAt, parts.Coordination.Wheel).AsTask();
+        Task WaitAsync(Task answers) => Alarm.EndsBeforeAsync(answers, giveUpAt, services.Wheel).AsTask();
     }
 
     // False in any doubt. A read sees one group of owners, so it cannot tell with regions or during a move.
     private async Task<bool> IsUpToDateAsync(Query.UpToDate query)
     {
-        var cluster = parts.Coordination.Cluster.Now;
+        var cluster = services.Cluster.Now;
         var slot = Slot.Of(query.Key.Key);
         var members = Array.ConvertAll(cluster.Topology.Members.ToArray(), static member => member.Id);
         if (
@@ -106,7 +110,7 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until, Que
             || !cluster.Topology.Regions.IsEmpty
             || cluster.Ring.StageOf(slot) != MoveStage.Settled
             || members.Length * (query.Elements.Count + 1) > ReadsOfQueryMax
-            || !members.All(member => parts.Coordination.IsUp(cluster, member, Up.Likely))
+            || !members.All(member => services.Reach.IsUp(cluster, member, Up.Likely))
         )
         {
             return false;
@@ -130,7 +134,7 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until, Que
         async Task<Container?> ReadAsync(Key record)
         {
             var lackHints = await Task.WhenAll(members.Except(owners).Select(member => LacksHintAsync(member, record)));
-            var reader = parts.Coordinator.Reader;
+            var reader = services.Reader;
             return lackHints.Contains(false)
                 ? null
                 : (await reader.ReadAsync(cluster, record, owners.Length, sloppy: false, giveUpAt, CancellationToken.None)).Container;
@@ -139,10 +143,10 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until, Que
         async Task<bool> LacksHintAsync(NodeId member, Key record)
         {
             var request = new PeerRequest.ReadKept(record);
-            var peers = parts.Coordination.Peers;
+            var peers = services.Peers;
             var reply =
                 member == cluster.Self
-                    ? new PeerReply.Held(await parts.Coordination.HintStore.ReadAsync(record, CancellationToken.None), Unknowing: false)
+                    ? new PeerReply.Held(await services.HintStore.ReadAsync(record, CancellationToken.None), Unknowing: false)
                     : await peers.CallAsync(member, cluster.Epoch, request, giveUpAt, CancellationToken.None);
             return reply is PeerReply.Held { Container.IsEmpty: true };
         }
@@ -150,7 +154,7 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until, Que
 
     // The end of a query that the job can do without.
     private Deadline BriefDeadline() =>
-        Deadline.After(TimeSpan.FromTicks(Math.Min(parts.Coordination.Limits.Timeout.Ticks / 4, until.Remaining(Time).Ticks / 2)), Time);
+        Deadline.After(TimeSpan.FromTicks(Math.Min(services.Limits.Timeout.Ticks / 4, until.Remaining(Time).Ticks / 2)), Time);
 
     private async Task<ListOutcome.Page> ListAsync(ListOptions options)
     {
@@ -161,7 +165,7 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until, Que
         }
 
         var silent = state.Silent.ToHashSet();
-        var outcome = await parts.Lister.ListAsync(parts.Coordination.Cluster.Now, options, silent, until, CancellationToken.None);
+        var outcome = await services.Lister.ListAsync(services.Cluster.Now, options, silent, until, CancellationToken.None);
         state.Silent = [.. silent];
         return outcome as ListOutcome.Page ?? throw new CommandException(until.HasPassed(Time) ? TooSlow : Errors.Of(outcome));
     }
@@ -169,7 +173,7 @@ internal sealed class JobQueries(LeaderParts parts, Job job, Deadline until, Que
     private async Task<T> InTimeAsync<T>(Task<T> running)
     {
         await Task.Yield(); // most replies are there at once, and a script may ask for many
-        await Alarm.EndsBeforeAsync(running, until, parts.Coordination.Wheel);
+        await Alarm.EndsBeforeAsync(running, until, services.Wheel);
         return running.IsCompleted && !until.HasPassed(Time) ? await running : throw new CommandException(TooSlow);
     }
 }
@@ -182,3 +186,19 @@ internal sealed record QueryState(QueryResults Results, ulong Seed)
     /// <summary>The members that have not answered, so that only one page waits for each. Replaced whole.</summary>
     public NodeId[] Silent { get; set; } = [];
 }
+
+/// <summary>The services that every <see cref="JobQueries"/> of a node uses.</summary>
+internal sealed record JobQueriesServices(
+    CurrentCluster Cluster,
+    IPeers Peers,
+    HintStore HintStore,
+    Reach Reach,
+    QuorumReader Reader,
+    Publisher Publisher,
+    KeyLister Lister,
+    Func<string?, WordList, ValueTask<Reply>> AskServerAsync,
+    Func<string?, string, ValueTask<bool>> AuditAsync,
+    NodeLimits Limits,
+    TimerWheel Wheel,
+    TimeProvider Time
+);

@@ -2,7 +2,6 @@ using Toystore.Commands;
 using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Rounds;
@@ -83,8 +82,8 @@ internal sealed class JobRequest(Slot slot, JobBatch batch, ulong since, Deadlin
     public Slot SlotOf(Job job) => IsShared || Role == LeaderRole.Borrower ? job.OnlySlot ?? slot : slot;
 
     /// <summary>True if a round that starts at a timestamp may run the batch. Otherwise it has to be sent again.</summary>
-    public bool HasTimeToRun(CoordinationParts parts, long timestamp) =>
-        parts.Time.GetElapsedTime(timestamp, deadline.Timestamp) >= parts.Limits.Timeout / 4;
+    public bool HasTimeToRun(NodeLimits limits, TimeProvider time, long timestamp) =>
+        time.GetElapsedTime(timestamp, deadline.Timestamp) >= limits.Timeout / 4;
 
     /// <summary>Notes the slots that a job has turned out to need, of which some are busy.</summary>
     public void NoteFoundSlots(HashSet<Slot> slots) => _foundSlots = slots;

@@ -1,7 +1,10 @@
 using System.Runtime.CompilerServices;
 using Toystore.Commands;
+using Toystore.Core;
 using Toystore.Core.Clocks;
 using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
@@ -14,12 +17,20 @@ namespace Toystore.Node.Rounds;
 /// Brings each job of a <see cref="CommandWork"/> to its outcome, in one round. It checks that the job's keys were read with the quorum
 /// that it needs, and runs the job again whenever it has missed keys, the result of a query, or another thread.
 /// </summary>
+/// <param name="services">The node's services that it uses.</param>
 /// <param name="authority">The authority under which the jobs run.</param>
 /// <param name="opened">The keys.</param>
 /// <param name="changes">The changes of the jobs so far.</param>
 /// <param name="requests">The batches of the work.</param>
 /// <param name="deadline">The deadline of the work.</param>
-internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChanges changes, List<JobRequest> requests, Deadline deadline)
+internal sealed class JobRunner(
+    JobRunnerServices services,
+    Authority authority,
+    OpenedKeys opened,
+    JobChanges changes,
+    List<JobRequest> requests,
+    Deadline deadline
+)
 {
     private static readonly Reply NoThread = Errors.Of(
         ErrorCause.Busy,
@@ -34,17 +45,15 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
     private Attempts _attempts; // of the job that is running
     private MissedKeys? _missed; // null until a job has missed keys
 
-    private LeaderParts Parts => authority.Parts;
-
-    private TimeProvider Time => Parts.Coordination.Time;
+    private TimeProvider Time => services.Time;
 
     private Keyspace Keys => opened.Keys;
 
     private ulong? ScoutSeed => _attempts.IsLong ? null : _attempts.Seed; // a long job must not run on a thread that serves sockets
 
-    private JobExecution Execution => new(authority, Keys, changes);
+    private JobExecution Execution => new(services.Cluster, services.Counters, services.Watched, authority, Keys, changes);
 
-    private MissedKeys Missed => _missed ??= new MissedKeys(authority, opened, changes, requests, deadline);
+    private MissedKeys Missed => _missed ??= new MissedKeys(services.MissedKeysServices, authority, opened, changes, requests, deadline);
 
     /// <summary>True for the reply of a job that was refused for its size. Parts of it may fit.</summary>
     public static bool IsTooLarge(Reply reply) =>
@@ -66,7 +75,9 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
 
     /// <summary>Runs a job until it has replied, is redirected, or has to wait for the next round.</summary>
     public ValueTask<JobOutcome> RunAsync(JobRequest request, Job job) =>
-        job.Purpose == SlotPurpose.None ? RunOnKeysAsync(request, job) : SlotJobs.RunAsync(authority, opened, request, job);
+        job.Purpose == SlotPurpose.None
+            ? RunOnKeysAsync(request, job)
+            : SlotJobs.RunAsync(services.Replica, services.Snapshots, services.LongWork, authority, opened, request, job);
 
     private void NoteUseOfSlots(Job job)
     {
@@ -96,7 +107,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
         }
 
         var kept = request.KeptQueries;
-        _attempts = new Attempts { Seed = kept?.Seed ?? Parts.Coordination.Random.Next(), Results = kept?.Results };
+        _attempts = new Attempts { Seed = kept?.Seed ?? services.Random.Next(), Results = kept?.Results };
         _missed?.BeginJob();
         JobOutcome outcome;
         do
@@ -136,7 +147,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
 
     private JobOutcome CheckClock()
     {
-        var clock = Parts.Coordination.Clock;
+        var clock = services.Clock;
         if (clock.State == ClockState.Checking)
         {
             return JobOutcome.Replied(Errors.Of(ErrorCause.Transient, ClusterClock.Checking));
@@ -206,7 +217,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
     {
         if (job.IsOrdered && !reads.CanBeVoted)
         {
-            Parts.Coordination.Counters.CountFallback();
+            services.Counters.CountFallback();
         }
 
         Report(job);
@@ -248,13 +259,12 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
 
     // True if a load may have timed out although a majority may be within reach. Owners that lack a key or disk space say so at once.
     private bool MayHaveMetSlowOwners() =>
-        Time.GetUtcNow() - Keys.Now > Parts.Coordination.Limits.Timeout / 16
-        && !Parts.Coordination.LacksMajority(authority.Cluster, authority.Home);
+        Time.GetUtcNow() - Keys.Now > services.Limits.Timeout / 16 && !services.Reach.LacksMajority(authority.Cluster, authority.Home);
 
     private JobQueries NewQueries(JobRequest request, Job job, QueryState state)
     {
         request.NoteQueries(state);
-        return new JobQueries(Parts, job, Deadline.After(deadline.Remaining(Time) * 3 / 4, Time), state);
+        return new JobQueries(services.JobQueriesServices, job, Deadline.After(deadline.Remaining(Time) * 3 / 4, Time), state);
     }
 
     private JobOutcome RunHere(JobRequest request, Job job)
@@ -267,7 +277,7 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
     {
         var run = JobOutcome.Replied(NoThread);
         var beginBy = Deadline.After(deadline.Remaining(Time) / 2, Time);
-        await Parts.LongWork.TryRunAsync(() => run = Execution.Run(job, _attempts.Seed, isBrief: false, _attempts.Results), beginBy);
+        await services.LongWork.TryRunAsync(() => run = Execution.Run(job, _attempts.Seed, isBrief: false, _attempts.Results), beginBy);
         return run;
     }
 
@@ -286,7 +296,11 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
             return true;
         }
 
-        unread.IsOnWritableSide ??= await Parts.Opener.IsOnWritableSideAsync(authority.Cluster, Slot.Of(unread.Key), request.Deadline);
+        unread.IsOnWritableSide ??= await services.KeyReader.IsOnWritableSideAsync(
+            authority.Cluster,
+            Slot.Of(unread.Key),
+            request.Deadline
+        );
         return unread.IsOnWritableSide.Value;
     }
 
@@ -295,10 +309,10 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
     {
         if (Keys.TakeRefusals() is { } refusals)
         {
-            Parts.Refused(job.User!, refusals);
+            services.Refused(job.User!, refusals);
         }
 
-        Parts.Coordination.Counters.CountLookups(Keys.Lookups);
+        services.Counters.CountLookups(Keys.Lookups);
     }
 
     // The certainty that a job needs of its keys, and the one with which they were read.
@@ -318,3 +332,22 @@ internal sealed class JobRunner(Authority authority, OpenedKeys opened, JobChang
         public QueryResults? Results;
     }
 }
+
+/// <summary>The services that every <see cref="JobRunner"/> of a node uses.</summary>
+internal sealed record JobRunnerServices(
+    CurrentCluster Cluster,
+    ClusterClock Clock,
+    NodeCounters Counters,
+    NodeRandom Random,
+    Replica Replica,
+    Reach Reach,
+    SlotSnapshots Snapshots,
+    WatchedVersions Watched,
+    Action<string, List<ScriptRefusal>> Refused,
+    KeyReader KeyReader,
+    LongWork LongWork,
+    JobQueriesServices JobQueriesServices,
+    MissedKeysServices MissedKeysServices,
+    NodeLimits Limits,
+    TimeProvider Time
+);

@@ -3,23 +3,20 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
-using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 using Toystore.Node.Collections;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
-using Toystore.Node.Voting;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Rounds;
 
-/// <summary>
-/// Opens keys for a round: reads the record of each with the best quorum that can be had, and brings its collection into memory.
-/// </summary>
+/// <summary>Opens keys for a round: reads the record of each, and brings its collection into memory.</summary>
 internal sealed class KeyOpener(
-    CoordinationParts parts,
-    Coordinator coordinator,
+    TimerWheel wheel,
+    TimeProvider time,
+    KeyReader reader,
     CollectionCache cache,
     CollectionLoader loader,
     CollectionTidier tidier
@@ -37,10 +34,9 @@ internal sealed class KeyOpener(
 
     /// <summary>
     /// Opens a key that no other work of this node has open. <paramref name="read"/>: the round's read, which may have no result.
-    /// Returns null if the key has to be tried again: it is still being loaded, needs a hold, has just expired, or its slot has changed.
     /// </summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    public async ValueTask<StoredKey?> OpenAsync(
+    public async ValueTask<OpenResult> OpenAsync(
         Authority authority,
         Key key,
         DigestRead read,
@@ -50,56 +46,57 @@ internal sealed class KeyOpener(
     )
     {
         var cluster = authority.Cluster;
-        var slot = authority.SlotOf(key);
-        var agreed = read.NeedsOwnCopy ? await ReadConfirmedAsync(cluster, key, read) : read.Record;
-        if (
-            (agreed is not null ? new Reading(agreed, Certainty.Strict, null) : await ReadAsync(cluster, key, read.Hold, deadline))
-            is not var (record, certainty, transient)
-        )
+        var reading = await reader.ReadAsync(cluster, key, read, deadline);
+        if (reading.Retry is { } cause)
         {
-            return null;
-        }
-
-        // The owners in a region may all lack a write of the voters (regions.md, rule 3).
-        if (cluster.View == OwnerView.Fallback && certainty > Certainty.InRegion)
-        {
-            certainty = Certainty.InRegion;
+            return OpenResult.TryAgain(cause);
         }
 
         var moment = UnixTime.From(now);
-        if (
-            read.MustNotExpire
-            && record.LastWrite?.ExpiresAt is { } expiry
-            && moment < expiry
-            && expiry <= UnixTime.From(parts.Time.GetUtcNow())
-        )
+        if (read.MustNotExpire && HasExpiredSince(reading.Record, moment))
         {
-            return null;
+            return OpenResult.TryAgain(RetryCause.JustExpired);
         }
 
-        if (CollectionHead.Of(record, moment) is not { } head)
+        if (CollectionHead.Of(reading.Record, moment) is { } head)
         {
-            if (certainty > Certainty.Sloppy && UnconfirmedDeletes.AreIn(record))
-            {
-                var wait = loadWait ?? deadline.Remaining(parts.Time) / 3;
-                return await OpenAfterFallbackAsync(authority, key, new Reading(record, certainty, transient), moment, wait);
-            }
-
-            cache.Remove(key);
-            return OpenString(key, new Reading(record, certainty, transient), moment);
+            return CachedOf(key, head, cluster.Topology.SinceOf(authority.SlotOf(key)), cluster.View) is { } cached
+                ? await LoadCollectionAsync(authority, cached, reading, head, moment, loadWait ?? LoadWaitUntil(deadline))
+                : OpenCollection(key, reading, head, loaded: default, moment);
         }
 
-        if (CachedOf(key, head, cluster.Topology.SinceOf(slot), cluster.View) is not { } cached)
+        if (reading.Certainty > Certainty.Sloppy && UnconfirmedDeletes.AreIn(reading.Record))
         {
-            return OpenCollection(key, new Reading(record, certainty, transient), head, loaded: default, moment);
+            return await OpenAfterFallbackAsync(authority, key, reading, moment, loadWait ?? LoadWaitUntil(deadline));
         }
 
+        cache.Remove(key);
+        return OpenString(key, reading, moment);
+    }
+
+    private bool HasExpiredSince(Container record, UnixTime moment) =>
+        record.LastWrite?.ExpiresAt is { } expiry && moment < expiry && expiry <= UnixTime.From(time.GetUtcNow());
+
+    private TimeSpan LoadWaitUntil(Deadline deadline) => deadline.Remaining(time) / 3;
+
+    // Opens a collection that has element records.
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<OpenResult> LoadCollectionAsync(
+        Authority authority,
+        CachedCollection cached,
+        KeyReading reading,
+        CollectionHead head,
+        UnixTime moment,
+        TimeSpan wait
+    )
+    {
+        var key = cached.Key;
         var isNew = !cached.IsLoaded;
-        var hasQuorum = head.IsAlive(moment) && certainty > Certainty.Sloppy;
-        var reading = new HeadReading(head, record.Digest, hasQuorum, hasQuorum ? authority.LeadOf(slot) : null);
-        if (!await TryLoadAsync(cluster, cached, reading, loadWait ?? deadline.Remaining(parts.Time) / 3))
+        var hasQuorum = head.IsAlive(moment) && reading.Certainty > Certainty.Sloppy;
+        var lead = hasQuorum ? authority.LeadOf(authority.SlotOf(key)) : null;
+        if (!await TryLoadAsync(authority.Cluster, cached, new HeadReading(head, reading.Record.Digest, hasQuorum, lead), wait))
         {
-            return null;
+            return OpenResult.TryAgain(RetryCause.StillLoading);
         }
 
         if (cached.LacksMemory)
@@ -107,19 +104,19 @@ internal sealed class KeyOpener(
             cache.Remove(key);
             if (cache.TryMakeRoom())
             {
-                return null;
+                return OpenResult.TryAgain(RetryCause.MemoryWasFreed);
             }
 
-            transient = NoMemory;
+            reading = reading with { Transient = NoMemory };
         }
 
-        var mayWriteHead = reading.Lead is not null && certainty == Certainty.Strict && cached.WholeUnder is not null;
+        var mayWriteHead = lead is not null && reading.Certainty == Certainty.Strict && cached.WholeUnder is not null;
         var isMiscounted = head.ConfirmedDigest is { } counted && counted != cached.Digest;
         var repairsHead = mayWriteHead && isMiscounted && Repairs.Of(key) != HeadRepair.Refused;
         if (repairsHead && !authority.NeedsHolds)
         {
             Repairs.Note(key, HeadRepair.Due);
-            return null;
+            return OpenResult.TryAgain(RetryCause.NeedsHold);
         }
 
         if (repairsHead)
@@ -127,57 +124,9 @@ internal sealed class KeyOpener(
             authority.NoteHeadRepair();
         }
 
-        cached.ShowPacked(record.Packed, head);
+        cached.ShowPacked(reading.Record.Packed, head);
         cached.Collection.HideExpired(moment);
-        return OpenCollection(key, new Reading(record, certainty, transient), head, new Loaded(cached, isNew, repairsHead), moment);
-    }
-
-    /// <summary>Completes a round's read of one record with a strict quorum, and loads no collection.</summary>
-    public async ValueTask<QuorumReading> ReadStrictlyAsync(ClusterSnapshot cluster, Key key, DigestRead read, Deadline deadline)
-    {
-        var needed = cluster.Ring.QuorumsOf(Slot.Of(key)).Strict.Reads;
-        var agreed = read.NeedsOwnCopy ? await ReadConfirmedAsync(cluster, key, read) : read.Record;
-        if (agreed is not null)
-        {
-            return new QuorumReading(agreed, needed, 0, "");
-        }
-
-        var holds = read.Hold != default;
-        if (holds && await HoldAndReadAsync(cluster, key, read.Hold, deadline) is { Container: not null } held)
-        {
-            return held;
-        }
-
-        // After a hold has failed, this read tells owners that are out of reach from those that wait for plain writes.
-        var reading = await coordinator.Reader.ReadAsync(cluster, key, needed, sloppy: false, deadline, CancellationToken.None);
-        return holds && reading.Container is not null ? await HoldAgainAsync(cluster, key, read.Hold, reading, deadline) : reading;
-    }
-
-    /// <summary>True if a slot's majority is known to be out of reach, and W members, including this node, answer a ping.</summary>
-    public async Task<bool> IsOnWritableSideAsync(ClusterSnapshot cluster, Slot slot, Deadline deadline)
-    {
-        if (parts.CanReadStrictly(cluster, slot))
-        {
-            return false;
-        }
-
-        var missing = cluster.Ring.QuorumsOf(slot).Writes - 1;
-        var third = Deadline.After(deadline.Remaining(parts.Time) / 3, parts.Time);
-        var pings = cluster
-            .Topology.Members.ToArray()
-            .Where(member => member.Id != cluster.Self && parts.Peers.Health(member.Id).IsCountedOn)
-            .Select(member =>
-                parts.Peers.CallAsync(member.Id, cluster.Epoch, PeerRequest.Probe.Instance, third, CancellationToken.None).AsTask()
-            )
-            .ToList();
-        while (missing > 0 && pings.Count >= missing)
-        {
-            var ping = await Task.WhenAny(pings);
-            pings.Remove(ping);
-            missing -= await ping is PeerReply.Here ? 1 : 0;
-        }
-
-        return missing == 0;
+        return OpenCollection(key, reading, head, new Loaded(cached, isNew, repairsHead), moment);
     }
 
     // A key that does not exist keeps its version when its tombstone or its expired value is swept only if both count as nothing, which
@@ -185,7 +134,7 @@ internal sealed class KeyOpener(
     private static long VersionOf(Container record, bool exists, ulong elements) => (long)(record.Digest + elements + (exists ? 1UL : 0));
 
     // Also opens a key that does not exist.
-    private static StoredKey OpenString(Key key, Reading reading, UnixTime moment)
+    private static StoredKey OpenString(Key key, KeyReading reading, UnixTime moment)
     {
         var (record, certainty, transient) = reading;
         var value = Presentation.OneValue(record, moment);
@@ -198,7 +147,7 @@ internal sealed class KeyOpener(
         };
     }
 
-    private StoredKey OpenCollection(Key key, Reading reading, CollectionHead head, Loaded loaded, UnixTime moment)
+    private StoredKey OpenCollection(Key key, KeyReading reading, CollectionHead head, Loaded loaded, UnixTime moment)
     {
         var (record, certainty, transient) = reading;
         var cached = loaded.Cached;
@@ -243,10 +192,10 @@ internal sealed class KeyOpener(
     }
 
     // Brings the removals of a fallback to a majority, before the key of its collection is shown as absent (collections.md, rule 8).
-    private async ValueTask<StoredKey?> OpenAfterFallbackAsync(
+    private async ValueTask<OpenResult> OpenAfterFallbackAsync(
         Authority authority,
         Key key,
-        Reading reading,
+        KeyReading reading,
         UnixTime moment,
         TimeSpan wait
     )
@@ -255,16 +204,10 @@ internal sealed class KeyOpener(
         var slot = authority.SlotOf(key);
         var head = UnconfirmedDeletes.Head;
         var cached = CachedOf(key, head, cluster.Topology.SinceOf(slot), cluster.View)!;
-        if (
-            !await TryLoadAsync(
-                cluster,
-                cached,
-                new HeadReading(head, reading.Record.Digest, HasQuorum: true, authority.LeadOf(slot)),
-                wait
-            )
-        )
+        var headReading = new HeadReading(head, reading.Record.Digest, HasQuorum: true, authority.LeadOf(slot));
+        if (!await TryLoadAsync(cluster, cached, headReading, wait))
         {
-            return null;
+            return OpenResult.TryAgain(RetryCause.StillLoading);
         }
 
         if (cached.WholeUnder is not null)
@@ -275,90 +218,6 @@ internal sealed class KeyOpener(
         cache.Remove(key);
         return OpenString(key, reading with { Certainty = Certainty.Alone }, moment);
     }
-
-    // Reads this node's copy from the disk. Returns null if the disk is slow, or if the digests of the round's read differ.
-    private async Task<Container?> ReadConfirmedAsync(ClusterSnapshot cluster, Key key, DigestRead read)
-    {
-        var reading = coordinator.ReadOwnAsync(cluster, key);
-        if (!await Alarm.EndsBeforeAsync(reading, Deadline.After(parts.Hedging.PatienceOfBatch, parts.Time), parts.Wheel))
-        {
-            return null;
-        }
-
-        var own = await reading;
-        return coordinator.Knows(cluster, Slot.Of(key), own) ? read.IfConfirmed(own.Container) : null;
-    }
-
-    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private async ValueTask<Reading?> ReadAsync(ClusterSnapshot cluster, Key key, HoldName hold, Deadline deadline)
-    {
-        var slot = Slot.Of(key);
-        var quorums = cluster.Ring.QuorumsOf(slot);
-        WriteOutcome.NotDone? transient = null;
-        for (var attempt = parts.CanReadStrictly(cluster, slot) ? 0 : 1; attempt < 2; attempt++)
-        {
-            var isSloppy = attempt > 0;
-            var third = Deadline.After(deadline.Remaining(parts.Time) / 3, parts.Time);
-            var reading =
-                !isSloppy && hold != default
-                    ? await HoldAndReadAsync(cluster, key, hold, deadline)
-                    : await coordinator.Reader.ReadAsync(
-                        cluster,
-                        key,
-                        isSloppy ? quorums.Reads : quorums.Strict.Reads,
-                        isSloppy,
-                        third,
-                        CancellationToken.None
-                    );
-            if (reading.Container is { } record)
-            {
-                var isStrict = !isSloppy || (reading.StandIns == 0 && quorums.Reads >= quorums.Strict.Reads);
-                if (isSloppy && isStrict && hold != default && !reading.IsBehindOwn)
-                {
-                    // The owners answer after all, but this read has held nothing.
-                    var again = await HoldAgainAsync(cluster, key, hold, reading, deadline);
-                    return new Reading(
-                        again.Container ?? record,
-                        again.Container is null ? Certainty.ForReads : Certainty.Strict,
-                        again.Transient
-                    );
-                }
-
-                return new Reading(
-                    record,
-                    !isStrict ? Certainty.Sloppy
-                        : reading.IsBehindOwn ? Certainty.ForReads
-                        : Certainty.Strict,
-                    transient
-                );
-            }
-
-            if (!isSloppy)
-            {
-                transient = reading.Transient;
-            }
-
-            if (reading.Newer.IsThere && await parts.LearnAsync(reading.Newer, deadline) is not null)
-            {
-                return null;
-            }
-        }
-
-        var own = coordinator.ReadOwnAsync(cluster, key);
-        if (!await Alarm.EndsBeforeAsync(own, deadline, parts.Wheel))
-        {
-            return null;
-        }
-
-        var held = await own;
-        return new Reading(held.Container, coordinator.Knows(cluster, slot, held) ? Certainty.Stale : Certainty.Alone, transient);
-    }
-
-    private Task<QuorumReading> HoldAndReadAsync(ClusterSnapshot cluster, Key key, HoldName hold, Deadline deadline) =>
-        new HoldingRead(parts, coordinator, cluster, key, hold).RunAsync(deadline);
-
-    private Task<QuorumReading> HoldAgainAsync(ClusterSnapshot cluster, Key key, HoldName hold, QuorumReading unheld, Deadline deadline) =>
-        new HoldingRead(parts, coordinator, cluster, key, hold) { OwnersUp = unheld.Answers }.RunAsync(deadline);
 
     // Returns null for a collection without element records, which each round decodes from the record of its key.
     private CachedCollection? CachedOf(Key key, CollectionHead head, ulong since, OwnerView view)
@@ -371,7 +230,8 @@ internal sealed class KeyOpener(
 
         if (cache.Find(key) is not { } cached || !cached.Suits(head, since) || cached.View != view)
         {
-            cache.Add(cached = new CachedCollection(key, head.RecordGenerations, new Collection(head.Type), since) { View = view });
+            cached = new CachedCollection(key, head.RecordGenerations, new Collection(head.Type), since) { View = view };
+            cache.Add(cached);
         }
 
         return cached;
@@ -413,8 +273,8 @@ internal sealed class KeyOpener(
 
     private async ValueTask<bool> EndsUnlessLargeAsync(CachedCollection cached, TimeSpan wait)
     {
-        var until = Deadline.After(wait, parts.Time);
-        while (!cached.Loading.IsCompleted && cached.Collection.Count < LargeCount && !until.HasPassed(parts.Time))
+        var until = Deadline.After(wait, time);
+        while (!cached.Loading.IsCompleted && cached.Collection.Count < LargeCount && !until.HasPassed(time))
         {
             await EndsWithinAsync(cached, UntilLarge);
         }
@@ -422,14 +282,8 @@ internal sealed class KeyOpener(
         return cached.Loading.IsCompleted;
     }
 
-    private ValueTask<bool> EndsWithinAsync(CachedCollection cached, TimeSpan time) =>
-        cached.Loading.IsCompleted ? new(true) : Alarm.EndsBeforeAsync(cached.Loading, Deadline.After(time, parts.Time), parts.Wheel);
-
-    private readonly record struct Reading(Container Record, Certainty Certainty, WriteOutcome.NotDone? Transient)
-    {
-        // One owner cannot say that a key does not exist.
-        public Certainty IfAbsent => Certainty == Certainty.Stale ? Certainty.Alone : Certainty;
-    }
+    private ValueTask<bool> EndsWithinAsync(CachedCollection cached, TimeSpan wait) =>
+        cached.Loading.IsCompleted ? new(true) : Alarm.EndsBeforeAsync(cached.Loading, Deadline.After(wait, time), wheel);
 
     // The default stands for a collection without element records.
     private readonly record struct Loaded(CachedCollection? Cached, bool IsNew, bool RepairsHead);

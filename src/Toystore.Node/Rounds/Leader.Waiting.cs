@@ -11,21 +11,21 @@ internal sealed partial class Leader
     private static readonly TimeSpan AwaitMax = TimeSpan.FromSeconds(1); // the next poll finds a new leader, or a write that went elsewhere
 
     /// <summary>Ends the long polls for a key, because it has changed.</summary>
-    public void Wake(Key key) => _waiters.Wake(key);
+    public void Wake(Key key) => waiters.Wake(key);
 
     // Answers a long poll (BlockedClients): holds the reply back while the key has the version that the asking node knows. A poll takes
     // nothing, so an element is never popped for a client that has left.
     private async ValueTask<JobResult> AwaitAsync(Slot slot, Key key, Words words, Request request)
     {
-        var waiter = _waiters.Enter(key);
+        var waiter = waiters.Enter(key);
         try
         {
             var result = await EnqueueAsync(slot, request);
             var hasVersion = words.TryInteger(2, out var known);
             if (result.Replies is [Reply.Integer(var version)] && hasVersion && known == version)
             {
-                var span = TimeSpan.FromTicks(Math.Min(AwaitMax.Ticks, request.Deadline.Remaining(_coordination.Time).Ticks / 2));
-                await Alarm.EndsBeforeAsync(waiter.Task, Deadline.After(span, _coordination.Time), _coordination.Wheel);
+                var span = TimeSpan.FromTicks(Math.Min(AwaitMax.Ticks, request.Deadline.Remaining(time).Ticks / 2));
+                await Alarm.EndsBeforeAsync(waiter.Task, Deadline.After(span, time), wheel);
                 await Task.Yield(); // out of the write that has woken it
             }
             else if (result.Replies.Count > 0 || result.Redirect is not null)
@@ -39,7 +39,7 @@ internal sealed partial class Leader
         }
         finally
         {
-            _waiters.Leave(key, waiter);
+            waiters.Leave(key, waiter);
         }
     }
 }

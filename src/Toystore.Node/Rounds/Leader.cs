@@ -18,47 +18,38 @@ namespace Toystore.Node.Rounds;
 /// This node as the leader of slots, or as their fallback. Everything that depends on what it reads runs here, in rounds
 /// (<see cref="Round"/>): Redis jobs, conditional writes and updates. Safe to call from any thread.
 /// </summary>
-internal sealed partial class Leader : ILeader
+internal sealed partial class Leader(
+    CurrentCluster current,
+    LeaderFitness fitness,
+    Reach reach,
+    Handover handover,
+    WriteCoordinator writeCoordinator,
+    Leads leads,
+    KeyWaiters waiters,
+    SlotSnapshots snapshots,
+    RecordWorkServices recordWorkServices,
+    TimerWheel wheel,
+    TimeProvider time,
+    WorkQueues queues,
+    OpenShares shares
+) : ILeader
 {
     private static readonly TimeSpan UntilReadable = TimeSpan.FromMilliseconds(1);
-
-    private readonly CoordinationParts _coordination;
-    private readonly Coordinator _coordinator;
-    private readonly LeaderParts _parts;
-    private readonly KeyWaiters _waiters = new();
-    private readonly OpenShares _shares;
-    private readonly WorkQueues _queues;
-
-    public Leader(LeaderParts parts, VotingParts voting)
-    {
-        _coordination = parts.Coordination;
-        _coordinator = parts.Coordinator;
-        _shares = new OpenShares(_coordination.Random, _coordination.ShareTime);
-        _queues = new WorkQueues(work => Round.Run(_parts!, work), () => new CommandWork(_parts!), _coordination)
-        {
-            Snapshots = parts.Snapshots,
-        };
-        _parts = parts with { Leads = new Leads(voting, _queues), Wake = Wake };
-        Upkeep = new LeaderUpkeep(_queues, Leads, parts.Snapshots, _coordination.Time);
-    }
-
-    /// <summary>The ballots that this node holds.</summary>
-    public Leads Leads => _parts.Leads;
 
     /// <summary>The scripts that this node has sent to leaders, and has been sent as one.</summary>
     public ScriptDigests Scripts { get; } = new();
 
     /// <summary>The job that gives borrowed slots back, and drops unused snapshots.</summary>
-    public LeaderUpkeep Upkeep { get; }
+    public LeaderUpkeep Upkeep { get; } = new(queues, leads, snapshots, time);
 
     /// <summary>The number of slots that this node leads as the hub.</summary>
-    public int Borrowed => _queues.Borrowed;
+    public int Borrowed => queues.Borrowed;
 
     /// <inheritdoc cref="WorkQueues.Jobs"/>
-    public (long All, long AtHub) Jobs => _queues.Jobs;
+    public (long All, long AtHub) Jobs => queues.Jobs;
 
     /// <summary>Returns the length of the leader's queues.</summary>
-    public IEnumerable<QueueReading> Queues() => [new("work of the leader", _queues.Count, null)];
+    public IEnumerable<QueueReading> Queues() => [new("work of the leader", queues.Count, null)];
 
     /// <summary>
     /// Runs jobs that this node does not refuse, unless their deadline passes before. Those without a reply are to be sent again.
@@ -78,7 +69,7 @@ internal sealed partial class Leader : ILeader
             return JobCodec.Unreadable;
         }
 
-        if (batch.Receipt?.IsTooOld(_coordination.Time.GetUtcNow()) == true)
+        if (batch.Receipt?.IsTooOld(time.GetUtcNow()) == true)
         {
             return new PeerReply.Ran(JobCodec.Encode(Footprint.Append(batch.Jobs, [batch.Receipt.TooOld])));
         }
@@ -88,8 +79,7 @@ internal sealed partial class Leader : ILeader
             batch = batch with { AcceptsStale = request.AcceptsStale, Role = role };
         }
 
-        var handover = batch.IsWrite ? _coordination.Handover : null;
-        if (handover?.TryEnter() == false)
+        if (batch.IsWrite && !handover.TryEnter())
         {
             await handover.Over;
             return new PeerReply.Refused(StoreWrite.Overloaded, Handover.Stopping.Detail);
@@ -109,7 +99,10 @@ internal sealed partial class Leader : ILeader
         }
         finally
         {
-            handover?.Leave();
+            if (batch.IsWrite)
+            {
+                handover.Leave();
+            }
         }
     }
 
@@ -124,57 +117,57 @@ internal sealed partial class Leader : ILeader
     )
     {
         var slot = Slot.Of(key);
-        if (_coordinator.Check(cluster, slot, options, out var seen, out var since) is { } refused)
+        if (writeCoordinator.Check(cluster, slot, options, out var seen, out var since) is { } refused)
         {
             return (refused, null);
         }
 
         while (true)
         {
-            if (role != LeaderRole.Borrower && !_queues.IsBorrowed(slot) && (role == LeaderRole.Hub || !cluster.Owns(slot)))
+            if (role != LeaderRole.Borrower && !queues.IsBorrowed(slot) && (role == LeaderRole.Hub || !cluster.Owns(slot)))
             {
                 return (WriteAttempt.StartAgain, Redirect.ToOwners);
             }
 
-            var work = new ConditionalWork(_parts, cluster, key, value, options, deadline)
+            var work = new ConditionalWork(recordWorkServices, cluster, key, value, options, deadline)
             {
                 Seen = seen,
                 Since = since,
                 Role = role,
             };
-            var attempt = await work.RunInAsync(_queues, toHub: role == LeaderRole.Borrower);
-            var now = _coordination.Cluster.Now;
+            var attempt = await work.RunInAsync(queues, toHub: role == LeaderRole.Borrower);
+            var now = current.Now;
             if (!attempt.StartsAgain || work.Redirect is not null || now.Topology.SinceOf(slot) != cluster.Topology.SinceOf(slot))
             {
                 return (attempt, work.Redirect);
             }
 
-            if (deadline.HasPassed(_coordination.Time))
+            if (deadline.HasPassed(time))
             {
-                return (Coordinator.ChangedMeanwhile, null);
+                return (Refusals.ChangedMeanwhile, null);
             }
 
             cluster = now;
-            await Task.Delay(UntilReadable, _coordination.Time); // a plain write came between, and shows once it is on the disk
+            await Task.Delay(UntilReadable, time); // a plain write came between, and shows once it is on the disk
         }
     }
 
     /// <inheritdoc/>
     public ValueTask<WriteAttempt> AddToShareAsync(ClusterSnapshot cluster, Key key, WriteOptions options, Deadline deadline) =>
-        _coordination.TooFew(cluster, Slot.Of(key), OwnersNeeded.Of(cluster, Slot.Of(key), options.W), sloppy: true) is { } refused
+        reach.TooFew(cluster, Slot.Of(key), OwnersNeeded.Of(cluster, Slot.Of(key), options.W), sloppy: true) is { } refused
             ? new(refused)
-            : new ShareWork(_parts, _shares, cluster, key, options, deadline).RunInAsync(_queues, toHub: false);
+            : new ShareWork(recordWorkServices, shares, cluster, key, options, deadline).RunInAsync(queues, toHub: false);
 
     private ValueTask<JobResult> EnqueueAsync(Slot slot, Request request)
     {
-        if (request.Batch is { Role: LeaderRole.Hub, IsShared: false } && !_queues.IsBorrowed(slot))
+        if (request.Batch is { Role: LeaderRole.Hub, IsShared: false } && !queues.IsBorrowed(slot))
         {
             return new(new JobResult([], Redirect.ToOwners));
         }
 
         // Step 3 of an INCR (ARCHITECTURE.md): the jobs wait for the next round that their slot is in.
         var waiting = new JobRequest(slot, request.Batch, request.Since, request.Deadline);
-        _queues.Add(waiting);
+        queues.Add(waiting);
         return waiting.Result;
     }
 

@@ -1,6 +1,7 @@
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Rounds;
@@ -27,26 +28,22 @@ internal sealed class Leftovers(IEnumerator<PlannedWrite> removals)
     }
 
     /// <summary>Stores the remaining removals, until one fails.</summary>
-    public async Unawaited RemoveAsync(LeaderParts parts, WriteOptions options, OwnerView view)
+    public async Unawaited RemoveAsync(LeftoversServices services, WriteOptions options, OwnerView view)
     {
-        var coordination = parts.Coordination;
         using (removals)
         {
             foreach (var (slot, some) in BySlot())
             {
                 await Task.Yield();
-                var cluster = coordination.Cluster.Now.In(view);
-                var deadline = Deadline.After(coordination.Limits.Timeout, coordination.Time);
+                var cluster = services.Cluster.Now.In(view);
+                var deadline = Deadline.After(services.Limits.Timeout, services.Time);
                 var set = new WriteSet([.. some.Select(each => each.PlaceIn(slot))], index => some[index].Write, options)
                 {
                     IsAtomic = false,
                     BeginBy = deadline,
                     Deadline = deadline,
                 };
-                if (
-                    cluster.Owns(slot)
-                    && (await Commit.OfOneAsync(coordination, parts.Coordinator, cluster, set)).Outcome is not WriteOutcome.Done
-                )
+                if (cluster.Owns(slot) && (await Commit.OfOneAsync(services.CommitServices, cluster, set)).Outcome is not WriteOutcome.Done)
                 {
                     return;
                 }
@@ -65,3 +62,6 @@ internal sealed class Leftovers(IEnumerator<PlannedWrite> removals)
         }
     }
 }
+
+/// <summary>The services that <see cref="Leftovers"/> uses.</summary>
+internal sealed record LeftoversServices(CurrentCluster Cluster, CommitServices CommitServices, NodeLimits Limits, TimeProvider Time);

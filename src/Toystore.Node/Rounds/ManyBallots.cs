@@ -19,11 +19,11 @@ internal abstract class ManyBallots : Authority
     private int _checked; // the number of entered slots that were asked whether they allow a saved read
     private bool _maySaveRead = true;
 
-    protected ManyBallots(LeaderParts parts, ClusterSnapshot cluster, RoundWork work, Claim claim)
-        : base(parts, cluster, work.Slot, claim)
+    protected ManyBallots(AuthorityServices services, ClusterSnapshot cluster, RoundWork work, Claim claim)
+        : base(services, cluster, work.Slot, claim)
     {
         Work = work;
-        IsAtomicWithoutVote = IsOnlyMember(cluster, work.Slot) && parts.Coordination.Store.IsAtomicAcrossSlots && work.HasIndependentJobs;
+        IsAtomicWithoutVote = IsOnlyMember(cluster, work.Slot) && services.Store.IsAtomicAcrossSlots && work.HasIndependentJobs;
         _slots = new(work.Lines.Count);
         _entered = new(work.Lines.Count);
         if (claim != default)
@@ -88,7 +88,7 @@ internal abstract class ManyBallots : Authority
             return true;
         }
 
-        use.Claim = use.Claim with { Refusal = key.Transient ?? VotingParts.RefusalOf(VoteVerdict.Unreachable) };
+        use.Claim = use.Claim with { Refusal = key.Transient ?? VoteRefusals.RefusalOf(VoteVerdict.Unreachable) };
         return false;
     }
 
@@ -147,7 +147,7 @@ internal abstract class ManyBallots : Authority
             _maySaveRead &= MaySaveReadUnder(lead) && Leads.HaveSameOwners(Cluster, _entered[0].Slot, lead.Slot);
             if (_checked == 1)
             {
-                _maySaveRead &= Parts.Coordination.Leaders.AreOwnersUp(lead.Slot);
+                _maySaveRead &= Services.Leaders.AreOwnersUp(lead.Slot);
             }
         }
 

@@ -2,15 +2,24 @@ using System.Runtime.CompilerServices;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
 using Toystore.Node.Collections;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Rounds;
 
 /// <summary>Opens the keys that the jobs of a <see cref="JobRunner"/> turn out to use, or finds that a job cannot have them here.</summary>
-internal sealed class MissedKeys(Authority authority, OpenedKeys opened, JobChanges changes, List<JobRequest> requests, Deadline deadline)
+internal sealed class MissedKeys(
+    MissedKeysServices services,
+    Authority authority,
+    OpenedKeys opened,
+    JobChanges changes,
+    List<JobRequest> requests,
+    Deadline deadline
+)
 {
     /// <summary>The reply of a job that still misses keys when its time is up.</summary>
     public static readonly Reply TooMany = new Reply.Error(
@@ -26,9 +35,7 @@ internal sealed class MissedKeys(Authority authority, OpenedKeys opened, JobChan
     private int _misses; // of the job that is running
     private Deadline? _openUntil; // null until that job has missed keys
 
-    private LeaderParts Parts => authority.Parts;
-
-    private TimeProvider Time => Parts.Coordination.Time;
+    private TimeProvider Time => services.Time;
 
     private Keyspace Keys => opened.Keys;
 
@@ -92,7 +99,7 @@ internal sealed class MissedKeys(Authority authority, OpenedKeys opened, JobChan
             return false;
         }
 
-        Parts.Coordination.NoteCacheUse(key);
+        services.NoteCacheUse(key);
         if (authority.LetsSpanSlots(job))
         {
             NoteUse(request.SlotOf(job), slot);
@@ -115,8 +122,8 @@ internal sealed class MissedKeys(Authority authority, OpenedKeys opened, JobChan
             }
         }
 
-        Parts.Cache.KeepTogether([
-            .. needed.Select(key => (Keys.IfOpen(key) as StoredKey)?.Cached ?? Parts.Cache.Find(key)).OfType<CachedCollection>(),
+        services.Cache.KeepTogether([
+            .. needed.Select(key => (Keys.IfOpen(key) as StoredKey)?.Cached ?? services.Cache.Find(key)).OfType<CachedCollection>(),
         ]);
     }
 
@@ -169,7 +176,7 @@ internal sealed class MissedKeys(Authority authority, OpenedKeys opened, JobChan
 
         var scouted = seed is null ? [] : (_scout ??= NewScout()).KeysFrom(job, seed.Value);
         var wanted = missing.Concat(scouted).ToList();
-        wanted.ForEach(Parts.Coordination.NoteCacheUse);
+        wanted.ForEach(services.NoteCacheUse);
         var isInTime = await opened.TryOpenAsync(wanted, until);
         if (isInTime && authority.LetsSpanSlots(job))
         {
@@ -196,8 +203,21 @@ internal sealed class MissedKeys(Authority authority, OpenedKeys opened, JobChan
     {
         var until = Deadline.After(deadline.Remaining(Time) / 4, Time);
         Job[] jobs = [.. requests.SelectMany(static request => request.Jobs)];
-        return new KeyScout(jobs, Keys, new JobExecution(authority, Keys, changes), mustStop: () =>
-            changes.IsFull || until.HasPassed(Time)
+        return new KeyScout(
+            jobs,
+            Keys,
+            new JobExecution(services.Cluster, services.Counters, services.Watched, authority, Keys, changes),
+            mustStop: () => changes.IsFull || until.HasPassed(Time)
         );
     }
 }
+
+/// <summary>The services that every <see cref="MissedKeys"/> of a node uses.</summary>
+internal sealed record MissedKeysServices(
+    CurrentCluster Cluster,
+    NodeCounters Counters,
+    Action<Key> NoteCacheUse,
+    WatchedVersions Watched,
+    CollectionCache Cache,
+    TimeProvider Time
+);

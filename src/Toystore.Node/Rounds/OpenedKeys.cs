@@ -4,20 +4,24 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Collections;
+using Toystore.Node.Copies;
 using Toystore.Node.Jobs;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Rounds;
 
 /// <summary>Opens the keys of a <see cref="CommandWork"/> for one round: those that its jobs name or turn out to use.</summary>
+/// <param name="services">The node's services that it uses.</param>
 /// <param name="authority">The authority under which the keys are read.</param>
 /// <param name="commit">The commit, which gets the receipts and the images.</param>
 /// <param name="keys">The empty keyspace to fill.</param>
 /// <param name="begun">An empty list for the reads under way.</param>
 /// <param name="deadline">The deadline of the work.</param>
 internal sealed class OpenedKeys(
+    OpenedKeysServices services,
     Authority authority,
     PendingCommit commit,
     Keyspace keys,
@@ -36,7 +40,7 @@ internal sealed class OpenedKeys(
 
     private HashSet<Key>? _begunKeys; // the keys of the reads under way, once there are several
     private HashSet<Key>? _unopened; // they are still being loaded, or their slot has changed
-    private (Key Key, Task<StoredKey?> Opened)? _unfinished; // the open that a run has begun, and could not wait for
+    private (Key Key, Task<OpenResult> Opened)? _unfinished; // the open that a run has begun, and could not wait for
     private int _expected; // named keys
     private int _openedAtOnce;
     private long _openedBytes;
@@ -77,11 +81,9 @@ internal sealed class OpenedKeys(
     /// <summary>True if a key could not be opened in this round, which mostly means that it is still being loaded.</summary>
     public bool IsLoading => _unopened is not null;
 
-    private LeaderParts Parts => authority.Parts;
+    private TimeProvider Time => services.Time;
 
-    private TimeProvider Time => Parts.Coordination.Time;
-
-    private long OpenedBytesMax => Parts.OpenBytesMax;
+    private long OpenedBytesMax => services.OpenBytesMax;
 
     /// <summary>Begins to read the receipts and the named keys. Keys beyond the first wave are opened when a job misses them.</summary>
     public void BeginNamed(List<JobRequest> requests, DigestReads reads)
@@ -139,7 +141,7 @@ internal sealed class OpenedKeys(
         {
             HasLoaded = true;
             _ballotWait += Time.GetElapsedTime(began);
-            if (lacksFirst && _ballotWait > Parts.BallotWaitMax)
+            if (lacksFirst && _ballotWait > services.Limits.BallotWaitMax)
             {
                 return false;
             }
@@ -158,7 +160,7 @@ internal sealed class OpenedKeys(
                 await Task.Yield(); // this thread serves sockets too
             }
 
-            var reads = new DigestReads(Parts.Coordination, authority.Cluster);
+            var reads = new DigestReads(services.DigestReadsServices, authority.Cluster);
             foreach (var key in wave.Where(key => authority.TryEnter(authority.SlotOf(key))))
             {
                 Want(key);
@@ -188,7 +190,7 @@ internal sealed class OpenedKeys(
         }
 
         _openedAtOnce++;
-        var opening = Parts.Opener.OpenAsync(authority, key, read, keys.Now, deadline, _loadWait);
+        var opening = services.Opener.OpenAsync(authority, key, read, keys.Now, deadline, _loadWait);
         if (!opening.IsCompletedSuccessfully)
         {
             _unfinished = (key, opening.AsTask());
@@ -196,14 +198,14 @@ internal sealed class OpenedKeys(
         }
 
         // The job's quorum was checked before its run, so a less certain key has to wait for the next check.
-        var stored = opening.Result;
-        if (stored is not { Certainty: Certainty.Strict })
+        var result = opening.Result;
+        if (result is not { Key.Certainty: Certainty.Strict })
         {
-            _unfinished = (key, Task.FromResult(stored));
+            _unfinished = (key, Task.FromResult(result));
             return false;
         }
 
-        Add(key, stored);
+        Add(key, result);
         return true;
     }
 
@@ -226,7 +228,7 @@ internal sealed class OpenedKeys(
     /// <summary>Returns the error for a job that needs so many more keys, if they do not fit into memory; null if they may.</summary>
     public Reply.Error? ExcessOf(int missing) =>
         keys.Keys.Count + missing > Keyspace.KeysMax
-            ? new Reply.Error($"ERR A command, a transaction or a script may use at most {Keyspace.KeysMax} keys.")
+            ? SizeErrors.Of($"A command, a transaction or a script may use at most {Keyspace.KeysMax} keys.")
         : _openedBytes > OpenedBytesMax
             ? Errors.Of(
                 ErrorCause.TooLarge,
@@ -239,7 +241,7 @@ internal sealed class OpenedKeys(
     {
         foreach (var (key, read) in begun)
         {
-            if (read.Record is null && Parts.Coordination.Replica.Large.BytesOf(key) > 0)
+            if (read.Record is null && services.Replica.Large.BytesOf(key) > 0)
             {
                 return true;
             }
@@ -270,7 +272,7 @@ internal sealed class OpenedKeys(
         {
             foreach (var job in request.Jobs)
             {
-                if (Parts.Opener.Repairs.Of(job.Keys[0]) == HeadRepair.Due)
+                if (services.Opener.Repairs.Of(job.Keys[0]) == HeadRepair.Due)
                 {
                     return true;
                 }
@@ -313,7 +315,7 @@ internal sealed class OpenedKeys(
     // The authority has entered all slots of the wave by now, and decides for all of them whether to save the read.
     private void BeginWanted(DigestReads reads)
     {
-        var prefetching = new Prefetching(Parts.Coordination.Store);
+        var prefetching = new Prefetching(services.Store);
         foreach (ref var each in CollectionsMarshal.AsSpan(begun))
         {
             prefetching.Add(each.Key);
@@ -331,11 +333,11 @@ internal sealed class OpenedKeys(
     private async ValueTask OpenBegunAsync(long bytesMax)
     {
         var began = Time.GetTimestamp();
-        Queue<(Key Key, Task<StoredKey?> Opened)>? waiting = null;
+        Queue<(Key Key, Task<OpenResult> Opened)>? waiting = null;
         for (var index = 0; index < begun.Count && _openedBytes <= bytesMax; index++)
         {
             var (key, read) = begun[index];
-            var opening = Parts.Opener.OpenAsync(authority, key, read, keys.Now, deadline, _loadWait);
+            var opening = services.Opener.OpenAsync(authority, key, read, keys.Now, deadline, _loadWait);
             if (opening.IsCompletedSuccessfully)
             {
                 Add(key, opening.Result);
@@ -361,14 +363,15 @@ internal sealed class OpenedKeys(
         LoadTime += Time.GetElapsedTime(began);
     }
 
-    private void Add(Key key, StoredKey? stored)
+    private void Add(Key key, OpenResult result)
     {
-        if (stored is null)
+        if (!result.IsOpen)
         {
             (_unopened ??= []).Add(key);
             return;
         }
 
+        var stored = result.Key;
         if (!authority.TryAccept(stored))
         {
             return;
@@ -392,7 +395,7 @@ internal sealed class OpenedKeys(
         }
 
         keys.Open(stored);
-        Parts.Opener.Repairs.Forget(key);
+        services.Opener.Repairs.Forget(key);
         if (stored.RepairsHead)
         {
             (HeadsToRepair ??= []).Add(stored);
@@ -402,3 +405,14 @@ internal sealed class OpenedKeys(
         _openedBytes += BytesOfOpenKey + (stored.Found.String?.Bytes.Length ?? stored.Found.Collection?.Size ?? 0);
     }
 }
+
+/// <summary>The services that every <see cref="OpenedKeys"/> of a node uses.</summary>
+internal sealed record OpenedKeysServices(
+    IStore Store,
+    Replica Replica,
+    long OpenBytesMax,
+    KeyOpener Opener,
+    DigestReadsServices DigestReadsServices,
+    NodeLimits Limits,
+    TimeProvider Time
+);

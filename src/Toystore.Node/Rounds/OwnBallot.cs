@@ -5,7 +5,8 @@ using Toystore.Node.Voting;
 namespace Toystore.Node.Rounds;
 
 /// <summary>The authority of work in a slot whose ballot this node has won as an owner.</summary>
-internal sealed class OwnBallot(LeaderParts parts, ClusterSnapshot cluster, SlotLead lead) : Authority(parts, cluster, lead.Slot, lead)
+internal sealed class OwnBallot(AuthorityServices services, ClusterSnapshot cluster, SlotLead lead)
+    : Authority(services, cluster, lead.Slot, lead)
 {
     /// <inheritdoc/>
     protected override bool IsAtomicWithoutVote { get; } = Leads.IsSoleOwner(cluster, lead.Slot);

@@ -2,7 +2,9 @@ using System.Runtime.InteropServices;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Versions;
+using Toystore.Node.Publishing;
 using Toystore.Node.Requests;
+using Toystore.Node.Watching;
 
 namespace Toystore.Node.Rounds;
 
@@ -14,9 +16,18 @@ namespace Toystore.Node.Rounds;
 /// The work ends with <see cref="StoreAsync"/>, <see cref="StoreAgain"/> or <see cref="Confirm"/>, and passes the outcome of that ending to
 /// <see cref="Conclude"/>.
 /// </remarks>
+/// <param name="snapshots">The snapshots that backups take of slots.</param>
+/// <param name="streams">The streams of changes for watchers.</param>
+/// <param name="publisher">Publishes the messages of committed jobs.</param>
 /// <param name="authority">The authority of the work.</param>
 /// <param name="deadline">The deadline of the work.</param>
-internal sealed class PendingCommit(Authority authority, Deadline deadline)
+internal sealed class PendingCommit(
+    SlotSnapshots snapshots,
+    ChangeStreams streams,
+    Publisher publisher,
+    Authority authority,
+    Deadline deadline
+)
 {
     private List<Change.Event>? _events;
     private List<Change.Message>? _messages;
@@ -28,15 +39,13 @@ internal sealed class PendingCommit(Authority authority, Deadline deadline)
     /// <summary>True if the last step is a proposal.</summary>
     public bool IsProposed { get; private set; }
 
-    private LeaderParts Parts => authority.Parts;
-
     /// <summary>Gives the snapshots of its slot a key that the work may change, and has not changed yet.</summary>
     public void KeepImage(StoredKey key)
     {
         var slot = authority.SlotOf(key.Key);
         if (authority.HasSnapshotIn(slot))
         {
-            Parts.Snapshots.Preserve(slot, key, authority.SnapshotsBefore);
+            snapshots.Preserve(slot, key, authority.SnapshotsBefore);
         }
     }
 
@@ -110,10 +119,10 @@ internal sealed class PendingCommit(Authority authority, Deadline deadline)
 
     private void Announce()
     {
-        _messages?.ForEach(Parts.Publisher.Send);
+        _messages?.ForEach(publisher.Send);
         foreach (var (key, name) in CollectionsMarshal.AsSpan(_events))
         {
-            Parts.Streams.Announce(key, name);
+            streams.Announce(key, name);
         }
     }
 }

@@ -3,8 +3,10 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
+using Toystore.Node.Publishing;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
+using Toystore.Node.Watching;
 
 namespace Toystore.Node.Rounds;
 
@@ -12,7 +14,7 @@ namespace Toystore.Node.Rounds;
 /// A read-modify-write of one record, over HTTP or <see cref="IToystore"/>. Unlike Redis jobs it sees versions, siblings and request ids,
 /// and has its own W, durability and deadline.
 /// </summary>
-internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, Key key, WriteOptions options, Deadline deadline)
+internal abstract class RecordWork(RecordWorkServices services, ClusterSnapshot cluster, Key key, WriteOptions options, Deadline deadline)
     : RoundWork(Slot.Of(key))
 {
     private static readonly WriteOutcome Late = new WriteOutcome.NotDone(
@@ -37,7 +39,7 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
     public Key Key => key;
 
     /// <summary>The parts of the leader.</summary>
-    protected LeaderParts Parts => parts;
+    protected RecordWorkServices Services => services;
 
     /// <summary>The topology under which the sender has chosen this node.</summary>
     protected ClusterSnapshot Cluster => cluster;
@@ -60,8 +62,8 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
         Span = Spans.Current;
 
         // The refusal has to reach another node before that stops waiting, or the outcome would be unknown there.
-        var time = parts.Coordination.Time;
-        parts.Coordination.Wheel.Schedule(this, Deadline.After(deadline.Remaining(time) * 7 / 8, time));
+        var time = services.Time;
+        services.Wheel.Schedule(this, Deadline.After(deadline.Remaining(time) * 7 / 8, time));
         queues.Add(this, toHub);
         return _outcome.Result;
     }
@@ -69,8 +71,8 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
     /// <inheritdoc/>
     public sealed override void Open(RoundStart round)
     {
-        parts.Coordination.Wheel.Cancel(this);
-        Commit = new PendingCommit(Authority, deadline);
+        services.Wheel.Cancel(this);
+        Commit = new PendingCommit(Services.Snapshots, Services.Streams, Services.Publisher, Authority, deadline);
         _isRunning = Interlocked.Exchange(ref _isTaken, 1) == 0;
         if (_isRunning)
         {
@@ -81,7 +83,7 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
     /// <inheritdoc/>
     public sealed override async ValueTask<Ending> RunAsync()
     {
-        if (!_isRunning || !parts.Coordination.Cluster.IsSince(Slot, cluster.Topology.SinceOf(Slot)))
+        if (!_isRunning || !services.Cluster.IsSince(Slot, cluster.Topology.SinceOf(Slot)))
         {
             return Ending.RunAgain;
         }
@@ -90,7 +92,7 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
         if (Commit.IsProposed)
         {
             _awaitsProposal = true;
-            parts.Coordination.Wheel.Schedule(this, deadline); // a recovery may outlast the client's deadline
+            services.Wheel.Schedule(this, deadline); // a recovery may outlast the client's deadline
         }
 
         return ending;
@@ -109,7 +111,7 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
     /// <summary>Returns the set of its write. <paramref name="shown"/>: the value as clients see it, without a counter's shares.</summary>
     protected WriteSet SetOf(in ClientWrite write, Value? shown, bool isAtomic)
     {
-        if (parts.Streams.AreEventsWanted)
+        if (services.Streams.AreEventsWanted)
         {
             var names = KeyEvents.OfWrite(options.Update, shown is not null, shown?.ExpiresAt is not null);
             Commit.AnnounceAfterwards([.. names.Select(name => new Change.Event(key, name))], messages: null);
@@ -130,7 +132,7 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
     {
         if (_awaitsProposal)
         {
-            parts.Coordination.Wheel.Cancel(this);
+            services.Wheel.Cancel(this);
         }
 
         if (!_isRunning || Interlocked.Exchange(ref _isAnswered, 1) == 1)
@@ -160,3 +162,19 @@ internal abstract class RecordWork(LeaderParts parts, ClusterSnapshot cluster, K
         }
     }
 }
+
+/// <summary>The services that every <see cref="RecordWork"/> of a node uses.</summary>
+internal sealed record RecordWorkServices(
+    CurrentCluster Cluster,
+    TopologyLearner Learner,
+    StoreRefusals StoreRefusals,
+    CounterWrites CounterWrites,
+    SlotSnapshots Snapshots,
+    ChangeStreams Streams,
+    Publisher Publisher,
+    KeyReader KeyReader,
+    KeyOpener Opener,
+    NodeLimits Limits,
+    TimerWheel Wheel,
+    TimeProvider Time
+);

@@ -25,13 +25,13 @@ internal sealed partial class Round
             }
 
             // Each attempt to recover a transaction borrows all its slots again, so a fallback cannot wait for its slot to be returned.
-            if (work is { IsAtHub: true, IsFallback: true } && parts.Leads.ReadyAtHub(_cluster, work.Slot) is null)
+            if (work is { IsAtHub: true, IsFallback: true } && services.Leads.ReadyAtHub(_cluster, work.Slot) is null)
             {
-                work.Claim = parts.Leads.TooFew(_cluster, work.Slot) ?? Refusals.Interrupted;
+                work.Claim = services.Leads.TooFew(_cluster, work.Slot) ?? Refusals.Interrupted;
                 return false;
             }
 
-            work.Claim = parts.Leads.ReadyFor(_cluster, work.Slot) is { } lead ? lead : default(Claim);
+            work.Claim = services.Leads.ReadyFor(_cluster, work.Slot) is { } lead ? lead : default(Claim);
             if (work.IsAtHub || work.IsShared)
             {
                 var lacking = work.IsAtHub ? LoansLackedBy(work) : BallotsLackedBy(work);
@@ -44,21 +44,21 @@ internal sealed partial class Round
             }
 
             // A proposal to owners that are known to be out of reach would only leave its outcome unknown, and prevent the fallback.
-            if (parts.Leads.TooFew(_cluster, work.Slot) is { } noMajority)
+            if (services.Leads.TooFew(_cluster, work.Slot) is { } noMajority)
             {
                 work.Claim = noMajority;
                 return false;
             }
 
             var need = work.TakeNeed();
-            if (need == LeadNeed.None || work.Claim.Lead is not null || parts.Leads.IsAlone(_cluster, work.Slot))
+            if (need == LeadNeed.None || work.Claim.Lead is not null || services.Leads.IsAlone(_cluster, work.Slot))
             {
                 return false;
             }
 
             var waiting =
                 need == LeadNeed.Ballot ? taking ??= []
-                : parts.Leads.MayBeLedElsewhere(_cluster, work.Slot) ? asking ??= []
+                : services.Leads.MayBeLedElsewhere(_cluster, work.Slot) ? asking ??= []
                 : null;
             waiting?.Add(new Claimant(work, [work.Slot]));
             return waiting is not null;
@@ -67,18 +67,18 @@ internal sealed partial class Round
         if (asking is not null)
         {
             _ = RunLaterAsync(asking, slots =>
-                parts.Leads.AskLeadersAsync(_cluster, slots, Deadline.After(MergingWaitMax, _coordination.Time))
+                services.Claims.AskLeadersAsync(_cluster, slots, Deadline.After(MergingWaitMax, services.Time))
             );
         }
 
         if (taking is not null)
         {
-            _ = RunLaterAsync(taking, slots => parts.Leads.ClaimAsync(_cluster, slots, asHub: false));
+            _ = RunLaterAsync(taking, slots => services.Claims.ClaimAsync(_cluster, slots, asHub: false));
         }
 
         if (borrowing is not null)
         {
-            _ = RunLaterAsync(borrowing, slots => parts.Leads.ClaimAsync(_cluster, slots, asHub: true));
+            _ = RunLaterAsync(borrowing, slots => services.Claims.ClaimAsync(_cluster, slots, asHub: true));
         }
     }
 
@@ -88,7 +88,7 @@ internal sealed partial class Round
         {
             if (work.IsShared || line.Slot == work.Slot)
             {
-                parts.Leads.ReturnIfStale(_cluster, line.Slot);
+                services.Claims.ReturnIfStale(_cluster, line.Slot);
             }
         }
     }
@@ -99,7 +99,7 @@ internal sealed partial class Round
         List<Slot>? lacking = null;
         foreach (var line in work.Lines)
         {
-            if (parts.Leads.ReadyFor(_cluster, line.Slot) is null && parts.Leads.MayShare(_cluster, work.Slot, line.Slot))
+            if (services.Leads.ReadyFor(_cluster, line.Slot) is null && services.Leads.MayShare(_cluster, work.Slot, line.Slot))
             {
                 (lacking ??= []).Add(line.Slot);
             }
@@ -114,7 +114,7 @@ internal sealed partial class Round
         List<Slot>? lacking = null;
         foreach (var slot in work.SlotsToBorrow())
         {
-            if (parts.Leads.ReadyAtHub(_cluster, slot) is null && work.Queues!.TryTake(work, slot))
+            if (services.Leads.ReadyAtHub(_cluster, slot) is null && work.Queues!.TryTake(work, slot))
             {
                 (lacking ??= []).Add(slot);
             }
@@ -127,9 +127,9 @@ internal sealed partial class Round
     {
         try
         {
-            var began = _coordination.Time.GetTimestamp();
+            var began = services.Time.GetTimestamp();
             var claims = await claim([.. all.SelectMany(static each => each.Slots).Distinct()]);
-            var wait = _coordination.Time.GetElapsedTime(began);
+            var wait = services.Time.GetElapsedTime(began);
             all.ForEach(each => Deliver(each, claims, wait));
         }
         catch (Exception problem)
@@ -138,7 +138,7 @@ internal sealed partial class Round
             return;
         }
 
-        Begin(parts, all.ConvertAll(static each => each.Work));
+        Begin(services, all.ConvertAll(static each => each.Work));
     }
 
     private void Deliver(Claimant claimant, Dictionary<Slot, Claim> claims, TimeSpan wait)
@@ -157,12 +157,12 @@ internal sealed partial class Round
         var failed = slots.FindAll(slot => claims[slot].Lead is null);
         if (failed.Count == 0)
         {
-            work.SlowBallots = wait > parts.BallotWaitMax ? slots : null;
+            work.SlowBallots = wait > services.Limits.BallotWaitMax ? slots : null;
         }
         else
         {
             // A slot whose owners have changed meanwhile gets another try.
-            failed.RemoveAll(slot => !_coordination.Cluster.IsSince(slot, _cluster.Topology.SinceOf(slot)));
+            failed.RemoveAll(slot => !services.Cluster.IsSince(slot, _cluster.Topology.SinceOf(slot)));
             work.FailedClaims = failed.Distinct().ToDictionary(static slot => slot, slot => claims[slot]);
         }
     }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Toystore.Node.Cluster;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 using Toystore.Node.Voting;
 using Toystore.Tasks;
 
@@ -15,35 +16,34 @@ namespace Toystore.Node.Rounds;
 /// Slots succeed or fail separately. Work that has to wait for anything, such as a disk, a quorum read or a long script, leaves the round
 /// and gets a commit of its own.
 /// </remarks>
-internal sealed partial class Round(LeaderParts parts, OwnerView view = OwnerView.Voters)
+internal sealed partial class Round(RoundServices services, OwnerView view = OwnerView.Voters)
 {
-    private readonly CoordinationParts _coordination = parts.Coordination;
-    private readonly ClusterSnapshot _cluster = parts.Coordination.Cluster.Now.In(view);
+    private readonly ClusterSnapshot _cluster = services.Cluster.Now.In(view);
 
     /// <summary>Runs work to its end.</summary>
-    public static void Run(LeaderParts parts, List<RoundWork> all)
+    public static void Run(RoundServices services, List<RoundWork> all)
     {
         if (all.Exists(static work => work.IsInRegion))
         {
             var inRegion = all.FindAll(static work => work.IsInRegion);
             all.RemoveAll(static work => work.IsInRegion);
-            Begin(parts, inRegion, OwnerView.Fallback);
+            Begin(services, inRegion, OwnerView.Fallback);
         }
 
-        new Round(parts).Claim(all);
-        Begin(parts, all);
+        new Round(services).Claim(all);
+        Begin(services, all);
     }
 
     // Sampled work gets a round of its own, so that its trace shows its calls and no others.
-    private static void Begin(LeaderParts parts, List<RoundWork> all, OwnerView view = OwnerView.Voters)
+    private static void Begin(RoundServices services, List<RoundWork> all, OwnerView view = OwnerView.Voters)
     {
         foreach (var sampled in all.FindAll(static work => work.Span is not null))
         {
             all.Remove(sampled);
-            _ = new Round(parts, view).RunAsync([sampled], sampled.Span);
+            _ = new Round(services, view).RunAsync([sampled], sampled.Span);
         }
 
-        _ = new Round(parts, view).RunAsync(all, span: null);
+        _ = new Round(services, view).RunAsync(all, span: null);
     }
 
     private async Unawaited RunAsync(List<RoundWork> all, Activity? span)
@@ -52,10 +52,10 @@ internal sealed partial class Round(LeaderParts parts, OwnerView view = OwnerVie
         Activity.Current = span;
         var start = new RoundStart(
             _cluster,
-            _coordination.Clock.Shifts,
-            _coordination.Time.GetUtcNow(),
-            _coordination.Time.GetTimestamp(),
-            new DigestReads(_coordination, _cluster)
+            services.Clock.Shifts,
+            services.Time.GetUtcNow(),
+            services.Time.GetTimestamp(),
+            new DigestReads(services.DigestReadsServices, _cluster)
         );
         var ready = new List<RoundWork>();
         var asking = new List<RoundWork>();
@@ -64,7 +64,7 @@ internal sealed partial class Round(LeaderParts parts, OwnerView view = OwnerVie
             try
             {
                 var before = start.Reads.Questions;
-                work.Authority = Authority.For(work, parts, _cluster);
+                work.Authority = Authority.For(work, services.AuthorityServices, _cluster);
                 work.Open(start);
                 (start.Reads.Questions == before ? ready : asking).Add(work);
             }
@@ -82,7 +82,7 @@ internal sealed partial class Round(LeaderParts parts, OwnerView view = OwnerVie
 
     private void RunAndCommit(List<RoundWork> all)
     {
-        var endings = new EndingBatch(parts, _cluster);
+        var endings = new EndingBatch(services.Claims, services.CommitServices, _cluster);
         foreach (var work in all)
         {
             var running = work.RunAsync();
@@ -112,6 +112,19 @@ internal sealed partial class Round(LeaderParts parts, OwnerView view = OwnerVie
             return;
         }
 
-        EndingBatch.RunAlone(parts, _cluster, ending, work);
+        EndingBatch.RunAlone(services.Claims, services.CommitServices, _cluster, ending, work);
     }
 }
+
+/// <summary>The services that every <see cref="Round"/> of a node uses.</summary>
+internal sealed record RoundServices(
+    CurrentCluster Cluster,
+    ClusterClock Clock,
+    Leads Leads,
+    LeadClaims Claims,
+    AuthorityServices AuthorityServices,
+    CommitServices CommitServices,
+    DigestReadsServices DigestReadsServices,
+    NodeLimits Limits,
+    TimeProvider Time
+);

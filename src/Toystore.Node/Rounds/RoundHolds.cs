@@ -4,6 +4,7 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Voting;
@@ -85,7 +86,7 @@ internal sealed class RoundHolds(ulong name)
     }
 
     /// <summary>Ends the holds, except in the slots of a proposal that is stored or may still be.</summary>
-    public void End(LeaderParts parts, ClusterSnapshot cluster)
+    public void End(Replica replica, HoldReleases releases, ClusterSnapshot cluster)
     {
         var pending = _last is { Prospect: Prospect.MayBeChosen } ? _last : _stored;
         var seen = new SlotBits();
@@ -108,14 +109,14 @@ internal sealed class RoundHolds(ulong name)
             return;
         }
 
-        parts.Coordination.Replica.Holds.Release(name, CollectionsMarshal.AsSpan(ending));
+        replica.Holds.Release(name, CollectionsMarshal.AsSpan(ending));
         if (HasAskedOthers || _last is { Prospect: not Prospect.NotProposed })
         {
-            ReleaseAtOthers(parts, cluster, ending);
+            ReleaseAtOthers(releases, cluster, ending);
         }
     }
 
-    private void ReleaseAtOthers(LeaderParts parts, ClusterSnapshot cluster, List<Slot> slots)
+    private void ReleaseAtOthers(HoldReleases holdReleases, ClusterSnapshot cluster, List<Slot> slots)
     {
         var terms = new QuestionTerms { Holds = [name] };
         var releases = new Dictionary<NodeId, List<SlotQuestion>>();
@@ -134,7 +135,7 @@ internal sealed class RoundHolds(ulong name)
 
         foreach (var (owner, questions) in releases)
         {
-            parts.Releases.Send(owner, questions);
+            holdReleases.Send(owner, questions);
         }
     }
 }

@@ -12,13 +12,13 @@ namespace Toystore.Node.Rounds;
 /// with whichever members can be reached.
 /// </summary>
 internal sealed class ShareWork(
-    LeaderParts parts,
+    RecordWorkServices services,
     OpenShares shares,
     ClusterSnapshot cluster,
     Key key,
     WriteOptions options,
     Deadline deadline
-) : RecordWork(parts, cluster, key, options, deadline)
+) : RecordWork(services, cluster, key, options, deadline)
 {
     /// <inheritdoc/>
     public override bool IsInRegion => Cluster.View == OwnerView.Fallback;
@@ -27,12 +27,12 @@ internal sealed class ShareWork(
     protected override async ValueTask<Ending> PlanAsync()
     {
         var needed = Cluster.Ring.QuorumsOf(Slot).Reads;
-        if ((await Parts.Coordinator.ReadCounterAsync(Cluster, Key, needed, sloppy: true, Deadline)).Container is not { } current)
+        if ((await Services.CounterWrites.ReadCounterAsync(Cluster, Key, needed, sloppy: true, Deadline)).Container is not { } current)
         {
-            return Ending.Decided(Parts.Coordinator.Refused(LocalWrite.Refused(CopyRefusal.TooLate), StoreWrite.Failed));
+            return Ending.Decided(Services.StoreRefusals.Refused(LocalWrite.Refused(CopyRefusal.TooLate), StoreWrite.Failed));
         }
 
-        var now = Parts.Coordination.Time.GetUtcNow();
+        var now = Services.Time.GetUtcNow();
         if (Presentation.HeadOf(current, UnixTime.From(now)) is not null)
         {
             return Ending.Decided(new WriteOutcome.Invalid(Presentation.HoldsCollection));

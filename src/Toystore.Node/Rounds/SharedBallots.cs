@@ -10,9 +10,10 @@ namespace Toystore.Node.Rounds;
 /// The authority of shared batches at the leader of their slots (docs/protocols/rounds.md). The slots have the same owners, so they have a
 /// quorum together or not at all, and any of these owners can recover the proposal.
 /// </summary>
-internal sealed class SharedBallots(LeaderParts parts, ClusterSnapshot cluster, RoundWork work) : ManyBallots(parts, cluster, work, default)
+internal sealed class SharedBallots(AuthorityServices services, ClusterSnapshot cluster, RoundWork work)
+    : ManyBallots(services, cluster, work, default)
 {
-    private readonly bool _hasQuorum = parts.Leads.TooFew(cluster, work.Slot) is null;
+    private readonly bool _hasQuorum = services.Leads.TooFew(cluster, work.Slot) is null;
 
     /// <inheritdoc/>
     public override Admission Admit(JobRequest request, Job job, Slot slot) =>
@@ -23,7 +24,7 @@ internal sealed class SharedBallots(LeaderParts parts, ClusterSnapshot cluster, 
 
     /// <inheritdoc/>
     protected override SlotLead? TakeReady(Slot slot) =>
-        _hasQuorum && Work.Queues!.Has(Work, slot) && Parts.Leads.MayShare(Cluster, Home, slot)
-            ? Parts.Leads.ReadyFor(Cluster, slot)
+        _hasQuorum && Work.Queues!.Has(Work, slot) && Services.Leads.MayShare(Cluster, Home, slot)
+            ? Services.Leads.ReadyFor(Cluster, slot)
             : null;
 }

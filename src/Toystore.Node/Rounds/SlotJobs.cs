@@ -1,7 +1,9 @@
 using System.Runtime.CompilerServices;
 using Toystore.Commands;
+using Toystore.Node.Copies;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Rounds;
@@ -11,7 +13,15 @@ internal static class SlotJobs
 {
     /// <summary>Runs a job with a <see cref="Job.Purpose"/>.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    public static async ValueTask<JobOutcome> RunAsync(Authority authority, OpenedKeys opened, JobRequest request, Job job)
+    public static async ValueTask<JobOutcome> RunAsync(
+        Replica replica,
+        SlotSnapshots snapshots,
+        LongWork longWork,
+        Authority authority,
+        OpenedKeys opened,
+        JobRequest request,
+        Job job
+    )
     {
         await authority.EnterAsync([request.Slot]);
         var admission = authority.Admit(request, job, request.Slot);
@@ -22,15 +32,12 @@ internal static class SlotJobs
 
         // A loan ends a snapshot, and the next loan would end the next one. So the backup's second try begins at the hub, which keeps the
         // slot meanwhile.
-        if (
-            MayLoseSnapshotToLoan(authority, request, job)
-            && authority.Parts.Snapshots.DropBroken(request.Slot, TenureOf(authority, request))
-        )
+        if (MayLoseSnapshotToLoan(authority, request, job) && snapshots.DropBroken(request.Slot, TenureOf(authority, request)))
         {
             return JobOutcome.Redirected(Redirect.ToHub);
         }
 
-        return JobOutcome.Replied(ReplyOf(authority, opened, request, job));
+        return JobOutcome.Replied(ReplyOf(replica, snapshots, longWork, authority, opened, request, job));
     }
 
     private static bool MayLoseSnapshotToLoan(Authority authority, JobRequest request, Job job) =>
@@ -38,7 +45,15 @@ internal static class SlotJobs
 
     private static Tenure TenureOf(Authority authority, JobRequest request) => new(request.Since, authority.LeadOf(request.Slot));
 
-    private static Reply ReplyOf(Authority authority, OpenedKeys opened, JobRequest request, Job job)
+    private static Reply ReplyOf(
+        Replica replica,
+        SlotSnapshots snapshots,
+        LongWork longWork,
+        Authority authority,
+        OpenedKeys opened,
+        JobRequest request,
+        Job job
+    )
     {
         var hasQuorum = authority.IsExclusiveIn(request.Slot) && opened.Certainty == Certainty.Strict;
         switch (job.Purpose)
@@ -52,18 +67,25 @@ internal static class SlotJobs
                 authority.NoteAtomic();
                 return opened.Receipts!.Settle(receipt);
             case SlotPurpose.Snapshot when hasQuorum:
-                return ReplyAboutSnapshot(authority, request, job);
+                return ReplyAboutSnapshot(replica, snapshots, longWork, authority, request, job);
             default:
                 return opened.NoQuorum;
         }
     }
 
-    private static Reply ReplyAboutSnapshot(Authority authority, JobRequest request, Job job)
+    private static Reply ReplyAboutSnapshot(
+        Replica replica,
+        SlotSnapshots snapshots,
+        LongWork longWork,
+        Authority authority,
+        JobRequest request,
+        Job job
+    )
     {
         try
         {
             var tenure = TenureOf(authority, request);
-            var reply = SnapshotJobs.Answer(authority.Parts, request.Slot, tenure, job.Commands[0], out var mustConfirm);
+            var reply = SnapshotJobs.Answer(replica, snapshots, longWork, request.Slot, tenure, job.Commands[0], out var mustConfirm);
             if (mustConfirm)
             {
                 authority.NoteAtomic();

@@ -2,8 +2,10 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Node.Copies;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Rounds;
 
@@ -85,9 +87,16 @@ internal static class SnapshotJobs
     }
 
     /// <summary>Runs a job at the leader. <paramref name="mustConfirm"/>: true if the reply holds only while the ballot stands.</summary>
-    public static Reply Answer(LeaderParts parts, Slot slot, Tenure tenure, Words request, out bool mustConfirm)
+    public static Reply Answer(
+        Replica replica,
+        SlotSnapshots snapshots,
+        LongWork longWork,
+        Slot slot,
+        Tenure tenure,
+        Words request,
+        out bool mustConfirm
+    )
     {
-        var snapshots = parts.Snapshots;
         var step = (Step)request.Integer(1);
         mustConfirm = false;
         if (step == Step.Begin)
@@ -103,13 +112,9 @@ internal static class SnapshotJobs
         switch (step)
         {
             case Step.Records:
-                return ReplyOf(
-                    parts.Coordination.Replica.Actor,
-                    snapshot.Between(KeyAt(request, 3), KeyAt(request, 4)),
-                    request.Integer(5)
-                );
+                return ReplyOf(replica.Actor, snapshot.Between(KeyAt(request, 3), KeyAt(request, 4)), request.Integer(5));
             case Step.Elements:
-                return snapshot.Find(request.Key(3)) is { } image ? PageOf(parts, image, request.Word(4)) : Reply.Zero;
+                return snapshot.Find(request.Key(3)) is { } image ? PageOf(longWork, image, request.Word(4)) : Reply.Zero;
             case Step.End:
                 snapshots.End(slot, snapshot);
                 mustConfirm = true;
@@ -151,7 +156,7 @@ internal static class SnapshotJobs
         ]);
     }
 
-    private static Reply PageOf(LeaderParts parts, KeyImage image, ReadOnlySpan<byte> cursor)
+    private static Reply PageOf(LongWork longWork, KeyImage image, ReadOnlySpan<byte> cursor)
     {
         if (image.Type <= KeyType.String)
         {
@@ -165,7 +170,7 @@ internal static class SnapshotJobs
 
         if (image.Order is not { } order)
         {
-            image.Sorting ??= parts.LongWork.TryRunAsync(image.Sort);
+            image.Sorting ??= longWork.TryRunAsync(image.Sort);
             return Sorting;
         }
 

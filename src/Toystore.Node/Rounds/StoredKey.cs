@@ -30,7 +30,7 @@ internal sealed class StoredKey(Key key, KeyContent found, Container record, Cer
     /// <summary>The reason why the strict read has failed, if it is not that too few owners can be reached; null otherwise.</summary>
     public WriteOutcome.NotDone? Transient { get; init; }
 
-    /// <summary>The result of <see cref="KeyOpener.IsOnWritableSideAsync"/> in this round; null until it is needed.</summary>
+    /// <summary>The result of <see cref="KeyReader.IsOnWritableSideAsync"/> in this round; null until it is needed.</summary>
     public bool? IsOnWritableSide { get; set; }
 
     /// <summary>True if the collection was not in memory before.</summary>

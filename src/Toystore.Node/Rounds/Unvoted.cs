@@ -6,10 +6,11 @@ using Toystore.Node.Voting;
 namespace Toystore.Node.Rounds;
 
 /// <summary>The authority of work without a ballot: fallbacks, long polls, and everything at a slot's sole owner.</summary>
-internal sealed class Unvoted(LeaderParts parts, ClusterSnapshot cluster, Slot home, Claim claim) : Authority(parts, cluster, home, claim)
+internal sealed class Unvoted(AuthorityServices services, ClusterSnapshot cluster, Slot home, Claim claim)
+    : Authority(services, cluster, home, claim)
 {
     /// <inheritdoc/>
-    protected override bool IsAtomicWithoutVote { get; } = parts.Leads.IsAlone(cluster, home);
+    protected override bool IsAtomicWithoutVote { get; } = services.Leads.IsAlone(cluster, home);
 
     /// <inheritdoc/>
     protected override bool CanVote => false;
@@ -26,7 +27,7 @@ internal sealed class Unvoted(LeaderParts parts, ClusterSnapshot cluster, Slot h
             && request.Jobs is [var first, ..]
             && Fallbacks.MustBeVoted(request, first)
             && Fallbacks.RedirectOf(first, Refusal, Cluster.Self) is { } redirect
-            && request.HasTimeToRun(Parts.Coordination, Parts.Coordination.Time.GetTimestamp())
+            && request.HasTimeToRun(Services.Limits, Services.Time, Services.Time.GetTimestamp())
             ? new Admission.Redirected(redirect)
             : admission;
     }
@@ -40,7 +41,7 @@ internal sealed class Unvoted(LeaderParts parts, ClusterSnapshot cluster, Slot h
             return false;
         }
 
-        Parts.Leads.NoteWanted(Home);
+        Services.Leads.NoteWanted(Home);
         return true;
     }
 

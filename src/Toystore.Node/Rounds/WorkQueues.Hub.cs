@@ -39,7 +39,7 @@ internal sealed partial class WorkQueues : ISlotQueues
         // The slot may be given back at this moment, and must not count as borrowed again.
         if (_usedAt is { } usedAt && Volatile.Read(ref usedAt[slot.Index]) is not 0 and var last)
         {
-            Interlocked.CompareExchange(ref usedAt[slot.Index], Time.GetTimestamp() | 1, last);
+            Interlocked.CompareExchange(ref usedAt[slot.Index], time.GetTimestamp() | 1, last);
         }
     }
 
@@ -63,7 +63,7 @@ internal sealed partial class WorkQueues : ISlotQueues
         lock (_lock)
         {
             return IsBorrowed(slot)
-                && Time.GetElapsedTime(_usedAt![slot.Index]) >= span
+                && time.GetElapsedTime(_usedAt![slot.Index]) >= span
                 && _busy.GetValueOrDefault(slot)?.Waiting.Exists(static work => work is { IsAtHub: true, MayGoToOwners: false }) != true;
         }
     }
@@ -73,7 +73,7 @@ internal sealed partial class WorkQueues : ISlotQueues
         [
             .. (_usedAt ?? [])
                 .Index()
-                .Where(each => each.Item != 0 && Time.GetElapsedTime(each.Item) >= span)
+                .Where(each => each.Item != 0 && time.GetElapsedTime(each.Item) >= span)
                 .Select(static each => new Slot((ushort)each.Index)),
         ];
 
@@ -175,7 +175,7 @@ internal sealed partial class WorkQueues : ISlotQueues
     {
         if (!IsBorrowed(slot))
         {
-            (_usedAt ??= new long[Slot.Count])[slot.Index] = Time.GetTimestamp() | 1;
+            (_usedAt ??= new long[Slot.Count])[slot.Index] = time.GetTimestamp() | 1;
             _borrowed = _borrowed + 1;
         }
     }

@@ -64,7 +64,7 @@ internal sealed partial class WorkQueues
         return new JobResult(replies.Contains(Reply.SendAlone.Instance) ? replies : [Reply.SendAlone.Instance]);
     }
 
-    private bool IsLate(JobRequest request) => !request.HasTimeToRun(parts, Time.GetTimestamp());
+    private bool IsLate(JobRequest request) => !request.HasTimeToRun(limits, time, time.GetTimestamp());
 
     // This method and those below it require the lock. Shared work runs no long job, so waiting for it is a matter of load.
     private bool IsStuck(SlotLine line) =>
@@ -76,8 +76,8 @@ internal sealed partial class WorkQueues
         {
             _isSweepScheduled = true;
             _lastOldNumber = _lastNumber;
-            var pause = parts.Limits.Timeout / 16;
-            parts.Wheel.Schedule(this, Deadline.After(pause < SharedWaitMax ? pause : SharedWaitMax, Time));
+            var pause = limits.Timeout / 16;
+            wheel.Schedule(this, Deadline.After(pause < SharedWaitMax ? pause : SharedWaitMax, time));
         }
     }
 

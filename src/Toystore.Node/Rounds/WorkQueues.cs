@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using Toystore.Core.Placement;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
 using Toystore.Node.Sockets;
 using Toystore.Tasks;
@@ -18,8 +17,16 @@ namespace Toystore.Node.Rounds;
 /// </remarks>
 /// <param name="runRound">Runs a round. Each work calls <see cref="Release"/> when it ends.</param>
 /// <param name="newWork">Creates work for jobs.</param>
-/// <param name="parts">The clock, the timers and the request timeout.</param>
-internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<CommandWork> newWork, CoordinationParts parts) : WheelEntry
+/// <param name="limits">The timeouts and limits.</param>
+/// <param name="wheel">The timers.</param>
+/// <param name="time">The clock.</param>
+internal sealed partial class WorkQueues(
+    Action<List<RoundWork>> runRound,
+    Func<CommandWork> newWork,
+    NodeLimits limits,
+    TimerWheel wheel,
+    TimeProvider time
+) : WheelEntry
 {
     private const int WorkOfRoundMax = 256;
     private const int RecordsOfSlotMax = 64;
@@ -43,8 +50,6 @@ internal sealed partial class WorkQueues(Action<List<RoundWork>> runRound, Func<
 
     /// <summary>The number of jobs that have arrived since the start, and the part of them that was for the hub.</summary>
     public (long All, long AtHub) Jobs => (Volatile.Read(ref _jobs), Volatile.Read(ref _hubJobs));
-
-    private TimeProvider Time => parts.Time;
 
     /// <summary>Adds jobs to the last work that waits for one of their slots, or else to new work.</summary>
     public void Add(JobRequest request)

@@ -56,8 +56,8 @@ internal sealed class CollectionStore(
     )
     {
         options ??= new ElementWriteOptions();
-        return ElementRules.Check(type, elements, options) is { } problem
-            ? Refuse(Operation.AddElements, key, ElementRules.RefusalOf(problem))
+        return ElementRules.RefusalOf(type, elements, options) is { } refusal
+            ? Refuse(Operation.AddElements, key, refusal)
             : OutcomeOf(await RunAsync(Operation.AddElements, ElementCommands.ToAdd(key, type, elements, options), cancellationToken));
     }
 
@@ -67,8 +67,8 @@ internal sealed class CollectionStore(
         IReadOnlyList<ReadOnlyMemory<byte>> names,
         CancellationToken cancellationToken = default
     ) =>
-        ElementRules.Check(names.Count) is { } problem
-            ? Refuse(Operation.RemoveElements, key, ElementRules.RefusalOf(problem))
+        ElementRules.RefusalOf(names.Count) is { } refusal
+            ? Refuse(Operation.RemoveElements, key, refusal)
             : OutcomeOf(await RunAsync(Operation.RemoveElements, ElementCommands.ToRemove(key, names), cancellationToken));
 
     /// <summary>Returns the outcome of a write of elements. An error without a cause is the command's own: nothing was done.</summary>

@@ -1,7 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
-using Toystore.Node.Requests;
 
 namespace Toystore.Node.Routing;
 
@@ -21,7 +20,7 @@ internal sealed partial class CommandRouter
 
     private async ValueTask<Reply> RunWithStandInAsync(Job job, Reply refusal)
     {
-        var cluster = parts.Cluster.Now;
+        var cluster = current.Now;
         if (!job.MayFallBack(cluster) || !job.Keys.ToArray().Any(key => HasStandIn(Slot.Of(key))))
         {
             return refusal;
@@ -32,7 +31,7 @@ internal sealed partial class CommandRouter
             return await RunInStepsAsync(job);
         }
 
-        parts.Counters.CountFallback();
+        counters.CountFallback();
         return await RouteAsync(job with { Client = null, Order = JobOrder.None });
 
         bool HasStandIn(Slot slot) =>
@@ -40,6 +39,6 @@ internal sealed partial class CommandRouter
                 cluster.Ring.Owners(slot).Length < cluster.Ring.AllOwners(slot).Length
                 || cluster.Ring.PreferenceList(slot).StandIns.GetEnumerator().MoveNext()
             )
-            && parts.CountOutOfReach(cluster, slot) > 0;
+            && reach.CountOutOfReach(cluster, slot) > 0;
     }
 }

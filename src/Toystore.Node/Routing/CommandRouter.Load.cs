@@ -6,18 +6,16 @@ namespace Toystore.Node.Routing;
 internal sealed partial class CommandRouter
 {
     /// <summary>The limit on the pipelines of this node's clients.</summary>
-    public PipelineLimit Pipelines { get; } =
-        new(() => router.UnderwayFor(isLocal: false), parts.Limits.RequestsMax, parts.Limits.Timeout, parts.Time);
+    public PipelineLimit Pipelines { get; } = new(() => router.UnderwayFor(isLocal: false), limits.RequestsMax, limits.Timeout, time);
 
     /// <summary>The limit on pipelines of local keys, which requests that wait for distant voters do not use up.</summary>
-    public PipelineLimit LocalPipelines { get; } =
-        new(() => router.UnderwayFor(isLocal: true), parts.Limits.RequestsMax, parts.Limits.Timeout, parts.Time);
+    public PipelineLimit LocalPipelines { get; } = new(() => router.UnderwayFor(isLocal: true), limits.RequestsMax, limits.Timeout, time);
 
     /// <summary>Publishes the metric of waits; docs/operations/monitoring.md explains it.</summary>
     public void PublishWaits(Meter meter) =>
         meter.CreateObservableCounter(
             "toystore.request.throttled",
-            () => parts.Window.Waits + Pipelines.Pauses + LocalPipelines.Pauses,
+            () => window.Waits + Pipelines.Pauses + LocalPipelines.Pauses,
             "{wait}",
             "Times that a pipeline or a call to a leader waited because the node had enough work."
         );

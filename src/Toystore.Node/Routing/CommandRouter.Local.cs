@@ -11,12 +11,12 @@ namespace Toystore.Node.Routing;
 internal sealed partial class CommandRouter
 {
     /// <summary>True if a key has a local prefix.</summary>
-    public bool IsLocal(Key key) => parts.Cluster.Now.IsLocal(key.Span);
+    public bool IsLocal(Key key) => current.Now.IsLocal(key.Span);
 
     /// <summary>Says whether a request names any local key, and whether it names any global one beside it.</summary>
     public (bool HasLocal, bool IsMixed) KindsOfKeys(StoreCommand command, Words request)
     {
-        var cluster = parts.Cluster.Now;
+        var cluster = current.Now;
         if (!cluster.Topology.Regions.HasLocalKeys)
         {
             return default;
@@ -57,7 +57,7 @@ internal sealed partial class CommandRouter
         }
 
         var client = new ClientState { R = job.Client?.R, W = job.Client?.W };
-        var keys = new SessionKeys(client, router, FindSelf, (int)parts.Limits.ValueBytesMax, parts.Time);
+        var keys = new SessionKeys(client, router, FindSelf, (int)limits.ValueBytesMax, time);
         if (command.RunAnywhereAsync is { } run)
         {
             var reply = await run(keys, request);
@@ -65,7 +65,7 @@ internal sealed partial class CommandRouter
         }
 
         var (value, problem) = await keys.GetAsync(job.Keys[0]);
-        var keyspace = new Keyspace(keys.Now, parts.Random, new KeyspaceLimits(keys.ValueBytesMax, 0));
+        var keyspace = new Keyspace(keys.Now, random, new KeyspaceLimits(keys.ValueBytesMax, 0));
         keyspace.Open(new OpenKey(job.Keys[0], new KeyContent(value)));
         return problem ?? keyspace.Run(request);
     }

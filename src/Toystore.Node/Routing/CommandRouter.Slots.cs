@@ -67,7 +67,7 @@ internal sealed partial class CommandRouter : IFollowUp
             return true;
         }
 
-        if (parts.Cluster.Now.RefusesWithoutMajority)
+        if (current.Now.RefusesWithoutMajority)
         {
             return false;
         }

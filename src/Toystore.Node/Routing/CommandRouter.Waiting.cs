@@ -10,12 +10,7 @@ internal sealed partial class CommandRouter
 {
     private static readonly TimeSpan HalfCloseWithin = TimeSpan.FromMilliseconds(250); // a client that closes later has given up
 
-    private readonly BlockedClients _blocked = new(
-        jobs.RunBesideAsync,
-        jobs.HasSilentLeader,
-        retryPause: parts.Limits.Timeout / 10,
-        parts.Time
-    );
+    private readonly BlockedClients _blocked = new(jobs.RunBesideAsync, jobs.HasSilentLeader, retryPause: limits.Timeout / 10, time);
 
     /// <summary>The reader of records, which tells when a key was last written.</summary>
     public required QuorumReader Reader { get; init; }
@@ -35,7 +30,7 @@ internal sealed partial class CommandRouter
         Func<ClosedClient?>? findClosed = null
     )
     {
-        var arrivedAt = parts.Time.GetUtcNow();
+        var arrivedAt = time.GetUtcNow();
         var command = Job.CommandOf(request);
         TimeSpan? timeout;
         try
@@ -52,7 +47,7 @@ internal sealed partial class CommandRouter
         }
 
         var job = new Job([request.Kept()]) { RefusesStale = refusesStale, Footprint = footprint };
-        var deadline = timeout > TimeSpan.Zero ? Deadline.After(timeout.Value, parts.Time) : default(Deadline?);
+        var deadline = timeout > TimeSpan.Zero ? Deadline.After(timeout.Value, time) : default(Deadline?);
         var probe = timeout is not null && job.IsWrite ? ProbeOf(job) : null;
         footprint?.IsKnown = true; // it may never be sent, and then uses no key
         var endedAt = findClosed is null ? null : TimeOfEndAsync();
@@ -101,7 +96,7 @@ internal sealed partial class CommandRouter
                 return false;
             }
 
-            var closedAt = parts.Time.GetUtcNow() - client.SilentFor;
+            var closedAt = time.GetUtcNow() - client.SilentFor;
             return !await elements.FindsNothingAsync()
                 && (client.FollowsOwnWrite || await elements.AreUnchangedSinceAsync(closedAt < arrivedAt ? closedAt : arrivedAt, Reader));
         }
@@ -109,7 +104,7 @@ internal sealed partial class CommandRouter
         async Task<DateTimeOffset> TimeOfEndAsync()
         {
             await ended;
-            return parts.Time.GetUtcNow();
+            return time.GetUtcNow();
         }
 
         async ValueTask<Reply> SendAsync(Job sent)
@@ -126,7 +121,7 @@ internal sealed partial class CommandRouter
         }
     }
 
-    private ElementProbe ProbeOf(Job job) => new(job, read => RunAsync(read, isRequest: false), parts);
+    private ElementProbe ProbeOf(Job job) => new(job, read => RunAsync(read, isRequest: false), current, replica, limits, time);
 
     // A blocking command for several slots takes a step for each key, and some of these keys may be empty.
     private async Task<bool> TrySkipEmptyAsync(Job step)

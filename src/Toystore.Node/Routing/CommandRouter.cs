@@ -2,6 +2,8 @@ using System.Runtime.CompilerServices;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
 using Toystore.Node.Jobs;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
@@ -10,16 +12,30 @@ using Toystore.Tasks;
 namespace Toystore.Node.Routing;
 
 /// <summary>Runs commands and transactions for this node's clients, wherever their keys are.</summary>
-internal sealed partial class CommandRouter(CoordinationParts parts, Router router, JobRouter jobs, PackedReads reads) : ICommandRunner
+internal sealed partial class CommandRouter(
+    CurrentCluster current,
+    NodeCounters counters,
+    NodeRandom random,
+    Replica replica,
+    WorkWindow window,
+    RequestObserver observer,
+    ServingState serving,
+    Reach reach,
+    NodeLimits limits,
+    TimeProvider time,
+    Router router,
+    JobRouter jobs,
+    PackedReads reads
+) : ICommandRunner
 {
     /// <summary>The gate that a leaving node closes to jobs that write.</summary>
-    public LeaveGate Leaving { get; } = new(() => parts.Cluster.Now);
+    public LeaveGate Leaving { get; } = new(() => current.Now);
 
     /// <summary>The order that the jobs of clients get.</summary>
-    public JobOrder Order => parts.Cluster.Now.OrdersAllSlots ? JobOrder.All : JobOrder.Slot;
+    public JobOrder Order => current.Now.OrdersAllSlots ? JobOrder.All : JobOrder.Slot;
 
     /// <summary>The observer of this node's requests.</summary>
-    public RequestObserver Observer => parts.Observer;
+    public RequestObserver Observer => observer;
 
     /// <inheritdoc/>
     /// <remarks>This is for the node's own work, which is no client's request, and whose reads are never stale.</remarks>
@@ -75,7 +91,7 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
     {
         // Step 1 of an INCR ends: the node admits and measures the job, and routes it to the leader of its slot.
         job.Order = Order; // the path depends on it
-        if (Spans.AreWanted || !GoesStraightToLeader(job))
+        if (Spans.AreWanted || LocalPrefixOf(job) is not null || WayOf(job) != Way.Leader)
         {
             _ = list.FollowAsync(number, RunAsync(job));
         }
@@ -136,7 +152,7 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
     /// <summary>
     /// True if a job would write a string as a single request does. Only the latter adds to a counter on the smaller side of a partition.
     /// </summary>
-    public bool WritesAlike(Key key) => parts.Cluster.Now.Topology.Policies.For(key) != ConflictPolicy.Counters;
+    public bool WritesAlike(Key key) => current.Now.Topology.Policies.For(key) != ConflictPolicy.Counters;
 
     // Counts a job as under way, or returns the error that refuses it.
     private Reply? Admit(Job job, RequestObserver.Request request, out AdmittedJob admitted)
@@ -162,35 +178,37 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
         return null;
     }
 
-    // True if RouteAsync would only queue a job for its slot or the hub.
-    private bool GoesStraightToLeader(Job job) =>
-        !job.Keys.IsEmpty
-        && (job.OnlySlot is not null || job.MaySpanSlots)
-        && !KeyParts.MustSplit(job)
-        && parts.Cluster.Now.Topology.Regions.LocalPrefixAmong(job.Keys) is null;
+    private string? LocalPrefixOf(Job job) => current.Now.Topology.Regions.LocalPrefixAmong(job.Keys);
 
     private ValueTask<Reply> RouteAsync(Job job) =>
-        parts.Cluster.Now.Topology.Regions.LocalPrefixAmong(job.Keys) is { } prefix
-            ? RouteWithLocalKeysAsync(job, prefix)
-            : RouteToLeaderAsync(job);
+        LocalPrefixOf(job) is { } prefix ? RouteWithLocalKeysAsync(job, prefix) : RouteToLeaderAsync(job);
 
-    private ValueTask<Reply> RouteToLeaderAsync(Job job)
+    private ValueTask<Reply> RouteToLeaderAsync(Job job) =>
+        WayOf(job) switch
+        {
+            Way.Leader => jobs.RunAsync(job.OnlySlot, job, this),
+            Way.AnyLeader => jobs.RunAsync(job.OnlySlot ?? default, job, this),
+            Way.Steps => QueueStepsAsync(job),
+            var way => throw new InvalidOperationException($"unknown way {way}"),
+        };
+
+    private static Way WayOf(Job job)
     {
         if (KeyParts.MustSplit(job))
         {
-            return QueueStepsAsync(job);
+            return Way.Steps;
         }
 
-        if (job.OnlySlot is not null || job.Keys.IsEmpty)
+        if (job.Keys.IsEmpty)
         {
-            return jobs.RunAsync(job.OnlySlot ?? default, job, this);
+            return Way.AnyLeader;
         }
 
-        return job.MaySpanSlots ? jobs.RunAsync(slot: null, job, this) : QueueStepsAsync(job);
+        return job.OnlySlot is not null || job.MaySpanSlots ? Way.Leader : Way.Steps;
     }
 
     // Returns null unless this node refuses all jobs for now.
-    private Reply.Error? Problem() => parts.Doubt is { } doubt ? Errors.Of(ErrorCause.Transient, doubt) : null;
+    private Reply.Error? Problem() => serving.Doubt is { } doubt ? Errors.Of(ErrorCause.Transient, doubt) : null;
 
     private RequestObserver.Request Begin(Job job, string? name)
     {
@@ -211,8 +229,16 @@ internal sealed partial class CommandRouter(CoordinationParts parts, Router rout
             return reply;
         }
 
-        parts.Counters.CountStaleRead();
+        counters.CountStaleRead();
         return answer;
+    }
+
+    // How a job gets to a leader.
+    private enum Way
+    {
+        Leader, // whole, to the leader of its slot, or to the hub if it has several
+        AnyLeader, // whole: it names no key
+        Steps, // in parts, each to the leader of its slot
     }
 }
 

@@ -39,7 +39,7 @@ internal sealed class SingleJob : Completion<Reply>, IJobReceiver
 /// list, and is woken once for all replies of a batch. One thread starts the jobs, another may take their replies. It can be used again
 /// once all are taken.
 /// </summary>
-internal abstract class JobList : Gathering, IJobReceiver
+internal abstract class JobList : AnswerSignal, IJobReceiver
 {
     /// <summary>The largest number of jobs.</summary>
     public const int JobsMax = 32;

@@ -14,8 +14,8 @@ internal sealed partial class JobQueue
         "The key is still being read from the disk, or its owners are changing."
     );
     private static readonly Reply Abandoned = Errors.Of(ErrorCause.Busy, "The connection was closed before this request began.");
-    private static readonly Reply TooLarge = new Reply.Error(
-        $"ERR A command or a transaction can have at most {JobCodec.BytesMax >> 20} MiB, including the keys of other slots that it reads."
+    private static readonly Reply TooLarge = SizeErrors.Of(
+        $"A command or a transaction can have at most {JobCodec.BytesMax >> 20} MiB, including the keys of other slots that it reads."
     );
 
     private readonly Queue<PendingJob> _candidates = []; // jobs that have moved to the front of a line in this change
@@ -39,7 +39,7 @@ internal sealed partial class JobQueue
             var (job, since) = next;
             if (job.Stage == JobStage.Ready)
             {
-                var isStalled = time.GetElapsedTime(Math.Max(since, succeededAt), now) > patience;
+                var isStalled = time.GetElapsedTime(Math.Max(since, succeededAt), now) > timeout;
                 var own = RouteOfChain(job);
                 if (own != route)
                 {
@@ -108,7 +108,7 @@ internal sealed partial class JobQueue
 
     private Reply? RefusalIfLate(PendingJob job, long at)
     {
-        var isLate = time.GetElapsedTime(job.WaitsSince, at) >= patience;
+        var isLate = time.GetElapsedTime(job.WaitsSince, at) >= timeout;
         if (job.UnansweredAt is not { } unanswered)
         {
             return isLate ? TimeoutOf(job, Late) : null;

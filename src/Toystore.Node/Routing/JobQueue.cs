@@ -18,10 +18,10 @@ namespace Toystore.Node.Routing;
 /// </para>
 /// <para>A job is looked at only when the job or the slot that it waits for is done. No batch goes through all waiting jobs.</para>
 /// </remarks>
-/// <param name="patience">How long a job may wait while nothing ahead of it succeeds.</param>
+/// <param name="timeout">How long a job may wait while nothing ahead of it succeeds.</param>
 /// <param name="time">The node's clock.</param>
 /// <param name="beginSending">Called when a route gets jobs, to <see cref="Take"/> them until <see cref="TryEndSending"/>.</param>
-internal sealed partial class JobQueue(TimeSpan patience, TimeProvider time, Action<Route> beginSending)
+internal sealed partial class JobQueue(TimeSpan timeout, TimeProvider time, Action<Route> beginSending)
 {
     private readonly Lock _lock = new(); // guards the fields of all parts, and the jobs
     private readonly SlotLines _lines = new();

@@ -62,7 +62,7 @@ internal readonly record struct Route(RouteKind Kind, ulong Lane = 0, NodeId Lea
         };
 
     /// <summary>Returns the route of a job. <paramref name="home"/>: its slot, or null if it needs the hub.</summary>
-    public static Route Of(Job job, Slot? home, ClusterSnapshot cluster, LeaderCalls leaders)
+    public static Route Of(Job job, Slot? home, ClusterSnapshot cluster, Reach reach, LeaderCalls leaders)
     {
         if (home is not { } slot)
         {
@@ -73,7 +73,7 @@ internal readonly record struct Route(RouteKind Kind, ulong Lane = 0, NodeId Lea
         var isKeyless = job is { Keys.IsEmpty: true, IsScriptOrTransaction: true, Purpose: SlotPurpose.None };
 
         // The jobs of a slot without a majority may fall back, and must not hold up those of other slots.
-        if (!(isKeyless || JobBatch.MayShare(job)) || leaders.LeaderWithMajority(cluster, slot) is not { } leader)
+        if (!(isKeyless || JobBatch.MayShare(job)) || reach.LeaderWithMajority(cluster, slot) is not { } leader)
         {
             return new Route(RouteKind.OneSlot, lane);
         }

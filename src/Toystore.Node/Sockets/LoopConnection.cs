@@ -8,7 +8,7 @@ namespace Toystore.Node.Sockets;
 
 /// <summary>
 /// A connection that a <see cref="SocketLoop"/> serves, with the buffers and the behaviour of Kestrel's own. The loop is one of its
-/// features. Its reader runs in the round that received the bytes, and bytes are sent by the thread that flushes them.
+/// features. Its reader runs in the iteration that received the bytes, and bytes are sent by the thread that flushes them.
 /// </summary>
 internal sealed class LoopConnection : DefaultConnectionContext, IConnectionSocketFeature, IDuplexPipe
 {

@@ -7,8 +7,8 @@ using Toystore.Storage;
 namespace Toystore.Node.Sockets;
 
 /// <summary>
-/// A thread that serves sockets in rounds. A round reads all sockets that are ready, and only then writes to the log and to the peers, so
-/// requests that arrive together share these calls of the system, on whatever connections they came
+/// A thread that serves sockets in iterations. An iteration reads all sockets that are ready, and only then writes to the log and to the
+/// peers, so requests that arrive together share these calls of the system, on whatever connections they came
 /// (docs/decisions/0017-sockets-are-served-in-rounds.md).
 /// </summary>
 /// <remarks>
@@ -18,21 +18,21 @@ namespace Toystore.Node.Sockets;
 internal sealed class SocketLoop : SynchronizationContext, IDisposable
 {
     /// <summary>The time after which a thread that does not go on is replaced; twice that at most.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(100);
+    public static readonly TimeSpan WaitTimeout = TimeSpan.FromMilliseconds(100);
 
     private const int EventsMax = 64;
     private const int StepsMax = 1024; // between two looks at the sockets
-    private const int ActionsOfRoundMax = 128; // the objects of more jobs would not stay in the processor's cache until they run
+    private const int ActionsOfIterationMax = 128; // the objects of more jobs would not stay in the processor's cache until they run
     private const int ThreadsMax = 16;
 
     [ThreadStatic]
-    private static Queue<Action>? _afterRound; // null unless the thread is taking steps
+    private static Queue<Action>? _afterIteration; // null unless the thread is taking steps
 
     [ThreadStatic]
-    private static Queue<Action>? _ending; // null unless the thread runs the actions after a round
+    private static Queue<Action>? _ending; // null unless the thread runs the actions after an iteration
 
     [ThreadStatic]
-    private static Queue<Action>? _afterNextRound; // null unless the thread goes on serving its loop
+    private static Queue<Action>? _afterNextIteration; // null unless the thread goes on serving its loop
 
     private readonly Epoll _epoll = new();
     private readonly ConcurrentDictionary<long, WatchedSocket> _sockets = new();
@@ -50,40 +50,40 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
     {
         StartThread();
         _watchdog = time.CreateTimer(static loop => ((SocketLoop)loop!).Check(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        _watchdog.Change(Patience, Timeout.InfiniteTimeSpan);
+        _watchdog.Change(WaitTimeout, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>True while the current thread reads what has arrived, so that <see cref="TryRunAfterRound"/> succeeds.</summary>
-    public static bool IsInRound => _afterRound is not null;
+    /// <summary>True while the current thread reads what has arrived, so that <see cref="TryRunAfterIteration"/> succeeds.</summary>
+    public static bool IsInIteration => _afterIteration is not null;
 
     /// <summary>
-    /// Has the current thread run an action once it has read all that has arrived. Returns false if it is not in a round.
+    /// Has the current thread run an action once it has read all that has arrived. Returns false if it is not in an iteration.
     /// </summary>
-    public static bool TryRunAfterRound(Action action)
+    public static bool TryRunAfterIteration(Action action)
     {
-        _afterRound?.Enqueue(action);
-        return _afterRound is not null;
+        _afterIteration?.Enqueue(action);
+        return _afterIteration is not null;
     }
 
-    /// <summary>True while the current thread is in a round or is ending one, so that <see cref="Last"/> may be awaited.</summary>
-    public static bool IsAtWork => (_afterRound ?? _ending) is not null;
+    /// <summary>True while the current thread is in an iteration or is ending one, so that <see cref="Last"/> may be awaited.</summary>
+    public static bool IsAtWork => (_afterIteration ?? _ending) is not null;
 
     /// <summary>
-    /// The end of the current thread's round, after the actions that it has been given so far, even if it is running these.
+    /// The end of the current thread's iteration, after the actions that it has been given so far, even if it is running these.
     /// </summary>
-    public static RoundEnd Last => new(always: true);
+    public static IterationEnd Last => new(always: true);
 
     /// <summary>
-    /// Has the current thread run an action after its next round, which begins within a millisecond. Returns false if it has none.
+    /// Has the current thread run an action after its next iteration, which begins within a millisecond. Returns false if it has none.
     /// </summary>
-    public static bool TryRunAfterNextRound(Action action)
+    public static bool TryRunAfterNextIteration(Action action)
     {
-        _afterNextRound?.Enqueue(action);
-        return _afterNextRound is not null;
+        _afterNextIteration?.Enqueue(action);
+        return _afterNextIteration is not null;
     }
 
-    /// <summary>The end of the current thread's round, after the actions that were to run then; at once outside a round.</summary>
-    public static RoundEnd EndOfRound => default;
+    /// <summary>The end of the current thread's iteration, after the actions that were to run then; at once outside an iteration.</summary>
+    public static IterationEnd EndOfIteration => default;
 
     /// <summary>Watches a socket that does not block, until <see cref="Forget"/>.</summary>
     /// <exception cref="IOException">The system has no room for another socket.</exception>
@@ -112,7 +112,7 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
         }
     }
 
-    /// <summary>Has a socket that may hold more bytes read again in the next round. For a step of the loop only.</summary>
+    /// <summary>Has a socket that may hold more bytes read again in the next iteration. For a step of the loop only.</summary>
     public void ReadAgain(WatchedSocket watched) => _unfinished.Enqueue(watched);
 
     /// <inheritdoc/>
@@ -153,14 +153,14 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
         }
 
         _progressSeen = progress;
-        _watchdog.Change(Patience, Timeout.InfiniteTimeSpan);
+        _watchdog.Change(WaitTimeout, Timeout.InfiniteTimeSpan);
     }
 
     private void Work()
     {
         Span<int> events = stackalloc int[EventsMax * Epoll.EventLength];
-        var afterRound = new Queue<Action>();
-        var afterNext = _afterNextRound = [];
+        var afterIteration = new Queue<Action>();
+        var afterNext = _afterNextIteration = [];
         while (Thread.CurrentThread == _thread)
         {
             Volatile.Write(ref _progress, (_progress | 1) + 1); // even while it waits for sockets
@@ -187,29 +187,29 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
                 socket.Readable.Set();
             }
 
-            TakeSteps(afterRound, afterNext, StepsMax);
+            TakeSteps(afterIteration, afterNext, StepsMax);
         }
 
-        _afterNextRound = null;
-        TakeSteps(afterRound, afterNext, left: 0);
+        _afterNextIteration = null;
+        TakeSteps(afterIteration, afterNext, left: 0);
 
         Interlocked.Decrement(ref _threads);
         _epoll.Wake(); // the next thread may sleep, and this one has said that nobody does
     }
 
-    private void TakeSteps(Queue<Action> afterRound, Queue<Action> afterNext, int left)
+    private void TakeSteps(Queue<Action> afterIteration, Queue<Action> afterNext, int left)
     {
         var clean = ExecutionContext.Capture()!;
         do
         {
             while (afterNext.TryDequeue(out var action))
             {
-                afterRound.Enqueue(action);
+                afterIteration.Enqueue(action);
             }
 
             using var writes = GatheredWrites.Begin();
-            _afterRound = afterRound;
-            for (; left > 0 && afterRound.Count < ActionsOfRoundMax && _steps.TryDequeue(out var step); left--)
+            _afterIteration = afterIteration;
+            for (; left > 0 && afterIteration.Count < ActionsOfIterationMax && _steps.TryDequeue(out var step); left--)
             {
                 SetSynchronizationContext(step.Context);
                 step.Callback(step.State);
@@ -218,9 +218,9 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
             }
 
             SetSynchronizationContext(this);
-            _afterRound = null;
-            _ending = afterRound;
-            while (afterRound.TryDequeue(out var action))
+            _afterIteration = null;
+            _ending = afterIteration;
+            while (afterIteration.TryDequeue(out var action))
             {
                 action();
                 ExecutionContext.Restore(clean);
@@ -232,15 +232,15 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
         } while (left > 0 && !_steps.IsEmpty);
     }
 
-    /// <summary>The awaiter of <see cref="EndOfRound"/> and <see cref="Last"/>.</summary>
+    /// <summary>The awaiter of <see cref="EndOfIteration"/> and <see cref="Last"/>.</summary>
     [SuppressMessage("Performance", "CA1822", Justification = "The compiler asks an instance.")]
-    internal readonly struct RoundEnd(bool always) : INotifyCompletion
+    internal readonly struct IterationEnd(bool always) : INotifyCompletion
     {
-        public bool IsCompleted => !always && !IsInRound;
+        public bool IsCompleted => !always && !IsInIteration;
 
-        public RoundEnd GetAwaiter() => this;
+        public IterationEnd GetAwaiter() => this;
 
-        public void OnCompleted(Action continuation) => (_afterRound ?? _ending)!.Enqueue(continuation);
+        public void OnCompleted(Action continuation) => (_afterIteration ?? _ending)!.Enqueue(continuation);
 
         public void GetResult() { }
     }

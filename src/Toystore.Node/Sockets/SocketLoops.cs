@@ -17,7 +17,7 @@ internal sealed class SocketLoops(int count, TimeProvider time) : IConnectionLis
 
     /// <summary>
     /// The port whose connections only half of the loops take: that of Redis clients. Their requests are the cheaper the more of them share
-    /// a round, and the other processors are left to the disk, the peers and the kernel. Null for none.
+    /// an iteration, and the other processors are left to the disk, the peers and the kernel. Null for none.
     /// </summary>
     public int? GatheringPort { get; init; }
 

@@ -19,19 +19,26 @@ namespace Toystore.Node.Voting;
 /// An owner whose disk is full cannot make up for a broken link. So while a member that may be alive is missing, the survey asks the others
 /// about their disks. A node that misses no such member, and has all its quorums, sends nothing.
 /// </remarks>
-internal sealed class DetourSurvey(CoordinationParts parts, KnownSlots known, VoteLog log, ILogger logger) : BackgroundLoop
+internal sealed class DetourSurvey(
+    CurrentCluster current,
+    IStore store,
+    DiskCheck diskCheck,
+    LeaderCalls leaders,
+    TimeProvider time,
+    MemberReports memberReports,
+    KnownSlots known,
+    VoteLog log,
+    ILogger logger
+) : BackgroundLoop
 {
     private const int RelaysAskedMax = 4;
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    private readonly MemberReports _reports = new(parts);
     private (ClusterSnapshot? Cluster, List<NodeId> Missing, OwnDisk? Disk, Slot[] Slots) _lastResult = (null, [], null, []);
-
-    private LeaderCalls Leaders => parts.Leaders;
 
     // A full disk takes promises, and votes for removals, from its reserve.
     private bool StoresPromises =>
-        parts.Store.Writable switch
+        store.Writable switch
         {
             StoreWrite.Done => true,
             StoreWrite.Full => !log.HasRefusedPromise,
@@ -44,8 +51,8 @@ internal sealed class DetourSurvey(CoordinationParts parts, KnownSlots known, Vo
         var wasCutOff = false;
         while (true)
         {
-            await Task.Delay(Pause, parts.Time, Stopping);
-            var found = await SurveyAsync(parts.Cluster.Now).WaitAsync(Stopping);
+            await Task.Delay(Pause, time, Stopping);
+            var found = await SurveyAsync(current.Now).WaitAsync(Stopping);
 
             // One survey is not enough: a node that has just started is reached by some members before others.
             Publish(wasCutOff ? found : null);
@@ -55,19 +62,19 @@ internal sealed class DetourSurvey(CoordinationParts parts, KnownSlots known, Vo
 
     private void Publish(Detours? detours)
     {
-        if (detours is not null && Leaders.Detours is null)
+        if (detours is not null && leaders.Detours is null)
         {
             logger.CutOffFromOwners(detours.Relays.Keys, detours.CutOff.Count);
         }
 
-        Leaders.Detours = detours;
+        leaders.Detours = detours;
     }
 
     // Returns null unless relays would give some slot its quorum back.
     private async Task<Detours?> SurveyAsync(ClusterSnapshot cluster)
     {
-        var others = Leaders.Others();
-        var missing = others.FindAll(node => !Leaders.CanReach(node));
+        var others = leaders.Others();
+        var missing = others.FindAll(node => !leaders.CanReach(node));
         var disk = new OwnDisk(StoresPromises, known.Missing);
         var full = await FindFullAsync(missing);
         if (missing.Count == 0 || SlotsWithoutQuorum(cluster, [.. missing, .. full], disk) is not { Length: > 0 } slots)
@@ -85,7 +92,7 @@ internal sealed class DetourSurvey(CoordinationParts parts, KnownSlots known, Vo
             .Take(RelaysAskedMax)
             .ToList();
         var ways = missing.SelectMany(node => candidates.Select(relay => (Node: node, Relay: relay))).ToList();
-        var answers = await Task.WhenAll(ways.Select(way => Leaders.PingThroughAsync(way.Relay, way.Node)));
+        var answers = await Task.WhenAll(ways.Select(way => leaders.PingThroughAsync(way.Relay, way.Node)));
         var relays = ways.Where((_, index) => answers[index]).DistinctBy(static way => way.Node).ToDictionary();
         if (relays.Count == 0)
         {
@@ -93,7 +100,7 @@ internal sealed class DetourSurvey(CoordinationParts parts, KnownSlots known, Vo
         }
 
         // Requests avoid these links from now on, so nothing else may find that they work again.
-        missing.ForEach(Leaders.Ping);
+        missing.ForEach(leaders.Ping);
         List<NodeId> stillMissing = [.. missing.Where(node => !relays.ContainsKey(node)), .. full];
         var cutOff = new SlotSet(slots.Where(slot => HasQuorum(cluster, slot, stillMissing, disk)));
         return cutOff.Count > 0 ? new Detours(relays, cutOff, full) : null;
@@ -102,12 +109,12 @@ internal sealed class DetourSurvey(CoordinationParts parts, KnownSlots known, Vo
     // A node whose own disk is full leads only removals, for which full owners vote.
     private async ValueTask<NodeId[]> FindFullAsync(List<NodeId> missing)
     {
-        if (parts.Store.Writable != StoreWrite.Done || missing.TrueForAll(parts.Check.IsDown.Invoke))
+        if (store.Writable != StoreWrite.Done || missing.TrueForAll(diskCheck.IsDown.Invoke))
         {
             return [];
         }
 
-        var reports = await _reports.AskAsync(Pause / 4);
+        var reports = await memberReports.AskAsync(Pause / 4);
         return [.. reports.Where(static report => report.Status.HasFullDisk).Select(static report => report.Member)];
     }
 

@@ -2,9 +2,10 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
-using Toystore.Node.Peers;
+using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Voting;
 
@@ -12,12 +13,12 @@ namespace Toystore.Node.Voting;
 /// One attempt of an owner to win ballots for some slots (docs/protocols/atomic.md, rule 1). A slot's last leader is asked to yield it
 /// first, so that its round is not cut off. For one use.
 /// </summary>
-/// <param name="parts">The parts.</param>
+/// <param name="services">The node's services that it uses.</param>
 /// <param name="cluster">The topology.</param>
 /// <param name="leader">The node that is going to use the ballots: this one, or the hub.</param>
 /// <param name="isForHub">True if any owner has to yield: they are for the hub, or to recover a proposal for several slots.</param>
 /// <param name="deadline">The deadline.</param>
-internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeId leader, bool isForHub, Deadline deadline)
+internal sealed class Election(ElectionServices services, ClusterSnapshot cluster, NodeId leader, bool isForHub, Deadline deadline)
 {
     private const int TriesMax = 5;
     private const int BackoffMaxMs = 20;
@@ -48,18 +49,18 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
         {
             each.Claim =
                 !cluster.Owns(each.Slot) ? Refusals.NoLeader
-                : parts.TooFew(cluster, each.Slot) is { } refusal ? refusal
+                : services.VoteRefusals.TooFew(cluster, each.Slot) is { } refusal ? refusal
                 : default(Claim);
         }
 
-        for (var tries = 0; tries < TriesMax && Open.Any() && !deadline.HasPassed(parts.Time); tries++)
+        for (var tries = 0; tries < TriesMax && Open.Any() && !deadline.HasPassed(services.Time); tries++)
         {
             // Two candidates would otherwise outbid each other in step.
             if (tries > 1)
             {
                 await Task.Delay(
-                    TimeSpan.FromMilliseconds(1 + (int)(parts.Coordination.Random.Next() % (ulong)(tries * BackoffMaxMs))),
-                    parts.Time
+                    TimeSpan.FromMilliseconds(1 + (int)(services.Random.Next() % (ulong)(tries * BackoffMaxMs))),
+                    services.Time
                 );
             }
 
@@ -85,11 +86,9 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
     // not tell whether this node had voted for that. So it is asked through another owner.
     private Task AskSilentNodesAsync()
     {
-        var leaders = parts.Coordination.Leaders;
-        var silent = leaders
-            .Others()
-            .FindAll(node => !leaders.CanReach(node) && parts.Coordination.Peers.Health(node).State != PeerState.Refusing);
-        foreach (var each in silent.Count == 0 ? [] : Open.Where(each => !parts.Log.IsUnused(each.Slot)))
+        var leaders = services.Leaders;
+        var silent = leaders.Others().FindAll(node => !leaders.CanReach(node) && !services.Reach.IsRefusing(node));
+        foreach (var each in silent.Count == 0 ? [] : Open.Where(each => !services.VoteLog.IsUnused(each.Slot)))
         {
             var owners = cluster.Ring.Owners(each.Slot).ToArray();
             each.Rival = silent.Contains(each.LastLeader) ? each.LastLeader : Array.Find(owners, silent.Contains);
@@ -114,8 +113,8 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
             each.Rival = default;
             each.Via = default;
         });
-        var leaders = parts.Coordination.Leaders;
-        var isHeard = !isGuess && (via != default || parts.Voter.Hears(rival));
+        var leaders = services.Leaders;
+        var isHeard = !isGuess && (via != default || services.Voter.Hears(rival));
         var relay = leaders.CanReach(rival) || via == cluster.Self ? default : via;
         if (relay == default && !leaders.CanReach(rival))
         {
@@ -124,7 +123,9 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
 
         // A leader that is at work may need time for its round. An idle one answers at once, or loses its slots unasked.
         var request = new PeerRequest.Votes(VoteKind.Yield, leader, [.. slots.Select(each => QuestionToYield(each.Slot))]);
-        var due = isHeard ? deadline : new Deadline(Math.Min(deadline.Timestamp, Deadline.After(IdleLeaderTimeout, parts.Time).Timestamp));
+        var due = isHeard
+            ? deadline
+            : new Deadline(Math.Min(deadline.Timestamp, Deadline.After(IdleLeaderTimeout, services.Time).Timestamp));
         var reply = await leaders.CallAsync(new LeaderChoice { Node = rival, Via = relay }, cluster.Epoch, request, due, givesUp: true);
         if (reply is PeerReply.Lost && !isHeard && due != deadline)
         {
@@ -148,13 +149,13 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
                 );
             }
 
-            parts.Log.NoteLeader(each.Slot, each.Claim == default ? (isForHub ? leader : default) : rival);
+            services.VoteLog.NoteLeader(each.Slot, each.Claim == default ? (isForHub ? leader : default) : rival);
         }
     }
 
     private SlotQuestion QuestionToYield(Slot slot)
     {
-        var isSound = parts.Coordination.Fitness.IsSoundIn(slot);
+        var isSound = services.Fitness.IsSoundIn(slot);
         return new SlotQuestion(slot, default, (isForHub ? VoteOptions.IsForHub : 0) | (isSound ? 0 : VoteOptions.IsUnwritable));
     }
 
@@ -166,29 +167,29 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
         }
 
         var questions = new SlotQuestion[slots.Count];
-        var number = parts.Log.NextNumber();
+        var number = services.VoteLog.NextNumber();
         foreach (var (row, each) in slots.Index())
         {
             Invariant.Require(cluster.Owns(each.Slot), "only an owner takes a ballot (rule 1)");
-            each.Ballot = new SlotBallot(cluster.Topology.SinceOf(each.Slot), number, parts.Coordination.Random.Next());
+            each.Ballot = new SlotBallot(cluster.Topology.SinceOf(each.Slot), number, services.Random.Next());
             each.Row = row;
             var terms = each.Released == default ? QuestionTerms.None : new QuestionTerms { Released = each.Released };
             questions[row] = new SlotQuestion(each.Slot, new SlotVote(each.Ballot, 0, null)) { Terms = terms };
         }
 
-        var calls = new SlotCalls(parts, cluster, new PeerRequest.Votes(VoteKind.Promise, leader, questions));
+        var calls = new SlotCalls(services.SlotCallsServices, cluster, new PeerRequest.Votes(VoteKind.Promise, leader, questions));
 
         // A busy rival may have used up the time. Owners that miss the rest are not even slow.
-        var isHurried = deadline.Remaining(parts.Time) < parts.Coordination.Limits.Timeout / 2;
+        var isHurried = deadline.Remaining(services.Time) < services.Limits.Timeout / 2;
         calls.Send(deadline);
 
         // After a refusal, the other owners may still give a majority. But one may have a slow disk, and the next try does not need it.
-        var briefly = Deadline.After(parts.Coordination.Limits.Timeout / 16, parts.Time);
+        var briefly = Deadline.After(services.Limits.Timeout / 16, services.Time);
         var soon = new Deadline(Math.Min(deadline.Timestamp, briefly.Timestamp));
         await calls.UntilAsync(soon, () => slots.TrueForAll(each => IsDecided(calls, each) || IsRefusedAndNobodyElseIsUp(calls, each)));
         await calls.UntilAsync(deadline, () => slots.TrueForAll(each => IsDecided(calls, each) || IsRefused(calls, each)));
         slots.ForEach(each => Conclude(calls, each));
-        if (isHurried && deadline.HasPassed(parts.Time))
+        if (isHurried && deadline.HasPassed(services.Time))
         {
             slots.FindAll(static each => each.Claim.Refusal == Refusals.SlowOwners).ForEach(static each => each.Claim = Refusals.NoLeader);
         }
@@ -218,7 +219,7 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
 
         var owners = cluster.Ring.Owners(slot.Slot).ToArray();
         var awaited = calls.Positions(slot.Row, owners.Length).Awaited;
-        return !owners.Where((_, position) => awaited.Has(position)).Any(parts.Coordination.Leaders.CanReach);
+        return !owners.Where((_, position) => awaited.Has(position)).Any(services.Leaders.CanReach);
     }
 
     private void Conclude(SlotCalls calls, Candidate slot)
@@ -252,20 +253,20 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
 
         if (promises >= OwnersNeeded.Promises(cluster, slot.Slot).Most)
         {
-            slot.Claim = new SlotLead(slot.Slot, slot.Ballot, parts.Log.DropIfFinished(slot.Slot, found));
-            parts.Log.NoteLeader(slot.Slot, leader);
+            slot.Claim = new SlotLead(slot.Slot, slot.Ballot, services.VoteLog.DropIfFinished(slot.Slot, found));
+            services.VoteLog.NoteLeader(slot.Slot, leader);
 
             // A hub returns unused slots and borrows them again all day long, which must not look like leaders that keep changing.
             var isTakeover = found != default && !(isForHub && slot.LastLeader == leader);
-            parts.Metrics.CountElection(isTakeover);
+            services.Metrics.CountElection(isTakeover);
             if (isTakeover)
             {
-                parts.Events.NoteTakeover(slot.Slot, leader);
+                services.Events.NoteTakeover(slot.Slot, leader);
             }
         }
         else if (!tally.Has(VoteVerdict.Outvoted) && !tally.Has(VoteVerdict.Led))
         {
-            slot.Claim = parts.RefusalOf(cluster, slot.Slot, tally.Reason, position => calls[slot.Row, position]?.Verdict);
+            slot.Claim = services.VoteRefusals.RefusalOf(cluster, slot.Slot, tally.Reason, position => calls[slot.Row, position]?.Verdict);
         }
     }
 
@@ -281,3 +282,19 @@ internal sealed class Election(VotingParts parts, ClusterSnapshot cluster, NodeI
         public Claim Claim;
     }
 }
+
+/// <summary>The services that every <see cref="Election"/> of a node uses.</summary>
+internal sealed record ElectionServices(
+    NodeRandom Random,
+    LeaderCalls Leaders,
+    LeaderFitness Fitness,
+    Reach Reach,
+    VoteLog VoteLog,
+    LeaderEvents Events,
+    Voter Voter,
+    VoteRefusals VoteRefusals,
+    VotingMetrics Metrics,
+    SlotCallsServices SlotCallsServices,
+    NodeLimits Limits,
+    TimeProvider Time
+);

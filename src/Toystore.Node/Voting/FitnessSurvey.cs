@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
@@ -15,16 +16,26 @@ namespace Toystore.Node.Voting;
 /// <remarks>
 /// A node steps back only for members that do better. If all disks are slow, or all nodes have just started, no slot moves.
 /// </remarks>
-internal sealed class FitnessSurvey(CoordinationParts parts, KnownSlots known, ILogger logger) : BackgroundLoop
+internal sealed class FitnessSurvey(
+    CurrentCluster current,
+    IStore store,
+    LeaderCalls leaders,
+    LeaderFitness fitness,
+    NodeLimits limits,
+    TimeProvider time,
+    MemberReports memberReports,
+    KnownSlots known,
+    ILogger logger
+) : BackgroundLoop
 {
     private const int FasterBy = 3;
     private const int SurveysAloneMax = 5; // without any member that is fit to lead
     private const double WarmSeconds = 10;
     private static readonly TimeSpan BetweenSurveys = TimeSpan.FromSeconds(1);
 
-    private readonly DiskSpeed _disk = new(parts.Store, parts.Time);
-    private readonly Comeback _comeback = new(parts.Time);
-    private readonly MemberReports _reports = new(parts);
+    private readonly DiskSpeed _disk = new(store, time);
+    private readonly Comeback _comeback = new(time);
+
     private readonly TaskCompletionSource _surveyed = new();
     private NodeId[] _successors = [];
     private Deadline _nextSurvey;
@@ -37,9 +48,7 @@ internal sealed class FitnessSurvey(CoordinationParts parts, KnownSlots known, I
     /// <inheritdoc cref="NodeStatus.HasSlowDisk"/>
     public bool HasSlowDisk => _disk.IsSlow || _cause == ComebackCause.SlowDisk;
 
-    private LeaderFitness Fitness => parts.Fitness;
-
-    private bool IsDiskFull => parts.Store.Writable == StoreWrite.Full;
+    private bool IsDiskFull => store.Writable == StoreWrite.Full;
 
     /// <summary>Returns a status with what the surveys of other members need to know of this node.</summary>
     public NodeStatus AddTo(NodeStatus status) =>
@@ -49,26 +58,26 @@ internal sealed class FitnessSurvey(CoordinationParts parts, KnownSlots known, I
             HasSlowDisk = HasSlowDisk,
             HasFullDisk = IsDiskFull,
             IsComingBack = _cause != ComebackCause.None,
-            CannotLead = parts.Leaders.Detours is not null || Fitness.CatchUp.IsBehind,
+            CannotLead = leaders.Detours is not null || fitness.CatchUp.IsBehind,
         };
 
     /// <inheritdoc/>
     protected override async Task WorkAsync()
     {
-        await SurveyAsync(parts.Limits.Timeout);
+        await SurveyAsync(limits.Timeout);
         if (_successors.Length > 0)
         {
             _comeback.BeginAfterStart();
         }
 
         Publish();
-        Fitness.IsStarting = false;
+        fitness.IsStarting = false;
         _surveyed.SetResult();
         while (true)
         {
-            await Task.Delay(DiskSpeed.Interval, parts.Time, Stopping);
+            await Task.Delay(DiskSpeed.Interval, time, Stopping);
             _disk.Sample();
-            if (_nextSurvey.HasPassed(parts.Time) && (_comeback.Cause != ComebackCause.None || _disk.IsSlow || IsDiskFull))
+            if (_nextSurvey.HasPassed(time) && (_comeback.Cause != ComebackCause.None || _disk.IsSlow || IsDiskFull))
             {
                 await SurveyAsync(DiskSpeed.Interval);
             }
@@ -91,10 +100,10 @@ internal sealed class FitnessSurvey(CoordinationParts parts, KnownSlots known, I
     private async Task SurveyAsync(TimeSpan timeout)
     {
         var slowest = _disk.SlowestWrite;
-        var reports = await _reports.AskAsync(timeout).WaitAsync(Stopping);
-        _nextSurvey = Deadline.After(BetweenSurveys, parts.Time);
+        var reports = await memberReports.AskAsync(timeout).WaitAsync(Stopping);
+        _nextSurvey = Deadline.After(BetweenSurveys, time);
         var resigned = reports.Where(static report => report.Status is { CannotLead: true, Problem: null });
-        Fitness.ResignedMembers = [.. resigned.Select(static report => report.Member)];
+        fitness.ResignedMembers = [.. resigned.Select(static report => report.Member)];
 
         var able = reports.FindAll(report => IsAbleToLead(report.Status) && MayLeadInstead(report.Member));
         var isSlow = _disk.IsSlow;
@@ -116,13 +125,13 @@ internal sealed class FitnessSurvey(CoordinationParts parts, KnownSlots known, I
         {
             ComebackCause.None => false,
             ComebackCause.SlowDisk when _disk.HasSlowWrite => true,
-            _ => known.LacksAny || known.Missing.Lost.Count > 0 || Fitness.CatchUp.IsBehind,
+            _ => known.LacksAny || known.Missing.Lost.Count > 0 || fitness.CatchUp.IsBehind,
         };
 
     // A leader in a region that votes later costs every command more than a cold node does, but less than a slow disk.
     private bool MayLeadInstead(NodeId member)
     {
-        var cluster = parts.Cluster.Now;
+        var cluster = current.Now;
         var rank = Leadership.RankOfRegion(cluster, member);
         var isForDisk = _disk.IsSlow || _comeback.Cause == ComebackCause.SlowDisk;
         return isForDisk ? rank < RegionLayout.RegionsMax : rank <= Leadership.RankOfRegion(cluster, cluster.Self);
@@ -138,10 +147,10 @@ internal sealed class FitnessSurvey(CoordinationParts parts, KnownSlots known, I
         }
 
         _cause = _comeback.Cause;
-        Fitness.Deferral = _cause != ComebackCause.None && _successors.Length > 0 ? new Deferral(_successors, slotsLeft) : null;
+        fitness.Deferral = _cause != ComebackCause.None && _successors.Length > 0 ? new Deferral(_successors, slotsLeft) : null;
         if (!IsDiskFull)
         {
-            Fitness.ResignedMembers = [];
+            fitness.ResignedMembers = [];
         }
     }
 }

@@ -1,6 +1,9 @@
 using Toystore.Core;
+using Toystore.Node.Cluster;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Voting;
@@ -10,7 +13,7 @@ namespace Toystore.Node.Voting;
 /// timeout, and the releases that come meanwhile share the next. One that is lost costs an empty proposal (<see cref="VoteUpkeep"/>). Safe
 /// to call from any thread.
 /// </summary>
-internal sealed class HoldReleases(CoordinationParts parts)
+internal sealed class HoldReleases(CurrentCluster current, IPeers peers, ServingState serving, NodeLimits limits, TimeProvider time)
 {
     private readonly Lock _lock = new(); // guards the field below
     private readonly Dictionary<NodeId, List<SlotQuestion>> _waiting = []; // for each owner to which a message is under way
@@ -34,12 +37,12 @@ internal sealed class HoldReleases(CoordinationParts parts)
     {
         while (Take(owner) is { Length: > 0 } releases)
         {
-            var cluster = parts.Cluster.Now;
-            if (cluster.IsMember(owner) && !parts.IsClosed)
+            var cluster = current.Now;
+            if (cluster.IsMember(owner) && !serving.IsClosed)
             {
                 var request = new PeerRequest.Votes(VoteKind.Release, cluster.Self, releases);
-                var deadline = Deadline.After(parts.Limits.Timeout, parts.Time);
-                await parts.Peers.CallAsync(owner, cluster.AtLeastRaised(default), request, deadline, CancellationToken.None);
+                var deadline = Deadline.After(limits.Timeout, time);
+                await peers.CallAsync(owner, cluster.AtLeastRaised(default), request, deadline, CancellationToken.None);
             }
         }
     }

@@ -3,8 +3,10 @@ using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Node.Voting;
@@ -17,11 +19,11 @@ namespace Toystore.Node.Voting;
 /// Other owners must not take part. Say that a SET has notices at B and C, and the round holds at A and B. Only B has waited for the SET,
 /// so a read of A and C would miss it.
 /// </remarks>
-internal sealed class HoldingRead(CoordinationParts parts, Coordinator coordinator, ClusterSnapshot cluster, Key key, HoldName hold)
+internal sealed class HoldingRead(HoldingReadServices services, ClusterSnapshot cluster, Key key, HoldName hold)
 {
     private readonly StoreKey _place = StoreKey.Data(key);
-    private readonly BatchCalls _calls = new(parts, cluster) { TakesUnverified = true };
-    private readonly bool _isOwnUnverified = parts.Check.IsUnverified && cluster.Owns(Slot.Of(key));
+    private readonly BatchCalls _calls = new(services.BatchCallsServices, cluster) { TakesUnverified = true };
+    private readonly bool _isOwnUnverified = services.DiskCheck.IsUnverified && cluster.Owns(Slot.Of(key));
     private Task<bool>? _own; // null if this node is no owner
 
     /// <summary>The number of owners that have just answered another read. If they are enough, late owners are only busy.</summary>
@@ -34,18 +36,18 @@ internal sealed class HoldingRead(CoordinationParts parts, Coordinator coordinat
     private int ReadsNeeded => DigestReads.HoldersNeeded(cluster, Slot);
 
     /// <summary>Holds a key at this node. See <see cref="Copies.HeldKeys.HoldAsync"/>.</summary>
-    public static ValueTask<bool> HoldHereAsync(CoordinationParts parts, StoreKey place, HoldName hold) =>
-        parts.Replica.Holds.HoldAsync(place, hold, parts.Limits.Timeout / 10, parts.Leaders.AreOwnersUp);
+    public static ValueTask<bool> HoldHereAsync(HoldingReadServices services, StoreKey place, HoldName hold) =>
+        services.Replica.Holds.HoldAsync(place, hold, services.Limits.Timeout / 10, services.Leaders.AreOwnersUp);
 
     /// <summary>Holds and reads the key. Each step gets a third of the time that is left.</summary>
     public async Task<QuorumReading> RunAsync(Deadline deadline)
     {
-        if (parts.TooFew(cluster, Slot, OwnersNeeded.Votes(cluster, Slot), sloppy: false) is not null)
+        if (services.Reach.TooFew(cluster, Slot, OwnersNeeded.Votes(cluster, Slot), sloppy: false) is not null)
         {
             return Failure();
         }
 
-        if (deadline.HasPassed(parts.Time))
+        if (deadline.HasPassed(services.Time))
         {
             return Failure() with { Transient = Refusals.LateRequest };
         }
@@ -55,8 +57,8 @@ internal sealed class HoldingRead(CoordinationParts parts, Coordinator coordinat
         await _calls.UntilAsync(due, CanRead);
         if (CanRead() && ExtraOwners().Count > 0)
         {
-            await _calls.UntilAsync(ExtraOwner.Due(parts, deadline.Remaining(parts.Time)), () => ExtraOwners().Count == 0);
-            ExtraOwner.GiveUp(parts, cluster.Ring.Owners(Slot), ExtraOwners());
+            await _calls.UntilAsync(services.ExtraOwner.Due(deadline.Remaining(services.Time)), () => ExtraOwners().Count == 0);
+            services.ExtraOwner.GiveUp(cluster.Ring.Owners(Slot), ExtraOwners());
         }
 
         var holders = Holders();
@@ -75,7 +77,7 @@ internal sealed class HoldingRead(CoordinationParts parts, Coordinator coordinat
         await _calls.UntilAsync(due);
         return Holders().Count > holders.Count ? await ReadAtAsync(Holders(), NextStep()) : reading;
 
-        Deadline NextStep() => Deadline.After(deadline.Remaining(parts.Time) / 3, parts.Time);
+        Deadline NextStep() => Deadline.After(deadline.Remaining(services.Time) / 3, services.Time);
     }
 
     private void Ask(Deadline due)
@@ -92,7 +94,7 @@ internal sealed class HoldingRead(CoordinationParts parts, Coordinator coordinat
         _calls.Send(due);
         if (cluster.Owns(Slot))
         {
-            _own = HoldHereAsync(parts, _place, hold).AsTask();
+            _own = HoldHereAsync(services, _place, hold).AsTask();
             _calls.Follow(_own);
         }
     }
@@ -109,7 +111,7 @@ internal sealed class HoldingRead(CoordinationParts parts, Coordinator coordinat
     // A call that has timed out counts as unanswered, so that its owner is given up.
     private OwnerSet ExtraOwners() =>
         HasUnverified() && (Holders() & Readable).Count <= ReadsNeeded
-            ? ExtraOwner.Candidates(parts, cluster.Ring.Owners(Slot), OwnersWith(static reply => reply is not (null or PeerReply.Lost)))
+            ? services.ExtraOwner.Candidates(cluster.Ring.Owners(Slot), OwnersWith(static reply => reply is not (null or PeerReply.Lost)))
             : default;
 
     private bool IsQuorum(OwnerSet owners) =>
@@ -141,8 +143,8 @@ internal sealed class HoldingRead(CoordinationParts parts, Coordinator coordinat
     private QuorumReading? TryConfirmOwnCopy() =>
         _own is { IsCompleted: true }
         && cluster.Ring.IsSettled(Slot)
-        && parts.Replica.PeekKnown(_place) is { } own
-        && parts.Cluster.IsSince(Slot, parts.Cluster.SinceUnder(cluster, Slot))
+        && services.Replica.PeekKnown(_place) is { } own
+        && services.Cluster.IsSince(Slot, services.Cluster.SinceUnder(cluster, Slot))
         && AreEnoughToConfirm(OwnersWith(reply => reply is PeerReply.HeldDigest { Unknowing: false } other && other.Digest == own.Digest))
             ? new QuorumReading(own, ReadsNeeded, 0, "")
             : null;
@@ -151,7 +153,7 @@ internal sealed class HoldingRead(CoordinationParts parts, Coordinator coordinat
 
     private async Task<QuorumReading> ReadAtAsync(OwnerSet holders, Deadline due)
     {
-        var reading = await coordinator.Reader.ReadAsync(
+        var reading = await services.Reader.ReadAsync(
             cluster,
             key,
             ReadsNeeded,
@@ -197,7 +199,7 @@ internal sealed class HoldingRead(CoordinationParts parts, Coordinator coordinat
         foreach (var (position, owner) in cluster.Ring.AllOwners(Slot).ToArray().Index())
         {
             var hasFailed = owner == cluster.Self ? _own is { IsCompletedSuccessfully: true, Result: false } : failed.Has(position);
-            if (!hasFailed && !parts.IsOutOfReach(cluster, owner))
+            if (!hasFailed && !services.Reach.IsOutOfReach(cluster, owner))
             {
                 owners.Add(position);
             }
@@ -206,3 +208,17 @@ internal sealed class HoldingRead(CoordinationParts parts, Coordinator coordinat
         return owners;
     }
 }
+
+/// <summary>The services that every <see cref="HoldingRead"/> of a node uses.</summary>
+internal sealed record HoldingReadServices(
+    CurrentCluster Cluster,
+    Replica Replica,
+    DiskCheck DiskCheck,
+    LeaderCalls Leaders,
+    Reach Reach,
+    ExtraOwner ExtraOwner,
+    QuorumReader Reader,
+    BatchCallsServices BatchCallsServices,
+    NodeLimits Limits,
+    TimeProvider Time
+);

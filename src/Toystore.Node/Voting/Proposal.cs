@@ -104,7 +104,7 @@ internal sealed class Proposal(Deadline deadline)
     /// Gives the writes of a set their dots, and adds them to the parts of their slots. Returns the last of them, or the first refusal.
     /// </summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    public async ValueTask<LocalWrite> DraftAsync(CoordinationParts parts, ClusterSnapshot cluster, WriteSet set)
+    public async ValueTask<LocalWrite> DraftAsync(ProposalServices services, ClusterSnapshot cluster, WriteSet set)
     {
         var draft = default(LocalWrite);
         _records = new(set.Places.Length);
@@ -115,11 +115,13 @@ internal sealed class Proposal(Deadline deadline)
             if (
                 write.Covers != Coverage.Read
                 || set.ReadAloneAt is not { } readAt
-                || !parts.Replica.TryDraftUnchanged(place, write, readAt, out draft)
+                || !services.Replica.TryDraftUnchanged(place, write, readAt, out draft)
             )
             {
-                var drafting = parts.Replica.DraftAsync(place, write, cluster.Owns(place.Slot));
-                draft = drafting.IsCompletedSuccessfully ? drafting.Result : await InTimeAsync(drafting.AsTask(), set.BeginBy, parts.Wheel);
+                var drafting = services.Replica.DraftAsync(place, write, cluster.Owns(place.Slot));
+                draft = drafting.IsCompletedSuccessfully
+                    ? drafting.Result
+                    : await InTimeAsync(drafting.AsTask(), set.BeginBy, services.Wheel);
             }
 
             if (draft.Refusal != CopyRefusal.None)
@@ -134,15 +136,15 @@ internal sealed class Proposal(Deadline deadline)
         }
 
         IsKnown = set.IsKnown;
-        Begin(parts, set.Options);
-        return set.BeginBy.HasPassed(parts.Time) ? LocalWrite.Refused(CopyRefusal.TooLate) : draft;
+        Begin(services, set.Options);
+        return set.BeginBy.HasPassed(services.Time) ? LocalWrite.Refused(CopyRefusal.TooLate) : draft;
     }
 
     /// <summary>Adds a record that a quorum holds already, so that it is stored again with the W and the durability of a retry.</summary>
-    public void Repeat(CoordinationParts parts, Key key, Container record, WriteOptions options)
+    public void Repeat(ProposalServices services, Key key, Container record, WriteOptions options)
     {
         _records = [new ProposalEntry(Parts[0].Slot, key, record, SlotVote.NoDot)];
-        Begin(parts, options);
+        Begin(services, options);
     }
 
     /// <summary>
@@ -227,12 +229,12 @@ internal sealed class Proposal(Deadline deadline)
         && ElementKeys.NameInSlot(key.Span).IsEmpty // a pop has a receipt
         && !QueueKeys.IsBookkeeping(key);
 
-    private void Begin(CoordinationParts parts, WriteOptions options)
+    private void Begin(ProposalServices services, WriteOptions options)
     {
-        Name = parts.Random.Next() | 1;
+        Name = services.Random.Next() | 1;
         IsVoted = true;
         W = options.W;
-        Durability = options.Durability ?? parts.Limits.Durability;
+        Durability = options.Durability ?? services.Limits.Durability;
     }
 
     private sealed class BothListeners(ICommitListener first, ICommitListener second) : ICommitListener
@@ -280,3 +282,6 @@ internal record struct ProposalPart(SlotLead Lead)
 
 /// <summary>A record that a <see cref="Proposal"/> stores, or has read. <paramref name="Minted"/>: the reading of its new dot.</summary>
 internal readonly record struct ProposalEntry(Slot Slot, Key Key, Container Record, HybridTime Minted = default);
+
+/// <summary>The services that <see cref="Proposal"/> uses.</summary>
+internal sealed record ProposalServices(NodeRandom Random, Replica Replica, NodeLimits Limits, TimerWheel Wheel, TimeProvider Time);

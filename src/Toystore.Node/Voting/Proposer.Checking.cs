@@ -18,10 +18,10 @@ internal sealed partial class Proposer
             var proposal in await FindRefusedAsync(_open.FindAll(static each => each.NeedsRoom), VoteOptions.NeedsRoom, VoteVerdict.Full)
         )
         {
-            parts.Coordinator.NoteFullDisks();
+            services.StoreRefusals.NoteFullDisks();
             proposal.Parts.ForEach(static part => part.Lead.Withdraw());
             _open.Remove(proposal);
-            End(proposal, VotingParts.RefusalOf(VoteVerdict.Full));
+            End(proposal, VoteRefusals.RefusalOf(VoteVerdict.Full));
         }
     }
 
@@ -85,8 +85,8 @@ internal sealed partial class Proposer
 
     private bool IsOverdue(NodeId owner) =>
         owner != cluster.Self
-        && parts.Coordination.Peers.Health(owner) is { IsConnected: true, UnansweredSince: { } since }
-        && parts.Time.GetElapsedTime(since) >= Voter.HeardLately;
+        && services.Peers.Health(owner) is { IsConnected: true, UnansweredSince: { } since }
+        && services.Time.GetElapsedTime(since) >= Voter.HeardLately;
 
     // Returns the proposals that have a slot without a quorum, in which some owner has answered with the refusal.
     private async Task<List<Proposal>> FindRefusedAsync(List<Proposal> proposals, VoteOptions options, VoteVerdict refusal)
@@ -103,7 +103,7 @@ internal sealed partial class Proposer
         }
 
         var calls = CallsFor(VoteKind.Propose, [], table);
-        var due = Deadline.After(proposals.Min(proposal => proposal.Deadline.Remaining(parts.Time)) / 4, parts.Time);
+        var due = Deadline.After(proposals.Min(proposal => proposal.Deadline.Remaining(services.Time)) / 4, services.Time);
         calls.Send(due);
         await calls.UntilAsync(due, () => proposals.SelectMany(proposal => TalliesOf(calls, proposal)).All(IsSettled));
         return proposals.FindAll(proposal => TalliesOf(calls, proposal).Any(tally => !tally.HasQuorum && tally.Has(refusal)));

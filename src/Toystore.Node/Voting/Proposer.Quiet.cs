@@ -25,18 +25,18 @@ internal sealed partial class Proposer
             return true; // for this node's own vote
         }
 
-        if (!awaited.Exists(parts.Coordination.Leaders.CanReach))
+        if (!awaited.Exists(services.Leaders.CanReach))
         {
             return false;
         }
 
         if (!proposal.IsHurried)
         {
-            var roundTrips = RoundTripsMin * awaited.Max(owner => parts.Coordination.Peers.Health(owner).Latency);
-            var left = proposal.Due.Remaining(parts.Time);
+            var roundTrips = RoundTripsMin * awaited.Max(owner => services.Peers.Health(owner).Latency);
+            var left = proposal.Due.Remaining(services.Time);
             proposal.Due = Deadline.After(
                 TimeSpan.FromTicks(Math.Clamp(roundTrips.Ticks, left.Ticks / ShareOfStep, left.Ticks)),
-                parts.Time
+                services.Time
             );
             proposal.IsHurried = true;
         }
@@ -45,8 +45,7 @@ internal sealed partial class Proposer
     }
 
     // The next proposals then need not wait for the same owners.
-    private void NoteQuietOwners(SlotCalls calls, Proposal proposal) =>
-        AwaitedOwners(calls, proposal).ForEach(parts.Coordination.Leaders.NoteSilent);
+    private void NoteQuietOwners(SlotCalls calls, Proposal proposal) => AwaitedOwners(calls, proposal).ForEach(services.Leaders.NoteSilent);
 
     private List<NodeId> AwaitedOwners(SlotCalls calls, Proposal proposal) =>
         [

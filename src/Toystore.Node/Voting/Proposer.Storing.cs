@@ -28,7 +28,7 @@ internal sealed partial class Proposer
             {
                 var arrivals = calls.Arrivals;
                 var areOver = calls.AreOver;
-                var now = parts.Time.GetTimestamp();
+                var now = services.Time.GetTimestamp();
                 Keep(open, new Look(this, calls, areOver, now), static (proposal, at) =>
                     !at.Self.TryAnswer(at.Calls, proposal, at.MayWait(proposal))
                 );
@@ -97,7 +97,7 @@ internal sealed partial class Proposer
         {
             foreach (var stores in row.Vote.Records.Select(record => StoreOf(record, proposal)).Chunk(ushort.MaxValue))
             {
-                parts.Coordination.Followers.Send(cluster, row.Slot, new PeerRequest.StoreTogether(stores), proposal.IsKnown);
+                services.Followers.Send(cluster, row.Slot, new PeerRequest.StoreTogether(stores), proposal.IsKnown);
             }
         }
     }
@@ -156,7 +156,7 @@ internal sealed partial class Proposer
             Announce(proposal);
         }
 
-        var now = parts.Time.GetTimestamp();
+        var now = services.Time.GetTimestamp();
         for (var index = 0; index < proposal.Parts.Count; index++)
         {
             var part = proposal.Parts[index];
@@ -179,8 +179,8 @@ internal sealed partial class Proposer
 
     private void Announce(Proposal proposal)
     {
-        parts.Log.Finish(proposal.Rows, cluster);
-        parts.Notices.Add(cluster, proposal.Rows);
+        services.VoteLog.Finish(proposal.Rows, cluster);
+        services.FinishedVotes.Add(cluster, proposal.Rows);
     }
 
     // Owners that have missed the records get them as they would any other write. One that is being refilled has stored them.
@@ -192,7 +192,7 @@ internal sealed partial class Proposer
             foreach (var owner in TallyOf(calls, proposal, index).HasQuorum ? cluster.Ring.AllOwners(proposal.Parts[index].Slot) : [])
             {
                 var verdict = calls[proposal.FirstRow + index, position++]?.Verdict;
-                if (verdict is not (VoteVerdict.Yes or VoteVerdict.Refilling) && VotingParts.IsOther(cluster, owner))
+                if (verdict is not (VoteVerdict.Yes or VoteVerdict.Refilling) && cluster.IsOtherMember(owner))
                 {
                     PeerReply? reply =
                         verdict == VoteVerdict.Unreachable ? new PeerReply.Unreachable("")
@@ -200,15 +200,7 @@ internal sealed partial class Proposer
                         : null;
                     foreach (var record in proposal.Rows[index].Vote.Records)
                     {
-                        Replication.BringMissed(
-                            parts.Coordination,
-                            parts.Coordinator,
-                            cluster,
-                            owner,
-                            StoreOf(record, proposal),
-                            reply,
-                            deadline
-                        );
+                        services.Spreader.BringMissed(cluster, owner, StoreOf(record, proposal), reply, deadline);
                     }
                 }
             }

@@ -3,6 +3,8 @@ using System.Runtime.InteropServices;
 using Toystore.Core;
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Storage;
@@ -14,10 +16,11 @@ namespace Toystore.Node.Voting;
 /// Has proposals voted on, then stored, and only then answered (docs/protocols/atomic.md, rules 2 to 6). Each step of all proposals takes
 /// one message to each owner. Each proposal succeeds or fails by itself. For one use.
 /// </summary>
-/// <param name="parts">The parts.</param>
+/// <param name="services">The node's services that it uses.</param>
 /// <param name="cluster">The topology of the proposals' ballots.</param>
 /// <param name="leads">The ballots of this node.</param>
-internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluster, Leads leads)
+/// <param name="claims">The ballots that this node has claimed.</param>
+internal sealed partial class Proposer(ProposerServices services, ClusterSnapshot cluster, Leads leads, LeadClaims claims)
 {
     private readonly List<Proposal> _open = new(1);
     private Dictionary<SlotLead, Proposal>? _shared; // the proposals that others of their slot may join
@@ -137,13 +140,13 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
     {
         var isSynced = proposals.Exists(static proposal => proposal.IsVoted && proposal.Durability == WriteDurability.Fsync);
         var message = new PeerRequest.Votes(kind, cluster.Self, table) { Durability = isSynced ? Durability.Fsync : Durability.Os };
-        return new SlotCalls(parts, cluster, message);
+        return new SlotCalls(services.SlotCallsServices, cluster, message);
     }
 
     // Gives each proposal half of its time for a step, and leaves the rest for the next one or for a recovery. Returns the last deadline.
     private Deadline BeginStep(List<Proposal> proposals)
     {
-        var now = parts.Time.GetTimestamp();
+        var now = services.Time.GetTimestamp();
         var last = long.MinValue;
         foreach (var proposal in proposals)
         {
@@ -162,7 +165,7 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
     {
         try
         {
-            if (parts.Coordinator.HasMetFullDisks && _open.Exists(static proposal => proposal.NeedsRoom))
+            if (services.StoreRefusals.HasMetFullDisks && _open.Exists(static proposal => proposal.NeedsRoom))
             {
                 await RefuseWithoutRoomAsync();
             }
@@ -178,7 +181,7 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
             {
                 var arrivals = calls.Arrivals;
                 var areOver = calls.AreOver;
-                var now = parts.Time.GetTimestamp();
+                var now = services.Time.GetTimestamp();
                 if (ReleaseOwnVotes(calls))
                 {
                     calls.Send(due);
@@ -241,10 +244,10 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
     {
         var leadingSince = long.MaxValue;
         var idleSince = long.MaxValue;
-        var now = parts.Time.GetTimestamp();
+        var now = services.Time.GetTimestamp();
         foreach (var part in proposal.Parts)
         {
-            if (parts.IsConfirmedLately(part.Lead, now))
+            if (leads.IsConfirmedLately(part.Lead, now))
             {
                 leadingSince = Math.Min(leadingSince, part.Lead.FirstConfirmed);
             }
@@ -348,7 +351,9 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
         proposal
             .Parts.Select(
                 (part, index) =>
-                    parts.RefusalOf(cluster, part.Slot, verdict, position => calls[proposal.FirstRow + index, position]?.Verdict)
+                    services.VoteRefusals.RefusalOf(cluster, part.Slot, verdict, position =>
+                        calls[proposal.FirstRow + index, position]?.Verdict
+                    )
             )
             .FirstOrDefault(static each => each != Refusals.SlowOwners)
         ?? Refusals.SlowOwners;
@@ -358,7 +363,7 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
     {
         if (tally.Reason == VoteVerdict.Full)
         {
-            parts.Coordinator.NoteFullDisks();
+            services.StoreRefusals.NoteFullDisks();
         }
 
         // A ballot that was already stale when it was lent says nothing about this node's others.
@@ -399,7 +404,7 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
         {
             var usual = OwnersNeeded.Votes(cluster, proposal.Parts[0].Slot);
             var asked = OwnersNeeded.Votes(cluster, proposal.Parts[0].Slot, proposal.W);
-            var fate = await leads.SettleAsync(proposal);
+            var fate = await claims.SettleAsync(proposal);
             proposal.Prospect = fate == ProposalFate.NeverChosen ? Prospect.NeverChosen : Prospect.MayBeChosen;
             End(
                 proposal,
@@ -420,3 +425,17 @@ internal sealed partial class Proposer(VotingParts parts, ClusterSnapshot cluste
         public bool MayWait(Proposal proposal) => !AreOver && Now < proposal.Due.Timestamp;
     }
 }
+
+/// <summary>The services that every <see cref="Proposer"/> of a node uses.</summary>
+internal sealed record ProposerServices(
+    IPeers Peers,
+    LeaderCalls Leaders,
+    Followers Followers,
+    StoreRefusals StoreRefusals,
+    WriteSpreader Spreader,
+    VoteLog VoteLog,
+    FinishedVotes FinishedVotes,
+    VoteRefusals VoteRefusals,
+    SlotCallsServices SlotCallsServices,
+    TimeProvider Time
+);

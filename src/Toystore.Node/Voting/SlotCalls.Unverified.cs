@@ -17,7 +17,7 @@ internal sealed partial class SlotCalls
     private async Task CountWithOthersAsync(List<int> numbers, Deadline deadline)
     {
         Interlocked.Exchange(ref _nextAnswer, null)?.TrySetResult(); // other unverified owners may be waiting for this one
-        await AwaitOthersAsync(numbers, ExtraOwner.Due(_parts.Coordination, deadline.Remaining(_parts.Time) / 2));
+        await AwaitOthersAsync(numbers, _services.ExtraOwner.Due(deadline.Remaining(_services.Time) / 2));
         foreach (var number in numbers)
         {
             if (_calls[number].Stage == CallStage.Withheld)
@@ -46,9 +46,9 @@ internal sealed partial class SlotCalls
                 return;
             }
 
-            if (!await Alarm.EndsBeforeAsync(next.Task, due, _parts.Coordination.Wheel))
+            if (!await Alarm.EndsBeforeAsync(next.Task, due, _services.Wheel))
             {
-                AwaitedOwners(numbers).Distinct().ToList().ForEach(owner => ExtraOwner.GiveUp(_parts.Coordination, owner));
+                AwaitedOwners(numbers).Distinct().ToList().ForEach(owner => _services.ExtraOwner.GiveUp(owner));
                 return;
             }
         }
@@ -60,7 +60,7 @@ internal sealed partial class SlotCalls
             .SelectMany(OfSameSlot)
             .Where(number => _calls[number].Stage is CallStage.Due or CallStage.Sent)
             .Select(number => _calls[number].To)
-            .Where(_parts.Coordination.Leaders.CanReach);
+            .Where(_services.Leaders.CanReach);
 
     private IEnumerable<int> OfSameSlot(int number) => Enumerable.Range(_firstCall[_calls[number].Row], CallsOf(_calls[number].Row).Length);
 

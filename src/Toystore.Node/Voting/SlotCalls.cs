@@ -3,7 +3,10 @@ using Toystore.Core;
 using Toystore.Core.Quorum;
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
 using Toystore.Tasks;
 
@@ -13,11 +16,11 @@ namespace Toystore.Node.Voting;
 /// Sends a table of questions to the owners of their slots, this node included, in one message to each. It keeps a verdict for each row of
 /// the table and each position in that slot's list of owners. For one use, and one waiter at a time.
 /// </summary>
-internal sealed partial class SlotCalls : Gathering
+internal sealed partial class SlotCalls : AnswerSignal
 {
     private const long MessageBytesMax = 32 << 20;
 
-    private readonly VotingParts _parts;
+    private readonly SlotCallsServices _services;
     private readonly ClusterSnapshot _cluster;
     private readonly PeerRequest.Votes _message;
     private readonly int[] _firstCall; // of each row, and then the number of all calls
@@ -28,9 +31,9 @@ internal sealed partial class SlotCalls : Gathering
     private volatile bool _isDue;
 
     /// <summary>Prepares the calls. <paramref name="only"/>: the one node to ask, at position 0; <c>default</c> for all owners.</summary>
-    public SlotCalls(VotingParts parts, ClusterSnapshot cluster, PeerRequest.Votes message, NodeId only = default)
+    public SlotCalls(SlotCallsServices services, ClusterSnapshot cluster, PeerRequest.Votes message, NodeId only = default)
     {
-        _parts = parts;
+        _services = services;
         _cluster = cluster;
         _message = message;
         _firstCall = new int[message.Each.Length + 1];
@@ -146,20 +149,20 @@ internal sealed partial class SlotCalls : Gathering
     public async ValueTask NextAsync(int arrivals, Deadline due)
     {
         _isDue = false;
-        _parts.Coordination.Wheel.Schedule(this, due);
+        _services.Wheel.Schedule(this, due);
         while (Arrivals == arrivals && !AreOver && !_isDue)
         {
             await WaitAsync();
         }
 
-        _parts.Coordination.Wheel.Cancel(this);
+        _services.Wheel.Cancel(this);
     }
 
     /// <summary>Completes when all messages have ended, when their answers are enough, or when the time is up.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder))]
     public async ValueTask UntilAsync(Deadline due, Func<bool>? areEnough = null)
     {
-        for (var seen = Arrivals; !AreOver && areEnough?.Invoke() != true && !due.HasPassed(_parts.Time); seen = Arrivals)
+        for (var seen = Arrivals; !AreOver && areEnough?.Invoke() != true && !due.HasPassed(_services.Time); seen = Arrivals)
         {
             await NextAsync(seen, due);
         }
@@ -226,7 +229,7 @@ internal sealed partial class SlotCalls : Gathering
         {
             Each = sharesTable ? _message.Each : CopyOf(numbers),
             OmitsRecords = bare == numbers.Count,
-            Finished = to == _cluster.Self ? default : _parts.Notices.Take(to),
+            Finished = to == _cluster.Self ? default : _services.FinishedVotes.Take(to),
         };
     }
 
@@ -248,10 +251,10 @@ internal sealed partial class SlotCalls : Gathering
         var isOwn = to == _cluster.Self;
         var request = RequestFor(to, numbers);
         var epoch = _cluster.AtLeastRaised(_cluster.Epoch with { Number = request.Since });
-        var isOwnUnverified = isOwn && _parts.Coordination.Check.IsUnverified;
+        var isOwnUnverified = isOwn && _services.DiskCheck.IsUnverified;
         var reply = isOwn
-            ? await _parts.Voter.AnswerAsync(request)
-            : await _parts.Coordination.Peers.CallAsync(to, epoch, request, deadline, CancellationToken.None);
+            ? await _services.Voter.AnswerAsync(request)
+            : await _services.Peers.CallAsync(to, epoch, request, deadline, CancellationToken.None);
         var isWithheld = (isOwnUnverified || reply.IsUnverified) && _message.Kind is VoteKind.Promise or VoteKind.Propose;
         Distribute(to, numbers, reply, isWithheld);
         if (isWithheld)
@@ -270,7 +273,7 @@ internal sealed partial class SlotCalls : Gathering
         var votes = reply is PeerReply.Votes given && given.Each.Length == numbers.Count ? given : null;
         if (votes is not null)
         {
-            _parts.Log.Observe(votes.Highest);
+            _services.VoteLog.Observe(votes.Highest);
         }
 
         for (var index = 0; index < numbers.Count; index++)
@@ -282,22 +285,18 @@ internal sealed partial class SlotCalls : Gathering
             }
             else if (answer.Verdict == VoteVerdict.TooLow)
             {
-                _parts.Coordination.Replica.Adopt(votes!.Mark);
+                _services.Replica.Adopt(votes!.Mark);
             }
-            else if (
-                answer.Verdict == VoteVerdict.Overtaken
-                && from != _cluster.Self
-                && ReferenceEquals(_cluster, _parts.Coordination.Cluster.Now)
-            )
+            else if (answer.Verdict == VoteVerdict.Overtaken && from != _cluster.Self && ReferenceEquals(_cluster, _services.Cluster.Now))
             {
-                _parts.Coordination.Cluster.HeardOf(from, _cluster.Epoch with { Number = _cluster.Epoch.Number + 1 });
+                _services.Cluster.HeardOf(from, _cluster.Epoch with { Number = _cluster.Epoch.Number + 1 });
             }
 
             Note(numbers[index], answer, withholdsYes && answer.Verdict == VoteVerdict.Yes ? CallStage.Withheld : CallStage.Answered);
         }
     }
 
-    private bool LeadsWhileFull(int number) => _parts.Coordination.Fitness.IsOnlyWayTo(_message.Each[_calls[number].Row].Slot);
+    private bool LeadsWhileFull(int number) => _services.Fitness.IsOnlyWayTo(_message.Each[_calls[number].Row].Slot);
 
     private struct Call(NodeId to, int row, CallStage stage)
     {
@@ -308,3 +307,19 @@ internal sealed partial class SlotCalls : Gathering
         public bool IsBare;
     }
 }
+
+/// <summary>The services that every <see cref="SlotCalls"/> of a node uses.</summary>
+internal sealed record SlotCallsServices(
+    CurrentCluster Cluster,
+    IPeers Peers,
+    Replica Replica,
+    DiskCheck DiskCheck,
+    LeaderCalls Leaders,
+    LeaderFitness Fitness,
+    ExtraOwner ExtraOwner,
+    VoteLog VoteLog,
+    Voter Voter,
+    FinishedVotes FinishedVotes,
+    TimerWheel Wheel,
+    TimeProvider Time
+);

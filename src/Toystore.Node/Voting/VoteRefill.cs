@@ -4,6 +4,7 @@ using Toystore.Core.Placement;
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 
@@ -20,21 +21,40 @@ namespace Toystore.Node.Voting;
 /// until a quorum has stored them. So once enough other owners show no open vote, a refill finds all of those records.
 /// </para>
 /// </remarks>
-/// <param name="parts">The parts.</param>
+/// <param name="current">The cluster as this node sees it.</param>
+/// <param name="peers">The other nodes.</param>
+/// <param name="holds">The keys that leaders hold at this node.</param>
+/// <param name="voteLog">This node's stored votes.</param>
+/// <param name="known">The slots whose votes this node knows.</param>
+/// <param name="events">Logs changes of leadership.</param>
+/// <param name="slotCallsServices">The services for calls to a slot's owners.</param>
+/// <param name="limits">The timeouts and limits.</param>
+/// <param name="time">The clock.</param>
 /// <param name="isReady">Returns true once this node knows the newest topology, and that it does not found the cluster.</param>
-internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : BackgroundLoop
+internal sealed class VoteRefill(
+    CurrentCluster current,
+    IPeers peers,
+    HeldKeys holds,
+    VoteLog voteLog,
+    KnownSlots known,
+    LeaderEvents events,
+    SlotCallsServices slotCallsServices,
+    NodeLimits limits,
+    TimeProvider time,
+    Func<bool> isReady
+) : BackgroundLoop
 {
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(500);
 
     private readonly Dictionary<Slot, SeenVote> _seenOpen = []; // only the loop touches it
 
-    private Deadline Soon => Deadline.After(parts.Coordination.Limits.Timeout, parts.Time);
+    private Deadline Soon => Deadline.After(limits.Timeout, time);
 
     /// <inheritdoc/>
     public override void Start()
     {
-        parts.Known.LacksVotes += Wakeup.Set;
+        known.LacksVotes += Wakeup.Set;
         base.Start();
     }
 
@@ -44,7 +64,7 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : Backgr
     /// </summary>
     public async Task<bool> CopyFromAsync(NodeId member)
     {
-        var cluster = parts.Coordination.Cluster.Now;
+        var cluster = current.Now;
         if (SlotSet.OwnedBy(cluster.Ring, cluster.Self).OwnedToo(cluster.Ring, member) is not { } shared)
         {
             return true;
@@ -55,8 +75,8 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : Backgr
             return false;
         }
 
-        var slots = parts.Log.Highest == 0 ? [] : shared.ToArray();
-        var calls = new SlotCalls(parts, cluster, RequestFor(cluster, slots), only: member);
+        var slots = voteLog.Highest == 0 ? [] : shared.ToArray();
+        var calls = new SlotCalls(slotCallsServices, cluster, RequestFor(cluster, slots), only: member);
         var deadline = Soon;
         calls.Send(deadline);
         await calls.UntilAsync(deadline);
@@ -64,19 +84,19 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : Backgr
         var areAll = true;
         for (var number = 0; number < slots.Length; number++)
         {
-            var own = parts.Log.VoteOf(slots[number]);
+            var own = voteLog.VoteOf(slots[number]);
             if (calls[number, 0] is not { Verdict: VoteVerdict.Yes or VoteVerdict.Refilling } answer)
             {
                 areAll = false;
             }
-            else if (SlotVote.Later(own, answer.Vote) != own && !parts.Log.HasFinished(slots[number], answer.Vote))
+            else if (SlotVote.Later(own, answer.Vote) != own && !voteLog.HasFinished(slots[number], answer.Vote))
             {
                 later.Add((slots[number], answer.Vote));
             }
         }
 
         HoldSlots(later.Where(static each => each.Vote.Open is not null));
-        return (later.Count == 0 || await parts.Log.AdoptAsync(later)) && areAll;
+        return (later.Count == 0 || await voteLog.AdoptAsync(later)) && areAll;
     }
 
     private static PeerRequest.Votes RequestFor(ClusterSnapshot cluster, Slot[] slots) =>
@@ -94,16 +114,16 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : Backgr
     {
         for (var pause = PauseMin; ; pause = 2 * pause < PauseMax ? 2 * pause : PauseMax)
         {
-            if (parts.Known.Missing.All.Count == 0)
+            if (known.Missing.All.Count == 0)
             {
                 await Wakeup.WaitAsync();
                 pause = PauseMin;
             }
 
-            await Task.Delay(pause, parts.Time, Stopping);
-            if (parts.Known.Missing is { All.Count: > 0 } missing && isReady())
+            await Task.Delay(pause, time, Stopping);
+            if (known.Missing is { All.Count: > 0 } missing && isReady())
             {
-                var cluster = parts.Coordination.Cluster.Now;
+                var cluster = current.Now;
                 await CopyAsync(cluster, missing);
                 await CheckForOpenVotesAsync(cluster, missing);
             }
@@ -126,20 +146,16 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : Backgr
 
         var lost = slots.Copy();
         lost.IntersectWith(missing.Lost);
-        var fence = lost.Count > 0 ? parts.Log.Highest : 0;
+        var fence = lost.Count > 0 ? voteLog.Highest : 0;
         var (copied, votes) = await AskAsync(cluster, slots.ToArray(), lost, fence, slot => (cluster.Ring.Owners(slot).Length / 2) + 1);
-        if (
-            copied.Count == 0
-            || (fence > 0 && !await parts.Log.FenceAsync(fence))
-            || (votes.Count > 0 && !await parts.Log.AdoptAsync(votes))
-        )
+        if (copied.Count == 0 || (fence > 0 && !await voteLog.FenceAsync(fence)) || (votes.Count > 0 && !await voteLog.AdoptAsync(votes)))
         {
             return;
         }
 
         if (fence > 0)
         {
-            parts.Events.NoteFence(fence);
+            events.NoteFence(fence);
         }
 
         HoldSlots(votes);
@@ -147,16 +163,16 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : Backgr
         // A leader may have counted the lost disk for records that reach the other owners only now.
         var again = fence > 0 ? lost : new SlotSet();
         again.IntersectWith(copied);
-        await parts.Known.KnowVotesAsync(copied, missing, cluster.Epoch.Number, again);
+        await known.KnowVotesAsync(copied, missing, cluster.Epoch.Number, again);
     }
 
     // Rounds may hold keys at a quorum that had another node or disk in this one's place (holds.md, rule 6).
-    private void HoldSlots(IEnumerable<(Slot Slot, SlotVote Vote)> votes) => parts.Holds.HoldSlots(votes.Select(static each => each.Slot));
+    private void HoldSlots(IEnumerable<(Slot Slot, SlotVote Vote)> votes) => holds.HoldSlots(votes.Select(static each => each.Slot));
 
     // Lets refilled slots answer reads without a fence. A slot that has ever had a vote is refilled once more first.
     private async Task CheckForOpenVotesAsync(ClusterSnapshot cluster, MissingVotes missing)
     {
-        var slots = parts.Known.AwaitingCheck();
+        var slots = known.AwaitingCheck();
         if (slots.Count == 0)
         {
             return;
@@ -182,7 +198,7 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : Backgr
             }
         }
 
-        parts.Known.NoteChecked(idle, missing, cluster.Epoch.Number, again);
+        known.NoteChecked(idle, missing, cluster.Epoch.Number, again);
     }
 
     // Learns the highest ballot of a member. Returns false if it shares any of the slots and does not answer.
@@ -194,8 +210,8 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : Backgr
         }
 
         var request = new PeerRequest.Votes(VoteKind.Copy, cluster.Self, []);
-        var reply = await parts.Coordination.Peers.CallAsync(member, cluster.Epoch, request, Soon, Stopping);
-        parts.Log.Observe((reply as PeerReply.Votes)?.Highest ?? 0);
+        var reply = await peers.CallAsync(member, cluster.Epoch, request, Soon, Stopping);
+        voteLog.Observe((reply as PeerReply.Votes)?.Highest ?? 0);
         return reply is PeerReply.Votes;
     }
 
@@ -207,7 +223,7 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : Backgr
         Func<Slot, int> answersNeeded
     )
     {
-        var calls = new SlotCalls(parts, cluster, RequestFor(cluster, slots) with { Fence = fence });
+        var calls = new SlotCalls(slotCallsServices, cluster, RequestFor(cluster, slots) with { Fence = fence });
         for (var row = 0; row < slots.Length; row++)
         {
             calls.HoldOwn(row);
@@ -250,7 +266,7 @@ internal sealed class VoteRefill(VotingParts parts, Func<bool> isReady) : Backgr
             }
             else
             {
-                areAll &= !VotingParts.IsOther(cluster, owners[position]);
+                areAll &= !cluster.IsOtherMember(owners[position]);
             }
         }
 

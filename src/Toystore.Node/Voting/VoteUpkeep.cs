@@ -1,5 +1,7 @@
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
+using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Voting;
@@ -9,9 +11,22 @@ namespace Toystore.Node.Voting;
 /// from rising, and such a hold turns plain requests into jobs. So the slot's leader is asked for an empty proposal
 /// (docs/protocols/atomic.md, rule 9; holds.md, rule 5). Does nothing while there are no votes, holds or notices.
 /// </summary>
-/// <param name="parts">The parts.</param>
+/// <param name="current">The cluster as this node sees it.</param>
+/// <param name="holds">The keys that leaders hold at this node.</param>
+/// <param name="voteLog">This node's stored votes.</param>
+/// <param name="voteRefusals">The votes that this node has refused.</param>
+/// <param name="limits">The timeouts and limits.</param>
+/// <param name="time">The clock.</param>
 /// <param name="recover">Has the leader of a slot recover it. Returns true if a quorum has accepted its proposal.</param>
-internal sealed class VoteUpkeep(VotingParts parts, Func<Slot, Task<bool>> recover) : BackgroundLoop
+internal sealed class VoteUpkeep(
+    CurrentCluster current,
+    HeldKeys holds,
+    VoteLog voteLog,
+    VoteRefusals voteRefusals,
+    NodeLimits limits,
+    TimeProvider time,
+    Func<Slot, Task<bool>> recover
+) : BackgroundLoop
 {
     private const int RecoveriesMax = 256;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
@@ -22,15 +37,15 @@ internal sealed class VoteUpkeep(VotingParts parts, Func<Slot, Task<bool>> recov
     private readonly SlotSet _due = new(); // the slots that wait or are being recovered
 
     // This node may lack the records. A read that has asked another owner before they were stored there must not count this one too.
-    private TimeSpan ReleaseDelay => parts.Coordination.Limits.Timeout;
+    private TimeSpan ReleaseDelay => limits.Timeout;
 
-    private TimeSpan NoticeAgeMax => parts.Coordination.Limits.TimeoutOf(parts.Coordination.Limits.ValueBytesMax);
+    private TimeSpan NoticeAgeMax => limits.TimeoutOf(limits.ValueBytesMax);
 
     /// <inheritdoc/>
     public override void Start()
     {
-        parts.Log.HasRecords += Wakeup.Set;
-        parts.Holds.NeedsUpkeep += Wakeup.Set;
+        voteLog.HasRecords += Wakeup.Set;
+        holds.NeedsUpkeep += Wakeup.Set;
         base.Start();
     }
 
@@ -39,17 +54,17 @@ internal sealed class VoteUpkeep(VotingParts parts, Func<Slot, Task<bool>> recov
     {
         while (true)
         {
-            var hasNotices = parts.Holds.DropNotices(NoticeAgeMax);
-            if (!hasNotices && !parts.Log.AnyRecords && !parts.Holds.AnyHolds)
+            var hasNotices = holds.DropNotices(NoticeAgeMax);
+            if (!hasNotices && !voteLog.AnyRecords && !holds.AnyHolds)
             {
                 await Wakeup.WaitAsync();
             }
 
             await PauseAsync();
-            await parts.Log.DeleteDroppedAsync();
+            await voteLog.DeleteDroppedAsync();
             ForgetRecovered();
-            parts.Log.TakeOld(OpenMax).ForEach(Enqueue);
-            parts.Holds.Advance(OpenMax).ForEach(EnqueueHeld);
+            voteLog.TakeOld(OpenMax).ForEach(Enqueue);
+            holds.Advance(OpenMax).ForEach(EnqueueHeld);
             RecoverWaiting();
         }
     }
@@ -57,7 +72,7 @@ internal sealed class VoteUpkeep(VotingParts parts, Func<Slot, Task<bool>> recov
     // After a restart thousands of slots wait, so the next ones begin as soon as the last have ended.
     private async Task PauseAsync()
     {
-        var pause = Task.Delay(Pause, parts.Time, Stopping);
+        var pause = Task.Delay(Pause, time, Stopping);
         while (_waiting.Count > 0 && await Task.WhenAny(pause, Task.WhenAll(_recovering.Values)) != pause)
         {
             ForgetRecovered();
@@ -86,13 +101,13 @@ internal sealed class VoteUpkeep(VotingParts parts, Func<Slot, Task<bool>> recov
 
     private void EnqueueHeld(Slot slot)
     {
-        var now = parts.Holds.Now;
-        var cluster = parts.Coordination.Cluster.Now;
+        var now = holds.Now;
+        var cluster = current.Now;
         if (!cluster.Owns(slot))
         {
-            parts.Holds.NoteRecovery(slot, now, ReleaseDelay); // its new owners hold it instead
+            holds.NoteRecovery(slot, now, ReleaseDelay); // its new owners hold it instead
         }
-        else if (parts.TooFew(cluster, slot) is null)
+        else if (voteRefusals.TooFew(cluster, slot) is null)
         {
             Enqueue(slot);
         }
@@ -103,7 +118,7 @@ internal sealed class VoteUpkeep(VotingParts parts, Func<Slot, Task<bool>> recov
         while (_recovering.Count < RecoveriesMax && _waiting.TryDequeue(out var slot))
         {
             // The recovery of one slot usually finishes all slots of its proposal.
-            if (parts.Log.VoteOf(slot) is { Open: null } dropped && parts.Holds.NoteFinished(slot, dropped.Ballot, ReleaseDelay))
+            if (voteLog.VoteOf(slot) is { Open: null } dropped && holds.NoteFinished(slot, dropped.Ballot, ReleaseDelay))
             {
                 _due.Remove(slot);
             }
@@ -116,10 +131,10 @@ internal sealed class VoteUpkeep(VotingParts parts, Func<Slot, Task<bool>> recov
 
     private async Task RecoverAsync(Slot slot)
     {
-        var askedAt = parts.Holds.Now;
+        var askedAt = holds.Now;
         if (await recover(slot))
         {
-            parts.Holds.NoteRecovery(slot, askedAt, ReleaseDelay);
+            holds.NoteRecovery(slot, askedAt, ReleaseDelay);
         }
     }
 }

@@ -19,7 +19,7 @@ internal sealed partial class Voter
     private async ValueTask CheckReadsAsync(SlotQuestion[] questions, SlotAnswer?[] answers)
     {
         // A round without records stores nothing that would end its holds, and needs them only during this check.
-        var check = Array.Exists(questions, HoldsOnlyToRead) ? parts.Replica.Holds.NewName() : 0;
+        var check = Array.Exists(questions, HoldsOnlyToRead) ? replica.Holds.NewName() : 0;
         log.RefuseOutvoted(questions, answers);
         HoldAll(questions, answers, check);
         for (var index = 0; index < questions.Length; index++)
@@ -27,9 +27,9 @@ internal sealed partial class Voter
             foreach (var (key, read) in answers[index] is null ? questions[index].Digests : default)
             {
                 var place = new StoreKey(StoreArea.Data, questions[index].Slot, key);
-                if (!parts.Replica.TryReadDigest(place, out var digest, out _, out var unknowing))
+                if (!replica.TryReadDigest(place, out var digest, out _, out var unknowing))
                 {
-                    var held = await parts.Replica.ReadWithoutValuesAsync(key, CancellationToken.None);
+                    var held = await replica.ReadWithoutValuesAsync(key, CancellationToken.None);
                     digest = held.Container.Digest;
                     unknowing = held.Unknowing || held.Trouble != RecordTrouble.None;
                 }
@@ -52,7 +52,7 @@ internal sealed partial class Voter
 
     private void HoldAll(SlotQuestion[] questions, SlotAnswer?[] answers, ulong check)
     {
-        var keys = new Prefetching(parts.Store);
+        var keys = new Prefetching(store);
         for (var index = 0; index < questions.Length; index++)
         {
             ref readonly var question = ref questions[index];
@@ -63,7 +63,7 @@ internal sealed partial class Voter
 
             // The leader reads again if this disk is unverified.
             if (
-                parts.Check.IsUnverified
+                diskCheck.IsUnverified
                 || (question.Terms.Holds is [var round, ..] && !TryHold(question, HoldsOnlyToRead(question) ? check : round, ref keys))
             )
             {
@@ -80,13 +80,13 @@ internal sealed partial class Voter
         foreach (var (key, _) in question.Digests)
         {
             keys.Add(key);
-            if (!parts.Replica.Holds.TryHoldForVote(new StoreKey(StoreArea.Data, question.Slot, key), hold))
+            if (!replica.Holds.TryHoldForVote(new StoreKey(StoreArea.Data, question.Slot, key), hold))
             {
                 return false;
             }
         }
 
-        return question.Terms.HoldBy is not { } expiry || UnixTime.From(parts.Time.GetUtcNow()) < expiry;
+        return question.Terms.HoldBy is not { } expiry || UnixTime.From(time.GetUtcNow()) < expiry;
     }
 
     // Confirms a round's reads in all its slots or in none. Two owners that each confirmed some would do so at different moments.
@@ -106,7 +106,7 @@ internal sealed partial class Voter
             }
         }
 
-        parts.Replica.Holds.Release(check, CollectionsMarshal.AsSpan(slots));
+        replica.Holds.Release(check, CollectionsMarshal.AsSpan(slots));
         for (var index = 0; refused is not null && index < questions.Length; index++)
         {
             if (questions[index].Terms.Holds is [var round, ..] && refused.Contains(round))
@@ -132,7 +132,7 @@ internal sealed partial class Voter
             {
                 foreach (var round in rounds)
                 {
-                    parts.Replica.Holds.Release(round, slots.AsSpan(0, count));
+                    replica.Holds.Release(round, slots.AsSpan(0, count));
                 }
 
                 count = 0;

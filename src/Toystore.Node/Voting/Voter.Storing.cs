@@ -29,7 +29,7 @@ internal sealed partial class Voter
         log.FindChosen(request.Each, answers, chosen);
         NoteStoring(request.Each, answers, chosen);
         var spares = _spareGroups[(int)request.Durability];
-        var group = spares.TryDequeue(out var spare) ? spare : parts.Replica.NewGroup(request.Durability);
+        var group = spares.TryDequeue(out var spare) ? spare : replica.NewGroup(request.Durability);
         group.Expect(answers.Length, cluster);
         await BeginWrites(request, answers, chosen, group, writes);
         for (var index = 0; index < answers.Length; index++)
@@ -58,7 +58,7 @@ internal sealed partial class Voter
 
     private void NoteStoring(SlotQuestion[] questions, SlotAnswer?[] answers, Entries<VotedRecord>[] chosen)
     {
-        var keys = new Prefetching(parts.Store);
+        var keys = new Prefetching(store);
         for (var index = 0; index < answers.Length; index++)
         {
             if (answers[index] is null && questions[index].Vote.Open is not null)
@@ -145,7 +145,7 @@ internal sealed partial class Voter
             return VoteVerdict.Yes;
         }
 
-        var local = await parts.Replica.MergeTogetherAsync(places, arrived, durability, question.Terms.IsKnown);
+        var local = await replica.MergeTogetherAsync(places, arrived, durability, question.Terms.IsKnown);
         Invariant.Require(local.Each[0].Refusal != CopyRefusal.TooLow, "marks never refuse chosen records (rule 9)");
         return local.Each[0].Refusal == CopyRefusal.Overtaken ? VoteVerdict.Overtaken : VoteLog.VerdictOf(await local.FinishAsync());
     }

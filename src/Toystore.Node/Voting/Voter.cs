@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Toystore.Core;
 using Toystore.Core.Voting;
+using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
@@ -14,7 +15,19 @@ namespace Toystore.Node.Voting;
 /// This node as an owner that promises, votes and stores for the leaders of its slots, itself included (docs/protocols/atomic.md). Safe to
 /// call from any thread.
 /// </summary>
-internal sealed partial class Voter(CoordinationParts parts, VoteLog log, KnownSlots known, Marks marks, Task loaded)
+internal sealed partial class Voter(
+    CurrentCluster current,
+    IStore store,
+    Replica replica,
+    DiskCheck diskCheck,
+    LeaderCalls leaders,
+    ServingState serving,
+    TimeProvider time,
+    VoteLog log,
+    KnownSlots known,
+    Marks marks,
+    Task loaded
+)
 {
     private const long ShownBytesMax = 32 << 20; // of the open votes in one answer; the other slots are asked for again
 
@@ -28,7 +41,7 @@ internal sealed partial class Voter(CoordinationParts parts, VoteLog log, KnownS
 
     /// <summary>True if a leader has sent a proposal lately, and is still connected.</summary>
     public bool Hears(NodeId leader) =>
-        _heardAt.TryGetValue(leader, out var at) && parts.Time.GetElapsedTime(at) < HeardLately && parts.Leaders.CanReach(leader);
+        _heardAt.TryGetValue(leader, out var at) && time.GetElapsedTime(at) < HeardLately && leaders.CanReach(leader);
 
     /// <summary>Answers a request to promise, vote, store, show votes or release holds.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
@@ -41,7 +54,7 @@ internal sealed partial class Voter(CoordinationParts parts, VoteLog log, KnownS
             return PeerReply.Here.Instance;
         }
 
-        if (parts.IsInDoubt())
+        if (serving.IsInDoubt)
         {
             return PeerReply.Overloaded.Instance;
         }
@@ -51,7 +64,7 @@ internal sealed partial class Voter(CoordinationParts parts, VoteLog log, KnownS
             log.Finish(request.Finished);
         }
 
-        var cluster = parts.Cluster.Now;
+        var cluster = current.Now;
         var missing = known.Missing;
         var answers = new SlotAnswer?[request.Each.Length];
         for (var index = 0; index < answers.Length; index++)
@@ -154,11 +167,11 @@ internal sealed partial class Voter(CoordinationParts parts, VoteLog log, KnownS
     [AsyncMethodBuilder(typeof(PooledBuilder))]
     private async ValueTask VoteAsync(PeerRequest.Votes request, MissingVotes missing, SlotAnswer?[] answers)
     {
-        _heardAt[request.Leader] = parts.Time.GetTimestamp();
+        _heardAt[request.Leader] = time.GetTimestamp();
         RefuseLost(request.Each, missing, answers);
 
         // The digests come from the leader's own copies.
-        if (request.Leader != parts.Cluster.Now.Self && Array.Exists(request.Each, static question => !question.Digests.IsEmpty))
+        if (request.Leader != current.Now.Self && Array.Exists(request.Each, static question => !question.Digests.IsEmpty))
         {
             await CheckReadsAsync(request.Each, answers);
         }
@@ -188,7 +201,7 @@ internal sealed partial class Voter(CoordinationParts parts, VoteLog log, KnownS
                 continue;
             }
 
-            if (question.Options.HasFlag(VoteOptions.NeedsRoom) && parts.Store.State.Writable == StoreWrite.Full)
+            if (question.Options.HasFlag(VoteOptions.NeedsRoom) && store.State.Writable == StoreWrite.Full)
             {
                 answers[index] = SlotAnswer.Of(VoteVerdict.Full);
             }

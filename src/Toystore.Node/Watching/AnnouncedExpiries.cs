@@ -4,7 +4,7 @@ using Toystore.Core;
 namespace Toystore.Node.Watching;
 
 /// <summary>
-/// The expiries that a feed has announced, so that it announces none twice. The same expired copy can be noticed at any later time: by a
+/// The expiries that a feed has announced, so that it announces none twice. The same expired copy can be detected at any later time: by a
 /// slow owner, or by one that gets it from a hint, a repair or a move. Not thread-safe.
 /// </summary>
 /// <remarks>

@@ -3,23 +3,38 @@ using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
+using Toystore.Storage;
 
 namespace Toystore.Node.Watching;
 
 /// <summary>
-/// An owner's side of watches: one stream of notices for each node that has watchers (docs/protocols/watch.md). A write only marks its key
-/// as changed, and the copy is read when that node polls. Without streams, nothing here takes part in a write.
+/// An owner's side of watches: one stream of observations for each node that has watchers (docs/protocols/watch.md). A write only marks its
+/// key as changed, and the copy is read when that node polls. Without streams, nothing here takes part in a write.
 /// </summary>
-/// <param name="parts">The parts of the node.</param>
+/// <param name="current">The cluster as this node sees it.</param>
+/// <param name="store">The store.</param>
+/// <param name="replica">This node's records.</param>
+/// <param name="limits">The timeouts and limits.</param>
+/// <param name="wheel">The timers.</param>
+/// <param name="time">The clock.</param>
 /// <param name="floors">The floors of its slots.</param>
 /// <param name="mayServe">Returns false while the node may know less than it once did.</param>
 /// <param name="commands">Returns the runner of commands, which removes expired fields.</param>
-internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, Func<bool> mayServe, Func<ICommandRunner> commands)
-    : IBackgroundJob
+internal sealed class ChangeStreams(
+    CurrentCluster current,
+    IStore store,
+    Replica replica,
+    NodeLimits limits,
+    TimerWheel wheel,
+    TimeProvider time,
+    SlotFloors floors,
+    Func<bool> mayServe,
+    Func<ICommandRunner> commands
+) : IBackgroundJob
 {
     /// <summary>The longest time for which a poll waits, and the time between two reports.</summary>
     public static readonly TimeSpan PollTime = TimeSpan.FromSeconds(1);
@@ -56,18 +71,18 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
         {
             lock (_lock)
             {
-                return !_streams.Values.Any(stream => stream.IsCrowded && parts.Time.GetElapsedTime(stream.PolledAt) < 2 * PollTime);
+                return !_streams.Values.Any(stream => stream.IsCrowded && time.GetElapsedTime(stream.PolledAt) < 2 * PollTime);
             }
         }
     }
 
     /// <summary>The reader of this node's copies.</summary>
-    public LocalChanges Local { get; } = new(parts, floors);
+    public LocalChanges Local { get; } = new(current, store, replica, time, floors);
 
     // A stream has to outlast a poll that times out, since that poll is repeated.
-    private TimeSpan SilenceMax => TimeSpan.FromTicks(Math.Max(SilenceLeast.Ticks, 2 * (PollTime + parts.Limits.Timeout).Ticks));
+    private TimeSpan SilenceMax => TimeSpan.FromTicks(Math.Max(SilenceLeast.Ticks, 2 * (PollTime + limits.Timeout).Ticks));
 
-    private Expiries Expiries => LazyInitializer.EnsureInitialized(ref field, () => new Expiries(parts, Local, this, commands));
+    private Expiries Expiries => LazyInitializer.EnsureInitialized(ref field, () => new Expiries(store, replica, Local, this, commands));
 
     /// <inheritdoc/>
     public void Start() => _loop = WorkAsync();
@@ -101,14 +116,14 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
         }
     }
 
-    /// <summary>Passes on the notice of an expired copy.</summary>
-    public void AddExpired(Notice notice)
+    /// <summary>Passes on the observation of an expired copy.</summary>
+    public void AddExpired(Observation observation)
     {
         lock (_lock)
         {
-            foreach (var stream in _streams.Values.Where(stream => stream.Watches(notice.Key.Span)))
+            foreach (var stream in _streams.Values.Where(stream => stream.Watches(observation.Key.Span)))
             {
-                stream.Add(notice.Key, notice.Container);
+                stream.Add(observation.Key, observation.Container);
             }
         }
     }
@@ -187,10 +202,10 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
             return new WatchReply.Broken();
         }
 
-        await Alarm.EndsBeforeAsync(ready, Deadline.After(PollTime, parts.Time), parts.Wheel);
+        await Alarm.EndsBeforeAsync(ready, Deadline.After(PollTime, time), wheel);
 
-        // The floors are read before the keys are taken, so that they travel behind every notice that they stand for (rule 4).
-        var reports = poll.Interests is not null || parts.Time.GetElapsedTime(stream.ReportedAt) >= PollTime;
+        // The floors are read before the keys are taken, so that they travel behind every observation that they stand for (rule 4).
+        var reports = poll.Interests is not null || time.GetElapsedTime(stream.ReportedAt) >= PollTime;
         var report = reports ? new OwnerReport(Local.Known(), floors.All) : null;
         List<(Key Key, Container? Expired)> keys;
         List<KeyEvent> events;
@@ -208,17 +223,17 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
                 report.Known.ExceptWith(stream.Skipped);
                 report = report with { Floors = stream.IsDrained ? report.Floors.Within(report.Known) : new SlotReadings() };
                 stream.Skipped = new SlotSet();
-                stream.ReportedAt = parts.Time.GetTimestamp();
+                stream.ReportedAt = time.GetTimestamp();
             }
         }
 
-        var notices = new List<Notice>(keys.Count);
+        var observations = new List<Observation>(keys.Count);
         foreach (var (key, expired) in keys)
         {
-            notices.Add(expired is null ? await Local.ReadAsync(key) : new Notice(key, expired, NoticeKind.Expired));
+            observations.Add(expired is null ? await Local.ReadAsync(key) : new Observation(key, expired, ObservationKind.Expired));
         }
 
-        return new WatchReply.Polled(notices, events, report);
+        return new WatchReply.Polled(observations, events, report);
     }
 
     // Returns null unless the poll opens a stream, or is the next or the last one of the stream that is open.
@@ -232,8 +247,8 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
             {
                 if (_streams.Count == 0)
                 {
-                    parts.Replica.IsWatched = true;
-                    parts.Replica.Applied += Take;
+                    replica.IsWatched = true;
+                    replica.Applied += Take;
                     _opened.Set();
                 }
 
@@ -245,7 +260,7 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
                 return null;
             }
 
-            stream.PolledAt = parts.Time.GetTimestamp();
+            stream.PolledAt = time.GetTimestamp();
             if (poll.Interests is { } interests)
             {
                 stream.Follow(interests);
@@ -302,14 +317,14 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
             _areEventsWanted = _streams.Values.Any(static each => each.WantsEvents);
             if (_streams.Count == 0)
             {
-                parts.Replica.Applied -= Take;
-                parts.Replica.IsWatched = false;
+                replica.Applied -= Take;
+                replica.IsWatched = false;
                 Expiries.Clear();
             }
         }
     }
 
-    // Every write of a collection writes its head, so its elements need no notices.
+    // Every write of a collection writes its head, so its elements need no observations.
     private void Take(in AppliedChange change)
     {
         if (change.Origin is ChangeOrigin.Swept or ChangeOrigin.Purged)
@@ -388,7 +403,7 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
         {
             while (Count > 0)
             {
-                await Task.Delay(Tick, parts.Time, _stopping.Token);
+                await Task.Delay(Tick, time, _stopping.Token);
                 if (loading.IsCompleted)
                 {
                     loading = Expiries.LoadAsync();
@@ -415,7 +430,7 @@ internal sealed class ChangeStreams(CoordinationParts parts, SlotFloors floors, 
     {
         lock (_lock)
         {
-            _streams.Keys.Where(from => parts.Time.GetElapsedTime(_streams[from].PolledAt) > SilenceMax).ToList().ForEach(Close);
+            _streams.Keys.Where(from => time.GetElapsedTime(_streams[from].PolledAt) > SilenceMax).ToList().ForEach(Close);
         }
     }
 }

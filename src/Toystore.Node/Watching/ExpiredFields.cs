@@ -1,18 +1,17 @@
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Copies;
-using Toystore.Node.Requests;
 
 namespace Toystore.Node.Watching;
 
 /// <summary>
 /// An owner's timers that have the expired fields of some hashes removed at once. Other hashes keep theirs until their next command.
 /// </summary>
-/// <param name="parts">The parts of the node.</param>
+/// <param name="replica">This node's records.</param>
 /// <param name="local">The reader of its copies.</param>
 /// <param name="isWanted">Returns true if the fields of a hash are still to be removed.</param>
 /// <param name="commands">Returns the runner of commands.</param>
-internal sealed class ExpiredFields(CoordinationParts parts, LocalChanges local, Func<Key, bool> isWanted, Func<ICommandRunner> commands)
+internal sealed class ExpiredFields(Replica replica, LocalChanges local, Func<Key, bool> isWanted, Func<ICommandRunner> commands)
 {
     private const int DueAtOnce = 1000;
     private const int HashesAtOnce = 32;
@@ -55,7 +54,7 @@ internal sealed class ExpiredFields(CoordinationParts parts, LocalChanges local,
 
     private async ValueTask<Field?> ReadFieldAsync(Key record)
     {
-        var held = await parts.Replica.ReadRecordAsync(record, CancellationToken.None);
+        var held = await replica.ReadRecordAsync(record, CancellationToken.None);
         return ExpiringFields.ExpiryOf(held.Container) is { } end && ElementKeys.TryGetCollection(record, out var hash)
             ? new Field(hash, record, end)
             : null;

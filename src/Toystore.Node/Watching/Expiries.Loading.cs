@@ -78,8 +78,8 @@ internal sealed partial class Expiries
 
     // A slot has no counts until its tree is built. Records that do not count as permanent keys may be fields, or keys that expire.
     private bool MayHaveExpiries(Slot slot, UnixTime from) =>
-        !parts.Store.Trees.TryReadRoot(slot, out _)
-        || parts.Store.Trees.KeysOf(slot) > parts.Store.Trees.CountDatabases(slot, from).Sum(static count => count.Keys - count.Expiring);
+        !store.Trees.TryReadRoot(slot, out _)
+        || store.Trees.KeysOf(slot) > store.Trees.CountDatabases(slot, from).Sum(static count => count.Keys - count.Expiring);
 
     // Sets the timer for a record, and adds its key to `hashes` if it may be the head of one.
     private void See(Load load, in StorePlace place, ReadOnlySpan<byte> name, ReadOnlySpan<byte> bytes, List<Key>? hashes)

@@ -2,7 +2,7 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Node.Copies;
-using Toystore.Node.Requests;
+using Toystore.Storage;
 
 namespace Toystore.Node.Watching;
 
@@ -10,11 +10,18 @@ namespace Toystore.Node.Watching;
 /// An owner's timers for the watched keys and their hash fields (docs/protocols/watch.md, "Expiries"). Nothing is written when a key
 /// expires, so a timer has to find it. An expired field is removed by the leader of its hash, and watchers learn of that write.
 /// </summary>
-/// <param name="parts">The parts of the node.</param>
+/// <param name="store">The store.</param>
+/// <param name="replica">This node's records.</param>
 /// <param name="local">The reader of its copies.</param>
 /// <param name="streams">The streams, which say what is watched.</param>
 /// <param name="commands">Returns the runner of commands.</param>
-internal sealed partial class Expiries(CoordinationParts parts, LocalChanges local, ChangeStreams streams, Func<ICommandRunner> commands)
+internal sealed partial class Expiries(
+    IStore store,
+    Replica replica,
+    LocalChanges local,
+    ChangeStreams streams,
+    Func<ICommandRunner> commands
+)
 {
     /// <summary>The difference between the nodes' clocks up to which no expiry is missed.</summary>
     public static readonly TimeSpan ClockSkewMax = TimeSpan.FromMilliseconds(100);
@@ -24,7 +31,7 @@ internal sealed partial class Expiries(CoordinationParts parts, LocalChanges loc
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     private readonly ExpiryQueue _keys = new();
-    private readonly ExpiredFields _fields = new(parts, local, hash => streams.Watches(hash.Span), commands);
+    private readonly ExpiredFields _fields = new(replica, local, hash => streams.Watches(hash.Span), commands);
 
     /// <summary>Sets the timer for a change of a watched key, or of one of its fields.</summary>
     public void Note(in AppliedChange change)
@@ -39,8 +46,8 @@ internal sealed partial class Expiries(CoordinationParts parts, LocalChanges loc
         }
     }
 
-    /// <summary>Returns the notice for an expired copy that a write has replaced before the timer found it; otherwise null.</summary>
-    public Notice? OvertakenBy(in AppliedChange change)
+    /// <summary>Returns the observation for an expired copy that a write has replaced before the timer found it; otherwise null.</summary>
+    public Observation? OvertakenBy(in AppliedChange change)
     {
         if (change.Expired is not { } before)
         {
@@ -54,7 +61,7 @@ internal sealed partial class Expiries(CoordinationParts parts, LocalChanges loc
             && end <= change.Dot.Time.Physical
             && (end <= now || change.Dot.Time.Physical <= now + ClockSkewMax)
             && (now < end + Second || !_loads.IsEmpty || _keys.MayBeWaiting(change.Key, end))
-            ? new Notice(Key.From(change.Key.Span.ToArray()), before, NoticeKind.Expired)
+            ? new Observation(Key.From(change.Key.Span.ToArray()), before, ObservationKind.Expired)
             : null;
     }
 
@@ -68,7 +75,7 @@ internal sealed partial class Expiries(CoordinationParts parts, LocalChanges loc
         _fields.Timers.Clear();
     }
 
-    /// <summary>Gives the streams a notice for each key that has expired, as long as they have room.</summary>
+    /// <summary>Gives the streams an observation for each key that has expired, as long as they have room.</summary>
     public async Task FindExpiredKeysAsync()
     {
         while (streams.HaveRoom && _keys.TakeDue(local.Now, DueAtOnce) is { Count: > 0 } due)
@@ -79,7 +86,7 @@ internal sealed partial class Expiries(CoordinationParts parts, LocalChanges loc
                 var now = local.Now;
                 if (local.EventOf(key, container, now) is WatchEvent.Expired)
                 {
-                    streams.AddExpired(new Notice(key, container, NoticeKind.Expired));
+                    streams.AddExpired(new Observation(key, container, ObservationKind.Expired));
                 }
                 else if (local.EndOf(key, container, now) is { } end)
                 {

@@ -4,8 +4,8 @@ using Toystore.Node.Runtime;
 namespace Toystore.Node.Watching;
 
 /// <content>
-/// Waits for the notices of writes that have ended. An owner marks a key before it acknowledges the write, so the next poll that begins
-/// brings the notice. Any number of callers share these polls.
+/// Waits for the observations of writes that have ended. An owner marks a key before it acknowledges the write, so the next poll that
+/// begins brings the observation. Any number of callers share these polls.
 /// </content>
 internal sealed partial class Feed
 {
@@ -13,10 +13,10 @@ internal sealed partial class Feed
     private readonly HashSet<FeedStream> _lagging = []; // too slow for a catch-up, and not waited for until they are drained
 
     /// <summary>
-    /// Completes when the feed has the notices of all writes that were acknowledged before this call. Takes up to two round trips, and at
-    /// most a quarter of the timeout.
+    /// Completes when the feed has the observations of all writes that were acknowledged before this call. Takes up to two round trips, and
+    /// at most a quarter of the timeout.
     /// </summary>
-    /// <param name="onlyLocal">True to wait only for the notices of local keys, which need no other region.</param>
+    /// <param name="onlyLocal">True to wait only for the observations of local keys, which need no other region.</param>
     public Task<CatchUp> CatchUpAsync(bool onlyLocal = false)
     {
         CatchUpWait wait;
@@ -54,7 +54,7 @@ internal sealed partial class Feed
     private async Task GiveUpInTimeAsync(CatchUpWait wait)
     {
         var ending = wait.EndAsync().WaitAsync(_stopping.Token);
-        await Alarm.EndsBeforeAsync(ending, Deadline.After(_parts.Limits.Timeout / 4, _parts.Time), _parts.Wheel);
+        await Alarm.EndsBeforeAsync(ending, Deadline.After(_limits.Timeout / 4, _time), _wheel);
         lock (Lock)
         {
             if (_catchUps.Remove(wait))
@@ -88,7 +88,7 @@ internal sealed partial class Feed
         return CallAsync(stream.Owner, poll);
     }
 
-    // Notes that a poll has left no notice at its owner, or that its stream has broken. Requires the lock.
+    // Notes that a poll has left no observation at its owner, or that its stream has broken. Requires the lock.
     private void NoteDrained(FeedStream stream, bool isBroken)
     {
         _lagging.Remove(stream);
@@ -137,10 +137,10 @@ internal sealed partial class Feed
 /// <summary>The results of <see cref="Feed.CatchUpAsync"/>.</summary>
 internal enum CatchUp
 {
-    /// <summary>Every member has sent its notices.</summary>
+    /// <summary>Every member has sent its observations.</summary>
     Complete,
 
-    /// <summary>Every open stream has brought its notices, but some members have no open stream.</summary>
+    /// <summary>Every open stream has brought its observations, but some members have no open stream.</summary>
     WithoutSomeMembers,
 
     /// <summary>An open stream has not answered in time.</summary>

@@ -20,14 +20,14 @@ internal sealed partial class Feed
 
     /// <summary>Returns the open streams that carry the prefix of a listener, this node's own first. Requires the lock.</summary>
     public IEnumerable<FeedStream> StreamsFor(FeedListener listener) =>
-        Streams.Where(stream => stream.Version >= listener.Version).OrderBy(stream => stream.Owner != _parts.Cluster.Now.Self);
+        Streams.Where(stream => stream.Version >= listener.Version).OrderBy(stream => stream.Owner != _current.Now.Self);
 
     // Starts to poll new members. Returns false once there are neither listeners nor streams.
     private bool FollowMembers()
     {
         lock (Lock)
         {
-            foreach (var member in _listeners.Count > 0 && !IsStopped ? _parts.Cluster.Now.Topology.Members : [])
+            foreach (var member in _listeners.Count > 0 && !IsStopped ? _current.Now.Topology.Members : [])
             {
                 if (!_members.ContainsKey(member.Id))
                 {
@@ -113,7 +113,7 @@ internal sealed partial class Feed
         {
             if (IsWanted(owner))
             {
-                return source.Stream = new FeedStream(owner, _parts.Random.Next(), Owners);
+                return source.Stream = new FeedStream(owner, _random.Next(), Owners);
             }
 
             _members.Remove(owner);
@@ -121,7 +121,7 @@ internal sealed partial class Feed
         }
     }
 
-    private bool IsWanted(NodeId owner) => _listeners.Count > 0 && !IsStopped && _parts.Cluster.Now.Ring.Member(owner) is not null;
+    private bool IsWanted(NodeId owner) => _listeners.Count > 0 && !IsStopped && _current.Now.Ring.Member(owner) is not null;
 
     // Returns true if the stream was open.
     private bool Close(Source source, FeedStream stream)
@@ -160,7 +160,7 @@ internal sealed partial class Feed
     {
         try
         {
-            await Task.Delay(pause, _parts.Time, _stopping.Token);
+            await Task.Delay(pause, _time, _stopping.Token);
         }
         catch (OperationCanceledException)
         {
@@ -212,7 +212,7 @@ internal sealed partial class Feed
                 stream.Version = version;
             }
 
-            if (reply is null || !OwnerStream.MayHaveMore(reply.Notices))
+            if (reply is null || !OwnerStream.MayHaveMore(reply.Observations))
             {
                 NoteDrained(stream, isBroken: reply is null);
             }
@@ -240,11 +240,11 @@ internal sealed partial class Feed
     private void TakeChanges(FeedStream stream, WatchReply.Polled reply, WatchedOwners owners)
     {
         // An expiry comes before the event of the write that has replaced the expired copy.
-        foreach (var notice in reply.Notices.Where(static notice => notice.Kind == NoticeKind.Expired))
+        foreach (var observation in reply.Observations.Where(static observation => observation.Kind == ObservationKind.Expired))
         {
-            if (owners.Counts(stream.Owner, notice.Key))
+            if (owners.Counts(stream.Owner, observation.Key))
             {
-                Keys.TakeExpired(stream.Owner, notice, NoticesNeeded(stream, notice.Key).ForExpiry);
+                Keys.TakeExpired(stream.Owner, observation, ObservationsNeeded(stream, observation.Key).ForExpiry);
             }
         }
 
@@ -253,25 +253,25 @@ internal sealed partial class Feed
             Keys.Take(happened);
         }
 
-        foreach (var notice in reply.Notices)
+        foreach (var observation in reply.Observations)
         {
-            if (owners.Counts(stream.Owner, notice.Key))
+            if (owners.Counts(stream.Owner, observation.Key))
             {
-                Keys.Take(stream.Owner, notice, NoticesNeeded(stream, notice.Key).ForState);
+                Keys.Take(stream.Owner, observation, ObservationsNeeded(stream, observation.Key).ForState);
             }
-            else if (owners.IsCutOff(notice.Key))
+            else if (owners.IsCutOff(observation.Key))
             {
                 _found.Clear();
-                _byPrefix.Find(notice.Key.Span, _found);
+                _byPrefix.Find(observation.Key.Span, _found);
                 foreach (var listener in _found)
                 {
-                    listener.TakeUnconfirmed(notice.Key);
+                    listener.TakeUnconfirmed(observation.Key);
                 }
             }
         }
     }
 
-    // A stream must stop covering a slot with the same reply in which its notices stop counting.
+    // A stream must stop covering a slot with the same reply in which its observations stop counting.
     private void TakeKnown(FeedStream stream, SlotSet known, WatchedOwners owners)
     {
         var global = stream.KnownIn(OwnerView.Voters);
@@ -294,9 +294,9 @@ internal sealed partial class Feed
     }
 
     // While a slot moves, only a read says what its readers see.
-    private (int ForState, int ForExpiry) NoticesNeeded(FeedStream stream, Key key)
+    private (int ForState, int ForExpiry) ObservationsNeeded(FeedStream stream, Key key)
     {
-        var cluster = _parts.Cluster.Now.For(key);
+        var cluster = _current.Now.For(key);
         var slot = Slot.Of(key);
         var owners = cluster.Ring.Owners(slot);
         var writes = cluster.Ring.QuorumsOf(slot).Writes;
@@ -305,7 +305,7 @@ internal sealed partial class Feed
             : (int.MaxValue, int.MaxValue);
     }
 
-    // A floor counts once the notices that came before it have been reported (rule 4).
+    // A floor counts once the observations that came before it have been reported (rule 4).
     private void RaiseFloors()
     {
         foreach (var stream in Streams)

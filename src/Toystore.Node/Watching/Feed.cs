@@ -1,7 +1,9 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
@@ -23,7 +25,14 @@ internal sealed partial class Feed : IBackgroundJob
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
-    private readonly CoordinationParts _parts;
+    private readonly CurrentCluster _current;
+    private readonly NodeRandom _random;
+    private readonly IPeers _peers;
+    private readonly Replica _replica;
+    private readonly ServingState _serving;
+    private readonly NodeLimits _limits;
+    private readonly TimerWheel _wheel;
+    private readonly TimeProvider _time;
     private readonly QuorumReader _reader;
     private readonly ChangeStreams _own;
     private readonly Turnstile _valueReads;
@@ -40,14 +49,32 @@ internal sealed partial class Feed : IBackgroundJob
     private int _reading;
     private Task _loop = Task.CompletedTask;
 
-    public Feed(CoordinationParts parts, QuorumReader reader, ChangeStreams own)
+    public Feed(
+        CurrentCluster current,
+        NodeRandom random,
+        IPeers peers,
+        Replica replica,
+        ServingState serving,
+        NodeLimits limits,
+        TimerWheel wheel,
+        TimeProvider time,
+        QuorumReader reader,
+        ChangeStreams own
+    )
     {
-        _parts = parts;
+        _current = current;
+        _random = random;
+        _peers = peers;
+        _replica = replica;
+        _serving = serving;
+        _limits = limits;
+        _wheel = wheel;
+        _time = time;
         _reader = reader;
         _own = own;
-        _valueReads = new Turnstile(ValueReadsMax, parts.Wheel);
-        _valueRetries = new Turnstile(ValueReadsMax, parts.Wheel);
-        _owners = new WatchedOwners(parts.Cluster.Now, silent: [], prefixChanges: 0);
+        _valueReads = new Turnstile(ValueReadsMax, wheel);
+        _valueRetries = new Turnstile(ValueReadsMax, wheel);
+        _owners = new WatchedOwners(current.Now, silent: [], prefixChanges: 0);
         Keys = NewKeys();
     }
 
@@ -55,25 +82,25 @@ internal sealed partial class Feed : IBackgroundJob
     public Lock Lock { get; } = new();
 
     /// <summary>The time limit of reads for watchers. One that is set low for the sake of clients must not starve them.</summary>
-    public TimeSpan ReadTimeout => _parts.Limits.Timeout > Second ? _parts.Limits.Timeout : Second;
+    public TimeSpan ReadTimeout => _limits.Timeout > Second ? _limits.Timeout : Second;
 
-    /// <summary>The keys with recent notices.</summary>
+    /// <summary>The keys with recent observations.</summary>
     public FeedKeys Keys { get; private set; }
 
-    /// <summary>The owners whose notices count now.</summary>
+    /// <summary>The owners whose observations count now.</summary>
     public WatchedOwners Owners
     {
         get
         {
             lock (Lock)
             {
-                return _owners = _owners.Under(_parts.Cluster.Now);
+                return _owners = _owners.Under(_current.Now);
             }
         }
     }
 
     /// <summary>The id of the cluster.</summary>
-    public ClusterId ClusterId => _parts.Cluster.Now.ClusterId;
+    public ClusterId ClusterId => _current.Now.ClusterId;
 
     /// <summary>True once the node stops.</summary>
     public bool IsStopped => _stopping.IsCancellationRequested;
@@ -152,23 +179,23 @@ internal sealed partial class Feed : IBackgroundJob
     }
 
     /// <summary>True if a key has a local prefix.</summary>
-    public bool IsLocal(Key key) => _parts.Cluster.Now.IsLocal(key.Span);
+    public bool IsLocal(Key key) => _current.Now.IsLocal(key.Span);
 
     /// <summary>Creates the reader of values for one watch.</summary>
     public WatchedValues ValuesFrom(IToystore store, IWatcherMemory? memory) =>
-        new(store, ReadTimeout, _valueReads, _valueRetries, _parts.Replica.Large.BytesOf, memory);
+        new(store, ReadTimeout, _valueReads, _valueRetries, _replica.Large.BytesOf, memory);
 
     /// <summary>Sends a request to a member, which may be this node. Returns null if there is no answer.</summary>
     public async ValueTask<WatchReply?> CallAsync(NodeId member, WatchRequest request)
     {
-        var cluster = _parts.Cluster.Now;
+        var cluster = _current.Now;
         if (member == cluster.Self)
         {
             return await _own.AnswerAsync(member, request);
         }
 
-        var deadline = Deadline.After(ChangeStreams.PollTime + _parts.Limits.Timeout, _parts.Time);
-        var reply = await _parts.Peers.CallAsync(
+        var deadline = Deadline.After(ChangeStreams.PollTime + _limits.Timeout, _time);
+        var reply = await _peers.CallAsync(
             member,
             cluster.Epoch,
             new PeerRequest.Watch(WatchCodec.Encode(request)),
@@ -181,10 +208,10 @@ internal sealed partial class Feed : IBackgroundJob
     /// <summary>Reads a key from R of its owners, without values. Returns null if too few answer.</summary>
     public async ValueTask<Container?> ReadAsync(Key key)
     {
-        var cluster = _parts.Cluster.Now.For(key);
-        var deadline = Deadline.After(ReadTimeout, _parts.Time);
+        var cluster = _current.Now.For(key);
+        var deadline = Deadline.After(ReadTimeout, _time);
         var needed = cluster.Ring.QuorumsOf(Slot.Of(key)).Reads;
-        return IsStopped || _parts.IsInDoubt()
+        return IsStopped || _serving.IsInDoubt
             ? null
             : (await _reader.ReadAsync(cluster, key, needed, sloppy: false, deadline, CancellationToken.None)).Container?.ForWatches();
     }
@@ -192,7 +219,7 @@ internal sealed partial class Feed : IBackgroundJob
     private FeedKeys NewKeys() =>
         new(
             _own.Local,
-            _parts.Time,
+            _time,
             (change, previousSerial) =>
             {
                 _found.Clear();
@@ -215,12 +242,12 @@ internal sealed partial class Feed : IBackgroundJob
             while (!IsStopped)
             {
                 await _wanted.WaitAsync();
-                for (var second = _parts.Time.GetTimestamp(); FollowMembers(); await Task.Delay(Tick, _parts.Time, _stopping.Token))
+                for (var second = _time.GetTimestamp(); FollowMembers(); await Task.Delay(Tick, _time, _stopping.Token))
                 {
-                    var isSecond = _parts.Time.GetElapsedTime(second) >= Second;
+                    var isSecond = _time.GetElapsedTime(second) >= Second;
                     if (isSecond)
                     {
-                        second = _parts.Time.GetTimestamp();
+                        second = _time.GetTimestamp();
                     }
 
                     Advance(isSecond).ForEach(static listener => listener.Tick());

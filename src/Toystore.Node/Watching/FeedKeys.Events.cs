@@ -28,14 +28,14 @@ internal sealed partial class FeedKeys
     }
 
     /// <summary>
-    /// Takes the notice of an expired copy. <paramref name="needed"/>: the number of owners whose notices confirm the expiry, because one
-    /// of them would have any write that had extended it.
+    /// Takes the observation of an expired copy. <paramref name="needed"/>: the number of owners whose observations confirm the expiry,
+    /// because one of them would have any write that had extended it.
     /// </summary>
-    public void TakeExpired(NodeId from, Notice notice, int needed)
+    public void TakeExpired(NodeId from, Observation observation, int needed)
     {
-        var entry = EntryOf(notice.Key);
+        var entry = EntryOf(observation.Key);
         if (
-            local.ExpiryOf(notice.Key, notice.Container) is { } expiry
+            local.ExpiryOf(observation.Key, observation.Container) is { } expiry
             && expiry.At <= local.Now + Expiries.ClockSkewMax
             && Enqueue(entry, expiry) is { } waiting
             && waiting.Owners.Add(from)

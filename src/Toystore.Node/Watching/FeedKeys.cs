@@ -4,7 +4,7 @@ using Toystore.Core.Versions;
 namespace Toystore.Node.Watching;
 
 /// <summary>
-/// Decides when the state of a key is reported: once W owners have noticed it or a later one, or a quorum read has shown it
+/// Decides when the state of a key is reported: once W owners have detected it or a later one, or a quorum read has shown it
 /// (docs/protocols/watch.md, rule 2). Does no I/O, and is guarded by the lock of its <see cref="Feed"/>.
 /// </summary>
 /// <remarks>
@@ -25,12 +25,12 @@ internal sealed partial class FeedKeys(
     private const int BytesMax = 64 << 20;
     private const int EntryBytes = 400;
 
-    private static readonly TimeSpan NoticeWait = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan ObservationWait = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan RetryPauseMax = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan MemoryMin = TimeSpan.FromSeconds(1); // so that the notices of slower owners are no new events
+    private static readonly TimeSpan MemoryMin = TimeSpan.FromSeconds(1); // so that the observations of slower owners are no new events
 
     private readonly Dictionary<Key, Entry> _entries = [];
-    private readonly Queue<(Entry Entry, Container Noticed, long Serial, long At)> _waiting = [];
+    private readonly Queue<(Entry Entry, Container Observed, long Serial, long At)> _waiting = [];
     private readonly Queue<(Entry Entry, long At)> _aging = [];
     private readonly HashSet<Entry> _unread = [];
     private readonly PriorityQueue<Entry, long> _reads = new();
@@ -42,41 +42,44 @@ internal sealed partial class FeedKeys(
     /// <summary>The number of keys that are remembered.</summary>
     public int Count => _entries.Count;
 
-    /// <summary>True while no more notices should be asked for.</summary>
+    /// <summary>True while no more observations should be asked for.</summary>
     public bool IsFull => _bytes > BytesMax;
 
-    /// <summary>The serial of the oldest notice that has not been reported; <see cref="long.MaxValue"/> if there is none.</summary>
+    /// <summary>The serial of the oldest observation that has not been reported; <see cref="long.MaxValue"/> if there is none.</summary>
     public long OldestOpen =>
         _unread.Select(static entry => entry.OpenSince).Append(_waiting.TryPeek(out var first) ? first.Serial : long.MaxValue).Min();
 
     /// <summary>The last reported state of each key that is remembered.</summary>
     public IEnumerable<WatchEvent.OfKey> Reported => _entries.Values.Where(static entry => entry.Known is not null).Select(StateOf);
 
-    /// <summary>Takes a notice. <paramref name="needed"/>: the number of owners that have to notice a state.</summary>
-    public void Take(NodeId from, Notice notice, int needed)
+    /// <summary>Takes an observation. <paramref name="needed"/>: the number of owners that have to detect a state.</summary>
+    public void Take(NodeId from, Observation observation, int needed)
     {
-        var entry = EntryOf(notice.Key);
+        var entry = EntryOf(observation.Key);
         if (
-            notice.Kind == NoticeKind.Unreadable
-            || (notice.Kind == NoticeKind.Expired && !(entry.IsToldExpired && Covers(entry.Told, notice.Container)))
+            observation.Kind == ObservationKind.Unreadable
+            || (observation.Kind == ObservationKind.Expired && !(entry.IsToldExpired && Covers(entry.Told, observation.Container)))
         )
         {
             // The owner's clock may be ahead of this one.
-            var left = notice.Kind == NoticeKind.Expired ? local.EndOf(notice.Key, notice.Container, local.Now) - local.Now : null;
+            var left =
+                observation.Kind == ObservationKind.Expired
+                    ? local.EndOf(observation.Key, observation.Container, local.Now) - local.Now
+                    : null;
             entry.NeedsRead = true;
             entry.IsInDoubt = true;
-            Want(entry, notice.Container, Serial, left < RetryPauseMax ? left.Value : TimeSpan.Zero);
+            Want(entry, observation.Container, Serial, left < RetryPauseMax ? left.Value : TimeSpan.Zero);
             return;
         }
 
-        if (Covers(entry.Told, notice.Container))
+        if (Covers(entry.Told, observation.Container))
         {
             return;
         }
 
-        entry.Notices.RemoveAll(each => each.From == from);
-        entry.Notices.Add((from, notice.Container));
-        foreach (var (_, state) in entry.Notices)
+        entry.Observations.RemoveAll(each => each.From == from);
+        entry.Observations.Add((from, observation.Container));
+        foreach (var (_, state) in entry.Observations)
         {
             if (!Covers(entry.Told, state) && HoldersOf(entry, state) >= needed)
             {
@@ -84,24 +87,27 @@ internal sealed partial class FeedKeys(
             }
         }
 
-        if (!Covers(entry.Told, notice.Container))
+        if (!Covers(entry.Told, observation.Container))
         {
-            _waiting.Enqueue((entry, notice.Container, Serial, time.GetTimestamp()));
+            _waiting.Enqueue((entry, observation.Container, Serial, time.GetTimestamp()));
         }
     }
 
     /// <summary>
-    /// Schedules reads for notices that are short of W, and forgets keys whose serial is below that of all polls under way.
+    /// Schedules reads for observations that are short of W, and forgets keys whose serial is below that of all polls under way.
     /// </summary>
     public void Advance(long oldestPoll)
     {
         _announced.FollowClock(local.Now);
-        while (_waiting.TryPeek(out var first) && (Covers(first.Entry.Told, first.Noticed) || time.GetElapsedTime(first.At) >= NoticeWait))
+        while (
+            _waiting.TryPeek(out var first)
+            && (Covers(first.Entry.Told, first.Observed) || time.GetElapsedTime(first.At) >= ObservationWait)
+        )
         {
             _waiting.Dequeue();
-            if (!Covers(first.Entry.Told, first.Noticed))
+            if (!Covers(first.Entry.Told, first.Observed))
             {
-                Want(first.Entry, first.Noticed, first.Serial, TimeSpan.Zero);
+                Want(first.Entry, first.Observed, first.Serial, TimeSpan.Zero);
             }
         }
 
@@ -156,27 +162,27 @@ internal sealed partial class FeedKeys(
             return;
         }
 
-        var pause = entry.NeedsRead ? TimeSpan.Zero : NoticeWait * ++entry.Tries;
+        var pause = entry.NeedsRead ? TimeSpan.Zero : ObservationWait * ++entry.Tries;
         _reads.Enqueue(entry, Deadline.After(pause < RetryPauseMax ? pause : RetryPauseMax, time).Timestamp);
     }
 
     /// <summary>Returns the digest of the last reported state of a key; null if none is remembered.</summary>
     public ulong? ReportedDigestOf(Key key) => _entries.GetValueOrDefault(key)?.Told?.Digest;
 
-    /// <summary>True if an owner has sent a notice of a key that has not been reported yet.</summary>
+    /// <summary>True if an owner has sent an observation of a key that has not been reported yet.</summary>
     public bool HasUnreported(Key key) =>
         _entries.TryGetValue(key, out var entry)
         && (
             entry.IsInDoubt
             || (entry.Wanted is { } wanted && !Covers(entry.Told, wanted))
-            || entry.Notices.Exists(notice => !Covers(entry.Told, notice.State))
+            || entry.Observations.Exists(observation => !Covers(entry.Told, observation.State))
         );
 
     /// <summary>Keeps a key in memory while it is read for one watcher, until <see cref="EndScanRead"/>.</summary>
     public void BeginScanRead(Key key) => EntryOf(key).Readers++;
 
     /// <summary>Takes the result of the read of a key that a scan has found, and returns its state; null if the read has failed.</summary>
-    public WatchEvent.OfKey? EndScanRead(Notice found, Container? read)
+    public WatchEvent.OfKey? EndScanRead(Observation found, Container? read)
     {
         var entry = EntryOf(found.Key);
         entry.Readers--;
@@ -189,19 +195,19 @@ internal sealed partial class FeedKeys(
         entry.Known = entry.Known?.Merge(read) ?? read;
         if (!Covers(entry.Known, found.Container))
         {
-            Want(entry, found.Container, Serial, NoticeWait);
+            Want(entry, found.Container, Serial, ObservationWait);
         }
 
         return StateOf(entry);
     }
 
-    // True if a state is that of a notice, or a later one.
-    private static bool Covers(Container? state, Container noticed) => state is not null && state.Merge(noticed).Digest == state.Digest;
+    // True if a state is that of an observation, or a later one.
+    private static bool Covers(Container? state, Container observed) => state is not null && state.Merge(observed).Digest == state.Digest;
 
     private static int HoldersOf(Entry entry, Container state)
     {
         var holders = 0;
-        foreach (var (_, other) in entry.Notices)
+        foreach (var (_, other) in entry.Observations)
         {
             holders += Covers(other, state) ? 1 : 0;
         }
@@ -234,9 +240,9 @@ internal sealed partial class FeedKeys(
         return entry;
     }
 
-    private void Want(Entry entry, Container noticed, long serial, TimeSpan pause)
+    private void Want(Entry entry, Container observed, long serial, TimeSpan pause)
     {
-        entry.Wanted = entry.Wanted?.Merge(noticed) ?? noticed;
+        entry.Wanted = entry.Wanted?.Merge(observed) ?? observed;
         if (_unread.Add(entry))
         {
             entry.OpenSince = serial;
@@ -269,7 +275,7 @@ internal sealed partial class FeedKeys(
     {
         public Key Key => key;
 
-        public List<(NodeId From, Container State)> Notices { get; } = new(2); // the latest of each owner
+        public List<(NodeId From, Container State)> Observations { get; } = new(2); // the latest of each owner
 
         public Container? Known { get; set; } // the latest state that any watcher has got
 

@@ -62,10 +62,10 @@ internal sealed class FeedStream(NodeId owner, ulong id, WatchedOwners owners)
     /// <summary>The owners by which the last reply was judged, or under which the stream was opened.</summary>
     public WatchedOwners Owners { get; set; } = owners;
 
-    /// <summary>The owner's floors, as far as the notices before them have been reported. Replaced, never modified.</summary>
+    /// <summary>The owner's floors, as far as the observations before them have been reported. Replaced, never modified.</summary>
     public SlotReadings Floors { get; set; } = new();
 
-    /// <summary>Floors that wait for the notices up to a serial.</summary>
+    /// <summary>Floors that wait for the observations up to a serial.</summary>
     public (SlotReadings Floors, long Serial)? Rising { get; set; }
 
     /// <summary>The serial at which the poll under way began; <see cref="long.MaxValue"/> between polls.</summary>

@@ -2,29 +2,29 @@ using Toystore.Core;
 using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
-using Toystore.Node.Requests;
 using Toystore.Storage;
 
 namespace Toystore.Node.Watching;
 
-/// <summary>Reads this node's copies for watches: one key as a notice, or the keys that have changed since a cursor.</summary>
-internal sealed class LocalChanges(CoordinationParts parts, SlotFloors floors)
+/// <summary>Reads this node's copies for watches: one key as an observation, or the keys that have changed since a cursor.</summary>
+internal sealed class LocalChanges(CurrentCluster current, IStore store, Replica replica, TimeProvider time, SlotFloors floors)
 {
     private readonly PurgedKeys _purged = new();
     private volatile ReadableSlots? _readable;
     private volatile bool _isFollowing;
 
     /// <summary>The time by this node's clock.</summary>
-    public UnixTime Now => UnixTime.From(parts.Time.GetUtcNow());
+    public UnixTime Now => UnixTime.From(time.GetUtcNow());
 
     /// <summary>The records of this node.</summary>
-    public RecordPages Records { get; } = new(parts.Store);
+    public RecordPages Records { get; } = new(store);
 
     /// <summary>Begins to remember purged keys. Completes once the floors are loaded; until then this node knows no slot.</summary>
     public async Task FollowPurgesAsync()
     {
-        parts.Replica.Purging += (key, floor) =>
+        replica.Purging += (key, floor) =>
         {
             if (!ElementKeys.Has(key.Span))
             {
@@ -46,28 +46,25 @@ internal sealed class LocalChanges(CoordinationParts parts, SlotFloors floors)
 
     /// <summary>True if this node answers the reads of a slot, and has not lost it.</summary>
     public bool Knows(Slot slot) =>
-        parts.Cluster.Now.Whole.PositionToRead(slot) >= 0
-        && _isFollowing
-        && !floors.IsLost(slot)
-        && parts.Replica.Known?.Knows(slot) != false;
+        current.Now.Whole.PositionToRead(slot) >= 0 && _isFollowing && !floors.IsLost(slot) && replica.Known?.Knows(slot) != false;
 
     /// <summary>Returns all slots that this node <see cref="Knows"/>.</summary>
     public SlotSet Known()
     {
-        var cluster = parts.Cluster.Now.Whole;
+        var cluster = current.Now.Whole;
         if (_readable is not { } readable || !ReferenceEquals(readable.Ring, cluster.Ring))
         {
             var slots = new SlotSet(SlotSet.OwnedBy(cluster.Ring, cluster.Self).ToArray().Where(slot => cluster.PositionToRead(slot) >= 0));
             _readable = readable = new ReadableSlots(cluster.Ring, slots);
         }
 
-        var hasLostNothing = _isFollowing && floors.Lost.Count == 0 && parts.Replica.Known?.KnowsFrom(default) != false;
+        var hasLostNothing = _isFollowing && floors.Lost.Count == 0 && replica.Known?.KnowsFrom(default) != false;
         return hasLostNothing ? readable.Slots.Copy() : new SlotSet(readable.Slots.ToArray().Where(Knows));
     }
 
     /// <summary>Returns the event for the state of a key at a moment.</summary>
     public WatchEvent.OfKey EventOf(Key key, Container container, UnixTime moment) =>
-        WatchRules.EventOf(key, container, parts.Cluster.Now.Topology.PolicyFor(key), moment);
+        WatchRules.EventOf(key, container, current.Now.Topology.PolicyFor(key), moment);
 
     /// <summary>Returns the moment at which a key expires, if that is after <paramref name="moment"/>; otherwise null.</summary>
     public UnixTime? EndOf(Key key, Container container, UnixTime moment) =>
@@ -94,39 +91,39 @@ internal sealed class LocalChanges(CoordinationParts parts, SlotFloors floors)
     }
 
     /// <summary>Reads a key.</summary>
-    public async ValueTask<Notice> ReadAsync(Key key) =>
-        NoticeOf(key, await parts.Replica.ReadWithoutValuesAsync(key, CancellationToken.None));
+    public async ValueTask<Observation> ReadAsync(Key key) =>
+        ObservationOf(key, await replica.ReadWithoutValuesAsync(key, CancellationToken.None));
 
     /// <summary>Answers a scan for the feed of a stream (docs/protocols/watch.md, rules 5 and 6).</summary>
     public async ValueTask<WatchReply> AnswerAsync(WatchRequest.Scan scan, OwnerStream stream)
     {
         var slots = scan.Slots.ToArray();
         var now = Now;
-        if (slots.Length == 0 || !slots.All(Knows) || await ReadPageAsync(scan, stream) is not var (notices, next))
+        if (slots.Length == 0 || !slots.All(Knows) || await ReadPageAsync(scan, stream) is not var (observations, next))
         {
             return new WatchReply.Broken();
         }
 
         // A sweep may have run during the scan, so the purged keys come with its last page.
-        notices = notices.FindAll(IsWanted);
+        observations = observations.FindAll(IsWanted);
         var purged = scan.Since is not null && next is null ? _purged.Since(scan.Slots, scan.Since, HasPrefix) : [];
-        notices.AddRange(purged.Select(static key => new Notice(key, Container.Empty, NoticeKind.Changed)));
+        observations.AddRange(purged.Select(static key => new Observation(key, Container.Empty, ObservationKind.Changed)));
         return !slots.All(Knows) ? new WatchReply.Broken()
             : scan.Since is not null && !_purged.IsComplete(scan.Slots, scan.Since, floors.All) ? new WatchReply.Purged()
-            : new WatchReply.Page(notices, next);
+            : new WatchReply.Page(observations, next);
 
         bool HasPrefix(Key key) => WatchRules.Covers(scan.Prefix.Span, key.Span);
 
-        bool IsWanted(Notice notice) =>
-            notice.Kind == NoticeKind.Unreadable
-            || (scan.ListsAll && EventOf(notice.Key, notice.Container, now) is WatchEvent.Written)
-            || (scan.Since?[Slot.Of(notice.Key)] is { } since && HasChanged(notice, since, now));
+        bool IsWanted(Observation observation) =>
+            observation.Kind == ObservationKind.Unreadable
+            || (scan.ListsAll && EventOf(observation.Key, observation.Container, now) is WatchEvent.Written)
+            || (scan.Since?[Slot.Of(observation.Key)] is { } since && HasChanged(observation, since, now));
     }
 
     // Returns null if the disk fails.
-    private async ValueTask<(List<Notice> Notices, Key? Next)?> ReadPageAsync(WatchRequest.Scan scan, OwnerStream stream)
+    private async ValueTask<(List<Observation> Observations, Key? Next)?> ReadPageAsync(WatchRequest.Scan scan, OwnerStream stream)
     {
-        var notices = new List<Notice>();
+        var observations = new List<Observation>();
         var damaged = new List<StoreRecord>();
         try
         {
@@ -134,8 +131,8 @@ internal sealed class LocalChanges(CoordinationParts parts, SlotFloors floors)
                 !scan.Prefix.IsEmpty && await stream.ScansByNameAsync(Records)
                     ? await Records.ShowByNameAsync(scan.Prefix, scan.After, See)
                     : await Records.ShowBySlotAsync(scan.Slots, scan.After, See);
-            notices.AddRange(damaged.Select(record => NoticeOf(record.Key.Key, parts.Replica.Decode(record)))); // requests their repair
-            return (notices, next);
+            observations.AddRange(damaged.Select(record => ObservationOf(record.Key.Key, replica.Decode(record)))); // requests their repair
+            return (observations, next);
         }
         catch (Exception problem) when (problem is StoreException or ObjectDisposedException)
         {
@@ -152,8 +149,12 @@ internal sealed class LocalChanges(CoordinationParts parts, SlotFloors floors)
             var record = new StoreKey(place.Area, place.Slot, Key.From(name.ToArray()));
             if (RecordFormat.TryDecodeWithoutValues(record, bytes, out var container, out var flags))
             {
-                notices.Add(
-                    new Notice(record.Key, container, flags.HasFlag(RecordFlags.Incomplete) ? NoticeKind.Unreadable : NoticeKind.Changed)
+                observations.Add(
+                    new Observation(
+                        record.Key,
+                        container,
+                        flags.HasFlag(RecordFlags.Incomplete) ? ObservationKind.Unreadable : ObservationKind.Changed
+                    )
                 );
             }
             else
@@ -163,18 +164,18 @@ internal sealed class LocalChanges(CoordinationParts parts, SlotFloors floors)
         }
     }
 
-    private static Notice NoticeOf(Key key, HeldContainer held) =>
+    private static Observation ObservationOf(Key key, HeldContainer held) =>
         new(
             key,
             held.Container.ForWatches(),
-            held is { Unknowing: false, Trouble: RecordTrouble.None } ? NoticeKind.Changed : NoticeKind.Unreadable
+            held is { Unknowing: false, Trouble: RecordTrouble.None } ? ObservationKind.Changed : ObservationKind.Unreadable
         );
 
     // A delete by a node whose clock is behind may have a lower dot than the write that it deletes, so the context counts too.
-    private bool HasChanged(Notice notice, HybridTime since, UnixTime now) =>
-        notice.Container.Context.Highest.Time > since
-        || notice.Container.LastWrite?.Dot.Time > since
-        || EndOf(notice.Key, notice.Container, since.Physical) <= now;
+    private bool HasChanged(Observation observation, HybridTime since, UnixTime now) =>
+        observation.Container.Context.Highest.Time > since
+        || observation.Container.LastWrite?.Dot.Time > since
+        || EndOf(observation.Key, observation.Container, since.Physical) <= now;
 
     private sealed record ReadableSlots(Ring Ring, SlotSet Slots);
 }

@@ -14,8 +14,8 @@ internal sealed class OwnerStream(ulong id)
 
     private const int EntryBytes = 64;
     private const int ExpiredBytes = 256; // with its container
-    private const int NoticesMax = 2048; // of one reply
-    private const int NoticeBytesMax = 512 << 10;
+    private const int ObservationsMax = 2048; // of one reply
+    private const int ObservationBytesMax = 512 << 10;
 
     private readonly HashSet<Key> _changed = [];
     private readonly Queue<(Key Key, Container? Expired)> _order = []; // a changed key has no container, since the poll reads it
@@ -75,13 +75,15 @@ internal sealed class OwnerStream(ulong id)
         return await _scansByName.Task;
     }
 
-    /// <summary>True if the notices fill a reply, so that more may wait at their owner.</summary>
-    public static bool MayHaveMore(IReadOnlyList<Notice> notices) =>
-        notices.Count >= NoticesMax
-        || notices.Sum(static notice => BytesOf(notice.Key, notice.Kind == NoticeKind.Expired ? notice.Container : null)) >= NoticeBytesMax;
+    /// <summary>True if the observations fill a reply, so that more may wait at their owner.</summary>
+    public static bool MayHaveMore(IReadOnlyList<Observation> observations) =>
+        observations.Count >= ObservationsMax
+        || observations.Sum(static observation =>
+            BytesOf(observation.Key, observation.Kind == ObservationKind.Expired ? observation.Container : null)
+        ) >= ObservationBytesMax;
 
     /// <summary>
-    /// Begins the next poll, or the last one again, whose notices and events then wait again. Returns false for any other number.
+    /// Begins the next poll, or the last one again, whose observations and events then wait again. Returns false for any other number.
     /// </summary>
     public bool TryBeginPoll(ulong number)
     {
@@ -102,7 +104,7 @@ internal sealed class OwnerStream(ulong id)
         return true;
     }
 
-    /// <summary>Takes over the notices and events that the stream before this one has never sent.</summary>
+    /// <summary>Takes over the observations and events that the stream before this one has never sent.</summary>
     public void TakeOver(OwnerStream replaced) => AddEarlier(replaced._order, replaced._events);
 
     /// <summary>Replaces the interests.</summary>
@@ -120,7 +122,9 @@ internal sealed class OwnerStream(ulong id)
     /// <summary>True if a key is watched, or every key with this prefix.</summary>
     public bool Watches(ReadOnlySpan<byte> key) => _prefixes.Find(key);
 
-    /// <summary>Notes that a key, whose bytes do not change, needs a notice: of its present copy, or of one that has expired.</summary>
+    /// <summary>
+    /// Notes that a key, whose bytes do not change, needs an observation: of its present copy, or of one that has expired.
+    /// </summary>
     public void Add(Key key, Container? expired = null)
     {
         if (IsBroken || (expired is null && !_changed.Add(key)))
@@ -163,8 +167,8 @@ internal sealed class OwnerStream(ulong id)
     {
         var keys = new List<(Key, Container?)>();
         var events = _events;
-        var least = _bytes - NoticeBytesMax;
-        while (keys.Count < NoticesMax && _bytes > least && _order.TryDequeue(out var next))
+        var least = _bytes - ObservationBytesMax;
+        while (keys.Count < ObservationsMax && _bytes > least && _order.TryDequeue(out var next))
         {
             if (next.Expired is null)
             {

@@ -132,7 +132,7 @@ internal sealed partial class Watch
                 covered.ExceptWith(slots);
             }
 
-            // The feed ignores that notice if it still remembers having reported the key, perhaps before this watch took it. The feed
+            // The feed ignores that observation if it still remembers having reported the key, perhaps before this watch took it. The feed
             // bounds the memory of these keys; counted here, they could overflow the queue again and again.
             if (_needsRecent)
             {
@@ -157,7 +157,7 @@ internal sealed partial class Watch
         await Task.Yield(); // out of the lock
         var reply = await feed.CallAsync(scan.Stream.Owner, scan.Next);
         var isRead = reply is WatchReply.Page;
-        foreach (var some in (reply as WatchReply.Page)?.Notices.Where(found => Covers(found.Key)).Chunk(ReadsAtOnce) ?? [])
+        foreach (var some in (reply as WatchReply.Page)?.Observations.Where(found => Covers(found.Key)).Chunk(ReadsAtOnce) ?? [])
         {
             // Owners may refuse some of many reads at once, every time. Those are repeated one by one, so that the page gets done.
             var reads = isRead ? await Task.WhenAll(some.Select(found => ReadAsync(scan, found))) : [];
@@ -196,7 +196,7 @@ internal sealed partial class Watch
         _wake.Set();
     }
 
-    private async Task<bool> ReadAsync(Scan scan, Notice found)
+    private async Task<bool> ReadAsync(Scan scan, Observation found)
     {
         FeedKeys keys;
         lock (feed.Lock)

@@ -67,9 +67,9 @@ internal static class WatchCodec
             case WatchReply.Broken or WatchReply.Purged:
                 to.U8(reply is WatchReply.Broken ? (byte)0 : (byte)1);
                 break;
-            case WatchReply.Polled(var notices, var events, var report):
+            case WatchReply.Polled(var observations, var events, var report):
                 to.U8(2);
-                Write(to, notices);
+                Write(to, observations);
                 to.Count(events.Count);
                 foreach (var (key, name, dot) in events)
                 {
@@ -87,9 +87,9 @@ internal static class WatchCodec
                 }
 
                 break;
-            case WatchReply.Page(var notices, var next):
+            case WatchReply.Page(var observations, var next):
                 to.U8(3);
-                Write(to, notices);
+                Write(to, observations);
                 Write(to, next?.Memory ?? default);
                 break;
             default:
@@ -121,8 +121,8 @@ internal static class WatchCodec
         {
             0 => new WatchReply.Broken(),
             1 => new WatchReply.Purged(),
-            2 => new WatchReply.Polled(Notices(ref from), Events(ref from), from.Bool() ? Report(ref from) : null),
-            _ => new WatchReply.Page(Notices(ref from), KeyOrNone(ref from)),
+            2 => new WatchReply.Polled(Observations(ref from), Events(ref from), from.Bool() ? Report(ref from) : null),
+            _ => new WatchReply.Page(Observations(ref from), KeyOrNone(ref from)),
         };
         return from.IsWhole ? reply : null;
     }
@@ -133,10 +133,10 @@ internal static class WatchCodec
         to.Bytes(name.Span);
     }
 
-    private static void Write(ByteWriter to, IReadOnlyList<Notice> notices)
+    private static void Write(ByteWriter to, IReadOnlyList<Observation> observations)
     {
-        to.Count(notices.Count);
-        foreach (var (key, container, kind) in notices)
+        to.Count(observations.Count);
+        foreach (var (key, container, kind) in observations)
         {
             Write(to, key.Memory);
             to.Container(container);
@@ -166,16 +166,16 @@ internal static class WatchCodec
         return new(slots, Name(ref from), from.Bool() ? RoundsCodec.Readings(ref from, slots) : null, from.Bool(), KeyOrNone(ref from));
     }
 
-    private static Notice[] Notices(ref ByteReader from)
+    private static Observation[] Observations(ref ByteReader from)
     {
-        var notices = new Notice[from.Count(bytesEach: 4)];
-        for (var index = 0; index < notices.Length && !from.HasFailed; index++)
+        var observations = new Observation[from.Count(bytesEach: 4)];
+        for (var index = 0; index < observations.Length && !from.HasFailed; index++)
         {
             from.Require(Key.TryCreate(Name(ref from), out var key));
-            notices[index] = new Notice(key, from.Container(), (NoticeKind)from.U8((int)NoticeKind.Unreadable));
+            observations[index] = new Observation(key, from.Container(), (ObservationKind)from.U8((int)ObservationKind.Unreadable));
         }
 
-        return notices;
+        return observations;
     }
 
     private static KeyEvent[] Events(ref ByteReader from)

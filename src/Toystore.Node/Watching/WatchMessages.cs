@@ -9,7 +9,7 @@ internal abstract record WatchRequest
 {
     private WatchRequest() { }
 
-    /// <summary>Asks for the next notices of a stream, and waits up to a second for some. Number 0 opens the stream.</summary>
+    /// <summary>Asks for the next observations of a stream, and waits up to a second for some. Number 0 opens the stream.</summary>
     /// <param name="Stream">The random id of the stream.</param>
     /// <param name="Number">The number of the polls before this one. A poll that is repeated keeps its number.</param>
     /// <param name="Interests">The new interests, with which the answer comes at once; null if they are as before.</param>
@@ -39,23 +39,23 @@ internal abstract record WatchReply
     public sealed record Purged : WatchReply;
 
     /// <summary>The next part of a stream.</summary>
-    /// <param name="Notices">The keys that have changed.</param>
+    /// <param name="Observations">The keys that have changed.</param>
     /// <param name="Events">The events of commands, in their order.</param>
     /// <param name="Report">The state of the owner; null in most replies.</param>
-    public sealed record Polled(IReadOnlyList<Notice> Notices, IReadOnlyList<KeyEvent> Events, OwnerReport? Report) : WatchReply;
+    public sealed record Polled(IReadOnlyList<Observation> Observations, IReadOnlyList<KeyEvent> Events, OwnerReport? Report) : WatchReply;
 
     /// <summary>A page of a scan. <paramref name="Next"/>: the key after which the next page begins; null after the last one.</summary>
-    public sealed record Page(IReadOnlyList<Notice> Notices, Key? Next) : WatchReply;
+    public sealed record Page(IReadOnlyList<Observation> Observations, Key? Next) : WatchReply;
 }
 
 /// <summary>The prefixes that a node's watchers have, and whether any wants the events of commands.</summary>
 internal sealed record Interests(IReadOnlyList<ReadOnlyMemory<byte>> Prefixes, bool WantsEvents);
 
 /// <summary>An owner's copy of a key, without values. A changed copy was read after the request for it had arrived.</summary>
-internal readonly record struct Notice(Key Key, Container Container, NoticeKind Kind);
+internal readonly record struct Observation(Key Key, Container Container, ObservationKind Kind);
 
-/// <summary>The reasons for a notice.</summary>
-internal enum NoticeKind : byte
+/// <summary>The reasons for an observation.</summary>
+internal enum ObservationKind : byte
 {
     /// <summary>The copy has changed.</summary>
     Changed,
@@ -76,5 +76,7 @@ internal readonly record struct KeyExpiry(UnixTime At, bool IsOfLastField);
 /// <param name="Dot">The dot of a plain write, which has to be reported first; <c>default</c> if the write was acknowledged.</param>
 internal readonly record struct KeyEvent(Key Key, string Name, Dot Dot);
 
-/// <summary>The slots whose changes a stream has carried since the last report, and their floors; 0 if notices were left behind.</summary>
+/// <summary>
+/// The slots whose changes a stream has carried since the last report, and their floors; 0 if observations were left behind.
+/// </summary>
 internal sealed record OwnerReport(SlotSet Known, SlotReadings Floors);

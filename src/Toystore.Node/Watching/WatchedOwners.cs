@@ -6,12 +6,12 @@ using Toystore.Node.Cluster;
 namespace Toystore.Node.Watching;
 
 /// <summary>
-/// Decides whose notices count for a key: the voters' for a global key, and those of this region's owners for a local one (regions.md,
+/// Decides whose observations count for a key: the voters' for a global key, and those of this region's owners for a local one (regions.md,
 /// rule 1). Without regions, all do. Its answers never change; the <see cref="Feed"/> replaces it, and guards it with its lock.
 /// </summary>
 /// <remarks>
-/// While a slot has no quorum of voters, no notice of its global keys counts. None could be confirmed, so in a long cut they would fill the
-/// feed, and stop the watches of local keys. The slot is not covered meanwhile, and a scan finds its changes afterwards.
+/// While a slot has no quorum of voters, no observation of its global keys counts. None could be confirmed, so in a long cut they would
+/// fill the feed, and stop the watches of local keys. The slot is not covered meanwhile, and a scan finds its changes afterwards.
 /// </remarks>
 /// <param name="cluster">The topology, in the voters' view.</param>
 /// <param name="silent">The members whose last poll has failed.</param>
@@ -62,13 +62,15 @@ internal sealed class WatchedOwners(ClusterSnapshot cluster, HashSet<NodeId> sil
         && Serves(member, OwnerView.Voters) == earlier.Serves(member, OwnerView.Voters)
         && Serves(member, OwnerView.Local) == earlier.Serves(member, OwnerView.Local);
 
-    /// <summary>True if a member's notices of a key count.</summary>
+    /// <summary>True if a member's observations of a key count.</summary>
     public bool Counts(NodeId member, Key key) => cluster.Region is null || Counts(member, Slot.Of(key), cluster.For(key).View);
 
     /// <summary>True for a global key whose voters are out of reach, so that requests fall back on this region's owners.</summary>
     public bool IsCutOff(Key key) => !cluster.IsLocal(key.Span) && !HasVoters(Slot.Of(key));
 
-    /// <summary>Returns those of a member's known slots in which its notices count for a view. The result must not be modified.</summary>
+    /// <summary>
+    /// Returns those of a member's known slots in which its observations count for a view. The result must not be modified.
+    /// </summary>
     public SlotSet CountedOf(SlotSet known, NodeId member, OwnerView view)
     {
         if (cluster.Region is null)

@@ -9,7 +9,7 @@ namespace Toystore.Server.Access;
 /// A client and its rights. The rights are looked up again whenever the users change, so revoking one also affects open connections and
 /// pages. Safe to call from any thread.
 /// </summary>
-internal sealed class Caller(DoorAccess access, Identity identity, Origin origin)
+internal sealed class Caller(EndpointAccess access, Identity identity, Origin origin)
 {
     private volatile Judged? _judged;
 
@@ -20,7 +20,7 @@ internal sealed class Caller(DoorAccess access, Identity identity, Origin origin
     public Origin Origin => origin;
 
     /// <summary>The access control that has made this caller.</summary>
-    public DoorAccess Access => access;
+    public EndpointAccess Access => access;
 
     /// <summary>The name of the user.</summary>
     public string Name => Now.Name;

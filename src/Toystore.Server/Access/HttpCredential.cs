@@ -15,7 +15,7 @@ internal static class HttpCredential
     private const int BytesMax = 1024;
 
     /// <summary>Logs in the client that has sent a header.</summary>
-    public static ValueTask<Login> LogInAsync(string header, DoorAccess access, Origin origin)
+    public static ValueTask<Login> LogInAsync(string header, EndpointAccess access, Origin origin)
     {
         Span<byte> bytes = stackalloc byte[BytesMax];
         if (!Encoding.ASCII.TryGetBytes(header, bytes, out var length))
@@ -35,7 +35,7 @@ internal static class HttpCredential
             : default;
     }
 
-    private static ValueTask<Login> LogInAsync(ReadOnlySpan<byte> given, bool mayLackName, DoorAccess access, Origin origin)
+    private static ValueTask<Login> LogInAsync(ReadOnlySpan<byte> given, bool mayLackName, EndpointAccess access, Origin origin)
     {
         var colon = given.IndexOf((byte)':');
         var secret = given[(colon + 1)..];

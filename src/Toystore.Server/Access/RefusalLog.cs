@@ -47,5 +47,5 @@ internal sealed class RefusalLog(TimeProvider time)
     public sealed record Entry(long Id, Refusal Refusal, long Count, DateTimeOffset FirstAt, DateTimeOffset At, string Address);
 }
 
-/// <summary>A refusal, in the words of <c>ACL LOG</c> (see <see cref="DoorAccess.Refuse"/>).</summary>
+/// <summary>A refusal, in the words of <c>ACL LOG</c> (see <see cref="EndpointAccess.Refuse"/>).</summary>
 internal sealed record Refusal(string Reason, string Context, string What, string User);

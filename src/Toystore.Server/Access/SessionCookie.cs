@@ -33,7 +33,7 @@ internal static class SessionCookie
     public static void Remove(HttpContext context) => context.Response.Cookies.Delete(Name, OptionsFor(context, null));
 
     /// <summary>Returns the identity in a request's cookie; null if it has none that is valid.</summary>
-    public static Identity? Read(HttpRequest request, DoorAccess access)
+    public static Identity? Read(HttpRequest request, EndpointAccess access)
     {
         var section = access.Now.Section;
         if (

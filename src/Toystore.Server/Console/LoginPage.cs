@@ -22,7 +22,7 @@ internal static class LoginPage
         && request.ContentType?.StartsWith("application/x-www-form-urlencoded", StringComparison.OrdinalIgnoreCase) == true;
 
     /// <summary>Logs the browser in, or out if the form has no secret, and sends it to the page again.</summary>
-    public static async Task TakeAsync(HttpContext context, DoorAccess access, Origin origin)
+    public static async Task TakeAsync(HttpContext context, EndpointAccess access, Origin origin)
     {
         var body = await RequestBody.ReadAsync(context, BodyBytesMax);
         var form = QueryHelpers.ParseQuery(Encoding.UTF8.GetString(body ?? []));

@@ -11,8 +11,8 @@ namespace Toystore.Server.Http;
 /// machine: a site could otherwise point its own name at this machine, and its pages could read here (DNS rebinding).
 /// </summary>
 /// <param name="access">The access control.</param>
-/// <param name="door">The name of the door in the audit log.</param>
-internal sealed class AccessPassage(DoorAccess access, string door)
+/// <param name="door">The name of the endpoint in the audit log.</param>
+internal sealed class AccessPassage(EndpointAccess access, string door)
 {
     // Programs use the first scheme, browsers support the second.
     private static readonly string[] Challenges =
@@ -29,7 +29,7 @@ internal sealed class AccessPassage(DoorAccess access, string door)
     );
 
     /// <summary>The access control.</summary>
-    public DoorAccess Access => access;
+    public EndpointAccess Access => access;
 
     /// <summary>Answers a request with the problem for which it is not let in.</summary>
     public static ValueTask RefuseAsync(HttpContext context, Problem problem)

@@ -8,7 +8,7 @@ namespace Toystore.Server.Http;
 /// <summary>
 /// The routes <c>/v1/backup</c> and below: the node's own backups, and the calls of <c>toystore backup</c> and <c>restore</c>.
 /// </summary>
-internal sealed class BackupRoutes(GuardedBackup backup, ValueRooms rooms)
+internal sealed class BackupRoutes(GuardedBackup backup, ValueMemoryPools rooms)
 {
     private const int QuestionBytesMax = 64 << 10;
     private const int EntriesBytesMax = 300 << 20; // a key with all its concurrent values

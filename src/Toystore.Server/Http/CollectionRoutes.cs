@@ -6,7 +6,7 @@ using Toystore.Core;
 namespace Toystore.Server.Http;
 
 /// <summary>The route <c>/v1/collections/{key}</c>, which reads, adds and removes the elements of a collection.</summary>
-internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options, ValueRooms rooms)
+internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options, ValueMemoryPools rooms)
 {
     private const string Allow = "GET, HEAD, POST, PUT, DELETE";
 
@@ -231,7 +231,12 @@ internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options,
                 },
                 CancellationToken.None
             )
-            : ElementRules.RefusalOf($$"""{{problem}} Send, for example, {"type":"hash","elements":[{"name":"a","value":"b"}]}.""");
+            : (
+                problem with
+                {
+                    Detail = $$"""{{problem.Detail}} Send, for example, {"type":"hash","elements":[{"name":"a","value":"b"}]}.""",
+                }
+            ).Outcome;
 
     private async ValueTask<ElementWriteOutcome> RemoveAsync(Key key, byte[]? name, byte[] body) =>
         name is null == (body.Length == 0)
@@ -240,5 +245,5 @@ internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options,
             )
         : name is not null ? await store.RemoveElementsAsync(key, [name], CancellationToken.None)
         : ElementJson.ReadNames(body, out var problem) is { } names ? await store.RemoveElementsAsync(key, names, CancellationToken.None)
-        : ElementRules.RefusalOf(problem);
+        : problem.Outcome;
 }

@@ -10,7 +10,7 @@ using Toystore.Tasks;
 namespace Toystore.Server.Http;
 
 /// <summary>The routes <c>/v1/commands</c>, <c>/v1/transactions</c> and <c>/v1/channels/{name}</c>.</summary>
-internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, ValueRooms rooms, EventStreams streams)
+internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, ValueMemoryPools rooms, EventStreams streams)
 {
     private const string Example = """{"command":"HINCRBY","key":"stock","arguments":["eggs",1]}""";
 
@@ -143,8 +143,8 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
         if (request is null)
         {
             var example = isTransaction ? $$"""{"commands":[{{Example}}]}""" : Example;
-            var isTooLarge = problem.EndsWith(ElementJson.TooManyTokens, StringComparison.Ordinal);
-            await Answer.Problem(context, isTooLarge ? Problem.TooManyWords : Problem.Invalid($"{problem} Send, for example, {example}."));
+            var invalid = Problem.Invalid($"{problem.Detail} Send, for example, {example}.");
+            await Answer.Problem(context, problem.IsTooLarge ? Problem.TooManyWords : invalid);
             return;
         }
 

@@ -10,7 +10,7 @@ namespace Toystore.Server.Http;
 /// <param name="backlogs">The clients' share of memory.</param>
 /// <param name="largeValues">The limit for the large values that watchers are sent at a time.</param>
 /// <param name="time">The clock for pings.</param>
-internal sealed class EventStreams(Backlogs backlogs, ValueRoom largeValues, TimeProvider time)
+internal sealed class EventStreams(Backlogs backlogs, ValueMemory largeValues, TimeProvider time)
 {
     private const string MediaType = "text/event-stream";
     private const int FlushBytes = 16 << 10;

@@ -11,7 +11,7 @@ namespace Toystore.Server.Http;
 /// </summary>
 /// <remarks>
 /// Only <c>/health/ready?settled=true</c> asks the members, until the node has settled after its start. It is a parameter because earlier
-/// releases ignore those, so a pod that is rolled back still becomes ready.
+/// releases ignore those, so a pod that is downgraded still becomes ready.
 /// </remarks>
 internal sealed class HealthRoutes(INodeHealth? health)
 {

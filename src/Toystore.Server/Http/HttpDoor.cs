@@ -10,7 +10,7 @@ using Toystore.Tasks;
 namespace Toystore.Server.Http;
 
 /// <summary>
-/// The HTTP door: Toystore's API over HTTP, as middleware. Dispatches on the target as it was sent, because a key is bytes: the decoded
+/// The HTTP endpoint: Toystore's API over HTTP, as middleware. Dispatches on the target as it was sent, because a key is bytes: the decoded
 /// path no longer shows which slashes were escaped and which dots were meant. Endpoint routing is not used for the same reason, and because
 /// every request passes this dispatch, which is a few comparisons.
 /// </summary>
@@ -18,9 +18,9 @@ internal sealed class HttpDoor(
     IToystore store,
     ClusterServices cluster,
     INodeHealth? health,
-    DoorAccess access,
+    EndpointAccess access,
     HttpDoorOptions options,
-    ValueRooms rooms,
+    ValueMemoryPools rooms,
     TimeProvider time,
     ILogger logger
 )

@@ -32,14 +32,14 @@ public static class HttpDoorExtensions
             Timeout = services.GetRequiredService<IOptions<ToystoreOptions>>().Value.Timeout,
             IsLocal = services.TestForLocalKeys(),
         };
-        var time = services.ClockForDoors();
+        var time = services.ClockForEndpoints();
         var door = new HttpDoor(
-            services.StoreForDoors(),
+            services.StoreForEndpoints(),
             ClusterServices.Of(services),
             services.GetService<INodeHealth>(),
             options.Access ?? services.HostedAccess(options.TrustsClients),
             options,
-            options.Rooms ?? new ValueRooms(options.BodiesBytesMax, time),
+            options.Rooms ?? new ValueMemoryPools(options.BodiesBytesMax, time),
             time,
             services.GetRequiredService<ILoggerFactory>().CreateLogger<HttpDoor>()
         );

@@ -18,10 +18,10 @@ public sealed record HttpDoorOptions
     /// much in addition. 256 MiB by default, or an eighth of the memory that the process may use if that is less. When it is used up,
     /// requests wait up to 2 s, and are then answered with 429. A single value is always accepted.
     /// </summary>
-    public long BodiesBytesMax { get; init; } = MemoryShares.OfProcess.ClientValues;
+    public long BodiesBytesMax { get; init; } = MemoryBudgets.OfProcess.ClientValues;
 
-    /// <summary>The memory for large values, if several doors share it; null for memory of the HTTP door's own.</summary>
-    internal ValueRooms? Rooms { get; init; }
+    /// <summary>The memory for large values, if several endpoints share it; null for memory of the HTTP endpoint's own.</summary>
+    internal ValueMemoryPools? Rooms { get; init; }
 
     /// <summary>The test whether a key is local.</summary>
     internal Predicate<Key> IsLocal { get; init; } = static _ => false;
@@ -46,7 +46,7 @@ public sealed record HttpDoorOptions
     public bool TrustsClients { get; init; }
 
     /// <summary>The access control; null for that of an application which has no tokens.</summary>
-    internal DoorAccess? Access { get; init; }
+    internal EndpointAccess? Access { get; init; }
 
     /// <summary>True if <c>GET /{key}</c> and <c>POST /</c> work as in the first Toystore, which is the default.</summary>
     public bool OriginalRoutes { get; init; } = true;

@@ -7,7 +7,7 @@ using Toystore.Tasks;
 namespace Toystore.Server.Http;
 
 /// <summary>The route <c>/v1/keys/{key}</c>, which reads, writes and deletes one key.</summary>
-internal sealed class KeyRoutes(IToystore store, HttpDoorOptions options, ValueRooms rooms, TimeProvider time)
+internal sealed class KeyRoutes(IToystore store, HttpDoorOptions options, ValueMemoryPools rooms, TimeProvider time)
 {
     private const string Allow = "GET, HEAD, PUT, POST, DELETE";
 

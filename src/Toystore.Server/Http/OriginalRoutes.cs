@@ -8,7 +8,7 @@ namespace Toystore.Server.Http;
 /// The two routes of the first Toystore: <c>GET /{key}</c> returns the last write, and a form sent to <c>/</c> is a write that wins over
 /// all earlier ones. Only the correct status codes are new.
 /// </summary>
-internal sealed class OriginalRoutes(IToystore store, HttpDoorOptions options, ValueRooms rooms)
+internal sealed class OriginalRoutes(IToystore store, HttpDoorOptions options, ValueMemoryPools rooms)
 {
     private static readonly ReadOptions LastWrite = new() { Policy = ConflictPolicy.LastWriteWins };
     private static readonly WriteOptions AsLastWrite = new() { Policy = ConflictPolicy.LastWriteWins };

@@ -81,7 +81,7 @@ internal static class RequestBody
             var bytes = read.Buffer.Length;
             var isWhole = read.IsCompleted;
             reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
-            if (isWhole || !ValueRoom.IsSmall(bytes))
+            if (isWhole || !ValueMemory.IsSmall(bytes))
             {
                 return isWhole ? bytes : bytesMax;
             }

@@ -156,7 +156,7 @@ internal struct RequestParameters
     /// <summary>Reads the options of a write, and its condition. Both are null if there is nothing to say.</summary>
     /// <param name="headers">The headers of the request, conditional ones included.</param>
     /// <param name="options">The options, with the precondition if the store can check it.</param>
-    /// <param name="condition">The condition, if it names entity tags, which the HTTP door checks itself. The options are never null
+    /// <param name="condition">The condition, if it names entity tags, which the HTTP endpoint checks itself. The options are never null
     /// then.</param>
     /// <param name="problem">The reason why a parameter is invalid; null if all are valid.</param>
     public readonly bool TryWriteOptions(

@@ -29,7 +29,7 @@ internal sealed class SharedCallRoutes(
     IToystore store,
     CommandRoutes commands,
     HttpDoorOptions options,
-    ValueRooms rooms,
+    ValueMemoryPools rooms,
     INodeHealth? health,
     ILogger logger
 )

@@ -9,7 +9,7 @@ namespace Toystore.Server.Http;
 /// <param name="backlog">The client's part of the share.</param>
 /// <param name="largeValues">The limit for the large values whose turn it is.</param>
 /// <param name="time">The clock.</param>
-internal sealed class StreamMemory(Backlogs.Backlog backlog, ValueRoom largeValues, TimeProvider time) : IWatcherMemory
+internal sealed class StreamMemory(Backlogs.Backlog backlog, ValueMemory largeValues, TimeProvider time) : IWatcherMemory
 {
     /// <summary>The time after which a turn ends anyway, so that a stalled watcher does not hold up the others.</summary>
     public static readonly TimeSpan TurnMax = TimeSpan.FromSeconds(2);

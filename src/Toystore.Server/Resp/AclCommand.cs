@@ -12,9 +12,9 @@ namespace Toystore.Server.Resp;
 /// The <c>ACL</c> command, as Redis has it. Users belong to the cluster, so a change holds at all members, and for good.
 /// </summary>
 /// <param name="access">The access control.</param>
-/// <param name="node">The node; null if the door stands in front of another store, which has no users.</param>
+/// <param name="node">The node; null if the endpoint stands in front of another store, which has no users.</param>
 /// <param name="commands">Returns the table of commands.</param>
-internal sealed class AclCommand(DoorAccess access, ToystoreNode? node, Func<CommandTable> commands)
+internal sealed class AclCommand(EndpointAccess access, ToystoreNode? node, Func<CommandTable> commands)
 {
     private const int BitsMax = 4096;
     private const int RefusalsUsual = 10;

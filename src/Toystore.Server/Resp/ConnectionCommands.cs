@@ -6,7 +6,7 @@ using Toystore.Server.Access;
 namespace Toystore.Server.Resp;
 
 /// <summary>Commands that concern the connection itself.</summary>
-internal sealed class ConnectionCommands(Connections connections, DoorAccess access, ServerRole role, Listeners listeners)
+internal sealed class ConnectionCommands(Connections connections, EndpointAccess access, ServerRole role, Listeners listeners)
 {
     public IEnumerable<Command> All =>
         [

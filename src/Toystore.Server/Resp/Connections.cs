@@ -12,7 +12,7 @@ internal sealed class Connections(TimeProvider time)
     private volatile Pausing? _pausing;
 
     /// <summary>The counts of all connections.</summary>
-    public DoorStats Stats { get; init; } = new();
+    public RespStats Stats { get; init; } = new();
 
     /// <summary>The connections that are shown the requests of all.</summary>
     public Monitors Monitors { get; } = new(time);

@@ -76,7 +76,7 @@ internal sealed class IncomingRequests(
     public void CountUnfinished()
     {
         var bytes = Input.KeptBytes + Parser.BytesWithoutRoom + (session.Transaction?.Memory ?? 0);
-        if (ValueRoom.IsSmall(bytes))
+        if (ValueMemory.IsSmall(bytes))
         {
             bytes = 0;
         }

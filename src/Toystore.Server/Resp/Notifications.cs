@@ -11,7 +11,7 @@ namespace Toystore.Server.Resp;
 /// Keyspace notifications for the subscribers at this node, of the whole cluster. Subscribing turns them on, and
 /// <c>notify-keyspace-events</c> filters them until the node restarts (docs/watch.md).
 /// </summary>
-internal sealed class Notifications(Listeners listeners, Func<Feed?> feed) : DoorListener(feed)
+internal sealed class Notifications(Listeners listeners, Func<Feed?> feed) : OnDemandListener(feed)
 {
     /// <summary>The name of the setting.</summary>
     public const string Setting = "notify-keyspace-events";

@@ -9,7 +9,7 @@ namespace Toystore.Server.Resp;
 /// <summary>
 /// The endpoint's side of the commands about keys (<see cref="StoreCommands"/>), most of which run at their slot's leader.
 /// </summary>
-/// <param name="node">The node; null if the door stands in front of another store, which has only strings.</param>
+/// <param name="node">The node; null if the endpoint stands in front of another store, which has only strings.</param>
 internal sealed class OwnerCommands(ToystoreNode? node)
 {
     private static readonly Reply OnlyStrings = new Reply.Error(
@@ -22,7 +22,7 @@ internal sealed class OwnerCommands(ToystoreNode? node)
     public IEnumerable<Command> All =>
         StoreCommands.All.Where(static store => store.Users is CommandUsers.All or CommandUsers.Clients).Select(store => Of(store));
 
-    /// <summary>Returns the door's command for one of the store, under a name of its own if <paramref name="name"/> is given.</summary>
+    /// <summary>Returns the endpoint's command for one of the store, under a name of its own if <paramref name="name"/> is given.</summary>
     /// <param name="store">The command of the store.</param>
     /// <param name="name">The name; null for that of the store's command.</param>
     /// <param name="translate">See <see cref="Command.Translate"/>.</param>

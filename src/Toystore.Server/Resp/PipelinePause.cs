@@ -3,7 +3,7 @@ using Toystore.Node.Routing;
 namespace Toystore.Server.Resp;
 
 /// <summary>Stops the reader of a pipeline while the node has enough work (<see cref="PipelineLimit"/>).</summary>
-internal sealed class PipelinePause(DoorBatches? batches, PlainPipeline plain, RequestOrder order, ReplyQueue queue)
+internal sealed class PipelinePause(RespBatches? batches, PlainPipeline plain, RequestOrder order, ReplyQueue queue)
 {
     private const int PlainBetweenChecks = 32;
 

@@ -13,7 +13,7 @@ internal sealed class PlainPipeline(
     RespSession session,
     CommandTable commands,
     Connections connections,
-    DoorBatches? batches,
+    RespBatches? batches,
     RequestOrder order,
     RequestRunner runner,
     ReplyQueue queue,

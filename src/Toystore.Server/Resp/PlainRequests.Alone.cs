@@ -76,11 +76,11 @@ internal sealed partial class PlainRequests
 
     // Returns null if the batch has done the write.
     private static Task<Reply>? WriteAlone(in Entry entry, RespSession session) =>
-        entry.Outcome switch
+        entry.Attempt switch
         {
-            WriteOutcome.Done => null,
-            null => entry.Command.RunAsync(session, entry.Request).AsTask(),
-            var failure => Task.FromResult(Errors.Of(failure)),
+            { StartsAgain: true } => entry.Command.RunAsync(session, entry.Request).AsTask(),
+            { Outcome: WriteOutcome.Done } => null,
+            var failed => Task.FromResult(Errors.Of(failed.Outcome!)),
         };
 
     // Returns null if the batches have done the read. A read that runs alone may find a newer value than a later one has found in its

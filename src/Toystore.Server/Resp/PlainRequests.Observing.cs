@@ -10,7 +10,7 @@ internal sealed partial class PlainRequests
     private static bool IsSampled(in Entry entry, SamplingDecisions decisions) => entry.IsFirst && decisions.IsNextSampled;
 
     // Records the keys that the batches have answered for. The others are recorded when they go on alone.
-    private void Record(bool areDone, DoorStats stats)
+    private void Record(bool areDone, RespStats stats)
     {
         var observer = _batches[0].Requests.Observer;
         var began = _batches[0].Requests.Began;
@@ -37,14 +37,14 @@ internal sealed partial class PlainRequests
             {
                 writes++;
             }
-            else if (entry.Outcome is { } failure)
+            else if (entry.Attempt.Outcome is { } failure)
             {
                 observer.Record(Operation.Put, requests: 1, began, RequestError.Of(failure));
             }
         }
 
-        stats.Add(DoorCount.Hits, hits);
-        stats.Add(DoorCount.Misses, lookups - hits);
+        stats.Add(RespCount.Hits, hits);
+        stats.Add(RespCount.Misses, lookups - hits);
         observer.Record(Operation.Get, reads, began, error: null);
         observer.Record(Operation.Put, writes, began, error: null);
     }

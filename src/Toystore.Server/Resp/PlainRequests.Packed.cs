@@ -25,7 +25,7 @@ internal sealed partial class PlainRequests
             ? command
             : null;
 
-    private bool TryAddPackedRead(DoorBatches batches, Command command, RespRequest request, int version)
+    private bool TryAddPackedRead(RespBatches batches, Command command, RespRequest request, int version)
     {
         if (batches.OpenReads(request.Word(1)) is not { } batch)
         {

@@ -10,11 +10,11 @@ namespace Toystore.Server.Resp;
 internal sealed partial class PlainRequests
 {
     private readonly List<(int First, Entry Second)> _secondReads = [];
-    private DoorBatches? _secondReadsIn; // null unless a request has to read twice
+    private RespBatches? _secondReadsIn; // null unless a request has to read twice
 
     private static Sighting SightingOf(in Entry entry) => Sighting.Of(entry.Batch!, entry.Number, entry.HasValue);
 
-    private async Task ReadAgainAsync(DoorBatches batches)
+    private async Task ReadAgainAsync(RespBatches batches)
     {
         BeginSecondReads(batches);
         await EndBatchesAsync();
@@ -28,7 +28,7 @@ internal sealed partial class PlainRequests
     }
 
     [SkipLocalsInit]
-    private void BeginSecondReads(DoorBatches batches)
+    private void BeginSecondReads(RespBatches batches)
     {
         Span<byte> buffer = stackalloc byte[RecordFormat.SmallBytesMax];
         for (var index = 0; index < _entries.Count; index++)

@@ -66,7 +66,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     /// <summary>
     /// Begins to carry out a request, and keeps it until <see cref="Clear"/>. Returns false if the node does not take it in a batch.
     /// </summary>
-    public bool TryAdd(DoorBatches batches, Command command, RunKind kind, RespRequest request, RespSession session)
+    public bool TryAdd(RespBatches batches, Command command, RunKind kind, RespRequest request, RespSession session)
     {
         if (_entries.Count == 0)
         {
@@ -102,7 +102,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     }
 
     /// <summary>Counts the keys so far as load of the node, until they have ended. A few keys are no pipeline, and cost no count.</summary>
-    public void CountAsLoad(DoorBatches batches)
+    public void CountAsLoad(RespBatches batches)
     {
         if (Count >= PipelineLimit.BusyDepth && Count > _countedKeys)
         {
@@ -308,7 +308,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     }
 
     // Adds the reads of all keys of a request, or none: the reads that have begun then end without being looked at.
-    private bool TryAddReads(DoorBatches batches, Command command, RespRequest request, int version)
+    private bool TryAddReads(RespBatches batches, Command command, RespRequest request, int version)
     {
         var entries = _entries.Count;
         var held = _batches.Count;
@@ -364,7 +364,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     }
 
     [SkipLocalsInit]
-    private bool TryAddRead(DoorBatches batches, in Entry entry, int version)
+    private bool TryAddRead(RespBatches batches, in Entry entry, int version)
     {
         if (!entry.Request.TryKeyInPlace(entry.Word, out var key) || batches.OpenReads(key.Span) is not { } batch)
         {
@@ -399,7 +399,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
     }
 
     // A wrong expiry is left to the command, which has the error for it.
-    private bool TryAddWrite(DoorBatches batches, Command command, RespRequest request)
+    private bool TryAddWrite(RespBatches batches, Command command, RespRequest request)
     {
         Reply? problem = null;
         var expiry = request.Count switch
@@ -418,7 +418,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
         return true;
     }
 
-    private bool TryAddWrite(DoorBatches batches, in Entry entry, ReadOnlyMemory<byte> value, DateTimeOffset? expiry) =>
+    private bool TryAddWrite(RespBatches batches, in Entry entry, ReadOnlyMemory<byte> value, DateTimeOffset? expiry) =>
         entry.Request.TryKeyInPlace(entry.Word, out var key)
         && batches.OpenWrites(key) is { } batch
         && Note(batch, entry, !IsSampled(entry, batch.Requests.Observer.Puts) && batch.Requests.TryWrite(key, value, expiry));
@@ -446,7 +446,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
 
         public bool Writes => Read == BatchRead.NotTaken;
 
-        public WriteOutcome? Outcome => Batch?.OutcomeOf(Number);
+        public WriteAttempt Attempt => Batch?.AttemptOf(Number) ?? WriteAttempt.StartAgain;
 
         public bool HasValue => Batch!.TryValueOf(Number, out var value) ? value is not null : Read == BatchRead.Found;
 
@@ -455,6 +455,7 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
         public bool IsConfirmed => !MayHaveChanged && Batch!.IsConfirmed(Number);
 
         // A value that another node has sent is not in the count yet.
-        public bool IsDone => Writes ? Outcome is WriteOutcome.Done : IsConfirmed && !(IsCounted && Read == BatchRead.Awaited && HasValue);
+        public bool IsDone =>
+            Writes ? Attempt.Outcome is WriteOutcome.Done : IsConfirmed && !(IsCounted && Read == BatchRead.Awaited && HasValue);
     }
 }

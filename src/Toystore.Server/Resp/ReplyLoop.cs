@@ -15,7 +15,7 @@ internal sealed class ReplyLoop(
     ReplyOutput output,
     RequestRunner runner,
     ConnectionClosing closing,
-    ValueRooms rooms,
+    ValueMemoryPools rooms,
     TimeProvider time,
     ILogger logger
 )

@@ -14,7 +14,7 @@ namespace Toystore.Server.Resp;
 internal sealed class ReplyOutput(
     PipeWriter pipe,
     RespSession session,
-    DoorStats stats,
+    RespStats stats,
     RequestRunner runner,
     ConnectionClosing closing,
     TimeProvider time
@@ -52,7 +52,7 @@ internal sealed class ReplyOutput(
     /// <summary>True if a reply has to be sent at the pace of its client.</summary>
     public static bool IsLarge(Reply reply) =>
         reply is Reply.Bulk { Bytes.Length: var length }
-            ? !ValueRoom.IsSmall(length)
+            ? !ValueMemory.IsSmall(length)
             : reply is Reply.Long || (ReplyWriter.HasItems(reply) && JobCodec.SizeBound(reply) > LongBytes);
 
     /// <summary>Has the reader's wait end with false as soon as sending has to wait for the client. Null withdraws the last one.</summary>
@@ -64,7 +64,7 @@ internal sealed class ReplyOutput(
         try
         {
             _isSending = true;
-            stats.Add(DoorCount.BytesOut, pipe.UnflushedBytes);
+            stats.Add(RespCount.BytesOut, pipe.UnflushedBytes);
             var sending = pipe.FlushAsync(CancellationToken.None);
             if (!sending.IsCompleted)
             {
@@ -140,7 +140,7 @@ internal sealed class ReplyOutput(
             {
                 ReplyWriter.Write(pipe, line, version);
             }
-            else if (items[^1] is Reply.Bulk(var message) && !ValueRoom.IsSmall(message.Length))
+            else if (items[^1] is Reply.Bulk(var message) && !ValueMemory.IsSmall(message.Length))
             {
                 ReplyWriter.WritePush(pipe, items.Count, items.Take(items.Count - 1), version);
                 isOpen = await WriteBulkAsync(message);

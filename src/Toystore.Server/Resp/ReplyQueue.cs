@@ -186,7 +186,7 @@ internal sealed class ReplyQueue(RespSession session, IncomingRequests incoming,
     public long MemoryOf(RespRequest? request) => Counted(request?.BytesWithoutRoom ?? 0);
 
     // No single reply gets its client disconnected, nor does a request that has begun. A reply from this node is not even a copy.
-    private long Counted(long bytes) => ValueRoom.IsSmall(bytes) ? 0 : Math.Min(bytes, session.Backlog.OneMax);
+    private long Counted(long bytes) => ValueMemory.IsSmall(bytes) ? 0 : Math.Min(bytes, session.Backlog.OneMax);
 
     private void Start(Job job, PipelinedJobs jobs, int number)
     {

@@ -66,7 +66,7 @@ internal static class RequestGuard
             : default;
     }
 
-    // Scripts and SORT may use any key, so the door cannot tell whether one of them is logged.
+    // Scripts and SORT may use any key, so the endpoint cannot tell whether one of them is logged.
     private static bool UsesUnnamed(Command command) => command.Store is { ReadsAnyKey: true } || command.IsScript;
 
     private static bool HasLogged(Caller caller, Command command, Words request)

@@ -65,7 +65,7 @@ internal sealed class RequestOrder(RespSession session, IncomingRequests incomin
     /// memory until its reply is next.
     /// </summary>
     public bool ShouldFollowJobs(in RunRequest plain, RespRequest request) =>
-        !output.WasLong && ValueRoom.IsSmall(request.Length) && Runs.ShouldFollowJobs(plain);
+        !output.WasLong && ValueMemory.IsSmall(request.Length) && Runs.ShouldFollowJobs(plain);
 
     /// <summary>Adds a request, or the transaction that it runs, to the run.</summary>
     public void Add(Command command, RespRequest request, Transaction? transaction, bool isPostponed)

@@ -122,7 +122,7 @@ internal sealed class RequestRunner(
         request.Tracked is { ToldBefore: not null }
         && command is { IsQueued: false, Store: { } store }
         && store.IsPlain(request)
-        && ValueRoom.IsSmall(request.Length)
+        && ValueMemory.IsSmall(request.Length)
         && session is { R: null, W: null };
 
     private async ValueTask<Reply> RunAsTransactionAsync(Command command, RespRequest request)

@@ -13,7 +13,7 @@ namespace Toystore.Server.Resp;
 internal sealed class RequestStarter(
     RespSession session,
     Connections connections,
-    ValueRoom jobRoom,
+    ValueMemory jobRoom,
     CommandChoice choice,
     RequestOrder order,
     RequestRunner runner,
@@ -33,159 +33,222 @@ internal sealed class RequestStarter(
     [AsyncMethodBuilder(typeof(PooledBuilder))]
     public async ValueTask BeginAsync(RespRequest request)
     {
+        // Step 1 of an INCR (ARCHITECTURE.md) begins here.
         order.EndRunIfIdle();
+        var start = await WaitForTurnAsync(Choose(request));
+        if (start.When == Moment.Never)
+        {
+            request.Dispose();
+            return;
+        }
 
-        // Step 1 of an INCR (ARCHITECTURE.md) begins here: the request gets its form, waits for its place in the order, and runs.
+        await StartAsync(Stamp(CheckRights(start)));
+    }
+
+    private Start Choose(RespRequest request)
+    {
         var (command, problem) = choice.Find(request);
-        var isPostponed = false; // true if the request runs only when its reply is next
         var isAlone =
             command is { IsAlone: true } && (order.Runs.HasPostponed || !TransactionCommands.JoinsQueue(command, session, request));
-        var transaction = !isAlone && command?.Name == "exec" ? session.Transaction : null;
-        if (command is not null)
+        return new Start(request, command, problem)
+        {
+            IsAlone = isAlone,
+            Transaction = !isAlone && command?.Name == "exec" ? session.Transaction : null,
+        };
+    }
+
+    // Waits for earlier requests, for the end of a pause, and for memory, in that order.
+    [AsyncMethodBuilder(typeof(PooledBuilder<>))]
+    private async ValueTask<Start> WaitForTurnAsync(Start start)
+    {
+        var request = start.Request;
+        if (start.Command is { } command)
         {
             order.NoteIfBlocking(command, request);
-            if (isAlone || order.MustWait(command, request, transaction))
+            var mustWait = start.IsAlone || order.MustWait(command, request, start.Transaction);
+            if (mustWait && !await order.WaitForEarlierAsync(start.IsAlone || command.IsForTransactions))
             {
-                isPostponed = !await order.WaitForEarlierAsync(isAlone || command.IsForTransactions);
+                start = start with { When = Moment.WhenReplyIsNext };
             }
 
             if (output.IsCut)
             {
-                request.Dispose();
-                return;
+                return start with { When = Moment.Never };
             }
 
-            order.Add(command, request, transaction, isPostponed);
+            order.Add(command, request, start.Transaction, start.IsPostponed);
         }
 
-        await runner.TrackAsync(command, request, isPostponed);
-        var mayBegin = !IsPaused(command) || await WaitForPauseAsync(command!);
-        if (mayBegin && !isPostponed && BytesToWrite(command, request) is var bytes && !ValueRoom.IsSmall(bytes))
+        await runner.TrackAsync(start.Command, request, start.IsPostponed);
+        if (IsPaused(start.Command) && !await WaitForPauseAsync(start.Command!))
         {
-            var taking = TakeTurnAsync(command!, request, bytes);
-            var hasWaited = !taking.IsCompleted;
-            if (await taking is { } late)
-            {
-                command = null;
-                problem = late;
-            }
-
-            mayBegin = !(hasWaited && session.HasLeft) && (!IsPaused(command) || await WaitForPauseAsync(command!));
+            return EndConnection(start);
         }
 
-        if (!mayBegin || session.IsEnding)
+        var bytes = start.IsPostponed ? 0 : BytesToWrite(start.Command, request);
+        if (!ValueMemory.IsSmall(bytes))
         {
-            session.IsEnding = true;
-            request.Dispose(); // the client is gone or was disconnected, and may have sent something newer through another connection
-            return;
+            start = await WaitForMemoryAsync(start, bytes);
         }
 
-        // The users may have changed while the request waited.
-        if (
-            command is not null
-            && !ReferenceEquals(session.Caller.Permit, session.CheckedUnder)
-            && choice.RefuseIfForbidden(command, request) is { } refusal
-        )
+        return session.IsEnding ? EndConnection(start) : start;
+    }
+
+    // A job is in memory about six times on its way to the disks, so large ones take turns. No later request is read meanwhile, which keeps
+    // their order.
+    private async ValueTask<Start> WaitForMemoryAsync(Start start, long bytes)
+    {
+        var taking = jobRoom.TakeAsync(bytes);
+        var hasWaited = !taking.IsCompleted;
+        if (await taking is { IsThere: true } turn)
         {
-            command = null;
-            problem = refusal;
-            isPostponed = false;
+            start.Request.Keep(turn, bytes: 0);
+        }
+        else
+        {
+            start = start.Refused(choice.Refuse(start.Command!, NoTurn));
         }
 
-        var isSilent = session.Silence != Silence.None && !ClientCommand.WantsReplies(request);
-        var began = time.GetTimestamp();
+        var hasLeft = hasWaited && session.HasLeft;
+        return hasLeft || (IsPaused(start.Command) && !await WaitForPauseAsync(start.Command!)) ? EndConnection(start) : start;
+    }
+
+    // The client is gone or was disconnected, and may have sent something newer through another connection.
+    private Start EndConnection(in Start start)
+    {
+        session.IsEnding = true;
+        return start with { When = Moment.Never };
+    }
+
+    // The users may have changed while the request waited.
+    private Start CheckRights(in Start start) =>
+        start.Command is { } command
+        && !ReferenceEquals(session.Caller.Permit, session.CheckedUnder)
+        && choice.RefuseIfForbidden(command, start.Request) is { } refusal
+            ? start.Refused(refusal)
+            : start;
+
+    // Notes the request as the session's last one, which also uses up a CLIENT REPLY SKIP.
+    private Start Stamp(in Start start)
+    {
+        var isSilent = session.Silence != Silence.None && !ClientCommand.WantsReplies(start.Request);
         if (session.Silence == Silence.Next)
         {
             session.Silence = Silence.None;
         }
 
-        session.LastRequest = began;
-        session.LastCommand = command?.NameOf(request) ?? session.LastCommand;
-        if (isPostponed)
+        var now = time.GetTimestamp();
+        session.LastRequest = now;
+        session.LastCommand = start.Command?.NameOf(start.Request) ?? session.LastCommand;
+        return start with { Began = now, IsSilent = isSilent };
+    }
+
+    [AsyncMethodBuilder(typeof(PooledBuilder))]
+    private async ValueTask StartAsync(Start start)
+    {
+        if (start.IsPostponed)
         {
             incoming.CountUnfinished();
-            await PostponeAsync(command, request, began, isSilent);
+            await PostponeAsync(start);
             return;
         }
 
-        if (transaction is { HasMessages: true } && !queue.IsEmpty)
+        if (start.Transaction is { HasMessages: true } transaction && !queue.IsEmpty)
         {
             var reached = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
             transaction.Earlier = reached.Task;
             await queue.AddMarkerAsync(reached);
         }
 
-        if (!isAlone && JobOf(command, request, ref problem) is { } job)
+        await (JoinsEarlierJobs(start) ? QueueJobAsync(start) : RunAsync(start));
+    }
+
+    // True for a job that needs nothing done around it, and no push before its reply.
+    private bool JoinsEarlierJobs(in Start start) =>
+        start is { IsAlone: false, Command: { IsQueued: true, Store: not null }, Request: { HasRoom: false, Tracked: null } }
+        && session.Subscriptions is null;
+
+    private ValueTask QueueJobAsync(in Start start)
+    {
+        var command = start.Command!;
+        Job? job;
+        try
         {
-            incoming.CountUnfinished();
-            await queue.AddJobAsync(
-                job,
-                new PendingReply(default)
-                {
-                    Command = command,
-                    Request = request,
-                    Place = request.Place,
-                    Began = began,
-                    IsSilent = isSilent,
-                    IsCounted = true,
-                }
-            );
-            return;
+            job = OwnerCommands.JobOf(session, command.Store!, start.Request, command.Translate);
+        }
+        catch (CommandException wrong)
+        {
+            return RunAsync(start with { Problem = wrong.Reply });
         }
 
-        var isFirst = queue.IsEmpty;
-        var running =
-            command is null || problem is not null ? new ValueTask<Reply>(problem!)
-            : isFirst || !command.CanRepeat ? runner.Run(command, request)
-            : output.WasLong ? new ValueTask<Reply>(Reply.Later.Instance)
-            : queue.UnlessLongAsync(runner.Run(command, request));
+        if (job is null)
+        {
+            return RunAsync(start);
+        }
+
         incoming.CountUnfinished();
-        if (!running.IsCompletedSuccessfully || !isFirst || session.Subscriptions is not null)
+        return queue.AddJobAsync(
+            job,
+            new PendingReply(default)
+            {
+                Command = command,
+                Request = start.Request,
+                Place = start.Request.Place,
+                Began = start.Began,
+                IsSilent = start.IsSilent,
+                IsCounted = true,
+            }
+        );
+    }
+
+    [AsyncMethodBuilder(typeof(PooledBuilder))]
+    private async ValueTask RunAsync(Start start)
+    {
+        var isFirst = queue.IsEmpty;
+        var running = Run(start, isFirst);
+        incoming.CountUnfinished();
+        if (running.IsCompletedSuccessfully && isFirst && session.Subscriptions is null)
         {
-            await QueueAsync(command, request, began, isSilent, running);
-        }
-        else if (await running is var answer && ReplyOutput.IsLarge(answer))
-        {
-            await QueueAsync(command, request, began, isSilent, new ValueTask<Reply>(answer));
-        }
-        else
-        {
-            // No reply is queued before this one, so it can be written without another thread.
-            runner.Observe(command, request, began, answer);
-            output.Write(request.Place.FormOf(answer, session), isSilent || output.IsCut);
-            request.Dispose();
-            await queue.NoteWrittenAsync();
-            return;
+            var reply = await running;
+            if (!ReplyOutput.IsLarge(reply))
+            {
+                await AnswerAsync(start, reply);
+                return;
+            }
+
+            running = new ValueTask<Reply>(reply);
         }
 
-        if (isAlone && command is not null)
+        await QueueAsync(start, running);
+        if (start is { IsAlone: true, Command: not null })
         {
             await order.WaitForEarlierAsync(isAlone: true);
         }
     }
 
-    // Returns the job of a request that can join those before it: one that needs nothing done around it, and no push before its reply.
-    private Job? JobOf(Command? command, RespRequest request, ref Reply? problem)
+    // A command that can be repeated does not keep a long reply in memory behind others: it runs again when its reply is next.
+    private ValueTask<Reply> Run(in Start start, bool isFirst)
     {
-        if (
-            command is not { IsQueued: true, Store: { } store }
-            || request.HasRoom
-            || request.Tracked is not null
-            || session.Subscriptions is not null
-        )
+        if (start is not { Command: { } command, Problem: null })
         {
-            return null;
+            return new ValueTask<Reply>(start.Problem!);
         }
 
-        try
+        if (isFirst || !command.CanRepeat)
         {
-            return OwnerCommands.JobOf(session, store, request, command.Translate);
+            return runner.Run(command, start.Request);
         }
-        catch (CommandException wrong)
-        {
-            problem = wrong.Reply;
-            return null;
-        }
+
+        return output.WasLong ? new ValueTask<Reply>(Reply.Later.Instance) : queue.UnlessLongAsync(runner.Run(command, start.Request));
+    }
+
+    // No reply is queued before this one, so it can be written without another thread.
+    private ValueTask AnswerAsync(in Start start, Reply reply)
+    {
+        runner.Observe(start.Command, start.Request, start.Began, reply);
+        output.Write(start.Request.Place.FormOf(reply, session), start.IsSilent || output.IsCut);
+        start.Request.Dispose();
+        return queue.NoteWrittenAsync();
     }
 
     private bool IsPaused(Command? command) => command is { IgnoresPauses: false } && !connections.MayBegin(command).IsCompleted;
@@ -208,7 +271,7 @@ internal sealed class RequestStarter(
     // transaction that may wait for the client to read earlier replies: they would keep their turn meanwhile. A short request that pads a
     // string counts with the length of that string.
     private long BytesToWrite(Command? command, RespRequest request) =>
-        command?.Store?.PadsTo?.Invoke(request) is { } padded && !ValueRoom.IsSmall(padded) && IsNewlyPadded(request) ? padded
+        command?.Store?.PadsTo?.Invoke(request) is { } padded && !ValueMemory.IsSmall(padded) && IsNewlyPadded(request) ? padded
         : command is not { Writes: true, Store: null or { WaitsFor: null }, IsJob: true } ? 0
         : command.IsQueued ? request.Length
         : session.Transaction is { SuitsQueue: false } transaction ? transaction.Memory
@@ -226,51 +289,39 @@ internal sealed class RequestStarter(
         return true;
     }
 
-    // A job is in memory about six times on its way to the disks, so large ones take turns. No later request is read meanwhile, which keeps
-    // their order. Returns the error if it was not its turn in time.
-    private async ValueTask<Reply?> TakeTurnAsync(Command command, RespRequest request, long bytes)
-    {
-        if (await jobRoom.TakeAsync(bytes) is { IsThere: true } turn)
-        {
-            request.Keep(turn, bytes: 0);
-            return null;
-        }
-
-        return choice.Refuse(command, NoTurn);
-    }
-
-    private ValueTask PostponeAsync(Command? command, RespRequest request, long began, bool isSilent) =>
+    private ValueTask PostponeAsync(in Start start) =>
         queue.AddAsync(
             new PendingReply(new ValueTask<Reply>(Reply.Later.Instance))
             {
-                Command = command,
-                Request = request,
-                Tracked = request.Tracked,
-                Place = request.Place,
-                Began = began,
-                IsSilent = isSilent,
+                Command = start.Command,
+                Request = start.Request,
+                Tracked = start.Request.Tracked,
+                Place = start.Request.Place,
+                Began = start.Began,
+                IsSilent = start.IsSilent,
             }
         );
 
-    private ValueTask QueueAsync(Command? command, RespRequest request, long began, bool isSilent, ValueTask<Reply> running)
+    private ValueTask QueueAsync(in Start start, ValueTask<Reply> running)
     {
+        var (request, command, _) = start;
         var tracked = request.Tracked;
         var place = request.Place; // ReleaseAfterAsync may dispose of the request
         var pending =
             request.HasRoom && command is not { Writes: false }
-                ? new PendingReply(ReleaseAfterAsync(command, request, began, CountIfJobAsync(command, running)))
+                ? new PendingReply(ReleaseAfterAsync(command, request, start.Began, CountIfJobAsync(command, running)))
                 : new PendingReply(CountIfJobAsync(command, running))
                 {
                     Command = command,
                     Request = request,
-                    Began = began,
+                    Began = start.Began,
                 };
         return queue.AddAsync(
             pending with
             {
                 Tracked = tracked,
                 Place = place,
-                IsSilent = isSilent,
+                IsSilent = start.IsSilent,
                 IsCounted = command is { IsJob: true },
             }
         );
@@ -288,5 +339,30 @@ internal sealed class RequestStarter(
             runner.Observe(command, request, began, reply);
             return reply;
         }
+    }
+
+    // A request on its way to its start. It has a Problem if it is answered with that error instead.
+    private readonly record struct Start(RespRequest Request, Command? Command, Reply? Problem)
+    {
+        public bool IsAlone { get; init; } // no other request of the connection may run beside it
+
+        public Transaction? Transaction { get; init; } // the one that an EXEC runs
+
+        public Moment When { get; init; }
+
+        public bool IsPostponed => When == Moment.WhenReplyIsNext;
+
+        public long Began { get; init; }
+
+        public bool IsSilent { get; init; } // the client wants no reply
+
+        public Start Refused(Reply error) => this with { Command = null, Problem = error, When = Moment.Now };
+    }
+
+    private enum Moment : byte
+    {
+        Now,
+        WhenReplyIsNext,
+        Never,
     }
 }

@@ -23,9 +23,9 @@ namespace Toystore.Server.Resp;
 internal sealed class RespConnection : IDisposable
 {
     private readonly RespSession _session;
-    private readonly DoorStats _stats;
-    private readonly ValueRooms _rooms;
-    private readonly DoorBatches? _batches;
+    private readonly RespStats _stats;
+    private readonly ValueMemoryPools _rooms;
+    private readonly RespBatches? _batches;
     private readonly ConnectionClosing _closing;
     private readonly IncomingRequests _incoming;
     private readonly ReplyQueue _queue;
@@ -43,8 +43,8 @@ internal sealed class RespConnection : IDisposable
         Connections connections,
         RequestRecorder recorder,
         int bulkBytesMax,
-        ValueRooms rooms,
-        DoorBatches? batches,
+        ValueMemoryPools rooms,
+        RespBatches? batches,
         TimeProvider time,
         ILogger logger
     )
@@ -174,10 +174,10 @@ internal sealed class RespConnection : IDisposable
                 }
             }
 
-            _stats.Add(DoorCount.BytesIn, unparsed - _incoming.Input.Unparsed.Length);
+            _stats.Add(RespCount.BytesIn, unparsed - _incoming.Input.Unparsed.Length);
             if (_plain.BeginInRound())
             {
-                await SocketLoop.EndOfRound; // nothing more arrives before, and the replies then need not pass the queue if they are there
+                await SocketLoop.EndOfIteration; // nothing more arrives before, and the replies then need not pass the queue if they are there
             }
 
             await _plain.EndAsync();

@@ -15,10 +15,10 @@ using Toystore.Server.Access;
 
 namespace Toystore.Server.Resp;
 
-/// <summary>The Redis door: handles the connections of clients that speak the Redis protocol.</summary>
+/// <summary>The Redis endpoint: handles the connections of clients that speak the Redis protocol.</summary>
 internal sealed class RespDoor : ConnectionHandler
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ScriptsWaitMax = TimeSpan.FromMilliseconds(250);
 
     private readonly TimeProvider _time;
@@ -28,12 +28,12 @@ internal sealed class RespDoor : ConnectionHandler
     private readonly ClientActivity _activity;
     private readonly CommandTable _commands;
     private readonly int _valueBytesMax;
-    private readonly ValueRooms _rooms;
+    private readonly ValueMemoryPools _rooms;
     private readonly Backlogs _backlogs;
-    private readonly DoorAccess _access;
+    private readonly EndpointAccess _access;
     private readonly ILogger _logger;
-    private readonly DoorBatches? _batches; // null if the store is no node
-    private readonly SentinelCommands? _sentinel; // null unless the door is a Sentinel's
+    private readonly RespBatches? _batches; // null if the store is no node
+    private readonly SentinelCommands? _sentinel; // null unless the endpoint is a Sentinel's
     private readonly ClientFailover? _failover; // null for a Sentinel, and if the store is no node
     private readonly ToystoreNode? _node;
     private Task? _scriptsFetched;
@@ -51,10 +51,10 @@ internal sealed class RespDoor : ConnectionHandler
         _time = time;
         _connections = new Connections(time) { Tracker = new Tracker(() => node?.Feed) };
         _activity = node is not null && options.SentinelName is null ? node.Activity : new ClientActivity(time);
-        _batches = node is null ? null : new DoorBatches(node, time);
+        _batches = node is null ? null : new RespBatches(node, time);
         _valueBytesMax = options.ValueBytesMax;
-        _access = options.Access ?? new DoorAccess([], node?.Access, time) { TrustsAll = options.TrustsClients };
-        _rooms = options.Rooms ?? new ValueRooms(MemoryShares.OfProcess.ClientValues, time);
+        _access = options.Access ?? new EndpointAccess([], node?.Access, time) { TrustsAll = options.TrustsClients };
+        _rooms = options.Rooms ?? new ValueMemoryPools(MemoryBudgets.OfProcess.ClientValues, time);
         _backlogs = options.Backlogs ?? _rooms.BacklogsWith(logger);
         _store = store;
         _owners = new OwnerCommands(node);
@@ -113,7 +113,7 @@ internal sealed class RespDoor : ConnectionHandler
     public CommandTable Commands => _commands;
 
     /// <summary>The counts of <c>INFO</c>.</summary>
-    public DoorStats Stats => _connections.Stats;
+    public RespStats Stats => _connections.Stats;
 
     /// <inheritdoc/>
     public override async Task OnConnectedAsync(ConnectionContext connection)
@@ -159,7 +159,7 @@ internal sealed class RespDoor : ConnectionHandler
             {
                 session.IsClosed = true;
                 serving.End();
-                _ = _time.CreateTimer(static it => ((ConnectionContext)it!).Abort(), connection, Patience, Timeout.InfiniteTimeSpan); // for a client that does not read
+                _ = _time.CreateTimer(static it => ((ConnectionContext)it!).Abort(), connection, WaitTimeout, Timeout.InfiniteTimeSpan); // for a client that does not read
             };
             using var backlog = session.Backlog = _backlogs.Open(session.Address, () => Abort(serving, connection));
             var socket = connection.Features.Get<IConnectionSocketFeature>()?.Socket;

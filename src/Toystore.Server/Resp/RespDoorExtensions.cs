@@ -39,7 +39,7 @@ public static class RespDoorExtensions
     {
         ArgumentNullException.ThrowIfNull(server);
         var services = server.ApplicationServices;
-        var time = services.ClockForDoors();
+        var time = services.ClockForEndpoints();
         var loggers = services.GetRequiredService<ILoggerFactory>();
         var door = new Lazy<RespDoor>(() => services.CreateRespDoor(options));
         if (options?.SentinelName is null)
@@ -67,7 +67,7 @@ public static class RespDoorExtensions
                 }
                 else
                 {
-                    door.Value.Stats.Add(DoorCount.RejectedConnections);
+                    door.Value.Stats.Add(RespCount.RejectedConnections);
                     await connection.Transport.Output.WriteAsync("-ERR max number of clients reached\r\n"u8.ToArray());
                 }
             });
@@ -78,12 +78,12 @@ public static class RespDoorExtensions
     /// <summary>Creates a Redis endpoint from an application's services. Null options stand for the application's.</summary>
     internal static RespDoor CreateRespDoor(this IServiceProvider services, RespDoorOptions? options) =>
         new(
-            services.StoreForDoors(),
+            services.StoreForEndpoints(),
             services.GetRequiredService<IClusterView>(),
             options
                 ?? services.GetService<RespDoorOptions>()
                 ?? RespDoorOptions.Of(services.GetRequiredService<IOptions<ToystoreOptions>>().Value),
-            services.ClockForDoors(),
+            services.ClockForEndpoints(),
             services.GetRequiredService<ILoggerFactory>().CreateLogger<RespDoor>(),
             services.GetService<ToystoreNode>()
         );

@@ -18,11 +18,11 @@ public sealed record RespDoorOptions
     /// <inheritdoc cref="ToystoreOptions.RedisMasterIsHub"/>
     internal bool MasterIsHub { get; init; }
 
-    /// <summary>The name of the master if the door is a Sentinel's; null for one that serves keys.</summary>
+    /// <summary>The name of the master if the endpoint is a Sentinel's; null for one that serves keys.</summary>
     internal string? SentinelName { get; init; }
 
-    /// <summary>The memory for large values, if several doors share it; null for memory of the Redis door's own.</summary>
-    internal ValueRooms? Rooms { get; init; }
+    /// <summary>The memory for large values, if several endpoints share it; null for memory of the Redis endpoint's own.</summary>
+    internal ValueMemoryPools? Rooms { get; init; }
 
     /// <summary>The memory that all clients may hold at their own pace; null for a share of the process's.</summary>
     internal Backlogs? Backlogs { get; init; }
@@ -34,7 +34,7 @@ public sealed record RespDoorOptions
     public bool TrustsClients { get; init; }
 
     /// <summary>The access control; null for that of an application which has no tokens.</summary>
-    internal DoorAccess? Access { get; init; }
+    internal EndpointAccess? Access { get; init; }
 
     /// <summary>Returns the options that fit a node.</summary>
     internal static RespDoorOptions Of(ToystoreOptions node) =>

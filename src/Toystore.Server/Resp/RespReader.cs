@@ -251,7 +251,7 @@ internal sealed class RespReader(int bulkBytesMax) : IDisposable
             _request.Refuse($"ERR string of {length} bytes exceeds the largest value of this node, {bulkBytesMax} bytes"); // a client cut off while sending never learns why
         }
 
-        Wanted = ValueRoom.IsSmall(length) || _request.Problem is not null ? 0 : (int)length;
+        Wanted = ValueMemory.IsSmall(length) || _request.Problem is not null ? 0 : (int)length;
         _bulk = (int)length + 2;
     }
 

@@ -18,7 +18,7 @@ internal sealed class RespRequest : Words, IDisposable
     private const int SparesMax = 2048;
 
     private const int SharedBytesMax = 512;
-    private static readonly long BytesWithoutRoomMax = MemoryShares.OfProcess.OneRequest;
+    private static readonly long BytesWithoutRoomMax = MemoryBudgets.OfProcess.OneRequest;
 
     [ThreadStatic]
     private static Stack<RespRequest>? _spares; // for all connections of a thread, so that the same few stay in the processor's cache
@@ -114,7 +114,7 @@ internal sealed class RespRequest : Words, IDisposable
     /// Returns an argument in memory that stays valid after the request is gone: a large one as it is, a small one as a copy.
     /// </summary>
     public override ReadOnlyMemory<byte> Take(int index) =>
-        _isRented || ValueRoom.IsSmall(this[index].Length) ? this[index].ToArray() : this[index];
+        _isRented || ValueMemory.IsSmall(this[index].Length) ? this[index].ToArray() : this[index];
 
     /// <inheritdoc/>
     /// <remarks>The words of a short request share one copy.</remarks>

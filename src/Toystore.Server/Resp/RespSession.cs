@@ -46,7 +46,7 @@ internal sealed class RespSession(long id, Caller first) : ClientState
     }
 
     /// <summary>The counts that the session adds to.</summary>
-    public DoorStats Stats { get; init; } = new();
+    public RespStats Stats { get; init; } = new();
 
     /// <summary>Ends the wait of <see cref="Blocked"/>: with an error if true, otherwise as if its time were up.</summary>
     public TaskCompletionSource<bool>? Unblocking { get; set; }
@@ -206,7 +206,7 @@ internal sealed class RespSession(long id, Caller first) : ClientState
     }
 
     /// <inheritdoc/>
-    public override void CountLookup(bool isFound) => Stats.Add(isFound ? DoorCount.Hits : DoorCount.Misses);
+    public override void CountLookup(bool isFound) => Stats.Add(isFound ? RespCount.Hits : RespCount.Misses);
 
     /// <summary>
     /// Closes the connection if its user is gone, or may not go on listening or waiting as it does. A client that has never logged in

@@ -5,9 +5,9 @@ using Toystore.Node.Publishing;
 namespace Toystore.Server.Resp;
 
 /// <summary>
-/// The door's side of scripts. It keeps their sources by digest, and turns <c>EVALSHA</c> into <c>EVAL</c>, so an owner needs to know no
-/// script beforehand. <c>SCRIPT LOAD</c> gives a source to all members, so that a client can go on at any of them. A source that this node
-/// lacks all the same is <c>NOSCRIPT</c>, which clients answer by sending it, as after a restart of Redis.
+/// The endpoint's side of scripts. It keeps their sources by digest, and turns <c>EVALSHA</c> into <c>EVAL</c>, so an owner needs to know
+/// no script beforehand. <c>SCRIPT LOAD</c> gives a source to all members, so that a client can go on at any of them. A source that this
+/// node lacks all the same is <c>NOSCRIPT</c>, which clients answer by sending it, as after a restart of Redis.
 /// </summary>
 /// <param name="owners">The commands about keys.</param>
 /// <param name="sources">The sources at this node.</param>

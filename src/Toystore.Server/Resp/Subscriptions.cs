@@ -208,7 +208,7 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
         session.Backlog.Add(Counted(_namesMemory + change) - Counted(_namesMemory));
         _namesMemory += change;
 
-        static long Counted(long bytes) => ValueRoom.IsSmall(bytes) ? 0 : bytes;
+        static long Counted(long bytes) => ValueMemory.IsSmall(bytes) ? 0 : bytes;
     }
 
     private void Confirm(ChannelKind kind, string what, Reply name)

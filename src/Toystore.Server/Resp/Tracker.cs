@@ -7,7 +7,7 @@ namespace Toystore.Server.Resp;
 /// Invalidates the caches of the clients at this node (<c>CLIENT TRACKING</c>). As in Redis, clients track names, and a change in any
 /// database invalidates its name. The numbered rules are those of docs/protocols/tracking.md.
 /// </summary>
-internal sealed partial class Tracker(Func<Feed?> feed) : DoorListener(feed)
+internal sealed partial class Tracker(Func<Feed?> feed) : OnDemandListener(feed)
 {
     /// <summary>The name of <see cref="NamesMax"/> in <c>CONFIG</c>.</summary>
     public const string Setting = "tracking-table-max-keys";

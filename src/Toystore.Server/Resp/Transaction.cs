@@ -33,10 +33,10 @@ internal sealed class Transaction(int database)
 
     /// <summary>
     /// True if the transaction may be under way together with other requests of its connection, as a command in the queue of its slot is:
-    /// it is small, names all its keys, and has no commands of the door but messages.
+    /// it is small, names all its keys, and has no commands of the endpoint but messages.
     /// </summary>
     public bool SuitsQueue =>
-        ValueRoom.IsSmall(_bytes)
+        ValueMemory.IsSmall(_bytes)
         && _requests.TrueForAll(static each =>
             each.Command is { IsAlone: false, IsScript: false } and ({ Store: not null } or { FollowsWrites: true })
         );

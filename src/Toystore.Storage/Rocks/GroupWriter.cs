@@ -32,9 +32,9 @@ internal sealed class GroupWriter(
 
     /// <summary>
     /// Writes the shard's part of a group, and sets <see cref="ShardHealth.Trouble"/> if that fails. <paramref name="addsNames"/>: true to
-    /// add some of the names that are missing. For the thread that holds the pen only.
+    /// add some of the names that are missing. For the thread that holds the write lock only.
     /// </summary>
-    public NativeError Write(List<WriteRequest> group, ShardShare share, bool sync, bool addsNames)
+    public NativeError Write(List<WriteRequest> group, ShardSlots share, bool sync, bool addsNames)
     {
         lock (writing)
         {
@@ -78,7 +78,7 @@ internal sealed class GroupWriter(
     /// <summary>Frees the native batch.</summary>
     public void Dispose() => _batch.Dispose();
 
-    private bool MayDefer(List<WriteRequest> group, ShardShare share)
+    private bool MayDefer(List<WriteRequest> group, ShardSlots share)
     {
         var changes = 0;
         var bytes = 0L;
@@ -107,7 +107,7 @@ internal sealed class GroupWriter(
 
     // Returns false if the group has to reach the database at once after all.
     [SkipLocalsInit]
-    private bool TryFillDeferred(List<WriteRequest> group, ShardShare share)
+    private bool TryFillDeferred(List<WriteRequest> group, ShardSlots share)
     {
         Span<byte> buffer = stackalloc byte[StoreKeyBytes.LengthMax];
         var batchHasBody = false;
@@ -170,7 +170,7 @@ internal sealed class GroupWriter(
     }
 
     [SkipLocalsInit]
-    private void Fill(List<WriteRequest> group, ShardShare share, bool addsNames)
+    private void Fill(List<WriteRequest> group, ShardSlots share, bool addsNames)
     {
         if (addsNames)
         {
@@ -229,7 +229,7 @@ internal sealed class GroupWriter(
     }
 
     // Makes a group that is in the log readable, or takes it out of the log again.
-    private NativeError Apply(List<WriteRequest> group, ShardShare share, bool isDeferred)
+    private NativeError Apply(List<WriteRequest> group, ShardSlots share, bool isDeferred)
     {
         if (isDeferred && !_hasVotes && !_hasRemovals && _directKeys.Count == 0)
         {
@@ -246,7 +246,7 @@ internal sealed class GroupWriter(
         return error.Kind == NativeErrorKind.None ? error : error with { WroteNothing = database.Log!.TryTakeBack() };
     }
 
-    private NativeError ApplyDeferred(List<WriteRequest> group, ShardShare share)
+    private NativeError ApplyDeferred(List<WriteRequest> group, ShardSlots share)
     {
         var keepsVotes = _hasVotes && votes.MayKeep(group, share);
         AddWhatDatabaseNeeds(group, share, keepsVotes);
@@ -270,7 +270,7 @@ internal sealed class GroupWriter(
         return error;
     }
 
-    private NativeError ApplyAtOnce(List<WriteRequest> group, ShardShare share)
+    private NativeError ApplyAtOnce(List<WriteRequest> group, ShardSlots share)
     {
         records.Pause(true);
         var error = database.Write(_batch);
@@ -294,7 +294,7 @@ internal sealed class GroupWriter(
     // Adds a deferred group's removals of what the database may have, and its votes unless they are kept. This is decided only now, since
     // a record may have been saved while the log was synced.
     [SkipLocalsInit]
-    private void AddWhatDatabaseNeeds(List<WriteRequest> group, ShardShare share, bool keepsVotes)
+    private void AddWhatDatabaseNeeds(List<WriteRequest> group, ShardSlots share, bool keepsVotes)
     {
         Span<byte> buffer = stackalloc byte[StoreKeyBytes.LengthMax];
         foreach (var request in group)
@@ -320,7 +320,7 @@ internal sealed class GroupWriter(
         }
     }
 
-    private void Defer(List<WriteRequest> group, ShardShare share)
+    private void Defer(List<WriteRequest> group, ShardSlots share)
     {
         using (unsavedNames.Add(_newKeys))
         {
@@ -328,7 +328,7 @@ internal sealed class GroupWriter(
         }
     }
 
-    private void ApplyToTable(List<WriteRequest> group, ShardShare share, bool areSaved)
+    private void ApplyToTable(List<WriteRequest> group, ShardSlots share, bool areSaved)
     {
         foreach (var request in group)
         {

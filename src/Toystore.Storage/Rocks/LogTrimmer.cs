@@ -42,7 +42,7 @@ internal sealed class LogTrimmer(
         }
     }
 
-    /// <summary>Gives back the room that the log takes, unless that is little. For the thread that holds the pen only.</summary>
+    /// <summary>Gives back the room that the log takes, unless that is little. For the thread that holds the write lock only.</summary>
     public void TrimLog()
     {
         if (database.Log?.Length >= tuning.LogBytesMin / 16)

@@ -16,7 +16,7 @@ namespace Toystore.Storage.Rocks;
 /// <param name="share">The slots of the shard.</param>
 /// <param name="writtenBytes">Returns the bytes that were written to the shard since it was opened.</param>
 /// <param name="time">The clock.</param>
-internal sealed class ReclaimPolicy(SlotTrees trees, ShardShare share, Func<long> writtenBytes, TimeProvider time)
+internal sealed class ReclaimPolicy(SlotTrees trees, ShardSlots share, Func<long> writtenBytes, TimeProvider time)
 {
     // Longer than the wait between the sweep of expired collections and the purge of their elements.
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(5);

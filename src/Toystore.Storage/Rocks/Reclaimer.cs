@@ -24,7 +24,7 @@ internal sealed unsafe class Reclaimer(ShardDatabase database, Tuning tuning, Lo
     /// <summary>Notes that the disk has its reserve again.</summary>
     public void NoteRoom() => _hasFailedToReclaim = false;
 
-    /// <summary>Notes a removal, and has all files merged in the background if that is worth it. Requires the pen.</summary>
+    /// <summary>Notes a removal, and has all files merged in the background if that is worth it. Requires the write lock.</summary>
     /// <param name="isUrgent">True if the disk is full.</param>
     /// <param name="reclaiming">The limits of the merge.</param>
     public void Reclaim(bool isUrgent, Reclaiming reclaiming)

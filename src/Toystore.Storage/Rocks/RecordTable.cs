@@ -96,7 +96,7 @@ internal sealed unsafe partial class RecordTable(long bytesMax)
 
     /// <summary>Fetches the entries of those keys that belong to a shard into the processor's cache.</summary>
     [SkipLocalsInit]
-    public void Prefetch(ReadOnlySpan<Key> keys, ShardShare share)
+    public void Prefetch(ReadOnlySpan<Key> keys, ShardSlots share)
     {
         Span<int> hashes = stackalloc int[PrefetchedAtOnce];
         for (var next = 0; next < keys.Length; )
@@ -148,7 +148,7 @@ internal sealed unsafe partial class RecordTable(long bytesMax)
     /// Takes the changes of a batch that belong to a shard, all at one moment. <paramref name="areSaved"/>: true if the database has them;
     /// otherwise it may lack those that suit the table.
     /// </summary>
-    public void Write(ReadOnlySpan<StoreChange> changes, ShardShare share, bool areSaved)
+    public void Write(ReadOnlySpan<StoreChange> changes, ShardSlots share, bool areSaved)
     {
         lock (_lock)
         {

@@ -132,7 +132,7 @@ internal sealed class Shard : IDisposable
     public void Release(ShardSnapshot snapshot) => _snapshots.Release(snapshot);
 
     /// <inheritdoc cref="GroupWriter.Write"/>
-    public NativeError Write(List<WriteRequest> group, ShardShare share, bool sync, bool addsNames) =>
+    public NativeError Write(List<WriteRequest> group, ShardSlots share, bool sync, bool addsNames) =>
         _writer.Write(group, share, sync, addsNames);
 
     /// <inheritdoc cref="ShardDatabase.SyncAhead"/>

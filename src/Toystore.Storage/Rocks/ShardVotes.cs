@@ -21,7 +21,7 @@ internal sealed class ShardVotes(ShardDatabase database, RecordSaver saver, Shar
 
     /// <summary>True if all votes that a group writes are new, and fit into memory.</summary>
     [SkipLocalsInit]
-    public bool MayKeep(List<WriteRequest> group, ShardShare share)
+    public bool MayKeep(List<WriteRequest> group, ShardSlots share)
     {
         Span<byte> buffer = stackalloc byte[StoreKeyBytes.LengthMax];
         var count = 0;
@@ -50,7 +50,7 @@ internal sealed class ShardVotes(ShardDatabase database, RecordSaver saver, Shar
     /// <summary>
     /// Applies a batch to the unsaved votes. <paramref name="areKept"/>: true if the database was not given the votes that it writes.
     /// </summary>
-    public void Apply(StoreBatch batch, ShardShare share, bool areKept)
+    public void Apply(StoreBatch batch, ShardSlots share, bool areKept)
     {
         foreach (ref readonly var change in batch.Changes)
         {

@@ -14,16 +14,17 @@ namespace Toystore.Storage.Rocks;
 /// With one caller a write costs one sync; with 64 it costs a 64th of one. RocksDB's own group commit was measured at a sixth of this,
 /// because every caller needs a thread there. A group in which no request asks for <see cref="Durability.Fsync"/> is not synced.
 /// <para>
-/// A write that need not be synced takes a few microseconds, less than waking a thread for it. So the thread that holds the <em>pen</em>
-/// writes. Usually that is the writer thread. But a caller of such a write that finds the pen free and no sync waiting takes the pen and
-/// writes at once. It also writes the next few groups that gather in the meantime, as long as none of them needs a sync.
+/// A write that need not be synced takes a few microseconds, less than waking a thread for it. So the thread that holds the <em>write
+/// lock</em> writes. Usually that is the writer thread. But a caller of such a write that finds the write lock free and no sync waiting
+/// takes the write lock and writes at once. It also writes the next few groups that gather in the meantime, as long as none of them needs a
+/// sync.
 /// </para>
 /// <para>
 /// The node syncs its own state about once a second, which takes along all that clients have written without a sync. These would stand
-/// still for tens of milliseconds. So such a request is <em>postponed</em>: the writer thread first syncs the log without the pen.
+/// still for tens of milliseconds. So such a request is <em>postponed</em>: the writer thread first syncs the log without the write lock.
 /// </para>
 /// <para>
-/// The thread that holds the pen is also the one writer of the trees of the shard's slots (<see cref="SlotTrees"/>), and runs visits
+/// The thread that holds the write lock is also the one writer of the trees of the shard's slots (<see cref="SlotTrees"/>), and runs visits
 /// between two groups.
 /// </para>
 /// </remarks>
@@ -39,9 +40,9 @@ internal sealed partial class ShardWriter
     private static readonly TimeSpan NamesPauseWithoutRoom = TimeSpan.FromSeconds(1);
 
     private readonly Shard _shard;
-    private readonly ShardShare _share;
+    private readonly ShardSlots _share;
     private readonly SlotTrees _trees;
-    private readonly DiskRoom _room;
+    private readonly FreeSpace _room;
     private readonly long _reserve;
     private readonly Reclaiming _reclaiming;
     private readonly WriteTally _tally;
@@ -49,8 +50,8 @@ internal sealed partial class ShardWriter
     private readonly Thread _thread;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    // Guards _waiting, _postponed, _visitsWaiting, _syncsWaiting, _lookAgain, _ending and _penTaken. The thread that took the pen owns
-    // _group and _visits.
+    // Guards _waiting, _postponed, _visitsWaiting, _syncsWaiting, _lookAgain, _ending and _isWriteLockHeld. The thread that took the write
+    // lock owns _group and _visits.
     private readonly object _lock = new();
     private readonly Queue<WriteRequest> _waiting = new();
     private readonly Queue<WriteRequest> _postponed = new();
@@ -61,9 +62,9 @@ internal sealed partial class ShardWriter
     private int _syncsWaiting;
     private bool _lookAgain;
     private bool _ending;
-    private bool _penTaken;
+    private bool _isWriteLockHeld;
 
-    public ShardWriter(Shard shard, ShardShare share, SlotTrees trees, DiskRoom room, long reserve, TimeProvider time)
+    public ShardWriter(Shard shard, ShardSlots share, SlotTrees trees, FreeSpace room, long reserve, TimeProvider time)
     {
         _shard = shard;
         _share = share;
@@ -122,9 +123,9 @@ internal sealed partial class ShardWriter
                 return; // until WriteWaiting, unless another thread writes it before
             }
 
-            if (_penTaken || NeedsThread)
+            if (_isWriteLockHeld || NeedsThread)
             {
-                if (!_penTaken)
+                if (!_isWriteLockHeld)
                 {
                     Monitor.Pulse(_lock);
                 }
@@ -143,9 +144,9 @@ internal sealed partial class ShardWriter
     {
         lock (_lock)
         {
-            if (_penTaken || _waiting.Count == 0)
+            if (_isWriteLockHeld || _waiting.Count == 0)
             {
-                return; // whoever has the pen looks again at what waits
+                return; // whoever has the write lock looks again at what waits
             }
 
             if (NeedsThread)
@@ -166,19 +167,19 @@ internal sealed partial class ShardWriter
         for (var group = 1; WriteHere(continues, mayGoOn: group < GroupsByOneCaller); group++) { }
     }
 
-    // Writes the group that the caller has taken. Returns true if the caller then has the pen again, with another group.
+    // Writes the group that the caller has taken. Returns true if the caller then has the write lock again, with another group.
     private bool WriteHere(bool continues, bool mayGoOn)
     {
         WriteAndSettle(continues);
         lock (_lock)
         {
-            if (!_penTaken && mayGoOn && _waiting.Count > 0 && !NeedsThread)
+            if (!_isWriteLockHeld && mayGoOn && _waiting.Count > 0 && !NeedsThread)
             {
                 TakeGroup();
                 return true;
             }
 
-            if (!_penTaken && (_waiting.Count > 0 || _visitsWaiting.Count > 0 || _lookAgain || _ending))
+            if (!_isWriteLockHeld && (_waiting.Count > 0 || _visitsWaiting.Count > 0 || _lookAgain || _ending))
             {
                 Monitor.Pulse(_lock);
             }
@@ -251,15 +252,15 @@ internal sealed partial class ShardWriter
         _ended.SetResult();
     }
 
-    // Returns false at the end. Otherwise the thread has the pen and a group, or requests are postponed.
+    // Returns false at the end. Otherwise the thread has the write lock and a group, or requests are postponed.
     private bool WaitForWork(out bool hasPen)
     {
         lock (_lock)
         {
             hasPen = false;
-            while (_postponed.Count == 0 && (_penTaken || (_waiting.Count == 0 && _visitsWaiting.Count == 0 && !_lookAgain)))
+            while (_postponed.Count == 0 && (_isWriteLockHeld || (_waiting.Count == 0 && _visitsWaiting.Count == 0 && !_lookAgain)))
             {
-                if (_ending && !_penTaken)
+                if (_ending && !_isWriteLockHeld)
                 {
                     return false;
                 }
@@ -268,7 +269,7 @@ internal sealed partial class ShardWriter
                 {
                     Monitor.Wait(_lock);
                 }
-                else if (!Monitor.Wait(_lock, _namesPause) && !_penTaken)
+                else if (!Monitor.Wait(_lock, _namesPause) && !_isWriteLockHeld)
                 {
                     break;
                 }
@@ -285,10 +286,10 @@ internal sealed partial class ShardWriter
         }
     }
 
-    // Takes the pen and the next group. Requires the lock, and a free pen.
+    // Takes the write lock and the next group. Requires the lock, and a free write lock.
     private void TakeGroup()
     {
-        _penTaken = true;
+        _isWriteLockHeld = true;
         while (_visitsWaiting.TryDequeue(out var visit))
         {
             _visits.Add(visit);
@@ -333,7 +334,7 @@ internal sealed partial class ShardWriter
             _group.Clear();
             lock (_lock)
             {
-                _penTaken = false;
+                _isWriteLockHeld = false;
                 if (!isWhole)
                 {
                     Monitor.Pulse(_lock); // the write threw, so another thread has to take the next group

@@ -3,7 +3,7 @@ using System.Threading.Tasks.Sources;
 namespace Toystore.Storage.Rocks;
 
 /// <summary>The limit for the writes that wait in a store, with a pool of requests.</summary>
-internal sealed class WriteQueue(long bytesMax, int batchesMax) : WriteRoom(bytesMax, batchesMax)
+internal sealed class WriteQueue(long bytesMax, int batchesMax) : WriteCapacity(bytesMax, batchesMax)
 {
     private const int SpareMax = 1024;
 

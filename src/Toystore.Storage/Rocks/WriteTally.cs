@@ -1,8 +1,8 @@
 namespace Toystore.Storage.Rocks;
 
 /// <summary>
-/// The counts of what a shard's writer has written. The thread that holds the pen adds to them, and any thread may read them. There is no
-/// lock, because the numbers need not be of the same moment.
+/// The counts of what a shard's writer has written. The thread that holds the write lock adds to them, and any thread may read them. There
+/// is no lock, because the numbers need not be of the same moment.
 /// </summary>
 internal sealed class WriteTally(TimeProvider time)
 {

@@ -189,7 +189,7 @@ public sealed class AccessTests : RealProcessTests
         var node = Keep(RunningProcess.Toystore([], words, Token));
         var address = $"https://127.0.0.1:{ports[1]}";
         using var stranger = Browser(authority, null);
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "the node is ready",
             async () =>
             {
@@ -229,7 +229,7 @@ public sealed class AccessTests : RealProcessTests
                 Nodes = [new Uri(address)],
                 Token = Token,
                 Tls = new() { CertificateChainPolicy = Trust(authority) },
-                ListTimeout = Patience.Limit,
+                ListTimeout = Polling.Limit,
             }
         );
         using var other = Browser(authority, authority.Issue("other", DateTimeOffset.UtcNow.AddDays(2)));
@@ -242,7 +242,7 @@ public sealed class AccessTests : RealProcessTests
 
         // Renewed while it runs.
         authority.Issue("server", DateTimeOffset.UtcNow.AddDays(5));
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "the new certificate is shown",
             async () => (await ShownUntilAsync(ports[1], authority)) > DateTime.Now.AddDays(4),
             Cancel

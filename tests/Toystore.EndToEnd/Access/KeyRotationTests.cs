@@ -44,7 +44,7 @@ public sealed class KeyRotationTests : RealProcessTests
             }
 
             var before = written.ToArray();
-            await Patience.UntilAsync("work goes on", () => (written[0] > before[0] && written[1] > before[1]) || work.IsCompleted, Cancel);
+            await Polling.UntilAsync("work goes on", () => (written[0] > before[0] && written[1] > before[1]) || work.IsCompleted, Cancel);
         }
 
         await stopping.CancelAsync();

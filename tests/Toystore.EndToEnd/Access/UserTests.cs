@@ -100,7 +100,7 @@ public sealed partial class UserTests : RealProcessTests
         var secret = (await UserAsync(cluster[2], "add", "shop", "--role", "writer", "--keys", "shop:*")).Expect(0).Output.Trim();
         foreach (var node in cluster.Nodes)
         {
-            await Patience.UntilAsync(
+            await Polling.UntilAsync(
                 $"{node.Id} knows shop",
                 async () => await AskAsync(http, node, "/v1/access/me", $"shop:{secret}") == HttpStatusCode.OK,
                 Cancel
@@ -143,7 +143,7 @@ public sealed partial class UserTests : RealProcessTests
                 Nodes = [cluster[2].Http],
                 User = "ada",
                 Secret = admin,
-                ListTimeout = Patience.Limit,
+                ListTimeout = Polling.Limit,
             }
         );
         Assert.Empty((await operators.UsersAsync(Cancel)).TakeTokens);
@@ -155,7 +155,7 @@ public sealed partial class UserTests : RealProcessTests
         var alone = Keep(
             RunningProcess.Toystore(cluster[2].ServeWords("--data", cluster[2].DataDirectory, "--http", $"0.0.0.0:{cluster[2].HttpPort}"))
         );
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "n2 knows ada",
             async () =>
                 alone.IsRunning
@@ -303,7 +303,7 @@ public sealed partial class UserTests : RealProcessTests
         public Task UntilVisitedAsync(Task visiting)
         {
             var before = Volatile.Read(ref _rounds);
-            return Patience.UntilAsync(
+            return Polling.UntilAsync(
                 "all nodes were asked",
                 () => visiting.IsCompleted || Volatile.Read(ref _rounds) > before + 1,
                 Cancel

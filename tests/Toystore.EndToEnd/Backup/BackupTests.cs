@@ -50,7 +50,7 @@ public sealed class BackupTests : RealProcessTests
         var done = new ConcurrentQueue<int>();
         using var loading = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
         var load = LoadAsync(client, done, loading.Token);
-        await Patience.UntilAsync("there are keys", () => done.Count > 300, Cancel);
+        await Polling.UntilAsync("there are keys", () => done.Count > 300, Cancel);
         var before = done.ToList();
 
         // Its first node is the one that is killed.

@@ -24,7 +24,7 @@ public sealed class CachingTests : RealProcessTests
         Task<string> AskAsync(int shop, string path) => browser.GetStringAsync(new Uri($"http://127.0.0.1:{port + shop}{path}"), Cancel);
         foreach (var shop in (int[])[1, 2, 3])
         {
-            await Patience.UntilAsync(
+            await Polling.UntilAsync(
                 $"shop {shop} is open",
                 async () => await StatusAsync(browser, port + shop) == HttpStatusCode.OK,
                 Cancel
@@ -44,13 +44,13 @@ public sealed class CachingTests : RealProcessTests
             [await AskAsync(1, "/prices/tea"), await AskAsync(2, "/prices/tea"), await AskAsync(3, "/prices/tea")]
         );
         (await browser.PutAsync(new Uri($"http://127.0.0.1:{port + 1}/prices/tea/7"), null, Cancel)).EnsureSuccessStatusCode();
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "all shops have heard of the new price",
             async () => (await AskAsync(2, "/prices/tea"), await AskAsync(3, "/prices/tea")) == ("7", "7"),
             Cancel
         );
         (await browser.DeleteAsync(new Uri($"http://127.0.0.1:{port + 2}/prices"), Cancel)).EnsureSuccessStatusCode();
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "all shops have heard that prices are gone",
             async () => (await AskAsync(1, "/prices/tea"), await AskAsync(3, "/prices/tea")) == ("3", "3"),
             Cancel
@@ -73,7 +73,7 @@ public sealed class CachingTests : RealProcessTests
 
         // HybridCache stores what it has made after it has answered, and that write could come after those below.
         var shared = first.GetRequiredService<IDistributedCache>();
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "the cluster has all that was made",
             async () => !(await Task.WhenAll(Enumerable.Range(0, Keys).Select(i => shared.GetAsync($"k{i}", Cancel)))).Contains(null),
             Cancel
@@ -85,7 +85,7 @@ public sealed class CachingTests : RealProcessTests
             await one.SetAsync($"k{i}", $"set {i}", tags: ["even"], cancellationToken: Cancel);
         }
 
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "the other instance shows what was set",
             async () =>
                 (await ReadAllAsync(other)).Where((_, i) => i % 2 == 0).All(value => value.StartsWith("set", StringComparison.Ordinal)),
@@ -96,7 +96,7 @@ public sealed class CachingTests : RealProcessTests
         );
 
         await other.RemoveByTagAsync("even", Cancel);
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "the first instance has forgotten the tag",
             async () => (await ReadAllAsync(one)).All(value => value.StartsWith("made", StringComparison.Ordinal)),
             Cancel

@@ -47,7 +47,7 @@ public sealed partial class EvictingCacheTests : RealProcessTests
         var node = $"127.0.0.1:{cluster[1].HttpPort}";
         (await ToystoreAsync("cluster", "cache", "set", "--prefix", "page:", "1MiB", "--node", node)).Expect(0);
         using var client = await RawRedis.ConnectAsync(cluster[1].RedisPort, Cancel);
-        await Patience.UntilAsync("a refresh in the cache is skipped", () => KeepsExpiry("page:1", seconds: 100_500), Cancel);
+        await Polling.UntilAsync("a refresh in the cache is skipped", () => KeepsExpiry("page:1", seconds: 100_500), Cancel);
         Assert.False(KeepsExpiry("page:2", seconds: 102_000));
         Assert.False(KeepsExpiry("order:1", seconds: 100_500));
         Assert.Equal(":0\r\n", client.Ask(["EXPIRE", "page:missing", "100"]));

@@ -70,7 +70,7 @@ public sealed class ElasticTests : RealProcessTests
         (await cluster[1].RunAsync("cluster", "remove", "n6", "--yes")).Expect(0);
         await UntilMembersAsync(cluster[1], "n1", "n4", "n7");
         n6.Start();
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "n6 has heard that it is no member any more",
             () => n6.Process.Text.Contains("n6 was removed from the cluster", StringComparison.Ordinal),
             Cancel
@@ -98,7 +98,7 @@ public sealed class ElasticTests : RealProcessTests
         Task WorkAsync()
         {
             var until = load.Requests + 500;
-            return Patience.UntilAsync(
+            return Polling.UntilAsync(
                 "more work is done",
                 () => load.Requests > until || clients.Exists(client => client.IsCompleted),
                 Cancel
@@ -131,7 +131,7 @@ public sealed class ElasticTests : RealProcessTests
     private static async Task UntilMembersAsync(RealNode node, params string[] members)
     {
         using var client = node.Connect();
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             $"the members are {string.Join(", ", members)} and nothing moves",
             async () =>
                 await client.MovesAsync(Cancel) is { Settled: true } moves

@@ -74,12 +74,12 @@ public sealed class JoinTests : RealProcessTests
 
         second.Start();
         var refusal = $"Another process runs as n3, at {member.PeerAddress}";
-        await Patience.UntilAsync("the second n3 is refused", () => second.Text.Contains(refusal, StringComparison.Ordinal), Cancel);
+        await Polling.UntilAsync("the second n3 is refused", () => second.Text.Contains(refusal, StringComparison.Ordinal), Cancel);
         (await second.RunAsync("get", "key")).Expect(4);
         Assert.Equal("value", (await member.RunAsync("get", "key")).Expect(0).Output);
 
         (await cluster[1].RunAsync("cluster", "address", "n3", second.PeerAddress)).Expect(0);
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "the first n3 stands down",
             () => member.Text.Contains("no longer serves requests", StringComparison.Ordinal),
             Cancel
@@ -102,7 +102,7 @@ public sealed class JoinTests : RealProcessTests
         Directory.Move(cluster[4].DataDirectory, newcomer.DataDirectory);
         await newcomer.StartAsync(Cancel);
         var aside = Assert.Single(Directory.GetDirectories(newcomer.DataDirectory, "was-n4-*"));
-        await Patience.UntilAsync("all that n4 had is offered", () => File.Exists(Path.Combine(aside, "OFFERED")), Cancel);
+        await Polling.UntilAsync("all that n4 had is offered", () => File.Exists(Path.Combine(aside, "OFFERED")), Cancel);
 
         Assert.Contains("n5 joined", (await cluster[1].RunAsync("topology", "history")).Expect(0).Output, StringComparison.Ordinal);
         (await newcomer.RunAsync("get", "deleted")).Expect(3);

@@ -171,7 +171,7 @@ public sealed class ConsoleTests : RealProcessTests
         await visit.SeesAsync("unless you change it");
         await visit.Page.GetByLabel("Value", new() { Exact = true }).FillAsync("bread");
         await visit.Button("Save").ClickAsync();
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "it is saved",
             async () =>
                 await client.GetAsync("cart:7", cancellationToken: Cancel) is ReadOutcome.Found([{ ExpiresAt: { } at } value], _)

@@ -138,7 +138,7 @@ public sealed class PlayTests : LocalClusterTests
         Task UntilCountAsync(string state, int count) =>
             Assertions
                 .Expect(visit.Page.GetByRole(AriaRole.Cell, new() { Name = state, Exact = true }))
-                .ToHaveCountAsync(count, new() { Timeout = (float)Patience.Limit.TotalMilliseconds });
+                .ToHaveCountAsync(count, new() { Timeout = (float)Polling.Limit.TotalMilliseconds });
     }
 
     private static async Task UseAsync(Browser.Visit visit, string node, string button, string answer)

@@ -112,7 +112,7 @@ public sealed class ApiServerTests : DeploymentTests
             Keep(RunningProcess.Start(etcd, ofEtcd, directory: Root)),
             Keep(RunningProcess.Start(server, ofServer, directory: Root)),
         ];
-        await Patience.UntilAsync("the API server is ready", IsReadyAsync, Cancel);
+        await Polling.UntilAsync("the API server is ready", IsReadyAsync, Cancel);
 
         async ValueTask<bool> IsReadyAsync()
         {

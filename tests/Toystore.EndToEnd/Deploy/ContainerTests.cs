@@ -69,7 +69,7 @@ public sealed class ContainerTests(ContainerTests.Built built) : RealProcessTest
         await RunAsync(host, names, StartPodAsync, async () =>
         {
             var more = Keep(await StartPodAsync("toystore-3.toystore"));
-            await Patience.UntilAsync(
+            await Polling.UntilAsync(
                 "it is a member",
                 async () => (await AskAsync(host, 3, "status")).Output.Contains("n4", StringComparison.Ordinal) || !more.IsRunning,
                 Cancel
@@ -126,7 +126,7 @@ public sealed class ContainerTests(ContainerTests.Built built) : RealProcessTest
             containers.Add(Keep(await start(name)));
         }
 
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "all are well, or one has ended",
             async () => !containers.TrueForAll(container => container.IsRunning) || (await AskAsync(host, 0, "status")).ExitCode == 0,
             Cancel

@@ -146,7 +146,7 @@ public abstract class DeploymentTests : RealProcessTests
     protected async Task ProbeAsync(string address, string path)
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        await Patience.UntilAsync($"{address}{path} answers", AnswersAsync, Cancel);
+        await Polling.UntilAsync($"{address}{path} answers", AnswersAsync, Cancel);
 
         async ValueTask<bool> AnswersAsync()
         {

@@ -74,7 +74,7 @@ public sealed class HelmChartTests : DeploymentTests
         var place = Path.Combine(Root, "backups");
         var keyFile = Path.Combine(Root, "backup.key");
         await File.WriteAllBytesAsync(keyFile, key, Cancel);
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "the claim has an encrypted backup",
             async () => (await ToystoreAsync("backup", "verify", place, "--backup-key", keyFile)).ExitCode == 0,
             Cancel

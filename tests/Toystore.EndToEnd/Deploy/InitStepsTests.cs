@@ -118,7 +118,7 @@ public sealed class InitStepsTests : DeploymentTests
 
         var redisOptions = ConfigurationOptions.Parse(lines[^1]);
         redisOptions.TrustIssuer(options.Ca!);
-        redisOptions.ConnectTimeout = redisOptions.AsyncTimeout = (int)Patience.Limit.TotalMilliseconds;
+        redisOptions.ConnectTimeout = redisOptions.AsyncTimeout = (int)Polling.Limit.TotalMilliseconds;
         await using var redis = await ConnectionMultiplexer.ConnectAsync(redisOptions);
         Assert.Equal("hello", await redis.GetDatabase().StringGetAsync("greeting"));
 

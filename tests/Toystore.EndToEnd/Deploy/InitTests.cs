@@ -47,7 +47,7 @@ public sealed class InitTests : RealProcessTests
         }
 
         var token = environment.Single(variable => variable.Key == "TOYSTORE_TOKEN").Value;
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "all three are well",
             async () => (await AskAsync(token, "status", "--node", hosts[0] + ":8101")).ExitCode == 0,
             Cancel

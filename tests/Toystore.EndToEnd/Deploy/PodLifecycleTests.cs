@@ -59,7 +59,7 @@ public sealed class PodLifecycleTests : DeploymentTests
         (await InPodAsync(0, "put", "greeting", "hello", Patient)).Expect(0);
 
         var adding = Scale(4);
-        await Patience.UntilAsync("the script asks for a pod", () => Replicas() == "4" || !adding.IsRunning, Cancel);
+        await Polling.UntilAsync("the script asks for a pod", () => Replicas() == "4" || !adding.IsRunning, Cancel);
         var added = StartPod(_objects, 3);
         (await adding.EndAsync(Cancel)).Expect(0);
         Assert.Equal("n1 toystore-0, n2 toystore-1, n3 toystore-2, n4 toystore-3", await MembersAsync());
@@ -67,7 +67,7 @@ public sealed class PodLifecycleTests : DeploymentTests
         Assert.Equal(4, (int)(await KustomizeAsync())["StatefulSet/toystore"].At("spec/replicas"));
 
         (await InPodAsync(0, "cluster", "leave", "n2", "--watch")).Expect(0);
-        await Patience.UntilAsync("n2 knows that it has left", async () => await StatusAsync(1, Probe) == HttpStatusCode.Gone, Cancel);
+        await Polling.UntilAsync("n2 knows that it has left", async () => await StatusAsync(1, Probe) == HttpStatusCode.Gone, Cancel);
         await StopAsync(pods[1]);
         StartPod(_objects, 1);
         await ProbeAsync($"{HostOf(1)}:8101", Probe);

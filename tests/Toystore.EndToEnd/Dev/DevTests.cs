@@ -25,8 +25,8 @@ public sealed class DevTests : LocalClusterTests
         );
 
         Assert.Contains("n3", (await ToystoreAsync("dev", "kill", "n3", "--data", Data)).Expect(0).Output, StringComparison.Ordinal);
-        await Patience.UntilAsync("n3 is gone", () => !IsRunning("n3"), Cancel);
-        await Patience.UntilAsync("dev says so", () => dev.Text.Contains("has exited.", StringComparison.Ordinal), Cancel);
+        await Polling.UntilAsync("n3 is gone", () => !IsRunning("n3"), Cancel);
+        await Polling.UntilAsync("dev says so", () => dev.Text.Contains("has exited.", StringComparison.Ordinal), Cancel);
         Assert.Contains(
             "1 of 5 nodes cannot be reached (n3)",
             (await ToystoreAsync("status", "--node", members[0].Http)).Expect(1).Output,
@@ -36,7 +36,7 @@ public sealed class DevTests : LocalClusterTests
 
         (await ToystoreAsync("dev", "start", "n3", "--data", Data)).Expect(0);
         Assert.Equal("value", (await ToystoreAsync("get", "key", "--node", members[2].Http)).Expect(0).Output);
-        await Patience.UntilAsync("dev says so", () => dev.Text.Contains("n3 runs again", StringComparison.Ordinal), Cancel);
+        await Polling.UntilAsync("dev says so", () => dev.Text.Contains("n3 runs again", StringComparison.Ordinal), Cancel);
         var processes = members.Select(member => ProcessOf(member.Id)).ToList();
 
         dev.Interrupt();
@@ -56,7 +56,7 @@ public sealed class DevTests : LocalClusterTests
         var dev = Keep(
             RunningProcess.Toystore([], ["dev", "--nodes", "1", "--n", "1", "--data", Data, "--port-offset", $"{Offset}"], Tokens)
         );
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "dev has started",
             () => dev.Text.Contains("Ctrl-C stops", StringComparison.Ordinal) || !dev.IsRunning,
             Cancel
@@ -86,7 +86,7 @@ public sealed class DevTests : LocalClusterTests
             (await ToystoreAsync("topology", "history", "--node", members[0].Http)).Expect(0).Output,
             StringComparison.Ordinal
         );
-        await Patience.UntilAsync("dev says so", () => dev.Text.Contains("n6 was added", StringComparison.Ordinal), Cancel);
+        await Polling.UntilAsync("dev says so", () => dev.Text.Contains("n6 was added", StringComparison.Ordinal), Cancel);
         dev.Interrupt();
         (await dev.EndAsync(Cancel)).Expect(0);
         var again = await StartAsync();
@@ -183,7 +183,7 @@ public sealed class DevTests : LocalClusterTests
         var processes = Members().Select(member => ProcessOf(member.Id)).ToList();
         Assert.All(processes, process => Assert.True(IsAlive(process)));
         await dev.KillAsync();
-        await Patience.UntilAsync("all nodes have ended", () => !processes.Exists(IsAlive), Cancel);
+        await Polling.UntilAsync("all nodes have ended", () => !processes.Exists(IsAlive), Cancel);
     }
 
     /// <summary>Waits until a node holds another one alive, or dead.</summary>
@@ -192,7 +192,7 @@ public sealed class DevTests : LocalClusterTests
         using var client = new ToystoreHttpClient(
             new ToystoreHttpOptions { Nodes = [new Uri($"http://{Members()[place].Http}")], RingInterval = null }
         );
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             $"{id} is held {state}",
             async () => (await client.StatusAsync(Cancel)).Members.Single(member => member.Id == id).Membership?.State == state,
             Cancel
@@ -241,7 +241,7 @@ public sealed class DevTests : LocalClusterTests
         var reads = Tags.SelectMany(tag =>
             (string[])[$"SMEMBERS {tag}set", $"HKEYS {tag}hash", $"ZRANGE {tag}sorted 0 -1", $"LRANGE {tag}list 0 -1"]
         );
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             $"n{node + 1} shows what both sides have added",
             () => reads.All(read => RedisComparison.Sorted(redis.Ask(read.Split(' '))) == "*2\r\n$4\r\nleft\r\n$5\r\nright\r\n"),
             Cancel

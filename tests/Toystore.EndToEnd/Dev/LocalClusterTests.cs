@@ -31,7 +31,7 @@ public abstract class LocalClusterTests : RealProcessTests
                 environment: HasManyProcessors ? [RealNode.ManyProcessors, .. environment] : environment
             )
         );
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "dev has started its nodes",
             () => dev.Text.Contains("Ctrl-C stops", StringComparison.Ordinal) || !dev.IsRunning,
             Cancel

@@ -39,7 +39,7 @@ public sealed class ReadmeTests : RealProcessTests
                 directory: Dotnet.Repository
             )
         );
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "./run has started its nodes",
             () => run.Text.Contains("Ctrl-C stops", StringComparison.Ordinal) || !run.IsRunning,
             Cancel

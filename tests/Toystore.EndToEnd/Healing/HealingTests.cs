@@ -70,12 +70,12 @@ public sealed class HealingTests : RealProcessTests
         await UntilComparedAsync(wiped);
         Took("n3: until it has been given back all that those have whom it can reach, under load");
 
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "n5 has been cut off long enough",
             () => TimeProvider.System.GetElapsedTime(cutAt) > CutFor || clients.IsCompleted,
             Cancel
         );
-        await network.MendAsync(Cancel);
+        await network.RepairAsync(Cancel);
         _times.Add($"n5 was cut off for {TimeProvider.System.GetElapsedTime(cutAt).TotalSeconds:0} s");
         Begin();
         foreach (var node in cluster.Nodes)
@@ -113,14 +113,14 @@ public sealed class HealingTests : RealProcessTests
     private static Task WorkAsync(Load load, Task clients)
     {
         var until = load.Requests + 500;
-        return Patience.UntilAsync("more work is done", () => load.Requests > until || clients.IsCompleted, Cancel);
+        return Polling.UntilAsync("more work is done", () => load.Requests > until || clients.IsCompleted, Cancel);
     }
 
     // It has merged from enough others: from both other owners of a slot, so not before all of them are there.
     private static async Task UntilKnowingAsync(RealNode node)
     {
         using var client = node.Connect();
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             $"{node.Id} knows all its slots",
             async () =>
                 (await client.RepairAsync(cancellationToken: Cancel)).Members.SingleOrDefault(member => member.Id == node.Id)
@@ -134,7 +134,7 @@ public sealed class HealingTests : RealProcessTests
     private static async Task UntilComparedAsync(RealNode node)
     {
         using var client = node.Connect();
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             $"{node.Id} has been compared with all others to the end",
             async () =>
                 (await client.RepairAsync(cancellationToken: Cancel)).Members.SingleOrDefault(member => member.Id == node.Id) is { } own

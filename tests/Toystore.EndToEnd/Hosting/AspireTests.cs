@@ -141,6 +141,6 @@ public sealed class AspireTests : RealProcessTests
     {
         host.Interrupt();
         (await host.EndAsync(Cancel)).Expect(0);
-        await Patience.UntilAsync("the nodes have stopped", () => ProcessWith($"TOYSTORE_DATA={Data}").Id == 0, Cancel);
+        await Polling.UntilAsync("the nodes have stopped", () => ProcessWith($"TOYSTORE_DATA={Data}").Id == 0, Cancel);
     }
 }

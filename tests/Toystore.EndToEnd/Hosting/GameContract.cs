@@ -23,7 +23,7 @@ internal sealed class GameContract(HttpClient game)
     public async Task CheckAsync(Func<Task> fault)
     {
         await VisitAsync();
-        using var limit = new CancellationTokenSource(Patience.Limit);
+        using var limit = new CancellationTokenSource(Polling.Limit);
         await PostAsync("/carts/ann/eggs");
         await using var carts = SseParser
             .Create(await game.GetStreamAsync("/carts", Cancel))
@@ -50,7 +50,7 @@ internal sealed class GameContract(HttpClient game)
     /// <summary>Waits until the game is healthy, and checks that it has counted every visit.</summary>
     public async Task VisitAsync()
     {
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "the game is healthy",
             async () =>
             {
@@ -85,7 +85,7 @@ internal sealed class GameContract(HttpClient game)
     private async Task<string> SendAsync(HttpMethod method, string path)
     {
         var text = "";
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             $"{path} succeeds",
             async () =>
             {

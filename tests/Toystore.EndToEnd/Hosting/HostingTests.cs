@@ -39,7 +39,7 @@ public sealed class HostingTests : RealProcessTests
         // Whoever starts first finds the others closed, and asks them for nothing until it has heard of them.
         foreach (var view in hosts.Select(host => host.Services.GetRequiredService<IClusterView>()))
         {
-            await Patience.UntilAsync("all hosts have met", async () => (await view.StatusAsync(Cancel)).Healthy, Cancel);
+            await Polling.UntilAsync("all hosts have met", async () => (await view.StatusAsync(Cancel)).Healthy, Cancel);
         }
 
         var written = Expect.Done(
@@ -140,7 +140,7 @@ public sealed class HostingTests : RealProcessTests
         );
         listener.Start();
         await host.StartAsync(Cancel);
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "it counts itself",
             () =>
             {

@@ -30,11 +30,11 @@ public sealed class RedisStoreTests : RealProcessTests
         }
 
         using var again = await StartNodeAsync();
-        await Patience.UntilAsync("the node knows its keys again", async () => await GetAsync(again) is ReadOutcome.Found, Cancel);
+        await Polling.UntilAsync("the node knows its keys again", async () => await GetAsync(again) is ReadOutcome.Found, Cancel);
         Assert.Equal("first", await TextAsync(again));
 
         await server.KillAsync();
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "the node says what is wrong",
             async () =>
                 await PutAsync(again, "second") is WriteOutcome.NotDone refused
@@ -47,7 +47,7 @@ public sealed class RedisStoreTests : RealProcessTests
         Assert.Equal("first", await TextAsync(again));
 
         Keep(await RealRedis.StartAsync(_ports[1], Root, Cancel, Lasting));
-        await Patience.UntilAsync("writes go on", async () => await PutAsync(again, "third") is WriteOutcome.Done, Cancel);
+        await Polling.UntilAsync("writes go on", async () => await PutAsync(again, "third") is WriteOutcome.Done, Cancel);
         Assert.Equal("third", await TextAsync(again));
         await again.StopAsync(Cancel);
     }
@@ -83,7 +83,7 @@ public sealed class RedisStoreTests : RealProcessTests
     {
         var host = Node(_ => { });
         await host.StartAsync(Cancel);
-        await Patience.UntilAsync("the node is up", () => host.Services.GetRequiredService<INodeHealth>().Problem is null, Cancel);
+        await Polling.UntilAsync("the node is up", () => host.Services.GetRequiredService<INodeHealth>().Problem is null, Cancel);
         return host;
     }
 

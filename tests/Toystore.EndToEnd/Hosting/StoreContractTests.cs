@@ -35,7 +35,7 @@ public sealed class StoreContractTests : RealProcessTests
         using var host = builder.Build();
         await host.StartAsync(Cancel);
         var view = host.Services.GetRequiredService<IClusterView>();
-        await Patience.UntilAsync("the node is ready", async () => (await view.StatusAsync(Cancel)).Healthy, Cancel);
+        await Polling.UntilAsync("the node is ready", async () => (await view.StatusAsync(Cancel)).Healthy, Cancel);
         await StoreContract.CheckAsync(host.Services.GetRequiredService<IToystore>());
         await ElementContract.CheckAsync(host.Services.GetRequiredService<IToystore>());
         await host.StopAsync(Cancel);
@@ -50,8 +50,8 @@ public sealed class StoreContractTests : RealProcessTests
                 new ToystoreHttpOptions
                 {
                     Nodes = [cluster[1].Http],
-                    Timeout = Patience.Limit,
-                    ListTimeout = Patience.Limit,
+                    Timeout = Polling.Limit,
+                    ListTimeout = Polling.Limit,
                 }
             )
             .BuildServiceProvider();

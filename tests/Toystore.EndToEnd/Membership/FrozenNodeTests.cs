@@ -65,11 +65,11 @@ public sealed class FrozenNodeTests : RealProcessTests
 
     private static async Task GiveUpAsync(Toystore.Client.ToystoreHttpClient client, Key key)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
-        patience.CancelAfter(TimeSpan.FromSeconds(1.5));
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
+        timeout.CancelAfter(TimeSpan.FromSeconds(1.5));
         try
         {
-            await client.PutAsync(key, Text("older"), LastWrite, patience.Token);
+            await client.PutAsync(key, Text("older"), LastWrite, timeout.Token);
         }
         catch (OperationCanceledException) when (!Cancel.IsCancellationRequested)
         {

@@ -48,7 +48,7 @@ public sealed class KilledNodeTests : RealProcessTests
         }
 
         var work = Task.WhenAll(others.SelectMany(node => Enumerable.Range(0, WorkersPerNode).Select(worker => WorkAsync(node, worker))));
-        await Patience.UntilAsync("some work is done", () => Volatile.Read(ref before) > 200 || work.IsCompleted, Cancel);
+        await Polling.UntilAsync("some work is done", () => Volatile.Read(ref before) > 200 || work.IsCompleted, Cancel);
         await killed.KillAsync();
         Volatile.Write(ref isKilled, true);
         await work;

@@ -35,7 +35,7 @@ public sealed class RollingRestartTests : RealProcessTests
                 "--retry",
                 "1",
             ]);
-            await Patience.UntilAsync("the load is on", async () => await RequestsAsync(node) > 500 || !bench.IsRunning, Cancel);
+            await Polling.UntilAsync("the load is on", async () => await RequestsAsync(node) > 500 || !bench.IsRunning, Cancel);
 
             Assert.Contains(
                 $"{node.Id} has no clients any more",
@@ -81,7 +81,7 @@ public sealed class RollingRestartTests : RealProcessTests
         {
             var node = cluster.Nodes[random.Next(cluster.Nodes.Count)];
             var until = load.Requests + random.Next(10, 120);
-            await Patience.UntilAsync("some work is done", () => load.Requests > until || clients.IsCompleted, Cancel);
+            await Polling.UntilAsync("some work is done", () => load.Requests > until || clients.IsCompleted, Cancel);
             if (random.Next(3) == 0)
             {
                 await node.StopAsync(Cancel);

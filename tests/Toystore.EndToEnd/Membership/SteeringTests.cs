@@ -26,7 +26,7 @@ public sealed class SteeringTests : RealProcessTests
         var clients = Task.WhenAll(
             others.SelectMany(node => Enumerable.Range(0, ClientsPerNode).Select(i => load.RunAsync(node, $"{node.Id}.{i}")))
         );
-        await Patience.UntilAsync("some work is done", () => load.Requests > 200 || clients.IsCompleted, Cancel);
+        await Polling.UntilAsync("some work is done", () => load.Requests > 200 || clients.IsCompleted, Cancel);
         var atKill = load.Requests;
         await killed.KillAsync();
 
@@ -46,7 +46,7 @@ public sealed class SteeringTests : RealProcessTests
         var requests = load.Requests - atKill;
         var before = await LinksAsync(others);
         var until = load.Requests + RequestsOnceDead;
-        await Patience.UntilAsync("more work is done", () => load.Requests > until || clients.IsCompleted, Cancel);
+        await Polling.UntilAsync("more work is done", () => load.Requests > until || clients.IsCompleted, Cancel);
         var after = await LinksAsync(others);
         load.End();
         await clients;
@@ -74,7 +74,7 @@ public sealed class SteeringTests : RealProcessTests
         var clients = Task.WhenAll(
             cluster.Nodes.SelectMany(node => Enumerable.Range(0, ClientsPerNode).Select(i => load.RunAsync(node, $"{node.Id}.{i}")))
         );
-        await Patience.UntilAsync("some work is done", () => load.Requests > 300 || clients.IsCompleted, Cancel);
+        await Polling.UntilAsync("some work is done", () => load.Requests > 300 || clients.IsCompleted, Cancel);
         var before = Member(
             await RealCluster.UntilStatusAsync(
                 others[0],
@@ -108,7 +108,7 @@ public sealed class SteeringTests : RealProcessTests
         }
 
         using var writer = paused.Connect();
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "n3 takes writes again, a second after its standstill",
             async () => await writer.PutAsync("again", new Value("yes"u8.ToArray()), null, Cancel) is WriteOutcome.Done,
             Cancel
@@ -116,7 +116,7 @@ public sealed class SteeringTests : RealProcessTests
 
         load.Mark();
         var until = load.Requests + RequestsOnceDead;
-        await Patience.UntilAsync("more work is done", () => load.Requests > until || clients.IsCompleted, Cancel);
+        await Polling.UntilAsync("more work is done", () => load.Requests > until || clients.IsCompleted, Cancel);
         load.End();
         await clients;
 
@@ -156,7 +156,7 @@ public sealed class SteeringTests : RealProcessTests
     }
 
     private static Task UntilSaidAsync(RealNode node, string what) =>
-        Patience.UntilAsync($"{node.Id} says '{what}'", () => node.Text.Contains(what, StringComparison.Ordinal), Cancel);
+        Polling.UntilAsync($"{node.Id} says '{what}'", () => node.Text.Contains(what, StringComparison.Ordinal), Cancel);
 
     private static MemberStatus Member(ClusterStatus status, string id) => status.Members.Single(member => member.Id == id);
 

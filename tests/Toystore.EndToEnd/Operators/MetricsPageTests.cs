@@ -20,7 +20,7 @@ public sealed partial class MetricsPageTests : RealProcessTests
         await PageAsync(cluster[1]); // from here on durations are measured
         await cluster[3].KillAsync();
         Dictionary<string, HashSet<string>> page = [];
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "what the node that is away has missed is counted, and it is held dead",
             async () =>
             {

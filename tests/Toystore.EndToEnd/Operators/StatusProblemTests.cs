@@ -29,7 +29,7 @@ public sealed class StatusProblemTests : RealProcessTests
         ];
         await cluster.StartAsync(Cancel);
         using var right = await RawRedis.ConnectAsync(cluster[2].RedisPort, Cancel);
-        await Patience.UntilAsync("all locks are held", () => TakeLocks(right).All(IsNull), Cancel);
+        await Polling.UntilAsync("all locks are held", () => TakeLocks(right).All(IsNull), Cancel);
 
         SetClock("+1h");
         await AssertHeldUntilReportedAsync(cluster, right);
@@ -66,7 +66,7 @@ public sealed class StatusProblemTests : RealProcessTests
         ];
         node.Start();
         CommandResult? status = null;
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "the node is healthy, and reports its backup schedule",
             async () =>
             {
@@ -93,7 +93,7 @@ public sealed class StatusProblemTests : RealProcessTests
     {
         using var client = cluster[2].Connect();
         using var wrong = await RawRedis.ConnectAsync(cluster[1].RedisPort, Cancel);
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "the clock is reported, and both nodes serve",
             async () =>
             {

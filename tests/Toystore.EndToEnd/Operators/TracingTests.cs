@@ -41,7 +41,7 @@ public sealed class TracingTests : RealProcessTests
         Assert.True(answer.IsSuccessStatusCode, answer.ToString());
 
         // A span of another node may end after the answer.
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "all have ended",
             () =>
                 ended.Count(span => span.OperationName == "store.write") == 3
@@ -117,7 +117,7 @@ public sealed class TracingTests : RealProcessTests
             ])
         );
         using var http = new HttpClient();
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "a value is written",
             async () =>
             {
@@ -175,7 +175,7 @@ public sealed class TracingTests : RealProcessTests
         await Task.WhenAll(nodes.Select(node => node.StartAsync(Cancel)));
         foreach (var node in nodes)
         {
-            await Patience.UntilAsync(
+            await Polling.UntilAsync(
                 "all nodes have met",
                 async () => (await node.Services.GetRequiredService<IClusterView>().StatusAsync(Cancel)).Healthy,
                 Cancel

@@ -126,13 +126,13 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
 
         using var orders = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{FreePorts.Take(1)[0]}") };
         var outbox = Keep(feed.Start("Toystore.EntityFrameworkCore", "--urls", $"{orders.BaseAddress}"));
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "the shop has started",
             () => outbox.Text.Contains("Application started", StringComparison.Ordinal),
             Cancel
         );
         (await orders.PostAsync("/orders/1", null, Cancel)).EnsureSuccessStatusCode();
-        await Patience.UntilAsync("the order is shipped", () => outbox.Text.Contains("Shipped order 1", StringComparison.Ordinal), Cancel);
+        await Polling.UntilAsync("the order is shipped", () => outbox.Text.Contains("Shipped order 1", StringComparison.Ordinal), Cancel);
 
         using var reports = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{FreePorts.Take(1)[0]}") };
         Keep(feed.Start("Toystore.RateLimiting", "--urls", $"{reports.BaseAddress}"));
@@ -213,7 +213,7 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
         using var browser = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{feed.HttpPort}") };
         await AnswersAsync(browser, "/health/ready");
         var first = Keep(feed.Start("Toystore.Locks", "1000"));
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "the first holds the lock",
             () => first.Text.Contains('\n', StringComparison.Ordinal) || !server.IsRunning,
             Cancel
@@ -255,7 +255,7 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
     }
 
     private static Task AnswersAsync(HttpClient browser, string path) =>
-        Patience.UntilAsync(
+        Polling.UntilAsync(
             $"{browser.BaseAddress} answers",
             async () =>
             {

@@ -16,7 +16,7 @@ internal static class EarlierBuild
     public const string LastRelease = "30dc537";
 
     // Two cores build for other tests at the same time.
-    private static readonly TimeSpan BuildPatience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan BuildTimeout = TimeSpan.FromMinutes(10);
 
     // Tests that run at the same time share one build.
     private static readonly ConcurrentDictionary<string, Lazy<Task<string>>> Builds = new();
@@ -93,6 +93,6 @@ internal static class EarlierBuild
     private static async Task<CommandResult> EndAsync(string program, string[] words, string directory, CancellationToken cancellationToken)
     {
         await using var command = RunningProcess.Start(program, words, directory: directory, environment: Dotnet.ForBuilds);
-        return await command.EndAsync(cancellationToken, BuildPatience);
+        return await command.EndAsync(cancellationToken, BuildTimeout);
     }
 }

@@ -95,7 +95,7 @@ internal sealed class PrivateNetwork : IAsyncDisposable
     }
 
     /// <summary>From now on everything passes again.</summary>
-    public Task MendAsync(CancellationToken cancellationToken) => FirewallAsync(["-F"], cancellationToken);
+    public Task RepairAsync(CancellationToken cancellationToken) => FirewallAsync(["-F"], cancellationToken);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -149,7 +149,7 @@ internal sealed class PrivateNetwork : IAsyncDisposable
             await RunAsync("ip", words, cancellationToken);
         }
 
-        await MendAsync(cancellationToken); // fails here, and not when all is set up, if there may be no firewall
+        await RepairAsync(cancellationToken); // fails here, and not when all is set up, if there may be no firewall
     }
 
     private Task<CommandResult> FirewallAsync(string[] words, CancellationToken cancellationToken) =>

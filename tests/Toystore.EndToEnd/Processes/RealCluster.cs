@@ -89,7 +89,7 @@ internal sealed class RealCluster : IAsyncDisposable
     {
         using var client = node.Connect();
         ClusterStatus? last = null;
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             $"{node.Id} says that {what}",
             async () =>
             {

@@ -110,7 +110,7 @@ internal sealed class RealNode(string id, NodePlace place, IReadOnlyList<int> po
 
     /// <summary>Waits until it takes requests.</summary>
     public Task ReadyAsync(CancellationToken cancellationToken) =>
-        Patience.UntilAsync($"{id} is ready", () => IsReadyAsync(cancellationToken), cancellationToken);
+        Polling.UntilAsync($"{id} is ready", () => IsReadyAsync(cancellationToken), cancellationToken);
 
     /// <summary>Ends it as a power cut would.</summary>
     public Task KillAsync() => Process.KillAsync();
@@ -128,9 +128,9 @@ internal sealed class RealNode(string id, NodePlace place, IReadOnlyList<int> po
             new ToystoreHttpOptions
             {
                 Nodes = [Http],
-                Timeout = Patience.Limit,
-                ListTimeout = Patience.Limit,
-                ConnectTimeout = Patience.Limit,
+                Timeout = Polling.Limit,
+                ListTimeout = Polling.Limit,
+                ConnectTimeout = Polling.Limit,
                 RingInterval = null,
                 Token = Token,
             }

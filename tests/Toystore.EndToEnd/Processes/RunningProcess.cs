@@ -89,10 +89,10 @@ internal sealed class RunningProcess : IAsyncDisposable
     }
 
     /// <summary>Waits until it has ended by itself.</summary>
-    public async Task<CommandResult> EndAsync(CancellationToken cancellationToken, TimeSpan? patience = null)
+    public async Task<CommandResult> EndAsync(CancellationToken cancellationToken, TimeSpan? timeout = null)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(patience ?? Patience.Limit);
+        limit.CancelAfter(timeout ?? Polling.Limit);
         try
         {
             await _process.WaitForExitAsync(limit.Token);

@@ -81,7 +81,7 @@ internal sealed class OrleansScenario(Setting setting) : Scenario(setting)
             var table = await Retries.CallAsync(() => silo.Services.GetRequiredService<IMembershipTable>().ReadAllAsync(Cancel));
             Assert.Equal([SiloStatus.Active, SiloStatus.Active], table.Members.Select(member => member.Item1.Status));
             var view = silo.Services.GetRequiredService<IClusterMembershipService>();
-            await Patience.UntilAsync(
+            await Polling.UntilAsync(
                 "a silo knows that both are active",
                 () => view.CurrentSnapshot.Members.Values.Count(member => member.Status == SiloStatus.Active) == 2,
                 Cancel

@@ -90,7 +90,7 @@ public sealed class ProgramTests : RealProcessTests
     private static async Task KillAsync(RealNode victim, List<Run> runs)
     {
         var before = runs.Sum(run => run.Rounds);
-        await Patience.UntilAsync("the programs are at work", () => runs.Sum(run => run.Rounds) >= before + runs.Count, Cancel);
+        await Polling.UntilAsync("the programs are at work", () => runs.Sum(run => run.Rounds) >= before + runs.Count, Cancel);
         await victim.KillAsync();
     }
 
@@ -109,7 +109,7 @@ public sealed class ProgramTests : RealProcessTests
         await StageAsync(stage, runs, run =>
         {
             var left = RoundsPerStage;
-            return Patience.UntilAsync(
+            return Polling.UntilAsync(
                 "the program has done its rounds",
                 async () =>
                 {

@@ -62,7 +62,7 @@ public sealed class QueueProgramTests : RealProcessTests
     {
         foreach (var (program, before) in programs.Zip(Array.ConvertAll(programs, BatchesOf)))
         {
-            await Patience.UntilAsync("the program goes on", () => BatchesOf(program) >= before + 2 || !program.IsRunning, Cancel);
+            await Polling.UntilAsync("the program goes on", () => BatchesOf(program) >= before + 2 || !program.IsRunning, Cancel);
             Assert.True(program.IsRunning, program.Text);
         }
     }

@@ -81,7 +81,7 @@ internal sealed class Retries(Outage outage)
 
     /// <summary>Looks until it holds.</summary>
     public Task UntilAsync(string what, Func<Task<bool>> holds) =>
-        Patience.UntilAsync(
+        Polling.UntilAsync(
             what,
             async () =>
             {

@@ -42,7 +42,7 @@ public sealed class SentinelFailoverTests : LocalClusterTests
         await Task.WhenAll(UntilWritesAsync(referred), UntilWritesAsync(listed), QueueProgramTests.UntilProgressAsync(programs));
 
         // The other Sentinels may have moved the clients before the node itself has noticed the cut.
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "the cut-off node reports that it cannot write",
             async () => await WritableAsync(master) == HttpStatusCode.ServiceUnavailable,
             Cancel,
@@ -53,7 +53,7 @@ public sealed class SentinelFailoverTests : LocalClusterTests
         (await ToystoreAsync("dev", "heal", "--data", Data)).Expect(0);
         foreach (var node in nodes)
         {
-            await Patience.UntilAsync("the node is the master again", async () => await MasterAsync(node) == master, Cancel);
+            await Polling.UntilAsync("the node is the master again", async () => await MasterAsync(node) == master, Cancel);
         }
 
         await QueueProgramTests.UntilProgressAsync(programs);
@@ -85,16 +85,16 @@ public sealed class SentinelFailoverTests : LocalClusterTests
             Path.Combine(Root, "n6"),
         ];
         var joined = Keep(RunningProcess.Toystore(join));
-        await Patience.UntilAsync("the node has joined", async () => await WritableAsync(6) == HttpStatusCode.OK, Cancel);
-        await Patience.UntilAsync("its Sentinel names a master", async () => await MasterAsync(asked: 6) is not null, Cancel);
+        await Polling.UntilAsync("the node has joined", async () => await WritableAsync(6) == HttpStatusCode.OK, Cancel);
+        await Polling.UntilAsync("its Sentinel names a master", async () => await MasterAsync(asked: 6) is not null, Cancel);
         Assert.DoesNotContain("must be the same", await StatusAsync(), StringComparison.Ordinal);
 
         await joined.KillAsync();
         Keep(RunningProcess.Toystore([.. join, "--stale-reads", "off"]));
-        await Patience.UntilAsync("the node is back", async () => await WritableAsync(6) == HttpStatusCode.OK, Cancel);
+        await Polling.UntilAsync("the node is back", async () => await WritableAsync(6) == HttpStatusCode.OK, Cancel);
         using var redis = await RawRedis.ConnectAsync(7106 + Offset, Cancel);
         Assert.Equal("+OK\r\n", redis.Ask("SELECT", "1"));
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "the status warns",
             async () => (await StatusAsync()).Contains("--stale-reads must be the same", StringComparison.Ordinal),
             Cancel
@@ -107,7 +107,7 @@ public sealed class SentinelFailoverTests : LocalClusterTests
     private static async Task UntilWritesAsync(ConnectionMultiplexer redis)
     {
         var outage = Stopwatch.StartNew();
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "StackExchange.Redis writes",
             async () =>
             {
@@ -138,7 +138,7 @@ public sealed class SentinelFailoverTests : LocalClusterTests
     private async Task<int> AgreedMasterAsync()
     {
         int?[] named = [];
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "all Sentinels name the same master",
             async () =>
             {

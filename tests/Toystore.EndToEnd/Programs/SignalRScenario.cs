@@ -41,7 +41,7 @@ internal sealed class SignalRScenario(Setting setting) : Scenario(setting)
     public override async Task CheckAsync(int rounds) =>
         Assert.Equal(
             "How are you? Well.",
-            await _ann.InvokeAsync<string>("Ask", _bob.ConnectionId, "How are you?", Cancel).WaitAsync(Patience.Limit, Cancel)
+            await _ann.InvokeAsync<string>("Ask", _bob.ConnectionId, "How are you?", Cancel).WaitAsync(Polling.Limit, Cancel)
         );
 
     private async Task<Site> ServeAsync() =>

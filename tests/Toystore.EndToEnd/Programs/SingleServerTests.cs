@@ -54,7 +54,7 @@ public sealed class SingleServerTests : RealProcessTests
         var exporter = Keep(
             RunningProcess.Start("prometheus-redis-exporter", ["-redis.addr", node.RedisAddress, "-web.listen-address", address])
         );
-        await Patience.UntilAsync("the exporter listens", () => exporter.Text.Contains("Providing", StringComparison.Ordinal), Cancel);
+        await Polling.UntilAsync("the exporter listens", () => exporter.Text.Contains("Providing", StringComparison.Ordinal), Cancel);
         var page = await Keep(
                 RunningProcess.Start("curl", ["-s", "--noproxy", "*", "--retry-connrefused", "--retry", "9", $"http://{address}/metrics"])
             )

@@ -15,7 +15,7 @@ public sealed class OrdersSampleTests : RealProcessTests
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{FreePorts.Take(1)[0]}") };
         string[] words = [Dotnet.OrdersDll, "--urls", $"{http.BaseAddress}", "--ConnectionStrings:store", cluster[1].HttpAddress];
         var app = Keep(RunningProcess.Start(Dotnet.Host, words, directory: Root));
-        await Patience.UntilAsync("the sample is up", () => app.Text.Contains("Application started", StringComparison.Ordinal), Cancel);
+        await Polling.UntilAsync("the sample is up", () => app.Text.Contains("Application started", StringComparison.Ordinal), Cancel);
         await DrainedAsync();
 
         Assert.Equal(HttpStatusCode.Accepted, (await PlaceAsync(1, "tea")).StatusCode);
@@ -32,7 +32,7 @@ public sealed class OrdersSampleTests : RealProcessTests
         Task<HttpResponseMessage> PlaceAsync(int id, string item) => http.PostAsync($"/orders/{id}?item={item}", null, Cancel);
 
         Task DrainedAsync() =>
-            Patience.UntilAsync(
+            Polling.UntilAsync(
                 "the queue is empty",
                 async () => await http.GetFromJsonAsync<WorkQueueCounts>("/shipping", Cancel) is (0, 0, 0, 0),
                 Cancel

@@ -12,7 +12,7 @@ public sealed class QueueFailoverTests : RealProcessTests
     {
         var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os" });
         using var client = new ToystoreHttpClient(
-            new ToystoreHttpOptions { Nodes = [.. cluster.Nodes.Select(static node => node.Http)], Timeout = Patience.Limit }
+            new ToystoreHttpOptions { Nodes = [.. cluster.Nodes.Select(static node => node.Http)], Timeout = Polling.Limit }
         );
 
         // With this many queues, each node leads some.
@@ -24,7 +24,7 @@ public sealed class QueueFailoverTests : RealProcessTests
         using var producer = cluster[2].Connect();
         foreach (var (number, queue) in queues.Index())
         {
-            await Patience.UntilAsync(
+            await Polling.UntilAsync(
                 "the queue has a leader",
                 async () => await producer.ExecuteAsync(KeyCommand.Of("LPOP", queue.Key), Cancel) is CommandOutcome.Nothing,
                 Cancel
@@ -32,6 +32,6 @@ public sealed class QueueFailoverTests : RealProcessTests
             await producer.GetQueue<int>(queue.Key).EnqueueAsync(number, Cancel);
         }
 
-        Assert.Equal(Enumerable.Range(0, queues.Count), await Task.WhenAll(workers).WaitAsync(Patience.Limit, Cancel));
+        Assert.Equal(Enumerable.Range(0, queues.Count), await Task.WhenAll(workers).WaitAsync(Polling.Limit, Cancel));
     }
 }

@@ -78,7 +78,7 @@ public sealed class WorkQueueCrashTests : RealProcessTests
     }
 
     private static Task RetryAsync(string what, Func<Task<bool>> attempt) =>
-        Patience.UntilAsync(
+        Polling.UntilAsync(
             what,
             async () =>
             {
@@ -108,7 +108,7 @@ public sealed class WorkQueueCrashTests : RealProcessTests
                 var worker = Keep(
                     RunningProcess.Start(Dotnet.Host, [.. words, "Concurrency=30", "RetryDelay=00:00:00.2"], directory: Root)
                 );
-                workers.Add(worker.EndAsync(Cancel, 4 * Patience.Limit), worker);
+                workers.Add(worker.EndAsync(Cancel, 4 * Polling.Limit), worker);
             }
 
             if (await Task.WhenAny([work, .. workers.Keys]) is Task<CommandResult> ended)
@@ -123,11 +123,7 @@ public sealed class WorkQueueCrashTests : RealProcessTests
         await work;
         foreach (var (ended, worker) in workers)
         {
-            await Patience.UntilAsync(
-                "the host is up",
-                () => worker.Text.Contains("Application started", StringComparison.Ordinal),
-                Cancel
-            );
+            await Polling.UntilAsync("the host is up", () => worker.Text.Contains("Application started", StringComparison.Ordinal), Cancel);
             Assert.True(worker.IsRunning, "A worker's host has stopped.");
             worker.Terminate();
             records.AddRange(RecordsOf((await ended).Expect(0)));

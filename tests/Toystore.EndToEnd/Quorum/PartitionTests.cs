@@ -76,7 +76,7 @@ public sealed class PartitionTests : LocalClusterTests
             Assert.IsType<WriteOutcome.Done>(
                 await store.PutAsync(text, new Value("value"u8.ToArray()), LongWrite with { W = 3, Sloppy = false }, Cancel)
             );
-            await Patience.UntilAsync(
+            await Polling.UntilAsync(
                 $"{hash} is written",
                 async () =>
                     await store.AddElementsAsync(hash, CollectionType.Hash, [CollectionElement.Field("f", "1")], null, Cancel)
@@ -106,7 +106,7 @@ public sealed class PartitionTests : LocalClusterTests
             }
 
             Assert.Equal(owners == 1, Assert.IsType<ReadOutcome.Found>(value).MayBeStale);
-            await Patience.UntilAsync(
+            await Polling.UntilAsync(
                 $"{side[0]} shows {text} and {hash} within the usual timeout",
                 async () =>
                     await store.GetElementsAsync(hash, null, Cancel) is ElementReadOutcome.Page page
@@ -146,7 +146,7 @@ public sealed class PartitionTests : LocalClusterTests
             foreach (var node in side)
             {
                 using var client = Connect(node);
-                await Patience.UntilAsync(
+                await Polling.UntilAsync(
                     $"{node} sees the other side {state}",
                     async () =>
                         (await client.StatusAsync(Cancel)).Members.All(member =>

@@ -35,7 +35,7 @@ public sealed class PowerCutTests : RealProcessTests
                         )
                 )
             );
-            await Patience.UntilAsync($"{until} writes are acknowledged", () => history.Acknowledged >= until || work.IsCompleted, Cancel);
+            await Polling.UntilAsync($"{until} writes are acknowledged", () => history.Acknowledged >= until || work.IsCompleted, Cancel);
             await cluster.KillAllAsync();
             await over.CancelAsync();
             await work;

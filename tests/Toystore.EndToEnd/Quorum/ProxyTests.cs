@@ -75,7 +75,7 @@ public sealed class ProxyTests : RealProcessTests
             """;
         await File.WriteAllTextAsync(configuration, text, Cancel);
         Keep(RunningProcess.Start(nginx, ["-p", Root, "-e", "error.log", "-c", configuration]));
-        await Patience.UntilAsync("nginx listens", () => File.Exists(Path.Combine(Root, "nginx.pid")), Cancel);
+        await Polling.UntilAsync("nginx listens", () => File.Exists(Path.Combine(Root, "nginx.pid")), Cancel);
         return $"127.0.0.1:{port}";
     }
 }

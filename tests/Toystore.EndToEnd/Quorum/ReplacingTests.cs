@@ -92,12 +92,12 @@ public sealed class ReplacingTests : RealProcessTests
         );
         Expect.Done(await here.PutAsync("cart", Text("eggs"), cancellationToken: Cancel));
         Expect.Done(await there.PutAsync("cart", Text("milk"), cancellationToken: Cancel));
-        await network.MendAsync(Cancel);
+        await network.RepairAsync(Cancel);
 
         foreach (var node in cluster.Nodes)
         {
             using var client = node.Connect();
-            await Patience.UntilAsync(
+            await Polling.UntilAsync(
                 $"{node.Id} shows both",
                 async () =>
                     await client.GetAsync("cart", cancellationToken: Cancel) is ReadOutcome.Found found

@@ -44,7 +44,7 @@ internal sealed class RawRedis : IDisposable
         var reply = "";
         try
         {
-            await Patience.UntilAsync(
+            await Polling.UntilAsync(
                 $"{string.Join(' ', words)} is answered",
                 () => (reply = Ask(words)) is not ['-', ..],
                 cancellationToken

@@ -39,7 +39,7 @@ internal static class RealRedis
             program,
             ["--port", $"{port}", "--save", "", "--databases", "1", "--dir", directory, .. settings]
         );
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "redis-server answers",
             async () =>
             {

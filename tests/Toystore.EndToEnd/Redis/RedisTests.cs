@@ -96,7 +96,7 @@ public sealed class RedisTests : RealProcessTests
             Assert.Equal($"value{found.i}", found.Item2)
         );
         Assert.InRange((await database.KeyTimeToLiveAsync("key7"))!.Value, TimeSpan.FromMinutes(50), TimeSpan.FromHours(1));
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "all nodes name the same master, also those that suspected another one while it started",
             async () =>
                 await redis.ConfigureAsync()
@@ -133,7 +133,7 @@ public sealed class RedisTests : RealProcessTests
         {
             var node = cluster.Nodes.Single(node => node.RedisAddress == $"{client.IdentifyEndpoint("key0")}");
             await node.KillAsync();
-            await Patience.UntilAsync(
+            await Polling.UntilAsync(
                 "the client goes on",
                 async () =>
                 {
@@ -174,7 +174,7 @@ public sealed class RedisTests : RealProcessTests
         await RunAsync("npm", ["install", "--prefix", folder, "--no-audit", "--no-fund"]);
         var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os", IsStandalone = isStandalone });
         var clients = Start("node", [Path.Combine(folder, "drive.js"), .. cluster.Nodes.Select(node => $"{node.RedisPort}")]);
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "both clients have done everything once",
             () => clients.Text.Contains("ready", StringComparison.Ordinal) || !clients.IsRunning,
             Cancel
@@ -183,7 +183,7 @@ public sealed class RedisTests : RealProcessTests
         var joining = cluster.NewNode(cluster[1], isNamed: true);
         await joining.StartAsync(Cancel);
         using var client = new ToystoreHttpClient(new ToystoreHttpOptions { Nodes = [cluster[1].Http] });
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "the new node has its share",
             async () =>
                 await client.MovesAsync(Cancel) is { Settled: true }
@@ -251,7 +251,7 @@ public sealed class RedisTests : RealProcessTests
     {
         var counts = before;
         using var connection = await RawRedis.ConnectAsync(node.RedisPort, Cancel);
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "every client has counted on",
             () =>
             {

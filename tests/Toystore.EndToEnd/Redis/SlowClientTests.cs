@@ -43,14 +43,14 @@ public sealed class SlowClientTests : RealProcessTests
                 var reader = await RawRedis.ConnectAsync(node.RedisPort, Cancel);
                 slow.Add(reader);
                 reader.Send(string.Concat(Enumerable.Repeat(RawRedis.Request(["LRANGE", "list", "0", "-1"]), 128)));
-                await Patience.UntilAsync(
+                await Polling.UntilAsync(
                     $"{node.Id} disconnects the reader",
                     () => node.Text.Contains($"Disconnecting the Redis client {reader.Address},", StringComparison.Ordinal),
                     Cancel
                 );
             }
 
-            await Patience.UntilAsync("the list is served again", () => client.Ask("LLEN", "list") == ":100\r\n", Cancel);
+            await Polling.UntilAsync("the list is served again", () => client.Ask("LLEN", "list") == ":100\r\n", Cancel);
             Assert.All(cluster.Nodes, node => Assert.DoesNotContain("OutOfMemory", node.Text, StringComparison.Ordinal));
         }
         finally

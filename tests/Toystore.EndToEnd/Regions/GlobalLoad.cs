@@ -28,7 +28,7 @@ internal sealed class GlobalLoad : IAsyncDisposable
         var written = _written.Count + 10;
         var granted = _granted.Count + 10;
         var numbers = _numbers.Count + 10;
-        return Patience.UntilAsync(
+        return Polling.UntilAsync(
             "the clients write, lock and count",
             () => _written.Count >= written && _granted.Count >= granted && _numbers.Count >= numbers,
             Cancel
@@ -56,7 +56,7 @@ internal sealed class GlobalLoad : IAsyncDisposable
     private static async ValueTask CheckKeyAsync(IToystore store, string key, string value, bool isStrict)
     {
         ReadOutcome? read = null;
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             $"{key} can be read",
             async () =>
             {

@@ -23,7 +23,7 @@ public sealed class RegionTests : LocalClusterTests
         foreach (var (key, _) in doomed)
         {
             await east.SetAsync(key, "old", cancellationToken: Cancel);
-            await Patience.UntilAsync($"west has {key}", async () => await ReadAsync(west, key) is ReadOutcome.Found, Cancel);
+            await Polling.UntilAsync($"west has {key}", async () => await ReadAsync(west, key) is ReadOutcome.Found, Cancel);
         }
 
         await DevAsync("cut", "east", "west");
@@ -46,7 +46,7 @@ public sealed class RegionTests : LocalClusterTests
         {
             foreach (var number in Numbers)
             {
-                await Patience.UntilAsync(
+                await Polling.UntilAsync(
                     $"cart {number} is whole",
                     async () => await ItemsAsync(region, number) == "bread eggs jam milk tea",
                     Cancel
@@ -127,7 +127,7 @@ public sealed class RegionTests : LocalClusterTests
         string.Join(' ', (await store.GetAsync<Cart>($"carts/{number}", Cart.Merge, cancellationToken: Cancel))!.Items.Order());
 
     private static Task UntilAsync(ToystoreHttpClient client, string region, string state) =>
-        Patience.UntilAsync(
+        Polling.UntilAsync(
             $"{region} is {state}",
             async () =>
                 (await client.StatusAsync(Cancel)).Members.Count(member => member.Region == region && member.Membership?.State == state)
@@ -149,7 +149,7 @@ public sealed class RegionTests : LocalClusterTests
             {
                 Nodes = [new Uri($"http://{Members()[node - 1].Http}")],
                 RingInterval = null,
-                Timeout = Patience.Limit,
+                Timeout = Polling.Limit,
             }
         );
 

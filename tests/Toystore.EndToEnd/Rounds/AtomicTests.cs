@@ -92,7 +92,7 @@ public sealed class AtomicTests : LocalClusterTests
             await network.CutOneWayAsync(isInbound, unreachable.Select(static node => node.PeerPort), Cancel);
             await bank.UntilProgressAsync();
             await bank.UntilProgressAsync();
-            await network.MendAsync(Cancel);
+            await network.RepairAsync(Cancel);
         }
 
         await bank.UntilProgressAsync();
@@ -102,7 +102,7 @@ public sealed class AtomicTests : LocalClusterTests
     private static async Task UntilSettledAsync(RealNode node, int members)
     {
         using var client = node.Connect();
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             $"there are {members} members and nothing moves",
             async () =>
                 await client.MovesAsync(Cancel) is { Settled: true } moves && moves.Members.Count(member => member.Copies > 0) == members,

@@ -17,18 +17,18 @@ public sealed class LockPartitionTests : LocalClusterTests
         using var others = Connect(4);
         var here = LockAt(alone);
         var there = LockAt(others);
-        await using var first = await here.AcquireAsync(Patience.Limit, Cancel);
+        await using var first = await here.AcquireAsync(Polling.Limit, Cancel);
         Assert.Null(await there.TryAcquireAsync(TimeSpan.FromSeconds(1), Cancel));
 
         (await ToystoreAsync("dev", "cut", "n1", "--data", Data)).Expect(0);
-        var second = await there.AcquireAsync(Patience.Limit, Cancel);
+        var second = await there.AcquireAsync(Polling.Limit, Cancel);
         Assert.True(first.HandleLostToken.IsCancellationRequested);
         Assert.True(second.FencingToken > first.FencingToken);
         await second.DisposeAsync();
         await Assert.ThrowsAsync<ToystoreException>(() => here.TryAcquireAsync(cancellationToken: Cancel).AsTask());
 
         (await ToystoreAsync("dev", "heal", "--data", Data)).Expect(0);
-        await using (var third = await here.AcquireAsync(Patience.Limit, Cancel))
+        await using (var third = await here.AcquireAsync(Polling.Limit, Cancel))
         {
             Assert.True(third.FencingToken > second.FencingToken);
         }

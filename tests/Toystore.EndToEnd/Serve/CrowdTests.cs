@@ -28,7 +28,7 @@ public sealed class CrowdTests : RealProcessTests
         Assert.Contains("-ERR max number of clients reached\r\n", answers);
 
         crowd.ForEach(client => client.Dispose());
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "Redis clients are served again",
             async () => (await CrowdAsync(cluster[1].RedisPort, 1)).TrueForAll(client => Ask(client, "PING\r\n") == "+PONG\r\n"),
             Cancel
@@ -43,7 +43,7 @@ public sealed class CrowdTests : RealProcessTests
         List<Socket> crowd = [.. await CrowdAsync(cluster[1].HttpPort), .. await CrowdAsync(peerPort)];
         crowd.ForEach(client => client.Dispose());
 
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "the node takes writes",
             async () => (await cluster[1].RunAsync("put", "key", "value")).ExitCode == 0,
             Cancel
@@ -62,7 +62,7 @@ public sealed class CrowdTests : RealProcessTests
         // sl local_address rem_address st tx_queue:rx_queue tr:tm->when ...; st 01 is established, tr 02 is the timer that asks whether the
         // other side is still there
         var here = string.Create(CultureInfo.InvariantCulture, $"0100007F:{cluster[1].RedisPort:X4}");
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "the connection has a timer",
             () =>
                 File.ReadLines("/proc/self/net/tcp")
@@ -79,7 +79,7 @@ public sealed class CrowdTests : RealProcessTests
         {
             var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp)
             {
-                ReceiveTimeout = (int)Patience.Limit.TotalMilliseconds,
+                ReceiveTimeout = (int)Polling.Limit.TotalMilliseconds,
             };
             crowd.Add(socket);
             try

@@ -29,7 +29,7 @@ public sealed class RefusalTests : RealProcessTests
             Assert.Null(Problem(status, other));
         }
 
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "n3 logs it",
             () => cluster[3].Text.Contains("n4 is in the options but is not a member", StringComparison.Ordinal),
             Cancel

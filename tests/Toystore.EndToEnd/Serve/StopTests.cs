@@ -10,7 +10,7 @@ public sealed class StopTests : RealProcessTests
     {
         var node = NewCluster(new ClusterShape(1) { LogLevel = "Debug" })[1];
         node.Start();
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "it has begun to start",
             () => node.Text.Contains("Listening for peers", StringComparison.Ordinal),
             Cancel

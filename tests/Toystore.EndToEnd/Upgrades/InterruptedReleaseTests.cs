@@ -84,7 +84,7 @@ public sealed class InterruptedReleaseTests : RealProcessTests
         // n1 and n2 begin to copy their shares of n3's slots, and n4 cannot.
         (await cluster[1].RunAsync("cluster", "leave", leaving.Id, "--timeout", "60s")).Expect(0);
         var steps = new StepLoad([cluster[1], cluster[2], leaving], level);
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "slots move, and hints wait for n4",
             async () =>
                 await client.MovesAsync(Cancel) is { SlotsMoving: > 0 }
@@ -97,7 +97,7 @@ public sealed class InterruptedReleaseTests : RealProcessTests
 
         RealNode[] staying = [cluster[1], cluster[2], stopped];
         await StartThisBuildAsync(cluster, level, staying);
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "n3 has left, and nothing moves",
             async () =>
                 await client.MovesAsync(Cancel) is { Settled: true } moves

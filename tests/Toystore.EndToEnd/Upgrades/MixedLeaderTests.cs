@@ -51,7 +51,7 @@ public sealed class MixedLeaderTests : RealProcessTests
         using var redis = await RawRedis.ConnectAsync(IPEndPoint.Parse(hub.RedisAddress), Cancel);
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         var jobs = 0;
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "the hub has borrowed slots ahead of their use",
             async () =>
             {

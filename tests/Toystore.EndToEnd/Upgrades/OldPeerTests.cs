@@ -64,7 +64,7 @@ public sealed class OldPeerTests : RealProcessTests
             await ExpectWaitingAsync(node, level, "--without n3");
         }
 
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "the level is raised without n3",
             async () => (await cluster[1].RunAsync("cluster", "upgrade", "--finish", "--without", gone.Id)).ExitCode == 0,
             Cancel
@@ -120,7 +120,7 @@ public sealed class OldPeerTests : RealProcessTests
         old.Start();
         foreach (var node in by)
         {
-            await Patience.UntilAsync(
+            await Polling.UntilAsync(
                 $"{node.Id} refuses {old.Id}",
                 () => old.Process.Text.Contains($"{node.Id} refuses: {old.Id} runs an older release", StringComparison.Ordinal),
                 Cancel

@@ -88,7 +88,7 @@ public sealed class ReleasedDataTests : RealProcessTests
     {
         await ExtractAsync(release, "data.tgz");
         var dev = Keep(RunningProcess.Toystore("dev", "--data", Path.Combine(Root, "data"), "--port-offset", $"{PortOffset}"));
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "the nodes have started",
             () => dev.Text.Contains("Ctrl-C stops", StringComparison.Ordinal) || !dev.IsRunning,
             Cancel
@@ -131,7 +131,7 @@ public sealed class ReleasedDataTests : RealProcessTests
             new ToystoreHttpOptions
             {
                 Nodes = [new Uri($"http://127.0.0.1:{8100 + PortOffset + node}")],
-                Timeout = Patience.Limit,
+                Timeout = Polling.Limit,
                 RingInterval = null,
             }
         );

@@ -55,7 +55,7 @@ public sealed class UpgradeTests : RealProcessTests
     {
         using var client = cluster[1].Connect();
         var all = (await ListAsync(client, ListOrder.Store)).Order().ToList();
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "all keys are listed by name",
             async () => (await ListAsync(client, ListOrder.Name)).SequenceEqual(all),
             Cancel
@@ -89,7 +89,7 @@ public sealed class UpgradeTests : RealProcessTests
             var other = cluster.Nodes.First(other => other != node);
             using var client = other.Connect();
             await node.StopAsync(Cancel);
-            await Patience.UntilAsync(
+            await Polling.UntilAsync(
                 $"something is kept for {node.Id}",
                 async () => (await client.HintsAsync(Cancel)).Kept.Any(kept => kept.Target == node.Id),
                 Cancel

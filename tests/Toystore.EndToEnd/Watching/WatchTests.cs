@@ -67,7 +67,7 @@ public sealed class WatchTests : RealProcessTests
             {
                 var key = $"cart:{number}";
                 var deletes = (number + round) % 3 == 0;
-                await Patience.UntilAsync(
+                await Polling.UntilAsync(
                     "the write is done",
                     async () =>
                         await (
@@ -89,7 +89,7 @@ public sealed class WatchTests : RealProcessTests
 
             while (copy.Count != written.Count || copy.Except(written).Any())
             {
-                Assert.True(await events.MoveNextAsync().AsTask().WaitAsync(Patience.Limit, Cancel));
+                Assert.True(await events.MoveNextAsync().AsTask().WaitAsync(Polling.Limit, Cancel));
                 Apply(copy, events.Current);
             }
 
@@ -102,7 +102,7 @@ public sealed class WatchTests : RealProcessTests
     {
         var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os" });
         var watch = Keep(RunningProcess.Toystore("watch", "a", "--values", "--node", cluster[1].HttpAddress));
-        await Patience.UntilAsync("the watch has begun", () => watch.Text.Contains("Watching", StringComparison.Ordinal), Cancel);
+        await Polling.UntilAsync("the watch has begun", () => watch.Text.Contains("Watching", StringComparison.Ordinal), Cancel);
         using var cache = await RawRedis.ConnectAsync(cluster[2].RedisPort, Cancel);
         using var writer = await RawRedis.ConnectAsync(cluster[3].RedisPort, Cancel);
         cache.Ask("HELLO", "3");
@@ -110,7 +110,7 @@ public sealed class WatchTests : RealProcessTests
         cache.Ask("GET", "a");
         writer.Ask("SET", "a", "1");
         Assert.Equal(">2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\na\r\n", cache.Reply());
-        await Patience.UntilAsync("the write is printed", () => watch.Text.Contains("written a 1\n", StringComparison.Ordinal), Cancel);
+        await Polling.UntilAsync("the write is printed", () => watch.Text.Contains("written a 1\n", StringComparison.Ordinal), Cancel);
 
         await cluster[3].KillAsync();
         Assert.Equal(">2\r\n$10\r\ninvalidate\r\n_\r\n", cache.Reply());

@@ -49,7 +49,7 @@ internal sealed class BankLoad(string? token, CancellationToken cancellationToke
     public Task UntilProgressAsync()
     {
         var since = TimeProvider.System.GetTimestamp();
-        return Patience.UntilAsync(
+        return Polling.UntilAsync(
             "transfers go on",
             () =>
                 _clients.Exists(static client => client.IsFaulted)
@@ -73,7 +73,7 @@ internal sealed class BankLoad(string? token, CancellationToken cancellationToke
         }
 
         using var client = await ConnectAsync(address);
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             "all slots have a leader",
             () => client.Ask(["EVAL", Audit, $"{Accounts}", .. Keys]) is [':', ..],
             cancellationToken

@@ -45,7 +45,7 @@ internal static class Copies
     public static async Task UntilNoHintsAsync(RealNode node, string? target = null)
     {
         using var client = node.Connect();
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             $"no hints are kept for {target ?? "anybody"}",
             async () => !(await client.HintsAsync(Cancel)).Kept.Any(kept => target is null || kept.Target == target),
             Cancel,
@@ -60,7 +60,7 @@ internal static class Copies
         RepairReport? last = null;
         try
         {
-            await Patience.UntilAsync(
+            await Polling.UntilAsync(
                 "all trees are equal",
                 async () =>
                     (last = await client.RepairAsync(cancellationToken: Cancel))

@@ -52,7 +52,7 @@ internal sealed class OrderLoad : IDisposable
     {
         var began = _clock.Elapsed;
         var nodes = _cluster.Nodes.Where(node => node != away).ToList();
-        await Patience.UntilAsync($"clients get their answers {stage}", HasProgressed, Cancel);
+        await Polling.UntilAsync($"clients get their answers {stage}", HasProgressed, Cancel);
         TestContext.Current.TestOutputHelper?.WriteLine(
             $"{began.TotalMilliseconds:0}..{_clock.ElapsedMilliseconds} ms of {_name}: {stage}"
         );
@@ -82,11 +82,11 @@ internal sealed class OrderLoad : IDisposable
     public async Task EndAsync()
     {
         _isOver = true;
-        await Task.WhenAll(_clients).WaitAsync(Patience.Limit, Cancel);
+        await Task.WhenAll(_clients).WaitAsync(Polling.Limit, Cancel);
         foreach (var (index, episode) in _episodes.Index())
         {
             var unanswered = episode.Audit().ToList();
-            await Patience.UntilAsync("the keys can be read", () => TryAudit(episode, unanswered, NodeOf(index)), Cancel);
+            await Polling.UntilAsync("the keys can be read", () => TryAudit(episode, unanswered, NodeOf(index)), Cancel);
         }
     }
 

@@ -44,7 +44,7 @@ internal sealed class StepLoad
 
     /// <summary>Waits until every client is getting its answers.</summary>
     public Task UntilBusyAsync() =>
-        Patience.UntilAsync(
+        Polling.UntilAsync(
             "all clients get their answers",
             () =>
             {
@@ -55,7 +55,7 @@ internal sealed class StepLoad
         );
 
     /// <summary>Waits until all clients have lost their nodes.</summary>
-    public Task UntilEndedAsync() => Task.WhenAll(_clients).WaitAsync(Patience.Limit, Cancel);
+    public Task UntilEndedAsync() => Task.WhenAll(_clients).WaitAsync(Polling.Limit, Cancel);
 
     /// <summary>Reads all keys through a node.</summary>
     public async Task CheckAsync(RealNode node)

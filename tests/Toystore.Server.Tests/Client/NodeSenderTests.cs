@@ -9,7 +9,7 @@ namespace Toystore.Tests.Client;
 [Integration]
 public sealed class NodeSenderTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task A_node_is_reached_though_the_first_address_of_its_host_is_silent()
@@ -20,7 +20,7 @@ public sealed class NodeSenderTests
         var options = new ToystoreHttpOptions
         {
             Nodes = [new UriBuilder(node.Address) { Host = "two-addresses" }.Uri],
-            ConnectTimeout = Patience,
+            ConnectTimeout = WaitTimeout,
             RingInterval = null,
             Seams = new ClientSeams { LookUp = (_, _) => Task.FromResult(both) },
         };
@@ -28,7 +28,7 @@ public sealed class NodeSenderTests
         var sent = await sender.SendAsync(
             CallKind.Read,
             uri => new HttpRequestMessage(HttpMethod.Get, uri),
-            Patience,
+            WaitTimeout,
             TestContext.Current.CancellationToken
         );
         Assert.Equal(HttpStatusCode.OK, Assert.IsType<Sent.Answered>(sent).Answer.Status);
@@ -64,7 +64,7 @@ public sealed class NodeSenderTests
         return await sender.SendAsync(
             CallKind.Read,
             uri => new HttpRequestMessage(HttpMethod.Get, uri),
-            Patience,
+            WaitTimeout,
             TestContext.Current.CancellationToken
         );
     }

@@ -9,7 +9,7 @@ public sealed class WorkQueueTests
 {
     private static readonly WorkQueueOptions Options = new() { MaxAttempts = 2, RetryDelay = TimeSpan.Zero };
     private static readonly TimeSpan Millisecond = TimeSpan.FromMilliseconds(1);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(1);
 
     private readonly FakeTimeProvider _time = new();
     private readonly InMemoryToystore _store;
@@ -42,9 +42,9 @@ public sealed class WorkQueueTests
     public async Task A_waiting_receiver_is_woken_without_polling()
     {
         var receiving = _queue.ReceiveAsync(Cancel).AsTask();
-        await _link.Waiting.WaitAsync(Patience, Cancel);
+        await _link.Waiting.WaitAsync(WaitTimeout, Cancel);
         await EnqueueAsync("a");
-        Assert.Equal("a", (await receiving.WaitAsync(Patience, Cancel)).Value);
+        Assert.Equal("a", (await receiving.WaitAsync(WaitTimeout, Cancel)).Value);
         Assert.Equal(2, _link.Scripts);
     }
 
@@ -187,7 +187,7 @@ public sealed class WorkQueueTests
         gate.SetResult();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => receiving);
-        await _queue.Receiver.WhenIdleAsync().WaitAsync(Patience, Cancel);
+        await _queue.Receiver.WhenIdleAsync().WaitAsync(WaitTimeout, Cancel);
         Assert.Equal([new("a", "a", 1)], await _other.DrainAsync());
     }
 
@@ -239,7 +239,7 @@ public sealed class WorkQueueTests
     [Slow]
     public async Task A_queue_remembers_at_most_100_000_completed_ids()
     {
-        await using var node = await ToystoreTestNode.StartAsync(static options => options.Timeout = Patience, Cancel);
+        await using var node = await ToystoreTestNode.StartAsync(static options => options.Timeout = WaitTimeout, Cancel);
         var completed = node.Store.GetSortedSet<string>("queue:{q}:completed");
         var until = DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeMilliseconds();
         foreach (var ids in Enumerable.Range(0, 100_000).Chunk(4000))

@@ -42,7 +42,7 @@ internal sealed record JoinTrouble(string Name)
 internal static class JoinMeasures
 {
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(5);
 
     /// <summary>A node joins a cluster of so many.</summary>
     public static ChangeFigures Join(ulong seed, int members, JoinTrouble trouble)
@@ -82,12 +82,12 @@ internal static class JoinMeasures
                     break;
                 }
 
-                if (passed >= Patience)
+                if (passed >= WaitTimeout)
                 {
                     var without = up.Where(member => member.Agreement.Epoch.Number < 2)
                         .Select(member => $"{member.Id} at {member.Agreement.Epoch.Number} ({member.Agreement.Problem ?? "well"})");
                     throw new InvariantException(
-                        $"after {Patience.TotalMinutes} minutes a change has not reached {string.Join(", ", without)}"
+                        $"after {WaitTimeout.TotalMinutes} minutes a change has not reached {string.Join(", ", without)}"
                     );
                 }
             }

@@ -21,7 +21,7 @@ internal sealed class SimulatedWriter(SimulatedDisk disk, int shard, SlotTrees t
     private readonly TaskCompletionSource _closed = new();
     private readonly WriteTally _tally = new(new NodeClock(life.Loop));
     private List<WritePart> _group = [];
-    private bool _penTaken;
+    private bool _isWriteLockHeld;
     private bool _ending;
 
     /// <summary>Why it takes no writes: how writes end. Null if it does.</summary>
@@ -47,12 +47,12 @@ internal sealed class SimulatedWriter(SimulatedDisk disk, int shard, SlotTrees t
         }
 
         _waiting.Enqueue(part);
-        if (_penTaken)
+        if (_isWriteLockHeld)
         {
             return;
         }
 
-        _penTaken = true;
+        _isWriteLockHeld = true;
         _tally.Begin();
         if (part.Call.Durability == Durability.Os && Trouble is null && !conditions.WritesHang && chance.Hits(conditions.OsWritesAtOnce))
         {
@@ -76,7 +76,7 @@ internal sealed class SimulatedWriter(SimulatedDisk disk, int shard, SlotTrees t
         if (!_ending)
         {
             _ending = true;
-            if (!_penTaken)
+            if (!_isWriteLockHeld)
             {
                 Then(conditions.Sync.Draw(chance), Close);
             }
@@ -252,8 +252,8 @@ internal sealed class SimulatedWriter(SimulatedDisk disk, int shard, SlotTrees t
 
         _tally.End();
         _group = [];
-        _penTaken = _waiting.Count > 0;
-        if (_penTaken)
+        _isWriteLockHeld = _waiting.Count > 0;
+        if (_isWriteLockHeld)
         {
             _tally.Begin();
             Then(default, Begin);

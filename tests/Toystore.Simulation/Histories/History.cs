@@ -250,8 +250,8 @@ internal sealed partial class History
     // still hold an owner to be gone, and ask stand-ins.
     private bool HeardEnough(WriteOp write) =>
         write.Attempts == 1
-        && write.Options.Timeout is { } patience
-        && write.EndedAt - write.SentAt < patience / write.Timeouts * 0.4
+        && write.Options.Timeout is { } timeout
+        && write.EndedAt - write.SentAt < timeout / write.Timeouts * 0.4
         && _cluster.TogetherSince is { } since
         && since + (_cluster.Nodes > Of(write.Key).Quorums.Copies ? TimeSpan.FromSeconds(1) : TimeSpan.Zero) <= write.SentAt;
 

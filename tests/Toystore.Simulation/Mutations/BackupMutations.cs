@@ -17,7 +17,7 @@ internal static class BackupMutations
             new(
                 "backup-reads-no-hints",
                 "A backup reads what owners have, and not what stand-ins keep for them.",
-                new Edit(Local, "parts.HintStore.Tallies()", "parts.HintStore.Tallies().Where(_ => !IsPlanted)")
+                new Edit(Local, "hintStore.Tallies()", "hintStore.Tallies().Where(_ => !IsPlanted)")
             ),
             new(
                 "backup-reads-hints-last",
@@ -74,11 +74,7 @@ internal static class BackupMutations
             new(
                 "restore-mints-after-reading",
                 "A restored value gets a dot of the present, above that of a write which its read has missed.",
-                new Edit(
-                    Restorer,
-                    "lower.Append(parts.Replica.EarlyReading)",
-                    "lower.Append(IsPlanted ? parts.Replica.Clock : parts.Replica.EarlyReading)"
-                )
+                new Edit(Restorer, "lower.Append(replica.EarlyReading)", "lower.Append(IsPlanted ? replica.Clock : replica.EarlyReading)")
             ),
         }.Select(static mutation => mutation with { From = (int)Shape.FirstBackedUp }),
     ];

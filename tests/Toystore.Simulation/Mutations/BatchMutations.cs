@@ -118,8 +118,8 @@ internal static class BatchMutations
                 "A write that was sent on to an owner counts as not done if the answer is lost, and is made once more.",
                 new Edit(
                     Batch,
-                    "PeerReply.Written or PeerReply.Unreachable or PeerReply.StaleEpoch or PeerReply.Overloaded => null,",
-                    "PeerReply.Written or PeerReply.Unreachable or PeerReply.StaleEpoch or PeerReply.Overloaded => null,\n            PeerReply.Lost when IsPlanted => null,"
+                    "PeerReply.Written or PeerReply.Unreachable or PeerReply.StaleEpoch or PeerReply.Overloaded => WriteAttempt.StartAgain,",
+                    "PeerReply.Written or PeerReply.Unreachable or PeerReply.StaleEpoch or PeerReply.Overloaded => WriteAttempt.StartAgain,\n            PeerReply.Lost when IsPlanted => WriteAttempt.StartAgain,"
                 )
             ),
             new(
@@ -173,7 +173,7 @@ internal static class BatchMutations
                 new Edit(
                     Writes,
                     "EndsBeforeAsync(ending, deadline,",
-                    "EndsBeforeAsync(ending, IsPlanted ? Deadline.After(TimeSpan.FromMinutes(5), _parts.Time) : deadline,"
+                    "EndsBeforeAsync(ending, IsPlanted ? Deadline.After(TimeSpan.FromMinutes(5), _services.Time) : deadline,"
                 )
             ),
             new(

@@ -47,7 +47,11 @@ internal static class CounterMutations
             new(
                 "reset-forgets-shares",
                 "A SET or a delete of a counter does not note the shares that it takes away.",
-                new Edit(Counting, "var write = KeepingShares(plain,", "var write = IsPlanted ? plain : KeepingShares(plain,")
+                new Edit(
+                    "src/Toystore.Node/Requests/Plain/CounterWrites.cs",
+                    "var write = KeepingShares(plain,",
+                    "var write = IsPlanted ? plain : KeepingShares(plain,"
+                )
             ),
         }.Select(static mutation => mutation with { From = (int)Shape.FirstCounting }),
     ];

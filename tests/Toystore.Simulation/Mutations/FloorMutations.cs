@@ -12,7 +12,7 @@ internal static class FloorMutations
     private const string Replica = "src/Toystore.Node/Copies/Replica.cs";
     private const string Responder = "src/Toystore.Core/Healing/ExchangeResponder.cs";
     private const string Rounds = "src/Toystore.Core/Healing/FloorRounds.cs";
-    private const string Service = "src/Toystore.Node/Healing/RoundsService.cs";
+    private const string Service = "src/Toystore.Node/Healing/RepairService.cs";
     private const string DueKeys = "src/Toystore.Node/Healing/DueKeys.cs";
     private const string Sweep = "src/Toystore.Node/Copies/RecordSweep.cs";
     private const string Untidy = "src/Toystore.Node/Copies/UntidySlots.cs";

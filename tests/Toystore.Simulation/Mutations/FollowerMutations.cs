@@ -27,7 +27,7 @@ internal static class FollowerMutations
             "followers-get-refused-writes",
             "Followers get a write whose client is told that it was not done.",
             new Edit(
-                "src/Toystore.Node/Requests/Plain/Coordinator.Spreading.cs",
+                "src/Toystore.Node/Requests/Plain/WriteSpreader.cs",
                 "if (written.State != WriteState.NotDone)",
                 "if (IsPlanted || written.State != WriteState.NotDone)"
             )
@@ -51,8 +51,8 @@ internal static class FollowerMutations
             "No hint is kept for a follower that has missed a write.",
             new Edit(
                 "src/Toystore.Node/Requests/Owners/Followers.cs",
-                "missedShares.Keep(store, batch.To);",
-                "if (!IsPlanted) { missedShares.Keep(store, batch.To); }"
+                "missedCopies.Keep(store, batch.To);",
+                "if (!IsPlanted) { missedCopies.Keep(store, batch.To); }"
             )
         )
         {

@@ -3,8 +3,8 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>Mistakes in standing in for owners, and in keeping what they missed.</summary>
 internal static class HintMutations
 {
-    private const string Gathering = "src/Toystore.Node/Requests/QuorumCalls/WriteGathering.cs";
-    private const string StandIns = "src/Toystore.Node/Requests/QuorumCalls/WriteGathering.StandIns.cs";
+    private const string AnswerSignal = "src/Toystore.Node/Requests/QuorumCalls/QuorumWriteCall.cs";
+    private const string StandIns = "src/Toystore.Node/Requests/QuorumCalls/QuorumWriteCall.StandIns.cs";
     private const string Read = "src/Toystore.Core/Quorum/ReadQuorum.cs";
     private const string Delivery = "src/Toystore.Node/Healing/HintDelivery.Giving.cs";
     private const string HintStore = "src/Toystore.Node/Copies/HintStore.cs";
@@ -43,9 +43,9 @@ internal static class HintMutations
             "slow-is-gone",
             "An owner that has not answered lately counts as one that cannot be reached: another member is counted in its place.",
             new Edit(
-                Gathering,
-                "        var reply = refusal ?? await _parts.Peers.CallAsync(node, _epoch, request, _deadline, CancellationToken.None);\n        if (reply is PeerReply.Lost &&",
-                "        var reply = IsPlanted && _parts.Peers.Health(node).State == Toystore.Node.Peers.PeerState.Suspect\n            ? new PeerReply.Unreachable(\"it is slow\")\n            : refusal ?? await _parts.Peers.CallAsync(node, _epoch, request, _deadline, CancellationToken.None);\n        if (reply is PeerReply.Lost &&"
+                AnswerSignal,
+                "        var reply = refusal ?? await _services.Peers.CallAsync(node, _epoch, request, _deadline, CancellationToken.None);\n        if (reply is PeerReply.Lost &&",
+                "        var reply = IsPlanted && _services.Peers.Health(node).State == Toystore.Node.Peers.PeerState.Suspect\n            ? new PeerReply.Unreachable(\"it is slow\")\n            : refusal ?? await _services.Peers.CallAsync(node, _epoch, request, _deadline, CancellationToken.None);\n        if (reply is PeerReply.Lost &&"
             )
         ),
         new(
@@ -53,8 +53,8 @@ internal static class HintMutations
             "One member stands in for two owners of a write, and counts twice.",
             new Edit(
                 StandIns,
-                "            standIn = _shares == Shares.StandIn\n",
-                "            _standInsTried = IsPlanted ? 0 : _standInsTried;\n            standIn = _shares == Shares.StandIn\n"
+                "            standIn = _missedCopy == MissedCopy.StandIn\n",
+                "            _standInsTried = IsPlanted ? 0 : _standInsTried;\n            standIn = _missedCopy == MissedCopy.StandIn\n"
             )
         ),
         new(

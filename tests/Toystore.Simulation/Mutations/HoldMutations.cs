@@ -71,8 +71,8 @@ internal static class HoldMutations
                     await log.PromiseAsync(request, answers);
                     foreach (var promised in IsPlanted ? request.Each.Where((_, at) => answers[at]!.Verdict == VoteVerdict.Yes) : [])
                     {
-                        parts.Replica.Holds.NoteFinished(promised.Slot, promised.Vote.Ballot, TimeSpan.Zero);
-                        parts.Replica.Holds.Advance(TimeSpan.FromDays(1));
+                        replica.Holds.NoteFinished(promised.Slot, promised.Vote.Ballot, TimeSpan.Zero);
+                        replica.Holds.Advance(TimeSpan.FromDays(1));
                     }
                     """
                 )
@@ -93,7 +93,7 @@ internal static class HoldMutations
             new(
                 "refill-misses-holds",
                 "A new or refilled owner takes all keys for free.",
-                new Edit(Refill, "parts.Holds.HoldSlots(votes.Select(", "parts.Holds.HoldSlots(votes.Where(static _ => !IsPlanted).Select(")
+                new Edit(Refill, "holds.HoldSlots(votes.Select(", "holds.HoldSlots(votes.Where(static _ => !IsPlanted).Select(")
             )
             {
                 MayEscape = "a refill and a SET have to come between a vote and its recovery; HoldTests has the case",

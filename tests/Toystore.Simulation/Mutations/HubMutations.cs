@@ -7,7 +7,7 @@ internal static class HubMutations
 {
     private const string Queues = "src/Toystore.Node/Rounds/WorkQueues.cs";
     private const string Digests = "src/Toystore.Node/Requests/Plain/DigestReads.cs";
-    private const string Sender = "src/Toystore.Node/Routing/JobRouter.Receipts.cs";
+    private const string Sender = "src/Toystore.Node/Routing/BatchSender.Receipts.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
     [

@@ -14,7 +14,7 @@ internal delegate Task<SeedVerdict?> Hunt(string? mutation, ulong[] seeds, Actio
 /// Hunts in processes of their own, because a mutation may crash one or run for ever. A process is reused only if it still runs a clean
 /// seed exactly as it did at first, so that one mutation's leftovers are not blamed on the next.
 /// </summary>
-internal sealed class Hunter(string program, TimeSpan patience) : IDisposable
+internal sealed class Hunter(string program, TimeSpan timeout) : IDisposable
 {
     private readonly ConcurrentBag<Process> _idle = [];
     private SeedVerdict? _clean; // the first seed without mutations
@@ -101,9 +101,7 @@ internal sealed class Hunter(string program, TimeSpan patience) : IDisposable
         {
             await process.StandardInput.WriteLineAsync(SeedHunt.Order(mutation, seeds).AsMemory(), cancellationToken);
             await process.StandardInput.FlushAsync(cancellationToken);
-            while (
-                await process.StandardOutput.ReadLineAsync(cancellationToken).AsTask().WaitAsync(patience, cancellationToken) is { } line
-            )
+            while (await process.StandardOutput.ReadLineAsync(cancellationToken).AsTask().WaitAsync(timeout, cancellationToken) is { } line)
             {
                 if (line == SeedHunt.End)
                 {
@@ -123,7 +121,7 @@ internal sealed class Hunter(string program, TimeSpan patience) : IDisposable
         }
         catch (TimeoutException)
         {
-            return Failed(SeedVerdict.Hung, $"It did not end within {patience.TotalSeconds:0} s.");
+            return Failed(SeedVerdict.Hung, $"It did not end within {timeout.TotalSeconds:0} s.");
         }
         catch (IOException)
         {

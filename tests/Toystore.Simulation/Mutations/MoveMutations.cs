@@ -9,7 +9,7 @@ internal static class MoveMutations
     private const string Escaped = "160 seeds that move slots do not find it, and each takes seconds";
     private const string Known = "src/Toystore.Node/Copies/KnownSlots.cs";
     private const string Refilling = "src/Toystore.Core/Healing/Refilling.cs";
-    private const string Rounds = "src/Toystore.Node/Healing/RoundsService.cs";
+    private const string Rounds = "src/Toystore.Node/Healing/RepairService.cs";
     private const string Needed = "src/Toystore.Node/Requests/Owners/OwnersNeeded.cs";
     private const string Progress = "src/Toystore.Core/Placement/Progress.cs";
     private const string Current = "src/Toystore.Node/Cluster/CurrentCluster.cs";
@@ -129,8 +129,8 @@ internal static class MoveMutations
                 "What a read of a moving slot shows need not be with W of both sets first.",
                 new Edit(
                     Reader,
-                    "return cluster.Ring.StageOf(slot) == MoveStage.Settled || IsWithBoth(cluster, slot, gathering.Fold(), needed)",
-                    "return IsPlanted || cluster.Ring.StageOf(slot) == MoveStage.Settled || IsWithBoth(cluster, slot, gathering.Fold(), needed)"
+                    "return cluster.Ring.StageOf(slot) == MoveStage.Settled || IsWithBoth(cluster, slot, quorumCall.Fold(), needed)",
+                    "return IsPlanted || cluster.Ring.StageOf(slot) == MoveStage.Settled || IsWithBoth(cluster, slot, quorumCall.Fold(), needed)"
                 )
             )
             {

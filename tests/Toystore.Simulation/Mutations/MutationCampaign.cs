@@ -33,7 +33,7 @@ internal sealed record CampaignOptions
 internal sealed class MutationCampaign(TextWriter output)
 {
     private const int SeedsFew = 5;
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(20); // in ./check full, other tests get the processors first
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(20); // in ./check full, other tests get the processors first
 
     /// <summary>All were found.</summary>
     public const int AllFound = 0;
@@ -55,7 +55,7 @@ internal sealed class MutationCampaign(TextWriter output)
             var mutations = Choose(options.Names, andThoseThatMayEscape: options.Names.Count > 0 || options.Markdown is not null);
             output.WriteLine($"{mutations.Count} mutations are planted in a copy of the sources, which is built.");
             using var tree = await MutatedTree.MakeAsync(MutatedTree.FindRoot(), mutations, cancellationToken);
-            using var hunter = new Hunter(tree.Program, Patience);
+            using var hunter = new Hunter(tree.Program, WaitTimeout);
             return await HuntAsync(options, mutations, hunter.HuntAsync, original, cancellationToken);
         }
         catch (PlantingException e)

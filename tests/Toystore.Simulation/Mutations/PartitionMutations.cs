@@ -8,7 +8,6 @@ internal static class PartitionMutations
     private const string Update = "src/Toystore.Abstractions/Typed/ObjectUpdate.cs";
     private const string Reach = "src/Toystore.Node/Requests/Owners/Reach.cs";
     private const string Stale = "src/Toystore.Node/Requests/Plain/Coordinator.Stale.cs";
-    private const string Opener = "src/Toystore.Node/Rounds/KeyOpener.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
     [
@@ -40,17 +39,25 @@ internal static class PartitionMutations
             new(
                 "stale-read-is-not-marked",
                 "An answer without a quorum does not say that it may be stale.",
-                new Edit(Stale, "MayBeStale = true", "MayBeStale = !IsPlanted")
+                new Edit("src/Toystore.Node/Requests/Plain/ReadCoordinator.cs", "MayBeStale = true", "MayBeStale = !IsPlanted")
             ),
             new(
                 "one-owner-finds-nothing",
                 "Fewer than R owners say that a key does not exist.",
-                new Edit(Stale, "if (shown is ReadOutcome.NotFound)", "if (shown is ReadOutcome.NotFound && !IsPlanted)")
+                new Edit(
+                    "src/Toystore.Node/Requests/Plain/ReadCoordinator.cs",
+                    "if (shown is ReadOutcome.NotFound)",
+                    "if (shown is ReadOutcome.NotFound && !IsPlanted)"
+                )
             ),
             new(
                 "one-owner-finds-no-collection",
                 "Fewer than R owners say that a collection does not exist.",
-                new Edit(Opener, "IfAbsent => Certainty == Certainty.Stale", "IfAbsent => !IsPlanted && Certainty == Certainty.Stale")
+                new Edit(
+                    "src/Toystore.Node/Rounds/KeyReader.cs",
+                    "IfAbsent => Certainty == Certainty.Stale",
+                    "IfAbsent => !IsPlanted && Certainty == Certainty.Stale"
+                )
             ),
         }.Select(static mutation => mutation with { From = (int)Shape.FirstPartitioned }),
     ];

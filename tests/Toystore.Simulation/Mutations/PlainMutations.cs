@@ -22,12 +22,20 @@ internal static class PlainMutations
                 "set-ignores-holds",
                 "A plain write neither leaves notices nor heeds holds.",
                 new Edit(Batch, "var notice = order != WriteOrder.None", "var notice = !IsPlanted && order != WriteOrder.None"),
-                new Edit(Coordinator, "var order = isLastWrite", "var order = !IsPlanted && isLastWrite")
+                new Edit(
+                    "src/Toystore.Node/Requests/Plain/WriteCoordinator.cs",
+                    "var order = isLastWrite",
+                    "var order = !IsPlanted && isLastWrite"
+                )
             ),
             new(
                 "get-ignores-holds",
                 "A plain read shows a key that a round holds.",
-                new Edit(Coordinator, "var reading = options.IsOrdered", "var reading = !IsPlanted && options.IsOrdered")
+                new Edit(
+                    "src/Toystore.Node/Requests/Plain/ReadCoordinator.cs",
+                    "var reading = options.IsOrdered",
+                    "var reading = !IsPlanted && options.IsOrdered"
+                )
             ),
             new(
                 "notices-do-not-count",
@@ -59,7 +67,7 @@ internal static class PlainMutations
                 "unordered-write-minted-again",
                 "A write of which too few copies count goes to the leader, and happens twice.",
                 new Edit(
-                    Spreading,
+                    "src/Toystore.Node/Requests/Plain/WriteSpreader.cs",
                     "if (request.Ordered is not null)",
                     """
                     if (IsPlanted && written is { IsUnordered: true, State: WriteState.Unknown }) { return Refusals.Held; }
@@ -70,7 +78,11 @@ internal static class PlainMutations
             new(
                 "coordinator-falls-back-alone",
                 "An owner without a majority falls back for a node that has one.",
-                new Edit(Router, "Order = WriteOrder.Expected", "Order = IsPlanted ? WriteOrder.Preferred : WriteOrder.Expected")
+                new Edit(
+                    "src/Toystore.Node/Requests/WriteRouter.Ordering.cs",
+                    "Order = WriteOrder.Expected",
+                    "Order = IsPlanted ? WriteOrder.Preferred : WriteOrder.Expected"
+                )
             ),
         }.Select(static mutation => mutation with { From = (int)(Shape.FirstOrderedWholly + Shape.FirstBatched) }),
     ];

@@ -7,7 +7,6 @@ internal static class RegionFallbackMutations
 {
     private const string Router = "src/Toystore.Node/Requests/Router.Regions.cs";
     private const string Fallback = "src/Toystore.Node/Requests/Owners/Reach.cs";
-    private const string Opener = "src/Toystore.Node/Rounds/KeyOpener.cs";
     private const int Plain = (int)Shape.FirstInRegions + 500_000;
     private const int Ordered = (int)Shape.FirstOrderedInRegions + 500_000;
 
@@ -32,7 +31,11 @@ internal static class RegionFallbackMutations
         new(
             "region-round-passes-as-strict",
             "A round takes the answers of its region's owners for those of a strict quorum.",
-            new Edit(Opener, "&& certainty > Certainty.InRegion", "&& !IsPlanted && certainty > Certainty.InRegion")
+            new Edit(
+                "src/Toystore.Node/Rounds/KeyReader.cs",
+                "&& reading.Certainty > Certainty.InRegion",
+                "&& !IsPlanted && reading.Certainty > Certainty.InRegion"
+            )
         )
         {
             From = Ordered,
@@ -41,7 +44,11 @@ internal static class RegionFallbackMutations
         new(
             "region-write-passes-as-strict",
             "A write of a global key in a region reports no stand-ins.",
-            new Edit(Router, "StandIns = done.Copies", "StandIns = IsPlanted ? 0 : done.Copies")
+            new Edit(
+                "src/Toystore.Node/Requests/WriteRouter.Regions.cs",
+                "StandIns = done.Copies",
+                "StandIns = IsPlanted ? 0 : done.Copies"
+            )
         )
         {
             From = Plain,
@@ -49,7 +56,7 @@ internal static class RegionFallbackMutations
         new(
             "region-read-passes-as-fresh",
             "A read of a global key in a region is not marked as stale.",
-            new Edit(Router, "MayBeStale = true", "MayBeStale = !IsPlanted")
+            new Edit("src/Toystore.Node/Requests/ReadRouter.cs", "MayBeStale = true", "MayBeStale = !IsPlanted")
         )
         {
             From = Plain,

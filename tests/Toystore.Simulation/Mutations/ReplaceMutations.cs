@@ -15,16 +15,16 @@ internal static class ReplaceMutations
                 "replace-asks-nobody",
                 "A write replaces what its coordinator holds, and asks no other owner.",
                 new Edit(
-                    Coordinator,
-                    "await _reader.AskAsync(cluster, request.Key, covering,",
-                    "await _reader.AskAsync(cluster, request.Key, IsPlanted ? 1 : covering,"
+                    "src/Toystore.Node/Requests/Plain/WriteCoordinator.cs",
+                    "await reader.AskAsync(cluster, request.Key, covering,",
+                    "await reader.AskAsync(cluster, request.Key, IsPlanted ? 1 : covering,"
                 )
             ),
             new(
                 "replace-looks-again",
                 "A write that is minted again replaces what has come since its first try, although others may have read that.",
                 new Edit(
-                    "src/Toystore.Node/Requests/Plain/Coordinator.Spreading.cs",
+                    "src/Toystore.Node/Requests/Plain/WriteSpreader.cs",
                     "Seen = local.Seen, Covers = Coverage.Seen",
                     "Seen = local.Seen, Covers = IsPlanted ? Coverage.Held : Coverage.Seen"
                 )

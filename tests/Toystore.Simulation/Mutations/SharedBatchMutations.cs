@@ -21,7 +21,11 @@ internal static class SharedBatchMutations
             new(
                 "shares-with-other-owners",
                 "A leader puts slots with different owners into one proposal.",
-                new Edit(Shared, "&& HaveSameOwners(cluster, first, slot)", "&& (IsPlanted || HaveSameOwners(cluster, first, slot))")
+                new Edit(
+                    "src/Toystore.Node/Voting/Leads.cs",
+                    "&& HaveSameOwners(cluster, first, slot)",
+                    "&& (IsPlanted || HaveSameOwners(cluster, first, slot))"
+                )
             )
             {
                 MayEscape = "it only costs availability; SharedBatchTests has the case",

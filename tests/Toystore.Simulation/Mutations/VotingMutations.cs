@@ -23,7 +23,7 @@ internal static class VotingMutations
     private const string Commit = "src/Toystore.Node/Rounds/PendingCommit.cs";
     private const string Runner = "src/Toystore.Node/Rounds/JobRunner.cs";
     private const string Snapshots = "src/Toystore.Node/Rounds/SlotSnapshots.cs";
-    private const string Rounds = "src/Toystore.Node/Healing/RoundsService.cs";
+    private const string Rounds = "src/Toystore.Node/Healing/RepairService.cs";
 
     // Several faults have to meet within milliseconds for these, which a seed seldom draws. A scripted test fails with each.
     private static readonly Dictionary<string, string> Scripted = new()
@@ -76,7 +76,7 @@ internal static class VotingMutations
                 new Edit(
                     Voter,
                     "await first;",
-                    "await first; if (IsPlanted) { await StoreAsync(parts.Cluster.Now, request, missing, [.. answers.Select((each, at) => each!.Verdict == VoteVerdict.Yes && request.Each[at].Vote.Open is not null ? null : each)]); }"
+                    "await first; if (IsPlanted) { await StoreAsync(current.Now, request, missing, [.. answers.Select((each, at) => each!.Verdict == VoteVerdict.Yes && request.Each[at].Vote.Open is not null ? null : each)]); }"
                 )
             ),
             new(
@@ -106,9 +106,9 @@ internal static class VotingMutations
                 "ahead-without-recovery",
                 "An owner takes a ballot ahead of its use, and does not recover the slot.",
                 new Edit(
-                    Ahead,
+                    "src/Toystore.Node/Voting/BallotsAhead.cs",
                     "using var hold = queues.TryHold(slots);",
-                    "using var hold = queues.TryHold(slots); if (IsPlanted) { var election = ElectionFor(cluster, hold.Slots, cluster.Self, false, Deadline.After(ClaimTimeout, parts.Time)); await election.RunAsync(); foreach (var (won, claim) in election.Claims) { claim.Lead?.Finish(0); Replace(won, claim.Lead); } }"
+                    "using var hold = queues.TryHold(slots); if (IsPlanted) { var election = ElectionFor(cluster, hold.Slots, cluster.Self, false, Deadline.After(ClaimTimeout, time)); await election.RunAsync(); foreach (var (won, claim) in election.Claims) { claim.Lead?.Finish(0); Replace(won, claim.Lead); } }"
                 )
             ),
             new(
@@ -146,17 +146,17 @@ internal static class VotingMutations
                 "An operation whose proposal has failed runs again, whatever the recovery shows.",
                 new Edit(
                     Proposer,
-                    "var fate = await leads.SettleAsync(proposal);",
-                    "var fate = await leads.SettleAsync(proposal); (fate, refusal) = IsPlanted ? (ProposalFate.NeverChosen, WriteAttempt.StartAgain) : (fate, refusal);"
+                    "var fate = await claims.SettleAsync(proposal);",
+                    "var fate = await claims.SettleAsync(proposal); (fate, refusal) = IsPlanted ? (ProposalFate.NeverChosen, WriteAttempt.StartAgain) : (fate, refusal);"
                 )
             ),
             new(
                 "lender-goes-on",
                 "A leader goes on using a ballot that it has lent to the hub.",
                 new Edit(
-                    Yielding,
-                    "Return(slot); parts.Log.NoteLeader(slot, to);",
-                    "if (!IsPlanted || queues.IsBorrowed(slot)) { Return(slot); parts.Log.NoteLeader(slot, to); }"
+                    "src/Toystore.Node/Voting/LeadYielding.cs",
+                    "Return(slot); voteLog.NoteLeader(slot, to);",
+                    "if (!IsPlanted || queues.IsBorrowed(slot)) { Return(slot); voteLog.NoteLeader(slot, to); }"
                 )
             ),
             new(

@@ -18,17 +18,17 @@ internal static class WatchMutations
         .. new Mutation[]
         {
             new(
-                "told-at-first-notice",
-                "A change is reported when one owner has noticed it.",
+                "told-at-first-observation",
+                "A change is reported when one owner has observed it.",
                 new Edit(Keys, "HoldersOf(entry, state) >= needed", "HoldersOf(entry, state) >= (IsPlanted ? 1 : needed)")
             ),
             new(
-                "lone-notice-not-read",
-                "A change that fewer than W owners have noticed is never reported.",
+                "lone-observation-not-read",
+                "A change that fewer than W owners have observed is never reported.",
                 new Edit(
                     Keys,
-                    "if (!Covers(first.Entry.Told, first.Noticed))",
-                    "if (!IsPlanted && !Covers(first.Entry.Told, first.Noticed))"
+                    "if (!Covers(first.Entry.Told, first.Observed))",
+                    "if (!IsPlanted && !Covers(first.Entry.Told, first.Observed))"
                 )
             ),
             new(
@@ -41,13 +41,13 @@ internal static class WatchMutations
                 )
             ),
             new(
-                "floor-overtakes-notices",
-                "A floor counts before the notices ahead of it have been reported.",
+                "floor-overtakes-observations",
+                "A floor counts before the observations ahead of it have been reported.",
                 new Edit(Polling, "&& serial < Keys.OldestOpen", "&& (IsPlanted || serial < Keys.OldestOpen)")
             )
             {
                 MayEscape =
-                    "a floor has to pass a write whose notice is short of W, and the watcher has to leave just then; WatchTests finds it at once",
+                    "a floor has to pass a write whose observation is short of W, and the watcher has to leave just then; WatchTests finds it at once",
             },
             new(
                 "gap-not-scanned",
@@ -74,7 +74,7 @@ internal static class WatchMutations
             ),
             new(
                 "overwritten-expiry-missed",
-                "An expired copy that is replaced before its timer fires is not noticed.",
+                "An expired copy that is replaced before its timer fires is not observed.",
                 new Edit(Expiries, "if (change.Expired is not { } before)", "if (IsPlanted || change.Expired is not { } before)")
             ),
         }.Select(static mutation => mutation with { From = (int)Shape.FirstWatching + 1 }),

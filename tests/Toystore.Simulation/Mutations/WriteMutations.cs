@@ -7,7 +7,7 @@ internal static class WriteMutations
     private const string Ordering = "src/Toystore.Node/Requests/Plain/Coordinator.Ordering.cs";
     private const string Conditional = "src/Toystore.Node/Rounds/ConditionalWork.cs";
     private const string Spreading = "src/Toystore.Node/Requests/Plain/Coordinator.Spreading.cs";
-    private const string Gathering = "src/Toystore.Node/Requests/QuorumCalls/WriteGathering.cs";
+    private const string AnswerSignal = "src/Toystore.Node/Requests/QuorumCalls/QuorumWriteCall.cs";
     private const string Router = "src/Toystore.Node/Requests/Router.cs";
     private const string Forwarding = "src/Toystore.Node/Requests/Router.Forwarding.cs";
     private const string Queues = "src/Toystore.Node/Rounds/WorkQueues.cs";
@@ -29,7 +29,7 @@ internal static class WriteMutations
             "owners-need-not-sync",
             "The other owners are not asked to sync a write that is acknowledged as synced.",
             new Edit(
-                Spreading,
+                "src/Toystore.Node/Requests/Plain/WriteSpreader.cs",
                 "new PeerRequest.Store(request.Key, local.Result, durability.ToStore(),",
                 "new PeerRequest.Store(request.Key, local.Result, IsPlanted ? Durability.Os : durability.ToStore(),"
             )
@@ -38,7 +38,7 @@ internal static class WriteMutations
             "failed-disk-counts",
             "An owner whose disk failed to write counts as one that holds the write.",
             new Edit(
-                Gathering,
+                AnswerSignal,
                 "            case StoreWrite.Failed:\n                _fold.AddLost(owner);",
                 "            case StoreWrite.Failed when IsPlanted:\n                _fold.AddStored(owner);\n                break;\n            case StoreWrite.Failed:\n                _fold.AddLost(owner);"
             )
@@ -47,7 +47,7 @@ internal static class WriteMutations
             "lost-forward-is-not-done",
             "A write that was handed to an owner that did not answer is reported as not done, and goes to the next one.",
             new Edit(
-                Forwarding,
+                "src/Toystore.Node/Requests/WriteRouter.cs",
                 "            PeerReply.Unreachable or PeerReply.StaleEpoch =>",
                 "            PeerReply.Lost or PeerReply.Failed when IsPlanted => new WriteOutcome.NotDone(NotDoneReason.Unavailable, $\"{node}: {Describe(reply)}\"),\n            PeerReply.Unreachable or PeerReply.StaleEpoch =>"
             )
@@ -55,13 +55,25 @@ internal static class WriteMutations
         new(
             "last-write-below-higher",
             "A last write is minted below what other owners hold.",
-            new Edit(Coordinator, "{ Last = last.Last }", "{ Last = IsPlanted ? default : last.Last }"),
-            new Edit(Ordering, "{ Last = last }", "{ Last = IsPlanted ? default : last }")
+            new Edit(
+                "src/Toystore.Node/Requests/Plain/WriteCoordinator.cs",
+                "{ Last = last.Last }",
+                "{ Last = IsPlanted ? default : last.Last }"
+            ),
+            new Edit(
+                "src/Toystore.Node/Requests/Plain/WriteCoordinator.Ordering.cs",
+                "{ Last = last }",
+                "{ Last = IsPlanted ? default : last }"
+            )
         ),
         new(
             "read-write-minted-again",
             "A last write is minted again above a higher dot that an owner has got since, although somebody may have read it.",
-            new Edit(Coordinator, "MayBeOutdone = !last.IsCovering", "MayBeOutdone = IsPlanted || !last.IsCovering"),
+            new Edit(
+                "src/Toystore.Node/Requests/Plain/WriteCoordinator.cs",
+                "MayBeOutdone = !last.IsCovering",
+                "MayBeOutdone = IsPlanted || !last.IsCovering"
+            ),
             new Edit(Service, "&& !IsReplaced(write.Newest, local.Result);", "&& (IsPlanted || !IsReplaced(write.Newest, local.Result));")
         )
         {
@@ -71,9 +83,9 @@ internal static class WriteMutations
             "delete-reads-nothing",
             "A delete without a context deletes what its coordinator holds, not what a quorum does.",
             new Edit(
-                Coordinator,
-                "var reading = await _reader.ReadAsync(cluster, key, asked, sloppy, deadline, CancellationToken.None);",
-                "var reading = await _reader.ReadAsync(cluster, key, IsPlanted ? 1 : asked, sloppy, deadline, CancellationToken.None);"
+                "src/Toystore.Node/Requests/Plain/WriteCoordinator.cs",
+                "var reading = await reader.ReadAsync(cluster, key, asked, request.Sloppy, deadline, CancellationToken.None);",
+                "var reading = await reader.ReadAsync(cluster, key, IsPlanted ? 1 : asked, request.Sloppy, deadline, CancellationToken.None);"
             )
         ),
         new(
@@ -90,7 +102,7 @@ internal static class WriteMutations
             "condition-checked-by-too-few",
             "A conditional write reads R owners where R + W > N does not hold.",
             new Edit(
-                "src/Toystore.Node/Rounds/KeyOpener.cs",
+                "src/Toystore.Node/Rounds/KeyReader.cs",
                 "var needed =",
                 "var needed = IsPlanted ? cluster.Ring.QuorumsOf(Slot.Of(key)).Reads :"
             ),
@@ -100,7 +112,7 @@ internal static class WriteMutations
             "conditional-write-moves-on",
             "A conditional write whose owner did not answer goes to the next one, and then two may win.",
             new Edit(
-                Forwarding,
+                "src/Toystore.Node/Requests/WriteRouter.cs",
                 "search.GoesOnAfter(reply)",
                 "search.GoesOnAfter(IsPlanted && reply is PeerReply.Lost or PeerReply.Unreachable or PeerReply.Written(WriteOutcome.Unknown) ? new PeerReply.Written(Handover.Stopping) : reply)"
             )
@@ -120,8 +132,8 @@ internal static class WriteMutations
             "A node takes any number of requests at once.",
             new Edit(
                 Router,
-                "if (Interlocked.Increment(ref CounterOf(isLocal)) <= parts.Limits.RequestsMax)",
-                "if (Interlocked.Increment(ref CounterOf(isLocal)) <= (IsPlanted ? int.MaxValue : parts.Limits.RequestsMax))"
+                "if (Interlocked.Increment(ref CounterOf(isLocal)) <= limits.RequestsMax)",
+                "if (Interlocked.Increment(ref CounterOf(isLocal)) <= (IsPlanted ? int.MaxValue : limits.RequestsMax))"
             )
         ),
     ];

@@ -24,10 +24,10 @@ internal sealed class SimulatedListener(SimulatedTransport transport, PeerServer
     {
         transport.StopListening();
         server.Stop();
-        using var patience = new CancellationTokenSource();
-        var timeout = Task.Delay(StopTimeout, server.Time, patience.Token);
+        using var waitTimeout = new CancellationTokenSource();
+        var timeout = Task.Delay(StopTimeout, server.Time, waitTimeout.Token);
         await Task.WhenAny(Task.WhenAll(_served.Select(connection => connection.Served)), timeout);
-        patience.Cancel();
+        waitTimeout.Cancel();
         foreach (var (end, _) in _served)
         {
             end.Abort();

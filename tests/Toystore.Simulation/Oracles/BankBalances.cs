@@ -70,7 +70,7 @@ internal sealed class BankBalances(IClusterUnderTest cluster) : IOracle
         }
     }
 
-    public async Task MendedAsync()
+    public async Task RepairedAsync()
     {
         if (Plan is not { } plan)
         {

@@ -10,7 +10,7 @@ internal sealed class Bounds(IClusterUnderTest cluster, DotLedger ledger) : IOra
     // A request that is worked on has a few entries at most: its own deadline, a read, its write-back, the healing of a record.
     private const int EntriesPerTask = 8;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     // Checks the sibling limit where a dot is minted. Merges are exempt. That includes a dot that was elsewhere first, and a conditional
@@ -71,7 +71,7 @@ internal sealed class Bounds(IClusterUnderTest cluster, DotLedger ledger) : IOra
     public async Task RestAsync()
     {
         for (
-            var until = cluster.Loop.Now + Patience.Ticks;
+            var until = cluster.Loop.Now + WaitTimeout.Ticks;
             cluster.Loop.Now < until
                 && Enumerable.Range(0, cluster.Nodes).Any(node => cluster.Queues(node).Any(queue => queue.Length != 0));
 

@@ -30,7 +30,7 @@ internal sealed class CartsKeepItems(IClusterUnderTest cluster) : IOracle
             : failure.MayBeDone ? Told.Unknown
             : Told.NotDone;
 
-    public async Task MendedAsync()
+    public async Task RepairedAsync()
     {
         // Stand-ins may still be delivering items.
         var until = cluster.Loop.Now + Convergence.Bound.Ticks;

@@ -22,7 +22,7 @@ internal sealed class CollectionsAgree(IClusterUnderTest cluster, History histor
     /// <summary>Returns the time that healing has, from when everything works: some exchanges, and a pause of the scrubber.</summary>
     public static TimeSpan BoundOf(IClusterUnderTest cluster) => cluster.HealsQuickly ? Floors.Bound : TimeSpan.FromMinutes(30);
 
-    public async Task MendedAsync()
+    public async Task RepairedAsync()
     {
         if (commands.Commands.Any(static command => command.Kind == CommandKind.Expire))
         {

@@ -15,10 +15,10 @@ internal sealed class Convergence(IClusterUnderTest cluster, History history) : 
     /// <summary>The time allowed for convergence after all faults have ended.</summary>
     public static readonly TimeSpan Bound = TimeSpan.FromSeconds(60);
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
-    public async Task MendedAsync()
+    public async Task RepairedAsync()
     {
         var until = cluster.Loop.Now + Bound.Ticks;
         foreach (var key in history.Keys.ToList())
@@ -65,7 +65,7 @@ internal sealed class Convergence(IClusterUnderTest cluster, History history) : 
                     history.Groups.QuorumsOf(key.Key, history.Groups.Of(key.Key, owner)).Copies
                 ),
                 Sloppy = false,
-                Timeout = Patience,
+                Timeout = WaitTimeout,
             };
             var read = history.BeginRead(Operation.LastReader, owner, key.Key, options);
             if (regionsAgree)

@@ -40,7 +40,7 @@ internal sealed class CountersMerge(IClusterUnderTest cluster, History history, 
         }
     }
 
-    public async Task MendedAsync()
+    public async Task RepairedAsync()
     {
         if (cluster.Counters is not { } plan)
         {

@@ -82,7 +82,7 @@ internal sealed class Floors : IOracle
         }
     }
 
-    public async Task MendedAsync()
+    public async Task RepairedAsync()
     {
         var until = _cluster.Loop.Now + Bound.Ticks;
         while (_cluster.HealsQuickly && Rest() is { } rest)

@@ -114,7 +114,7 @@ internal sealed class Hints(IClusterUnderTest cluster, History history) : IOracl
         }
     }
 
-    public async Task MendedAsync()
+    public async Task RepairedAsync()
     {
         var until = cluster.Loop.Now + Bound.Ticks;
         while (history.Ledger.AnyHints)

@@ -45,7 +45,7 @@ internal interface IOracle
     void Sampled() { }
 
     /// <summary>Everything works again, all nodes are up, and all clients have finished.</summary>
-    Task MendedAsync() => Task.CompletedTask;
+    Task RepairedAsync() => Task.CompletedTask;
 
     /// <summary>The run is over, and nothing was asked of the cluster for a while.</summary>
     void CameToRest() { }

@@ -30,7 +30,7 @@ internal sealed class Membership(IClusterUnderTest cluster) : IOracle
         }
     }
 
-    public async Task MendedAsync()
+    public async Task RepairedAsync()
     {
         var until = cluster.Loop.Now + Bound.Ticks;
         while (Problem() is { } problem)

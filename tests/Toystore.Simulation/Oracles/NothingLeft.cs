@@ -15,7 +15,7 @@ namespace Toystore.Simulation.Oracles;
 /// </summary>
 internal sealed class NothingLeft(IClusterUnderTest cluster, History history, CommandHistory commands) : IOracle
 {
-    public async Task MendedAsync()
+    public async Task RepairedAsync()
     {
         var bound = CollectionsAgree.BoundOf(cluster);
         for (var until = cluster.Loop.Now + bound.Ticks; Rest() is { } rest; await cluster.Loop.PassAsync(bound / 200))

@@ -164,7 +164,7 @@ internal sealed class OracleSet
     {
         foreach (var oracle in _oracles)
         {
-            await oracle.MendedAsync();
+            await oracle.RepairedAsync();
         }
 
         await _cluster.Loop.PassAsync(Rest);

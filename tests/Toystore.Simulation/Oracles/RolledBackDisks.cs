@@ -14,7 +14,7 @@ internal sealed class RolledBackDisks(IClusterUnderTest cluster) : IOracle
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
-    public async Task MendedAsync()
+    public async Task RepairedAsync()
     {
         var until = cluster.Loop.Now + Bound.Ticks;
         for (var node = 0; node < cluster.Nodes; node++)

@@ -18,7 +18,7 @@ internal sealed class Scrubbed(IClusterUnderTest cluster, History history) : IOr
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    public async Task MendedAsync()
+    public async Task RepairedAsync()
     {
         var until = cluster.Loop.Now + Bound.Ticks;
         while ((Rotten() ?? RottenAnywhere()) is { } rotten)

@@ -20,7 +20,7 @@ internal sealed class Trees(IClusterUnderTest cluster, History history) : IOracl
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
-    public async Task MendedAsync()
+    public async Task RepairedAsync()
     {
         var until = cluster.Loop.Now + Bound.Ticks;
         while (cluster.HealsQuickly && Difference() is { } difference)

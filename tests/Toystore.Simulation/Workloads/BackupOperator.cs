@@ -24,7 +24,7 @@ internal sealed class BackupOperator
     private readonly Chance _chance;
     private readonly SimulatedPlace _place;
     private readonly BackupConnection _connection;
-    private readonly PatientCluster _cluster;
+    private readonly RetryingCluster _cluster;
     private readonly HashSet<int> _used;
     private readonly List<BackupManifest> _backups = [];
     private BackupBegin? _begun;
@@ -43,7 +43,7 @@ internal sealed class BackupOperator
         );
         _place = new SimulatedPlace(world.Loop, plan, world.For("place"));
         _connection = new BackupConnection(world, _used, world.For("calls of backups"));
-        _cluster = new PatientCluster(_connection, plan.Patience, new NodeClock(world.Loop));
+        _cluster = new RetryingCluster(_connection, plan.WaitTimeout, new NodeClock(world.Loop));
     }
 
     // Each try begins as a new process does, which remembers nothing.
@@ -86,7 +86,7 @@ internal sealed class BackupOperator
     private async Task BackUpRowsAsync(Func<bool> isOver)
     {
         var notes = new Dictionary<int, RowNote>();
-        var hasty = new PatientCluster(_connection, TimeSpan.Zero, _cluster.Time);
+        var hasty = new RetryingCluster(_connection, TimeSpan.Zero, _cluster.Time);
         var archive = new Archive(_place.Sound, "rows", BackupKey.None);
         var rows = _used.Select(static slot => slot / BackupRow.SlotCount).Distinct().Order().ToList();
         while (!isOver())
@@ -138,7 +138,7 @@ internal sealed class BackupOperator
                 return content;
             }
 
-            await _world.Loop.PassAsync(PatientCluster.Pause);
+            await _world.Loop.PassAsync(RetryingCluster.Pause);
         }
 
         _world.Violations.Add(FailureKind.Convergence, nameof(BackupOperator), "No backup can be made although everything works.");
@@ -224,7 +224,7 @@ internal sealed class BackupOperator
             catch (BackupException problem) when (!problem.IsDamage)
             {
                 _world.Trace.Note("backup", "the restore fails");
-                await _world.Loop.PassAsync(PatientCluster.Pause);
+                await _world.Loop.PassAsync(RetryingCluster.Pause);
             }
         }
     }

@@ -15,7 +15,7 @@ internal sealed record BackupPlan
     public required TimeSpan ShortPause { get; init; }
 
     /// <summary>The time for which a run repeats calls that fail, and reads slots in doubt again.</summary>
-    public required TimeSpan Patience { get; init; }
+    public required TimeSpan WaitTimeout { get; init; }
 
     /// <summary>How often a call ends its run, which is then resumed: 0..1.</summary>
     public required double Interruptions { get; init; }

@@ -104,6 +104,6 @@ internal sealed class CounterClient(int client, IClusterUnderTest cluster, Count
         var batch = engine.BatchAfter(null);
         var isTaken = chance.Hits(0.5) && batch.TryWrite(key, value.Bytes);
         await batch.EndAsync();
-        return (isTaken ? batch.OutcomeOf(0) : null) ?? await engine.Store.PutAsync(key, value, Writing);
+        return (isTaken ? batch.AttemptOf(0).Outcome : null) ?? await engine.Store.PutAsync(key, value, Writing);
     }
 }

@@ -10,10 +10,10 @@ namespace Toystore.Simulation.Workloads;
 /// The connection of a client that sends plain reads and writes together, as the Redis endpoint serves it: what the node takes is carried
 /// out as one batch (<see cref="RequestBatch"/>), and all else as single requests. The last write wins.
 /// </summary>
-internal sealed class PlainConnection(History history, TimeSpan patience)
+internal sealed class PlainConnection(History history, TimeSpan timeout)
 {
-    private readonly ReadOptions _reading = new() { Timeout = patience };
-    private readonly WriteOptions _writing = new() { Timeout = patience };
+    private readonly ReadOptions _reading = new() { Timeout = timeout };
+    private readonly WriteOptions _writing = new() { Timeout = timeout };
     private RequestBatch? _batch; // used again, as long as it is of the same process
 
     /// <summary>
@@ -61,7 +61,7 @@ internal sealed class PlainConnection(History history, TimeSpan patience)
 
         for (var index = 0; index < writes.Count; index++)
         {
-            if (batch.OutcomeOf(index) is { } outcome)
+            if (batch.AttemptOf(index).Outcome is { } outcome)
             {
                 End(history, writes[index], outcome);
             }

@@ -11,7 +11,7 @@ namespace Toystore.Simulation.Workloads;
 /// </summary>
 internal sealed class Proposals(World world, Chance chance)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
 
     private readonly List<Task> _underway = [];
 
@@ -49,14 +49,14 @@ internal sealed class Proposals(World world, Chance chance)
         var isDone = await life.RunAsync(
             async () =>
             {
-                using var patience = new CancellationTokenSource(Patience, node.Clock);
+                using var timeout = new CancellationTokenSource(WaitTimeout, node.Clock);
                 try
                 {
                     var outcome = await agreement.ChangeAsync(
                         what,
                         edition =>
                             edition.Tells(node.Id, what) ? TopologyVerdict.Settled.Instance : new TopologyVerdict.Next(edition.Topology),
-                        patience.Token
+                        timeout.Token
                     );
                     return outcome.Problem is null;
                 }

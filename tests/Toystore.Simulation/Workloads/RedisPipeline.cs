@@ -211,7 +211,7 @@ internal sealed class RedisPipeline(NodeEngine engine, SessionKeys keys)
 
             var number = _writes++;
             return () =>
-                batch.OutcomeOf(number) switch
+                batch.AttemptOf(number).Outcome switch
                 {
                     null => null,
                     WriteOutcome.Done => Reply.Ok,

@@ -16,7 +16,7 @@ internal sealed class Standstill(World world, Workload workload, Chance chance)
     /// <summary>How long a request may be refused, from when the acceptors are down; and a change, from when they are back.</summary>
     public static readonly TimeSpan Bound = TimeSpan.FromSeconds(20);
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
     private History History => world.Oracles.History;
@@ -91,7 +91,7 @@ internal sealed class Standstill(World world, Workload workload, Chance chance)
 
     private async Task<bool> ReadAsync(KeyHistory key, int through)
     {
-        var options = new ReadOptions { Timeout = Patience };
+        var options = new ReadOptions { Timeout = WaitTimeout };
         var read = History.BeginRead(Operation.LastReader, through, key.Key, options);
         History.End(read, await world.AskAsync<ReadOutcome?>(through, async store => await store.GetAsync(key.Key, options), null));
         return read.IsAnswered;
@@ -100,7 +100,7 @@ internal sealed class Standstill(World world, Workload workload, Chance chance)
     private async Task<bool> WriteAsync(KeyHistory key, int through)
     {
         var (name, request) = workload.NewName();
-        var options = new WriteOptions { RequestId = request, Timeout = Patience };
+        var options = new WriteOptions { RequestId = request, Timeout = WaitTimeout };
         var payload = History.Payload(name, 0);
         var write = History.BeginWrite(Operation.LastReader, through, key.Key, name, payload, options, seen: null);
         var outcome = await world.AskAsync<WriteOutcome?>(

@@ -73,7 +73,7 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
         {
             R = OwnQuorum(CopiesOf(Slot.Of(key))),
             Sloppy = PickSloppy(),
-            Timeout = PickPatience(),
+            Timeout = PickTimeout(),
         };
         var read = History.BeginRead(number, node, key, options);
         Remember(
@@ -96,7 +96,7 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
             Durability = chance.Hits(Plan.OwnDurability) ? chance.Pick([WriteDurability.Fsync, WriteDurability.Os]) : null,
             RequestId = hasRequestId ? request : null,
             Sloppy = PickSloppy(),
-            Timeout = PickPatience(),
+            Timeout = PickTimeout(),
             Policy =
                 Replaces(key) && precondition is null && seen is null && chance.Hits(Plan.AsLastWrites)
                     ? ConflictPolicy.LastWriteWins
@@ -188,7 +188,7 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
             keys.Remove(next);
             requests.Add(
                 chance.Hits(0.5) && !Replaces(next) // a plain read would hide a value that was not replaced
-                    ? History.BeginRead(number, node, next, new ReadOptions { Timeout = Plan.Patience * 2 })
+                    ? History.BeginRead(number, node, next, new ReadOptions { Timeout = Plan.WaitTimeout * 2 })
                     : BeginPlainWrite(node, next)
             );
             if (requests[^1] is WriteOp && chance.Hits(0.1))
@@ -199,7 +199,7 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
 
         if (!_connections.TryGetValue(node, out var connection))
         {
-            _connections.Add(node, connection = new PlainConnection(History, Plan.Patience));
+            _connections.Add(node, connection = new PlainConnection(History, Plan.WaitTimeout));
         }
 
         await cluster.AskNodeAsync(node, engine => connection.CarryOutAsync(engine, requests), false);
@@ -213,7 +213,7 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
     private WriteOp BeginPlainWrite(int node, Key key)
     {
         var name = workload.NewName().Name;
-        var options = new WriteOptions { Timeout = Plan.Patience * 2, Policy = Replaces(key) ? ConflictPolicy.LastWriteWins : null };
+        var options = new WriteOptions { Timeout = Plan.WaitTimeout * 2, Policy = Replaces(key) ? ConflictPolicy.LastWriteWins : null };
         var write = History.BeginWrite(number, node, key, name, History.Payload(name, PickSize()), options, seen: null, PickExpiry(node));
         write.Timeouts = 2;
         return write;
@@ -237,7 +237,7 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
             Limit = limit,
             Order = limit <= 2 ? ListOrder.Name : ListOrder.Store,
             R = chance.Hits(Plan.OwnQuorums) ? CopiesOf(default) : null,
-            Timeout = Plan.Patience * 4,
+            Timeout = Plan.WaitTimeout * 4,
         };
         var list = History.BeginList(number, node, options);
         var keys = new List<Key>();
@@ -326,8 +326,8 @@ internal sealed class WorkloadClient(int number, Workload workload, IClusterUnde
                 : chance.Pick([1, copies])
             : null;
 
-    private TimeSpan PickPatience() =>
-        chance.Hits(Plan.Hasty) ? chance.Between(TimeSpan.FromMilliseconds(1), Plan.Patience / 4) : Plan.Patience;
+    private TimeSpan PickTimeout() =>
+        chance.Hits(Plan.Hasty) ? chance.Between(TimeSpan.FromMilliseconds(1), Plan.WaitTimeout / 4) : Plan.WaitTimeout;
 
     private bool? PickSloppy() => chance.Hits(Plan.Strict) ? false : null;
 

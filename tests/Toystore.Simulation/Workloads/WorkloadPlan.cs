@@ -41,7 +41,7 @@ internal sealed record WorkloadPlan
     public TimeSpan Pause { get; init; } = TimeSpan.FromMilliseconds(20);
 
     /// <summary>How long a client gives a request, as a rule.</summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromMilliseconds(300);
+    public TimeSpan WaitTimeout { get; init; } = TimeSpan.FromMilliseconds(300);
 
     /// <summary>What they do, and how often.</summary>
     public IReadOnlyList<(WorkKind Kind, int Weight)> Mix { get; init; } = Usual;

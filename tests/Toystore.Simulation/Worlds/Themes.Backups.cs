@@ -34,7 +34,7 @@ internal static partial class Themes
             {
                 Pause = some.Duration / chance.Next(2, 6),
                 ShortPause = some.Duration / chance.Next(100, 300),
-                Patience = TimeSpan.FromSeconds(chance.Pick([0.1, 0.1, 0.6, 2])),
+                WaitTimeout = TimeSpan.FromSeconds(chance.Pick([0.1, 0.1, 0.6, 2])),
                 Interruptions = chance.Pick([0, 0.03, 0.1]),
                 PlaceFailures = chance.Pick([0, 0.0005, 0.002]),
                 PlaceDelay = TimeSpan.FromMilliseconds(chance.Pick([0, 1, 20])),

@@ -76,7 +76,7 @@ internal static partial class Themes
                     {
                         Pause = duration / 2,
                         ShortPause = duration / 100,
-                        Patience = TimeSpan.FromSeconds(0.1),
+                        WaitTimeout = TimeSpan.FromSeconds(0.1),
                         Interruptions = 0.01,
                         PlaceFailures = 0,
                         PlaceDelay = TimeSpan.FromMilliseconds(1),

@@ -27,7 +27,7 @@ internal static partial class Themes
             FaultPause = chance.Between(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(6)),
             FaultLasts = chance.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(5)),
             Settings = new(CommandOrder.All, WithoutMajority.Refuse),
-            Work = InBackground(shape.Work) with { Duration = duration, Pause = beat, Patience = TimeSpan.FromSeconds(2) },
+            Work = InBackground(shape.Work) with { Duration = duration, Pause = beat, WaitTimeout = TimeSpan.FromSeconds(2) },
             Order = new(MixOf(seed, beat, chance) with { TimeToLiveMax = null }, Clients: 3, beat),
         };
     }

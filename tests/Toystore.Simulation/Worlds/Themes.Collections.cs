@@ -32,7 +32,7 @@ internal static partial class Themes
     private static Shape WithCollections(Shape some, Chance chance)
     {
         var duration = some.IsElastic ? some.Duration : chance.Between(TimeSpan.FromSeconds(1.5), TimeSpan.FromSeconds(5));
-        var patience = TimeSpan.FromTicks(Math.Max(some.Work.Patience.Ticks, (20 * some.WireDelay).Ticks));
+        var timeout = TimeSpan.FromTicks(Math.Max(some.Work.WaitTimeout.Ticks, (20 * some.WireDelay).Ticks));
         var clients = chance.Next(2, 7);
         return some with
         {
@@ -43,7 +43,7 @@ internal static partial class Themes
                 LastWriteKeys = 0,
                 Duration = duration,
                 Pause = TimeSpan.FromMilliseconds(300),
-                Patience = patience,
+                WaitTimeout = timeout,
                 OwnDurability = 0,
                 Mix = [(WorkKind.Read, 1), (WorkKind.Replace, 1)],
             },
@@ -53,7 +53,7 @@ internal static partial class Themes
                 Mix = CollectionMix(chance),
                 Clients = clients,
                 Pause = duration * clients / chance.Next(200, 500),
-                Timeout = patience,
+                Timeout = timeout,
                 CacheBytes = chance.Pick([1L, 2000, CollectionPlan.AmpleCacheBytes, CollectionPlan.AmpleCacheBytes]),
                 Packing = some.Packing,
                 HasSoundDisks = some.FaultKinds.All(kind =>
@@ -95,7 +95,7 @@ internal static partial class Themes
         return some with
         {
             Members = some.N + chance.Next(3),
-            Work = shape.Work with { Patience = chance.Between(TimeSpan.FromMilliseconds(60), TimeSpan.FromMilliseconds(200)) },
+            Work = shape.Work with { WaitTimeout = chance.Between(TimeSpan.FromMilliseconds(60), TimeSpan.FromMilliseconds(200)) },
             FaultKinds =
             [
                 FaultKind.Partition,

@@ -102,7 +102,7 @@ internal static partial class Themes
                 Retries = 0,
                 Clients = chance.Next(4, 8),
                 Pause = chance.Between(TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(40)),
-                Patience = chance.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(5)),
+                WaitTimeout = chance.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(5)),
                 Mix = [(WorkKind.Put, 25), (WorkKind.Replace, chance.Next(5)), (WorkKind.Read, 60)],
             },
             FaultKinds =
@@ -138,7 +138,7 @@ internal static partial class Themes
                 Retries = 0,
                 Clients = chance.Next(4, 8),
                 Pause = chance.Between(TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(40)),
-                Patience = chance.Between(TimeSpan.FromMilliseconds(60), TimeSpan.FromMilliseconds(300)),
+                WaitTimeout = chance.Between(TimeSpan.FromMilliseconds(60), TimeSpan.FromMilliseconds(300)),
                 Mix = [(WorkKind.Put, 25), (WorkKind.Replace, chance.Next(5)), (WorkKind.Read, 60)],
             },
             FaultKinds = [FaultKind.Partition, FaultKind.Partition, .. Some(chance, FaultKind.Bridge)],

@@ -36,7 +36,7 @@ internal static partial class Themes
                 Keys = 1,
                 LastWriteKeys = 0,
                 Pause = some.Duration / 10,
-                Patience = TimeSpan.FromTicks(Math.Max(some.Work.Patience.Ticks, (20 * some.WireDelay).Ticks)),
+                WaitTimeout = TimeSpan.FromTicks(Math.Max(some.Work.WaitTimeout.Ticks, (20 * some.WireDelay).Ticks)),
                 OwnDurability = 0,
                 Mix = [(WorkKind.Read, 1), (WorkKind.Replace, 1)],
             },
@@ -69,7 +69,7 @@ internal static partial class Themes
             FaultKinds = [FaultKind.Partition, FaultKind.Isolate, .. Some(chance, FaultKind.CutOneWay, FaultKind.Bridge, FaultKind.Break)],
             FaultPause = chance.Between(TimeSpan.FromMilliseconds(200), TimeSpan.FromMilliseconds(800)),
             FaultLasts = chance.Between(TimeSpan.FromMilliseconds(400), TimeSpan.FromMilliseconds(1500)),
-            Work = shape.Work with { Duration = 2 * shape.Duration, Patience = TimeSpan.FromMilliseconds(60) },
+            Work = shape.Work with { Duration = 2 * shape.Duration, WaitTimeout = TimeSpan.FromMilliseconds(60) },
         };
 
     // Between partitions the cluster is whole for so long that floors pass shares while clients work.

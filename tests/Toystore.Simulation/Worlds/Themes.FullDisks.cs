@@ -41,7 +41,7 @@ internal static partial class Themes
             Victim = 0,
             CallsMax = 4096,
             Healing = new Shape().Healing,
-            Work = shape.Work with { Patience = TimeSpan.FromSeconds(2), Mix = [(WorkKind.Read, 1), (WorkKind.Replace, 1)] },
+            Work = shape.Work with { WaitTimeout = TimeSpan.FromSeconds(2), Mix = [(WorkKind.Read, 1), (WorkKind.Replace, 1)] },
             TroublesLeader = true,
             Bank = new BankPlan
             {

@@ -34,7 +34,7 @@ internal static partial class Themes
             SkewMax = isBelowFloors ? TimeSpan.Zero : some.SkewMax,
             HintBytesMax = chance.Hits(0.7) ? 1 : some.HintBytesMax,
             Healing = isBelowFloors ? Quick(chance) : shape.Healing,
-            Work = some.Work with { Patience = TimeSpan.FromSeconds(2) },
+            Work = some.Work with { WaitTimeout = TimeSpan.FromSeconds(2) },
             Victim = chance.Next(members),
             LosesDisk = true,
             LossFrom = TimeSpan.FromMilliseconds(500),

@@ -184,7 +184,7 @@ internal static partial class Themes
                 Clients = chance.Next(3, 7),
                 Duration = chance.Between(TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(6)),
                 Pause = chance.Between(TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(40)),
-                Patience = chance.Between(TimeSpan.FromMilliseconds(60), TimeSpan.FromMilliseconds(300)),
+                WaitTimeout = chance.Between(TimeSpan.FromMilliseconds(60), TimeSpan.FromMilliseconds(300)),
                 Mix = [(WorkKind.Put, 15), (WorkKind.Replace, 30), (WorkKind.Read, 40), (WorkKind.Delete, chance.Next(15))],
             },
             FaultKinds =
@@ -240,7 +240,7 @@ internal static partial class Themes
             Slow = TimeSpan.FromSeconds(1),
             Idle = TimeSpan.FromSeconds(1),
             BetweenDocuments = TimeSpan.FromMilliseconds(200),
-            Gathering = chance.Between(TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(3)),
+            AnswerSignal = chance.Between(TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(3)),
             StepIn = TimeSpan.FromSeconds(4),
             Answer = TimeSpan.FromMilliseconds(500),
         };

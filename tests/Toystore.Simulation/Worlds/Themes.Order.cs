@@ -59,7 +59,7 @@ internal static partial class Themes
             {
                 Duration = duration,
                 Pause = TimeSpan.FromMilliseconds(500),
-                Patience = isShort || keepsMajority ? TimeSpan.FromSeconds(2) : shape.Work.Patience,
+                WaitTimeout = isShort || keepsMajority ? TimeSpan.FromSeconds(2) : shape.Work.WaitTimeout,
             },
             Order = new OrderPlan(mix, Clients: chance.Next(3, 7), beat),
         };

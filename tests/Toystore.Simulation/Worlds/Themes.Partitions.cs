@@ -47,7 +47,7 @@ internal static partial class Themes
             Victim = 0,
             CallsMax = 4096,
             HintBytesMax = new Shape().HintBytesMax,
-            Work = some.Work with { Patience = TimeSpan.FromSeconds(1) },
+            Work = some.Work with { WaitTimeout = TimeSpan.FromSeconds(1) },
             AllowsStaleReads = true,
             Carts = some.Carts! with { Cut = members == 5 ? 0b11 : chance.Pick(sides) },
         };

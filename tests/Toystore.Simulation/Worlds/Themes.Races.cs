@@ -58,7 +58,7 @@ internal static partial class Themes
         return some with
         {
             Settings = new(ordersAll ? CommandOrder.All : CommandOrder.Slot, avoidsVictim ? WithoutMajority.Merge : WithoutMajority.Refuse),
-            Work = InBackground(shape.Work) with { Duration = RacesPerRun * beat, Pause = beat, Patience = timeout },
+            Work = InBackground(shape.Work) with { Duration = RacesPerRun * beat, Pause = beat, WaitTimeout = timeout },
             Order = new OrderPlan(mix, Clients: 0, beat) { HasRaces = true, Avoided = avoidsVictim ? some.Victim : null },
         };
     }
@@ -77,7 +77,7 @@ internal static partial class Themes
             HintBytesMax = shape.HintBytesMax,
             StragglerMean = beat / 4,
             Settings = new(CommandOrder.All, needsStandIns ? WithoutMajority.Merge : WithoutMajority.Refuse),
-            Work = InBackground(shape.Work) with { Duration = beat, Patience = beat },
+            Work = InBackground(shape.Work) with { Duration = beat, WaitTimeout = beat },
             Order = new OrderPlan(mix, Clients: 0, beat) { HasRaces = true, Staged = race },
         };
     }

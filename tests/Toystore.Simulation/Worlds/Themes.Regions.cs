@@ -194,7 +194,7 @@ internal static partial class Themes
     private static Shape Stretch(Shape shape, RegionPlan regions, Chance chance)
     {
         var slowness = Math.Clamp(TimeSpan.FromSeconds(12) / shape.Duration, 1, 1.5 + (regions.Delay / TimeSpan.FromMilliseconds(15)));
-        var patience = shape.Work.Patience + (16 * regions.Delay);
+        var timeout = shape.Work.WaitTimeout + (16 * regions.Delay);
         var added = shape.FaultReach == FaultReach.Anywhere ? (shape.FaultKinds.Count + 1) / 2 : 0;
         var ofRegions = Enumerable.Range(0, added).Select(_ => chance.Pick([.. BetweenRegions, FaultKind.KillRegion]));
         string[] localCarts = shape.Carts is null ? [] : [$"{CartClient.KeyOf(0)}", $"{CartClient.KeyOf(2)}"];
@@ -211,10 +211,10 @@ internal static partial class Themes
             {
                 Clients = shape.Work.Clients + 1,
                 Duration = shape.Duration * slowness,
-                Patience = patience,
+                WaitTimeout = timeout,
                 LocalKeys = LocalKeysBeside(shape),
             },
-            Collections = shape.Collections is { } collections ? collections with { Timeout = patience, HasSoundDisks = false } : null,
+            Collections = shape.Collections is { } collections ? collections with { Timeout = timeout, HasSoundDisks = false } : null,
             Backups = shape.Backups is { } backups ? backups with { Near = chance.Next(regions.InEast + regions.InWest) } : null,
         };
     }

@@ -27,7 +27,7 @@ internal static partial class Themes
             {
                 Duration = duration,
                 Pause = TimeSpan.FromMilliseconds(100),
-                Patience = TimeSpan.FromSeconds(2),
+                WaitTimeout = TimeSpan.FromSeconds(2),
             },
             Order = new OrderPlan(mix, Clients: chance.Next(3, 7), beat) { WaitMax = seed % 2 == 0 ? null : TimeSpan.FromSeconds(2.5) },
         };

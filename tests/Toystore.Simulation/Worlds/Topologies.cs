@@ -62,7 +62,7 @@ internal static class Topologies
             RequestsMax = shape.RequestsMax,
             SiblingsMax = shape.SiblingsMax,
             ScrubPause = ScrubPause,
-            Timeout = shape.Work.Patience,
+            Timeout = shape.Work.WaitTimeout,
         };
         options.Policies.Add(new PolicyOptions { Prefix = Workload.LastWritePrefix, Policy = "lww" });
         if (shape.Replaces)

@@ -57,7 +57,7 @@ internal sealed class World : IClusterUnderTest
             CallsMax = shape.CallsMax,
             ServedMax = shape.CallsMax,
             QueuedBytesMax = shape.QueuedBytesMax,
-            OutOfReachAfter = 1.25 * shape.Work.Patience, // as by default, so that short partitions reach the fallbacks too
+            OutOfReachAfter = 1.25 * shape.Work.WaitTimeout, // as by default, so that short partitions reach the fallbacks too
         };
         Network = new SimulatedNetwork(Loop, Trace, For("network"));
         var clocks = For("clocks");

@@ -120,7 +120,7 @@ public sealed class SeedTests
         AssertPasses(38_610_091, reaches: ["n1>n2  cut", "takes over slot"], faults: [1]);
 
     [Fact]
-    public void A_write_back_does_not_wait_for_a_hung_disk_after_slow_answers_have_raised_the_patience() =>
+    public void A_write_back_does_not_wait_for_a_hung_disk_after_slow_answers_have_raised_the_timeout() =>
         AssertPasses(21_630_009, reaches: ["A write to this node's disk has taken"], faults: []);
 
     [Fact]

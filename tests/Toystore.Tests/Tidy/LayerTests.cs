@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace Toystore.Tests.Tidy;
 
 /// <summary>Holds the layers within each project, so that a folder can be read without those that build on it.</summary>
@@ -47,9 +49,31 @@ public sealed class LayerTests
         static int LayerOf(Folders.Place place) => place.Folder.Length == 0 ? Node.Length : Array.IndexOf(Node, place.Folder);
     }
 
+    [Fact]
+    public void Only_the_engine_knows_the_parts_of_a_node()
+    {
+        var parts = Sources.Files(["src/Toystore.Node/Engine"], "Parts.cs").Select(Path.GetFileNameWithoutExtension).ToList();
+        Assert.NotEmpty(parts);
+        Assert.DoesNotContain(FilesOf(Node), file => parts.Exists(name => Regex.IsMatch(Sources.Text(file), $@"\b{name}\b")));
+    }
+
+    // PeerChoice ranks the peers that are up, and decides for none whether it is.
+    [Fact]
+    public void Only_Reach_says_what_the_state_of_a_link_means_for_a_request() =>
+        Assert.Equal(
+            ["PeerChoice.cs", "Reach.cs", "Up.cs"],
+            FilesOf(["Requests", "Voting", "Collections", "Jobs", "Blocking", "Rounds", "Routing"])
+                .Where(static file => Regex.IsMatch(Sources.Text(file), @"\bPeerState\.|\bIsCountedOn\b"))
+                .Select(Path.GetFileName)
+                .Order(StringComparer.Ordinal)
+        );
+
     [Theory]
     [InlineData("Toystore.Core")]
     [InlineData("Toystore.Storage")]
     [Slow]
     public void No_folders_need_each_other_in_a_circle(string project) => Folders.AssertNoCycle(project, project);
+
+    private static IEnumerable<string> FilesOf(string[] folders) =>
+        Sources.Files([.. folders.Select(static folder => $"src/Toystore.Node/{folder.Replace('.', '/')}")], ".cs");
 }

@@ -68,7 +68,7 @@ internal sealed class Budget(long steps, long bytes)
         if (_bytes < 0)
         {
             throw new CommandException(
-                $"ERR The script has used more than {_bytesMax >> 20} MiB of memory. It was stopped, and has written nothing."
+                SizeErrors.Of($"The script has used more than {_bytesMax >> 20} MiB of memory. It was stopped, and has written nothing.")
             );
         }
 

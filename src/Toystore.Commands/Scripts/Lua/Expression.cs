@@ -155,8 +155,8 @@ internal abstract class Expression
         }
     }
 
-    /// <summary>A function. Each capture is a slot of the enclosing function, or the complement of an index into its cells.</summary>
-    public sealed class Closure(FunctionBody body, int[] captures) : Expression
+    /// <summary>A function, with the variables that it captures from the enclosing one.</summary>
+    public sealed class Closure(FunctionBody body, CaptureSource[] captures) : Expression
     {
         public FunctionBody Body => body;
 
@@ -166,7 +166,8 @@ internal abstract class Expression
             var cells = new Cell[captures.Length];
             for (var index = 0; index < cells.Length; index++)
             {
-                cells[index] = captures[index] >= 0 ? (Cell)machine.Local(captures[index]).Reference! : machine.Cells[~captures[index]];
+                var source = captures[index];
+                cells[index] = source.IsLocal ? (Cell)machine.Local(source.Index).Reference! : machine.Cells[source.Index];
             }
 
             return new LuaFunction(body, cells);

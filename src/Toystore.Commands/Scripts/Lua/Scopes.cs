@@ -55,13 +55,17 @@ internal sealed class Scopes(Lexer lexer)
     // Returns the index of a variable among the cells of a function. All functions in between capture it, too, to hand it on.
     private int Capture(FunctionScope function, Binding binding)
     {
-        if (function.Captures.FindIndex(each => each.Variable == binding.Variable) is >= 0 and var index)
+        var index = function.Captures.FindIndex(each => each.Variable == binding.Variable);
+        if (index >= 0)
         {
             return index;
         }
 
         binding.Variable.IsCaptured = true;
-        var source = function.Outer == binding.Owner ? binding.Variable.Slot : ~Capture(function.Outer!, binding);
+        var source =
+            function.Outer == binding.Owner
+                ? new CaptureSource(binding.Variable.Slot, IsLocal: true)
+                : new CaptureSource(Capture(function.Outer!, binding), IsLocal: false);
         function.Captures.Add((binding.Variable, source));
         return function.Captures.Count <= CapturesMax
             ? function.Captures.Count - 1
@@ -79,8 +83,8 @@ internal sealed class Scopes(Lexer lexer)
         /// <summary>The visible local variables, by slot.</summary>
         public List<Binding> Locals { get; } = [];
 
-        /// <summary>The captured variables, each with its source as <see cref="Expression.Closure"/> takes it.</summary>
-        public List<(Variable Variable, int Source)> Captures { get; } = [];
+        /// <summary>The captured variables, each with its source.</summary>
+        public List<(Variable Variable, CaptureSource Source)> Captures { get; } = [];
 
         public int Slots { get; set; }
 
@@ -96,3 +100,8 @@ internal sealed class Scopes(Lexer lexer)
         public bool IsVariadic { get; set; }
     }
 }
+
+/// <summary>
+/// The place of a captured variable in the enclosing function: the slot of a local variable, or else the index of a cell.
+/// </summary>
+internal readonly record struct CaptureSource(int Index, bool IsLocal);

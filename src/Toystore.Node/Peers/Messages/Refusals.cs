@@ -99,6 +99,12 @@ internal static class Refusals
         TooManySiblings,
     ];
 
+    /// <summary>The outcome of an atomic operation that timed out because plain writes kept changing its key.</summary>
+    public static readonly WriteOutcome.NotDone ChangedMeanwhile = new(
+        NotDoneReason.Overloaded,
+        "Other clients kept changing the key while the new value was being computed."
+    );
+
     /// <summary>Returns the refusal that a peer means by a text; null if it is none of these.</summary>
     public static WriteOutcome.NotDone? Find(string detail) => Array.Find(All, refusal => refusal.Detail == detail);
 

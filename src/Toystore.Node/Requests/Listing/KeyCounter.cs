@@ -4,7 +4,9 @@ using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Storage;
 
 namespace Toystore.Node.Requests;
 
@@ -14,10 +16,10 @@ namespace Toystore.Node.Requests;
 /// that does not help, the count is wrong by no more than these writes. A tree does not tell local keys from global ones, so with
 /// local keys the voters and this node's region have to agree in the same way (regions.md, rule 15).
 /// </summary>
-internal sealed class KeyCounter(CoordinationParts parts, KnownSlots known)
+internal sealed class KeyCounter(CurrentCluster current, IStore store, IPeers peers, TimeProvider time, KnownSlots known)
 {
     /// <summary>The time to wait for members that do not answer, if the others are enough.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(1);
 
     private const int LooksMax = 5;
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(5);
@@ -25,20 +27,20 @@ internal sealed class KeyCounter(CoordinationParts parts, KnownSlots known)
     /// <summary>Counts this node's keys in some slots, as the answer to another node.</summary>
     public RoundsAnswer.Counted Count(RoundsRequest.CountKeys request)
     {
-        var cluster = parts.Cluster.Now.Whole;
-        var now = UnixTime.From(parts.Time.GetUtcNow());
+        var cluster = current.Now.Whole;
+        var now = UnixTime.From(time.GetUtcNow());
         var counted = new SlotSet();
         var holding = new SlotSet();
         var counts = new List<SlotCount>();
         foreach (var slot in request.Slots.Slots())
         {
-            if (cluster.PositionToRead(slot) >= 0 && known.Knows(slot) && parts.Store.Trees.TryCount(slot, now, out var keys, out var root))
+            if (cluster.PositionToRead(slot) >= 0 && known.Knows(slot) && store.Trees.TryCount(slot, now, out var keys, out var root))
             {
                 counted.Add(slot);
                 if (root != 0)
                 {
                     holding.Add(slot);
-                    var databases = request.ByDatabase ? parts.Store.Trees.CountDatabases(slot, now) : null;
+                    var databases = request.ByDatabase ? store.Trees.CountDatabases(slot, now) : null;
                     counts.Add(new SlotCount((uint)root, keys) { Databases = databases });
                 }
             }
@@ -55,17 +57,17 @@ internal sealed class KeyCounter(CoordinationParts parts, KnownSlots known)
     {
         var total = new DatabaseCount[Databases.Count];
         var open = SlotSet.All();
-        var patience = Deadline.After(Patience, parts.Time);
-        if (patience.Timestamp < deadline.Timestamp)
+        var timeout = Deadline.After(WaitTimeout, time);
+        if (timeout.Timestamp < deadline.Timestamp)
         {
-            deadline = patience;
+            deadline = timeout;
         }
 
         for (var look = 1; ; look++)
         {
-            var cluster = parts.Cluster.Now;
+            var cluster = current.Now;
             var views = cluster.ViewsOf(prefix: default);
-            var began = parts.Time.GetTimestamp();
+            var began = time.GetTimestamp();
             var answers = await AskAsync(
                 cluster,
                 cluster.MembersOf(views),
@@ -75,8 +77,8 @@ internal sealed class KeyCounter(CoordinationParts parts, KnownSlots known)
             );
 
             // Polling another region takes so long that the deadline could cut off the next poll.
-            var isShortOfTime = cluster.Region is not null && deadline.Remaining(parts.Time) < 2 * parts.Time.GetElapsedTime(began);
-            var isLast = look == LooksMax || deadline.HasPassed(parts.Time) || isShortOfTime;
+            var isShortOfTime = cluster.Region is not null && deadline.Remaining(time) < 2 * time.GetElapsedTime(began);
+            var isLast = look == LooksMax || deadline.HasPassed(time) || isShortOfTime;
             var left = new SlotSet();
             foreach (var slot in open.Slots())
             {
@@ -101,7 +103,7 @@ internal sealed class KeyCounter(CoordinationParts parts, KnownSlots known)
             }
 
             open = left;
-            await Task.Delay(BetweenLooks * look, parts.Time, cancellationToken);
+            await Task.Delay(BetweenLooks * look, time, cancellationToken);
         }
     }
 
@@ -151,7 +153,7 @@ internal sealed class KeyCounter(CoordinationParts parts, KnownSlots known)
         var question = new PeerRequest.Rounds(buffer.WrittenMemory);
         var asked = members
             .Where(member => member != cluster.Self)
-            .Select(member => (member, Reply: parts.Peers.CallAsync(member, cluster.Epoch, question, deadline, cancellationToken).AsTask()))
+            .Select(member => (member, Reply: peers.CallAsync(member, cluster.Epoch, question, deadline, cancellationToken).AsTask()))
             .ToList();
         var answers = new Dictionary<NodeId, Answer> { [cluster.Self] = new(Count(request)) };
         foreach (var (member, reply) in asked)

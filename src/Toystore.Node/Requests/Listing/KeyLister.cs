@@ -3,6 +3,8 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 
@@ -18,7 +20,16 @@ namespace Toystore.Node.Requests;
 /// and merging deleted keys too would cost too much. After a mass deletion, a page of ten keys would carry a hundred thousand others.
 /// With regions, only the groups that serve the prefix are asked, and each key is judged by its own group (regions.md, rule 15).
 /// </remarks>
-internal sealed class KeyLister(CoordinationParts parts, KeyScanner scanner, Coordinator coordinator, KeyCounter counter)
+internal sealed class KeyLister(
+    IPeers peers,
+    DiskCheck diskCheck,
+    TopologyLearner learner,
+    ReadCoordinator readCoordinator,
+    TimerWheel wheel,
+    TimeProvider time,
+    KeyScanner scanner,
+    KeyCounter counter
+)
 {
     // The maximum number of pages read for one request. If nothing is left of a page, the next one follows, as long as the time allows.
     private const int RoundsMax = 64;
@@ -38,14 +49,14 @@ internal sealed class KeyLister(CoordinationParts parts, KeyScanner scanner, Coo
             return new ListOutcome.Page([], null) { Counts = count };
         }
 
-        var now = UnixTime.From(parts.Time.GetUtcNow());
+        var now = UnixTime.From(time.GetUtcNow());
         var keys = new List<ListedKey>();
         var path = ListingPath.Of(options);
         for (var round = 0; round < RoundsMax && !path.IsAtEnd && keys.Count < options.Limit; round++)
         {
             var request = path.Ask(options.Limit - keys.Count);
             var (pages, newer, failure) = await AskAllAsync(cluster, request, options, silent, deadline, cancellationToken);
-            if (newer.IsThere && await parts.LearnAsync(newer, deadline) is { } next)
+            if (newer.IsThere && await learner.LearnAsync(newer, deadline) is { } next)
             {
                 cluster = next;
                 continue;
@@ -90,7 +101,7 @@ internal sealed class KeyLister(CoordinationParts parts, KeyScanner scanner, Coo
             }
 
             path.GoBeyond(last, isListed: keys.Count > 0 && (keys[^1].Key == last || path.Joins(keys[^1].Key, last)));
-            if (deadline.HasPassed(parts.Time))
+            if (deadline.HasPassed(time))
             {
                 break;
             }
@@ -124,15 +135,15 @@ internal sealed class KeyLister(CoordinationParts parts, KeyScanner scanner, Coo
             var reply =
                 member == cluster.Self
                     ? scanner.ScanAsync(cluster, request, deadline, cancellationToken)
-                    : parts.Peers.CallAsync(member, cluster.Epoch, request, deadline, cancellationToken);
+                    : peers.CallAsync(member, cluster.Epoch, request, deadline, cancellationToken);
             asked.Add((member, reply.AsTask()));
         }
 
-        var patience = Deadline.After(KeyCounter.Patience, parts.Time);
+        var timeout = Deadline.After(KeyCounter.WaitTimeout, time);
         await Alarm.EndsBeforeAsync(
             Task.WhenAll(asked.Where(each => !silent.Contains(each.Node)).Select(each => each.Reply)),
-            patience.Timestamp < deadline.Timestamp ? patience : deadline,
-            parts.Wheel
+            timeout.Timestamp < deadline.Timestamp ? timeout : deadline,
+            wheel
         );
 
         var pages = new Dictionary<NodeId, PeerReply.Keys>();
@@ -166,7 +177,7 @@ internal sealed class KeyLister(CoordinationParts parts, KeyScanner scanner, Coo
             if (
                 asked.Count == 0
                 || newer.IsThere
-                || deadline.HasPassed(parts.Time)
+                || deadline.HasPassed(time)
                 || Problem(cluster, pages, options, failure) is not ListOutcome.Unavailable
             )
             {
@@ -174,7 +185,7 @@ internal sealed class KeyLister(CoordinationParts parts, KeyScanner scanner, Coo
                 return (pages, newer, failure);
             }
 
-            await Alarm.EndsBeforeAsync(Task.WhenAny(asked.Select(each => each.Reply)), deadline, parts.Wheel);
+            await Alarm.EndsBeforeAsync(Task.WhenAny(asked.Select(each => each.Reply)), deadline, wheel);
         }
     }
 
@@ -303,7 +314,7 @@ internal sealed class KeyLister(CoordinationParts parts, KeyScanner scanner, Coo
     {
         var quorums = cluster.Ring.QuorumsOf(slot);
         quorums = quorums with { Reads = r ?? quorums.Reads };
-        var areVerified = !parts.Check.IsUnverified && !pages.Values.Any(static page => page.IsUnverified);
+        var areVerified = !diskCheck.IsUnverified && !pages.Values.Any(static page => page.IsUnverified);
         return quorums.Overlap && areVerified ? quorums.Reads : Answering(cluster, pages, slot);
     }
 
@@ -366,13 +377,13 @@ internal sealed class KeyLister(CoordinationParts parts, KeyScanner scanner, Coo
     {
         if (cluster.PositionOfSelf(Slot.Of(key)) >= 0)
         {
-            return IsFound(await coordinator.ReadAsync(cluster, key, options, deadline, cancellationToken));
+            return IsFound(await readCoordinator.ReadAsync(cluster, key, options, deadline, cancellationToken));
         }
 
         foreach (var node in cluster.Ring.Owners(Slot.Of(key)).ToArray().OrderByDescending(pages.ContainsKey))
         {
             if (
-                await parts.Peers.CallAsync(
+                await peers.CallAsync(
                     node,
                     cluster.EpochOf(Slot.Of(key)),
                     new PeerRequest.CoordinateRead(key, options),

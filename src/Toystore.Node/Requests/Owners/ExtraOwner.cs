@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Quorum;
+using Toystore.Node.Cluster;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Requests;
@@ -8,21 +9,20 @@ namespace Toystore.Node.Requests;
 /// The wait for one owner beyond a quorum that includes an unverified one (docs/protocols/restarts.md, rules 2 and 4). If one disk has
 /// lost a write, the others are then still a quorum.
 /// </summary>
-internal static class ExtraOwner
+internal sealed class ExtraOwner(CurrentCluster current, LeaderCalls leaders, TimeProvider time)
 {
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(1); // as for a silent leader
 
     /// <summary>Returns the end of the wait, for a step that has so much time left.</summary>
-    public static Deadline Due(CoordinationParts parts, TimeSpan left) =>
-        Deadline.After(left / 2 < WaitMax ? left / 2 : WaitMax, parts.Time);
+    public Deadline Due(TimeSpan left) => Deadline.After(left / 2 < WaitMax ? left / 2 : WaitMax, time);
 
     /// <summary>Returns the positions of the owners that have not answered, and are likely to.</summary>
-    public static OwnerSet Candidates(CoordinationParts parts, ReadOnlySpan<NodeId> owners, OwnerSet answered)
+    public OwnerSet Candidates(ReadOnlySpan<NodeId> owners, OwnerSet answered)
     {
         var candidates = default(OwnerSet);
         for (var position = 0; position < owners.Length; position++)
         {
-            if (!answered.Has(position) && parts.Leaders.CanReach(owners[position]))
+            if (!answered.Has(position) && leaders.CanReach(owners[position]))
             {
                 candidates.Add(position);
             }
@@ -32,31 +32,31 @@ internal static class ExtraOwner
     }
 
     /// <summary>Notes that an owner has let the wait pass. If nothing else has come from it, the next steps do not wait again.</summary>
-    public static void GiveUp(CoordinationParts parts, NodeId owner)
+    public void GiveUp(NodeId owner)
     {
-        if (owner != parts.Cluster.Now.Self)
+        if (owner != current.Now.Self)
         {
-            parts.Leaders.NoteSilent(owner);
+            leaders.NoteSilent(owner);
         }
     }
 
     /// <summary>Gives up the owners at some positions.</summary>
-    public static void GiveUp(CoordinationParts parts, ReadOnlySpan<NodeId> owners, OwnerSet late)
+    public void GiveUp(ReadOnlySpan<NodeId> owners, OwnerSet late)
     {
         for (var position = 0; position < owners.Length; position++)
         {
             if (late.Has(position))
             {
-                GiveUp(parts, owners[position]);
+                GiveUp(owners[position]);
             }
         }
     }
 
     /// <summary>Calls an action at the end of a wait that begins now.</summary>
-    public static async Unawaited EndLaterAsync(CoordinationParts parts, Deadline deadline, Action end)
+    public async Unawaited EndLaterAsync(Deadline deadline, Action end)
     {
         await Task.Yield(); // leaves the caller's lock
-        await Task.Delay(Due(parts, deadline.Remaining(parts.Time)).Remaining(parts.Time), parts.Time);
+        await Task.Delay(Due(deadline.Remaining(time)).Remaining(time), time);
         end();
     }
 }

@@ -15,7 +15,7 @@ namespace Toystore.Node.Requests;
 /// and sends them without waiting for earlier ones. They travel on the bulk lane, so that ordinary votes pass them.
 /// </summary>
 /// <remarks>
-/// Each write is sent once. If a follower does not store it, or has too much in flight already, <see cref="MissedShares"/> keeps a hint or
+/// Each write is sent once. If a follower does not store it, or has too much in flight already, <see cref="MissedCopies"/> keeps a hint or
 /// asks for a repair. That also covers old stamps, marks and newer topologies. To the floors, a queued write is a message in flight. If
 /// this process dies, anti-entropy brings the write from the group that has stored it.
 /// </remarks>
@@ -24,7 +24,7 @@ internal sealed class Followers(
     IPeers peers,
     Replica replica,
     HintStore hintStore,
-    MissedShares missedShares,
+    MissedCopies missedCopies,
     NodeLimits limits,
     TimeProvider time
 )
@@ -196,9 +196,9 @@ internal sealed class Followers(
                 !hasCapacity ? batch.Writes
                 : batch.To == cluster.Self ? await StoreHereAsync(cluster, batch)
                 : await CallAsync(cluster, batch);
-            foreach (var store in missed.SelectMany(static write => MissedShares.StoresOf(write.Store)))
+            foreach (var store in missed.SelectMany(static write => MissedCopies.StoresOf(write.Store)))
             {
-                missedShares.Keep(store, batch.To);
+                missedCopies.Keep(store, batch.To);
             }
         }
         finally
@@ -274,7 +274,7 @@ internal sealed class Followers(
 
     private async Task<bool> TryMergeAsync(Write write, ulong since)
     {
-        var stores = MissedShares.StoresOf(write.Store);
+        var stores = MissedCopies.StoresOf(write.Store);
         var local = await replica.MergeTogetherAsync(
             Array.ConvertAll(stores, static store => StoreKey.Data(store.Key)),
             Array.ConvertAll(stores, store => new Arrived(store.Container, new(IsForeign: true, store.Newest, Stamp: 0) { Since = since })),

@@ -11,11 +11,11 @@ namespace Toystore.Node.Requests;
 /// </remarks>
 internal sealed class Hedging(TimeProvider time)
 {
-    private const double Share = 0.05;
+    private const double HedgedFraction = 0.05;
     private const double TokensMax = 10;
     private const double MicrosecondsMin = 1000;
     private const double MicrosecondsMax = 500_000;
-    private static readonly TimeSpan PatienceMin = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan TimeoutMin = TimeSpan.FromMilliseconds(20);
 
     // Guards both fields.
     private readonly Lock _lock = new();
@@ -38,7 +38,7 @@ internal sealed class Hedging(TimeProvider time)
     /// The timeout for a batch's answers, after which its requests are retried one by one at several times the cost. It is long enough for
     /// a garbage collection at either node, and for both to catch up afterwards.
     /// </summary>
-    public TimeSpan PatienceOfBatch => new(Math.Max(4 * Delay.Ticks, PatienceMin.Ticks));
+    public TimeSpan BatchTimeout => new(Math.Max(4 * Delay.Ticks, TimeoutMin.Ticks));
 
     /// <summary>Returns the time at which a request with this deadline asks one more owner; the deadline at the latest.</summary>
     public Deadline Moment(Deadline deadline)
@@ -56,7 +56,7 @@ internal sealed class Hedging(TimeProvider time)
         lock (_lock)
         {
             var step = Math.Max(10, _p95Microseconds * 0.02);
-            _p95Microseconds += took > _p95Microseconds ? step : -step * Share / (1 - Share);
+            _p95Microseconds += took > _p95Microseconds ? step : -step * HedgedFraction / (1 - HedgedFraction);
             _p95Microseconds = Math.Clamp(_p95Microseconds, 10, MicrosecondsMax);
         }
     }
@@ -66,7 +66,7 @@ internal sealed class Hedging(TimeProvider time)
     {
         lock (_lock)
         {
-            _tokens = Math.Min(TokensMax, _tokens + Share);
+            _tokens = Math.Min(TokensMax, _tokens + HedgedFraction);
         }
     }
 

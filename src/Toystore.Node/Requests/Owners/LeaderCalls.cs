@@ -59,9 +59,7 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
     /// once, and says why.
     /// </summary>
     public CandidateState StateOf(NodeId node) =>
-        node != cluster.Now.Self && (IsSilent(node) || peers.Health(node).State == PeerState.Suspect)
-            ? CandidateState.Silent
-            : CandidateState.Up;
+        node != cluster.Now.Self && (IsSilent(node) || peers.Health(node).IsSuspect()) ? CandidateState.Silent : CandidateState.Up;
 
     /// <summary>True if a node was found silent as a leader. It is then pinged, until it answers again.</summary>
     public bool IsSilent(NodeId node)

@@ -27,7 +27,7 @@ internal struct LeaderSearch
         "A majority of the key's owners cannot be reached; nothing was done. Try again when more nodes are up."
     );
 
-    private readonly CoordinationParts _parts;
+    private readonly LeaderSearchServices _services;
     private readonly ClusterSnapshot _cluster;
     private readonly Slot? _slot;
     private readonly OperationKind _kind;
@@ -40,17 +40,17 @@ internal struct LeaderSearch
     private NodeId[] _unable = []; // the owners that have evidence for that, or that have refused for their disks or a stop
 
     /// <summary>Begins a search. <paramref name="slot"/>: null for jobs that use several slots.</summary>
-    public LeaderSearch(CoordinationParts parts, ClusterSnapshot cluster, Slot? slot, OperationKind kind, Deadline deadline)
+    public LeaderSearch(LeaderSearchServices services, ClusterSnapshot cluster, Slot? slot, OperationKind kind, Deadline deadline)
     {
-        _parts = parts;
+        _services = services;
         _cluster = cluster;
         _slot = slot;
         _kind = kind;
         _deadline = deadline;
-        _stateOf = parts.Leaders.States;
-        var hub = slot is { } only ? parts.Leaders.HubOf(only) : default;
+        _stateOf = services.Leaders.States;
+        var hub = slot is { } only ? services.Leaders.HubOf(only) : default;
         Choice =
-            hub != default && parts.Leaders.CanReach(hub)
+            hub != default && services.Leaders.CanReach(hub)
                 ? new LeaderChoice { Node = hub, Role = LeaderRole.Hub }
                 : Choose(toHub: slot is null);
     }
@@ -85,11 +85,11 @@ internal struct LeaderSearch
     /// write unknown. <paramref name="isPoll"/>: true if the node may hold its reply back, and so is never given up.
     /// </summary>
     public readonly ValueTask<PeerReply> CallAsync(PeerRequest request, bool canBeRepeated, bool isPoll = false) =>
-        _parts.Leaders.CallAsync(Choice, _cluster.EpochOf(_slot ?? default), request, _deadline, MayGiveUp && !isPoll, canBeRepeated);
+        _services.Leaders.CallAsync(Choice, _cluster.EpochOf(_slot ?? default), request, _deadline, MayGiveUp && !isPoll, canBeRepeated);
 
     /// <summary>True if the chosen node has shown a newer topology, which this node now follows. The request has to start again.</summary>
     public readonly async ValueTask<bool> IsOvertakenAsync(PeerReply reply) =>
-        await _parts.LearnFromAsync(_cluster, Choice.Node!.Value, reply, _deadline) is not null;
+        await _services.Learner.LearnFromAsync(_cluster, Choice.Node!.Value, reply, _deadline) is not null;
 
     /// <summary>Takes the reply of the chosen node. Returns true, and chooses again, if that node has certainly done nothing.</summary>
     public bool GoesOnAfter(PeerReply reply)
@@ -114,7 +114,7 @@ internal struct LeaderSearch
                 Skip(CandidateState.Declining, new(NotDoneReason.Overloaded, $"{node} is overloaded; nothing was done."));
                 return true;
             case PeerReply.Unreachable(var detail):
-                var state = _parts.Peers.Health(node).State == PeerState.Refusing ? CandidateState.Down : CandidateState.Declining;
+                var state = _services.Reach.IsRefusing(node) ? CandidateState.Down : CandidateState.Declining;
                 Skip(state, new(NotDoneReason.Unavailable, $"{node}: {detail}"), wasReached: false);
                 return true;
             default:
@@ -166,14 +166,14 @@ internal struct LeaderSearch
         var asked = Choice;
         _refusal = _kind == OperationKind.Merging || _cluster.RefusesWithoutMajority ? NoMajority : Refusals.TooFewVoters;
         _relay = default;
-        if (_slot is not { } slot || asked.IsFallback || _deadline.HasPassed(_parts.Time))
+        if (_slot is not { } slot || asked.IsFallback || _deadline.HasPassed(_services.Time))
         {
             Choice = default;
             return;
         }
 
         // If this node reaches all voters, only the hub is cut off, and it is about to give up its role.
-        if (asked.Role != LeaderRole.Owner && _parts.ReachesAllVoters())
+        if (asked.Role != LeaderRole.Owner && _services.Reach.ReachesAllVoters())
         {
             _refusal = Refusals.NoLeader;
             Choice = default;
@@ -204,12 +204,12 @@ internal struct LeaderSearch
 
         if (asked.Role == LeaderRole.Hub && IsUnfit(state))
         {
-            _parts.Leaders.NoteHub(_slot!.Value, default);
+            _services.Leaders.NoteHub(_slot!.Value, default);
         }
 
         _stateOf = _stateOf.With(node, state);
         Choice =
-            asked.IsLastResort || _deadline.HasPassed(_parts.Time) ? default
+            asked.IsLastResort || _deadline.HasPassed(_services.Time) ? default
             : !wasReached && asked.Via == default && _relay != default ? asked with { Via = _relay }
             : Choose(toHub: asked.Role == LeaderRole.Borrower);
         _relay = default;
@@ -219,13 +219,13 @@ internal struct LeaderSearch
     {
         if (_slot is { } slot)
         {
-            _parts.Leaders.NoteHub(slot, to.Role == LeaderRole.Hub ? to.Leader : default);
+            _services.Leaders.NoteHub(slot, to.Role == LeaderRole.Hub ? to.Leader : default);
         }
 
         _refusal = Refusals.NoLeader;
         _relay = RelayOf(to);
         _redirects++;
-        Choice = _deadline.HasPassed(_parts.Time) ? default : ChoiceOf(to);
+        Choice = _deadline.HasPassed(_services.Time) ? default : ChoiceOf(to);
     }
 
     // The node that a redirect names as the way may be the leader itself, or be behind a cut link too. The node that has sent it has just
@@ -238,7 +238,8 @@ internal struct LeaderSearch
             : default;
     }
 
-    private readonly bool MayRelay(NodeId node, Redirect to) => node != _cluster.Self && node != to.Leader && _parts.Leaders.CanReach(node);
+    private readonly bool MayRelay(NodeId node, Redirect to) =>
+        node != _cluster.Self && node != to.Leader && _services.Leaders.CanReach(node);
 
     private readonly LeaderChoice ChoiceOf(Redirect to)
     {
@@ -256,7 +257,7 @@ internal struct LeaderSearch
         {
             Node = to.Leader,
             Role = _slot is null ? LeaderRole.Borrower : to.Role,
-            Via = _parts.Leaders.CanReach(to.Leader) ? default : _parts.Leaders.RelayTo(to.Leader) ?? _relay,
+            Via = _services.Leaders.CanReach(to.Leader) ? default : _services.Leaders.RelayTo(to.Leader) ?? _relay,
             IsLastResort = IsUnfit(_stateOf(to.Leader)), // it has refused, but has kept the slot
         };
     }
@@ -264,7 +265,7 @@ internal struct LeaderSearch
     private readonly LeaderChoice Choose(bool toHub)
     {
         var choice = toHub ? Leadership.ChooseHub(_cluster, _stateOf) : ChooseInSlot(_slot!.Value);
-        return choice.Node is { } node && _parts.Leaders.RelayTo(node) is { } relay ? choice with { Via = relay } : choice;
+        return choice.Node is { } node && _services.Leaders.RelayTo(node) is { } relay ? choice with { Via = relay } : choice;
     }
 
     // Every owner that might have the request voted on is asked before any fallback.
@@ -290,12 +291,15 @@ internal struct LeaderSearch
         return MayHaveMajority(slot) ? default : ChooseFallback(slot);
     }
 
-    private readonly bool MayHaveMajority(Slot slot) => _parts.MayHaveMajority(_cluster, slot, _unable);
+    private readonly bool MayHaveMajority(Slot slot) => _services.Reach.MayHaveMajority(_cluster, slot, _unable);
 
     private readonly LeaderChoice ChooseFallback(Slot slot)
     {
-        var isInRegion = _parts.GivesUpVoters(_cluster, slot);
+        var isInRegion = _services.Reach.GivesUpVoters(_cluster, slot);
         var choice = Leadership.Choose(isInRegion ? _cluster.Fallback : _cluster, slot, _kind, _stateOf);
         return choice with { IsFallback = true, IsInRegion = isInRegion };
     }
 }
+
+/// <summary>The services that every <see cref="LeaderSearch"/> of a node uses.</summary>
+internal sealed record LeaderSearchServices(LeaderCalls Leaders, Reach Reach, TopologyLearner Learner, TimeProvider Time);

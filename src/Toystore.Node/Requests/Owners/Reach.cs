@@ -3,6 +3,7 @@ using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Requests;
 
@@ -28,37 +29,31 @@ namespace Toystore.Node.Requests;
 /// <c>without-majority refuse</c> a Redis request is refused instead of falling back or reading stale
 /// (<see cref="ClusterSnapshot.RefusesWithoutMajority"/>), and an atomic operation always is.
 /// </remarks>
-internal static class Reach
+internal sealed class Reach(CurrentCluster current, IPeers peers, LeaderCalls leaders, ServingState serving, NodeLimits limits)
 {
-    /// <summary>True if a peer is up, judging by its link.</summary>
-    public static bool Is(this in PeerHealth peer, Up meaning) =>
-        meaning switch
-        {
-            Up.Connected => peer.State == PeerState.Up,
-            Up.Likely => peer is { IsCountedOn: true, State: not PeerState.Suspect },
-            Up.Unsuspected => peer.State is not (PeerState.Suspect or PeerState.Refusing),
-            Up.CountedOn => peer.IsCountedOn,
-            Up.Possible => (peer.State != PeerState.Refusing || peer.IsBack) && !peer.IgnoresPings && !peer.HasLostDisk,
-            _ => throw new ArgumentOutOfRangeException(nameof(meaning), meaning, "unknown meaning"),
-        };
-
     /// <summary>True if a node is up. A former member never is. This node always is, but a lost disk is evidence against it too.</summary>
-    public static bool IsUp(this CoordinationParts parts, ClusterSnapshot cluster, NodeId node, Up meaning) =>
-        node == cluster.Self
-            ? meaning != Up.Possible || !parts.IsInDoubt()
-            : cluster.IsMember(node) && parts.Peers.Health(node).Is(meaning);
+    public bool IsUp(ClusterSnapshot cluster, NodeId node, Up meaning) =>
+        node == cluster.Self ? meaning != Up.Possible || !serving.IsInDoubt : cluster.IsMember(node) && peers.Health(node).Is(meaning);
+
+    /// <summary>True if another node has a connection, and answers.</summary>
+    public bool IsConnected(NodeId node) => peers.Health(node).Is(Up.Connected);
+
+    /// <summary>True if another node refuses connections, so that a call to it fails at once.</summary>
+    public bool IsRefusing(NodeId node) => node != current.Now.Self && peers.Health(node).State == PeerState.Refusing;
+
+    /// <summary>True if another node has left calls unanswered, so that a call to it may take its whole timeout.</summary>
+    public bool IsSuspect(NodeId node) => node != current.Now.Self && peers.Health(node).IsSuspect();
 
     /// <summary>True if there is evidence that a node cannot be reached.</summary>
-    public static bool IsOutOfReach(this CoordinationParts parts, ClusterSnapshot cluster, NodeId node) =>
-        !parts.IsUp(cluster, node, Up.Possible);
+    public bool IsOutOfReach(ClusterSnapshot cluster, NodeId node) => !IsUp(cluster, node, Up.Possible);
 
     /// <summary>Returns the positions of those of a slot's owners that are up.</summary>
-    public static OwnerSet UpAmong(this CoordinationParts parts, ClusterSnapshot cluster, ReadOnlySpan<NodeId> owners, Up meaning)
+    public OwnerSet UpAmong(ClusterSnapshot cluster, ReadOnlySpan<NodeId> owners, Up meaning)
     {
         var up = default(OwnerSet);
         for (var position = 0; position < owners.Length; position++)
         {
-            if (parts.IsUp(cluster, owners[position], meaning))
+            if (IsUp(cluster, owners[position], meaning))
             {
                 up.Add(position);
             }
@@ -68,15 +63,14 @@ internal static class Reach
     }
 
     /// <summary>Returns the number of owners that answer a slot's reads, and are out of reach.</summary>
-    public static int CountOutOfReach(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot) =>
-        parts.CountDown(cluster, slot, Up.Possible);
+    public int CountOutOfReach(ClusterSnapshot cluster, Slot slot) => CountDown(cluster, slot, Up.Possible);
 
     /// <summary>True if a majority of a slot's owners, and enough for a read and a write, are likely to answer this node.</summary>
-    public static bool ReachesMajority(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot) =>
-        parts.CountDown(cluster, slot, Up.Likely) < OwnersNeeded.Witnesses(cluster.Ring.QuorumsOf(slot));
+    public bool ReachesMajority(ClusterSnapshot cluster, Slot slot) =>
+        CountDown(cluster, slot, Up.Likely) < OwnersNeeded.Witnesses(cluster.Ring.QuorumsOf(slot));
 
     /// <summary>Returns a slot's leader among the owners reached directly or through a relay; null unless most owners are.</summary>
-    public static NodeId? LeaderWithMajority(this LeaderCalls leaders, ClusterSnapshot cluster, Slot slot)
+    public NodeId? LeaderWithMajority(ClusterSnapshot cluster, Slot slot)
     {
         var owners = cluster.Ring.Owners(slot);
         NodeId? first = null;
@@ -102,26 +96,18 @@ internal static class Reach
     /// True if this node can reach neither a node that has reached it, nor a majority of the voters. It must not lead for that node then:
     /// it could only refuse, and since it answers pings, nobody would pass over it.
     /// </summary>
-    public static bool IsCutOffFrom(this CoordinationParts parts, NodeId sender) =>
-        !parts.Leaders.CanReach(sender) && !ReachesMostVoters(parts.Leaders, parts.Cluster.Now);
+    public bool IsCutOffFrom(NodeId sender) => !leaders.CanReach(sender) && !ReachesMostVoters(current.Now);
 
     /// <summary>True if all members that may vote are likely to answer.</summary>
-    public static bool ReachesAllVoters(this CoordinationParts parts) =>
-        VotingMembers(parts.Cluster.Now).Select(static member => member.Id).All(parts.Leaders.CanReach);
+    public bool ReachesAllVoters() => VotingMembers(current.Now).Select(static member => member.Id).All(leaders.CanReach);
 
     /// <summary>Returns the outcome of a write for which too few members can be counted on; null if there are enough.</summary>
-    public static WriteOutcome.NotDone? TooFew(
-        this CoordinationParts parts,
-        ClusterSnapshot cluster,
-        Slot slot,
-        OwnersNeeded needed,
-        bool sloppy
-    )
+    public WriteOutcome.NotDone? TooFew(ClusterSnapshot cluster, Slot slot, OwnersNeeded needed, bool sloppy)
     {
-        var missing = parts.Missing(cluster, slot, needed, Up.CountedOn);
+        var missing = Missing(cluster, slot, needed, Up.CountedOn);
         if (missing > 0 && sloppy)
         {
-            missing -= parts.CountStandIns(cluster, slot, missing);
+            missing -= CountStandIns(cluster, slot, missing);
         }
 
         return missing == 0
@@ -133,19 +119,19 @@ internal static class Reach
     }
 
     /// <summary>True if enough owners of a slot for a strict read can be counted on.</summary>
-    public static bool CanReadStrictly(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot)
+    public bool CanReadStrictly(ClusterSnapshot cluster, Slot slot)
     {
         var needed = OwnersNeeded.Any(cluster.Ring.Owners(slot).Length, cluster.Ring.QuorumsOf(slot).Strict.Reads);
-        return parts.Missing(cluster, slot, needed, Up.CountedOn) == 0;
+        return Missing(cluster, slot, needed, Up.CountedOn) == 0;
     }
 
     /// <summary>True if enough owners of a slot for both its promises and its votes can be counted on.</summary>
-    public static bool CanVote(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot)
+    public bool CanVote(ClusterSnapshot cluster, Slot slot)
     {
         var promises = OwnersNeeded.Promises(cluster, slot);
         var votes = OwnersNeeded.Votes(cluster, slot);
-        return parts.Missing(cluster, slot, votes, Up.CountedOn) == 0
-            && (promises == votes || parts.Missing(cluster, slot, promises, Up.CountedOn) == 0);
+        return Missing(cluster, slot, votes, Up.CountedOn) == 0
+            && (promises == votes || Missing(cluster, slot, promises, Up.CountedOn) == 0);
     }
 
     /// <summary>True if the owners at some positions are a quorum for both the promises and the votes of a slot.</summary>
@@ -169,57 +155,54 @@ internal static class Reach
     }
 
     /// <summary>True if so many owners of a slot are out of reach that a plain request cannot be ordered, and falls back.</summary>
-    public static bool LacksMajority(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot) =>
-        parts.CountOutOfReach(cluster, slot) >= OwnersNeeded.Witnesses(cluster.Ring.QuorumsOf(slot));
+    public bool LacksMajority(ClusterSnapshot cluster, Slot slot) =>
+        CountOutOfReach(cluster, slot) >= OwnersNeeded.Witnesses(cluster.Ring.QuorumsOf(slot));
 
     /// <summary>
     /// True unless there is evidence against most owners, without which no job falls back. <paramref name="unable"/>: the owners that have
     /// said that they cannot help. The others may only be slow, overloaded or on another topology.
     /// </summary>
-    public static bool MayHaveMajority(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot, NodeId[] unable)
+    public bool MayHaveMajority(ClusterSnapshot cluster, Slot slot, NodeId[] unable)
     {
         var able = 0;
         foreach (var owner in cluster.Ring.Owners(slot))
         {
-            able += unable.Contains(owner) || parts.IsOutOfReach(cluster, owner) ? 0 : 1;
+            able += unable.Contains(owner) || IsOutOfReach(cluster, owner) ? 0 : 1;
         }
 
         return able > cluster.Ring.Owners(slot).Length / 2;
     }
 
     /// <summary>True if fewer than <paramref name="needed"/> of the owners that answer a slot's reads may be within reach.</summary>
-    public static bool LacksReaders(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot, int needed) =>
-        cluster.Ring.Owners(slot).Length - parts.CountOutOfReach(cluster, slot) < needed;
+    public bool LacksReaders(ClusterSnapshot cluster, Slot slot, int needed) =>
+        cluster.Ring.Owners(slot).Length - CountOutOfReach(cluster, slot) < needed;
 
     /// <summary>True if so many owners of a slot are out of reach that the others are fewer than W.</summary>
-    public static bool LacksWriters(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot) =>
-        parts.Missing(cluster, slot, OwnersNeeded.Of(cluster, slot), Up.Possible) > 0;
+    public bool LacksWriters(ClusterSnapshot cluster, Slot slot) => Missing(cluster, slot, OwnersNeeded.Of(cluster, slot), Up.Possible) > 0;
 
     /// <summary>True if a read has failed for lack of owners, and not because they are busy or slow.</summary>
-    public static bool MayFallBack(this CoordinationParts parts, Key key, ReadOutcome outcome) =>
+    public bool MayFallBack(Key key, ReadOutcome outcome) =>
         outcome is ReadOutcome.Unavailable { IsHeld: false } failure
-        && (!failure.IsTransient || parts.LacksReaders(parts.Cluster.Now.For(key), Slot.Of(key), failure.Needed));
+        && (!failure.IsTransient || LacksReaders(current.Now.For(key), Slot.Of(key), failure.Needed));
 
     /// <summary>True if a read that <see cref="MayFallBack"/> is answered without a quorum.</summary>
-    public static bool AcceptsStale(this CoordinationParts parts, ReadOptions options) =>
-        parts.Limits.StaleReads && options is { Sloppy: not false, R: null, RefusesStale: false };
+    public bool AcceptsStale(ReadOptions options) => limits.StaleReads && options is { Sloppy: not false, R: null, RefusesStale: false };
 
     /// <summary>
     /// True if too few voters are up even for a read, so that a sloppy request for a global key tries only <see cref="RelayVoters"/> before
     /// the owners in its client's region (regions.md, rule 3). Only the client's node decides that.
     /// </summary>
-    public static bool SkipsVoters(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot) =>
-        cluster.Region is not null && parts.LacksReaders(cluster, slot, cluster.Ring.QuorumsOf(slot).Reads) && HasOwnGroup(cluster, slot);
+    public bool SkipsVoters(ClusterSnapshot cluster, Slot slot) =>
+        cluster.Region is not null && LacksReaders(cluster, slot, cluster.Ring.QuorumsOf(slot).Reads) && HasOwnGroup(cluster, slot);
 
     /// <summary>Returns the voters that may have a majority although this node has none. A voter asks no other.</summary>
-    public static IEnumerable<NodeId> RelayVoters(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot) =>
+    public IEnumerable<NodeId> RelayVoters(ClusterSnapshot cluster, Slot slot) =>
         cluster.Ring.Owners(slot).Contains(cluster.Self)
             ? []
-            : cluster.Ring.Owners(slot).ToArray().Where(voter => parts.IsUp(cluster, voter, Up.Likely));
+            : cluster.Ring.Owners(slot).ToArray().Where(voter => IsUp(cluster, voter, Up.Likely));
 
     /// <summary>True if a request that has failed at the voters goes on in the region. A moving slot needs its future voters too.</summary>
-    public static bool GivesUpVoters(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot) =>
-        HasOwnGroup(cluster, slot) && parts.LacksWriters(cluster, slot);
+    public bool GivesUpVoters(ClusterSnapshot cluster, Slot slot) => HasOwnGroup(cluster, slot) && LacksWriters(cluster, slot);
 
     // A region whose owners are the voters falls back on stand-ins, as a cluster without regions does.
     private static bool HasOwnGroup(ClusterSnapshot cluster, Slot slot) =>
@@ -240,17 +223,17 @@ internal static class Reach
         return true;
     }
 
-    private static int CountDown(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot, Up meaning) =>
-        cluster.Ring.Owners(slot).Length - parts.UpAmong(cluster, cluster.Ring.Owners(slot), meaning).Count;
+    private int CountDown(ClusterSnapshot cluster, Slot slot, Up meaning) =>
+        cluster.Ring.Owners(slot).Length - UpAmong(cluster, cluster.Ring.Owners(slot), meaning).Count;
 
     // Returns the number of members needed besides the owners that are up. It looks at no more links than it has to.
-    private static int Missing(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot, OwnersNeeded needed, Up meaning)
+    private int Missing(ClusterSnapshot cluster, Slot slot, OwnersNeeded needed, Up meaning)
     {
         var up = default(OwnerSet);
         var owners = cluster.Ring.AllOwners(slot);
         for (var position = 0; position < owners.Length && needed.Missing(up) > 0; position++)
         {
-            if (parts.IsUp(cluster, owners[position], meaning))
+            if (IsUp(cluster, owners[position], meaning))
             {
                 up.Add(position);
             }
@@ -260,7 +243,7 @@ internal static class Reach
     }
 
     // Counts the members that can stand in, including this node if it is no owner, up to the number needed.
-    private static int CountStandIns(this CoordinationParts parts, ClusterSnapshot cluster, Slot slot, int needed)
+    private int CountStandIns(ClusterSnapshot cluster, Slot slot, int needed)
     {
         // A hint needs an owner to go to. After the loss of a region, a slot may have none until it has begun to move.
         if (cluster.RemovedOf(slot).Count == cluster.Ring.AllOwners(slot).Length)
@@ -271,7 +254,7 @@ internal static class Reach
         var count = 0;
         foreach (var member in cluster.Ring.PreferenceList(slot).StandIns)
         {
-            count += parts.IsUp(cluster, member, Up.CountedOn) ? 1 : 0;
+            count += IsUp(cluster, member, Up.CountedOn) ? 1 : 0;
             if (count == needed)
             {
                 break;
@@ -282,7 +265,7 @@ internal static class Reach
     }
 
     // All voting regions have the same number of a slot's voters. A cluster without regions counts as one region.
-    private static bool ReachesMostVoters(LeaderCalls leaders, ClusterSnapshot cluster)
+    private bool ReachesMostVoters(ClusterSnapshot cluster)
     {
         var regions = VotingMembers(cluster).GroupBy(static member => member.Region).ToList();
         return 2 * regions.Count(region => 2 * region.Count(member => leaders.CanReach(member.Id)) > region.Count()) > regions.Count;
@@ -358,26 +341,4 @@ internal static class Reach
             return standing;
         }
     }
-}
-
-/// <summary>The meanings of "a peer is up", from the one that takes least to rule a peer out to the one that takes most.</summary>
-internal enum Up : byte
-{
-    /// <summary>The peer has a connection, and answers. A batch takes no chances, since it would hold up all its requests.</summary>
-    Connected,
-
-    /// <summary>Nothing speaks against the peer, although it may not have been asked yet.</summary>
-    Likely,
-
-    /// <summary>The peer is neither suspect nor refusing. <see cref="LeaderCalls.CanReach"/> adds its own watch for silence.</summary>
-    Unsuspected,
-
-    /// <summary>The peer is worth a request's timeout. A suspect is, unless both its link and membership find it silent.</summary>
-    CountedOn,
-
-    /// <summary>
-    /// The peer may only be slow. Otherwise it is <em>out of reach</em>: it refuses calls, was declared dead, has left, ignores pings, or
-    /// has lost its disk.
-    /// </summary>
-    Possible,
 }

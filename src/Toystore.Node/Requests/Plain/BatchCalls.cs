@@ -4,6 +4,7 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
 using Toystore.Node.Cluster;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Tasks;
@@ -14,7 +15,7 @@ namespace Toystore.Node.Requests;
 /// A batch's requests to other nodes, grouped into messages by node. For one batch only, since late answers come after its end. One waiter
 /// at a time.
 /// </summary>
-internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluster, int expected = 0) : Gathering
+internal sealed class BatchCalls(BatchCallsServices services, ClusterSnapshot cluster, int expected = 0) : AnswerSignal
 {
     private const long MessageBytesMax = FrameFormat.BulkBytesMin - 1024; // larger ones would travel on another lane, and be overtaken
 
@@ -44,13 +45,19 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
     /// Picks an owner that is likely to answer and is not in <paramref name="asked"/>, and adds it to that set. Prefers one that
     /// <paramref name="calls"/> already go to, which saves a message. Returns false if there is none.
     /// </summary>
-    public static bool TryPick(CoordinationParts parts, BatchCalls? calls, ReadOnlySpan<NodeId> owners, ref OwnerSet asked, out NodeId node)
+    public static bool TryPick(
+        BatchCallsServices services,
+        BatchCalls? calls,
+        ReadOnlySpan<NodeId> owners,
+        ref OwnerSet asked,
+        out NodeId node
+    )
     {
         var position = calls?.FirstReceiverAmong(owners, asked) ?? -1;
         if (position < 0)
         {
-            position = parts.Choice.Pick(owners, asked);
-            if (position < 0 || !parts.Peers.Health(owners[position]).Is(Up.Connected))
+            position = services.PeerChoice.Pick(owners, asked);
+            if (position < 0 || !services.Reach.IsConnected(owners[position]))
             {
                 node = default;
                 return false;
@@ -112,13 +119,13 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
         }
 
         _isDue = false;
-        parts.Wheel.Schedule(this, due);
+        services.Wheel.Schedule(this, due);
         while (!AreOver && !_isDue && areEnough?.Invoke() != true)
         {
             await WaitAsync();
         }
 
-        parts.Wheel.Cancel(this);
+        services.Wheel.Cancel(this);
     }
 
     protected internal override void OnDue()
@@ -195,9 +202,9 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
                     : null;
                 calls[number].Reply = reply.IsUnverified && answer is PeerReply.OfCopy copy ? OfUnverified(calls[0].To, copy) : answer;
                 given++;
-                if (calls[number].Reply is PeerReply.StaleEpoch(var shown) && !parts.Cluster.Now.HasReached(shown))
+                if (calls[number].Reply is PeerReply.StaleEpoch(var shown) && !services.Cluster.Now.HasReached(shown))
                 {
-                    parts.Cluster.HeardOf(calls[0].To, shown); // even if the other owners are enough this time
+                    services.Cluster.HeardOf(calls[0].To, shown); // even if the other owners are enough this time
                 }
             }
         }
@@ -205,22 +212,22 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
 
     private PeerReply OfUnverified(NodeId owner, PeerReply.OfCopy copy)
     {
-        parts.Choice.Laggards.SaidUnknowing(owner);
+        services.PeerChoice.Laggards.SaidUnknowing(owner);
         return TakesUnverified ? copy with { IsUnverified = true } : Unverified;
     }
 
     private async Unawaited SendAsync(int first, Deadline deadline)
     {
         var requests = Together(first, out var epoch);
-        var sent = parts.Time.GetTimestamp();
+        var sent = services.Time.GetTimestamp();
         var message = requests is [var only] ? only : new PeerRequest.Many(requests);
         var reply = cluster.IsMember(this[first].To)
-            ? await parts.Peers.CallAsync(this[first].To, epoch, message, deadline, CancellationToken.None)
+            ? await services.Peers.CallAsync(this[first].To, epoch, message, deadline, CancellationToken.None)
             : new PeerReply.Unreachable("it is no longer a member");
         Distribute(first, requests.Length, reply);
         if (this[first].Reply is PeerReply.HeldDigest or PeerReply.LastWrite)
         {
-            parts.HedgingIn(cluster).Observe(sent);
+            services.Hedges.In(cluster).Observe(sent);
         }
 
         End();
@@ -248,3 +255,14 @@ internal sealed class BatchCalls(CoordinationParts parts, ClusterSnapshot cluste
         public bool IsSent;
     }
 }
+
+/// <summary>The services that every <see cref="BatchCalls"/> of a node uses.</summary>
+internal sealed record BatchCallsServices(
+    CurrentCluster Cluster,
+    IPeers Peers,
+    Hedges Hedges,
+    PeerChoice PeerChoice,
+    Reach Reach,
+    TimerWheel Wheel,
+    TimeProvider Time
+);

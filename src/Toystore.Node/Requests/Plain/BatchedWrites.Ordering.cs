@@ -19,7 +19,7 @@ internal sealed partial class BatchedWrites
     private bool _isPrompt;
 
     /// <summary>Returns a new name for the notice of a write.</summary>
-    public ulong NextNotice() => _lastNotice = _lastNotice == 0 ? _parts.Replica.Holds.NewName() : _lastNotice + 2;
+    public ulong NextNotice() => _lastNotice = _lastNotice == 0 ? _services.Replica.Holds.NewName() : _lastNotice + 2;
 
     private bool TryJoinInOrder(ref BatchedWrite write, BatchCalls? questions)
     {
@@ -34,11 +34,11 @@ internal sealed partial class BatchedWrites
             if (answer.Mark > _adopted)
             {
                 _adopted = answer.Mark;
-                _parts.Replica.Adopt(_adopted);
+                _services.Replica.Adopt(_adopted);
             }
         }
 
-        _notices ??= new OwnNotices(_parts.Replica.Holds);
+        _notices ??= new OwnNotices(_services.Replica.Holds);
         return _notices.TryJoin(_group!, write.Place, write.Plain, write.Notice, out write.OwnNotice);
     }
 
@@ -55,12 +55,12 @@ internal sealed partial class BatchedWrites
         {
             if (write is { Notice: not 0, Question: >= 0, Sent: null } && PlainOrder.MayHaveNotice(questions![write.Question].Reply))
             {
-                calls ??= new BatchCalls(_parts, cluster);
+                calls ??= new BatchCalls(_services.BatchCallsServices, cluster);
                 calls.Add(questions[write.Question].To, write.Slot, new PeerRequest.Withdraw(write.Key, write.Notice));
             }
         }
 
-        calls?.Send(Deadline.After(_parts.Limits.Timeout, _parts.Time));
+        calls?.Send(Deadline.After(_services.Limits.Timeout, _services.Time));
     }
 
     // The first try may still end a notice after the write has been sent again, so its verdicts are looked up when they are needed.
@@ -70,7 +70,7 @@ internal sealed partial class BatchedWrites
         var number = write.OwnNotice;
         var replication = _replication!;
         var sent = write.Sent!.Value;
-        return new OrderedWrite(_parts, cluster, write.Place, _began)
+        return new OrderedWrite(_services.OrderedWriteServices, cluster, write.Place, _began)
         {
             Order = write.Order,
             Notice = write.Notice,

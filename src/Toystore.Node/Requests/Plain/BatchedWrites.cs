@@ -20,8 +20,8 @@ internal sealed partial class BatchedWrites
 {
     private static readonly WriteOutcome.Unknown LateHere = new(1, 0, "The disk of the only owner failed, or did not write it in time.");
 
-    private readonly CoordinationParts _parts;
-    private readonly Coordinator _coordinator;
+    private readonly BatchedWritesServices _services;
+
     private readonly WriteDurability _durability;
     private readonly WriteOutcome.Done _doneHere;
     private readonly List<BatchedWrite> _writes = [];
@@ -32,11 +32,11 @@ internal sealed partial class BatchedWrites
     private Replication? _replication;
     private long _storesSince;
 
-    public BatchedWrites(CoordinationParts parts, Coordinator coordinator, WriteDurability durability)
+    public BatchedWrites(BatchedWritesServices services, WriteDurability durability)
     {
         _areDone = AreDone;
-        _parts = parts;
-        _coordinator = coordinator;
+        _services = services;
+
         _durability = durability;
         _doneHere = new WriteOutcome.Done(default, 1, durability);
     }
@@ -50,11 +50,8 @@ internal sealed partial class BatchedWrites
     /// <summary>True if other nodes own some of the keys, too.</summary>
     public bool HaveOtherOwners { get; private set; }
 
-    /// <summary>
-    /// The outcome of a write, by the order in which they were added. Null if nothing was done, and the caller must retry it outside the
-    /// batch.
-    /// </summary>
-    public WriteOutcome? this[int index] => CollectionsMarshal.AsSpan(_writes)[index].Outcome;
+    /// <summary>The end of a write, by the order in which they were added. One that starts again does so outside the batch.</summary>
+    public WriteAttempt this[int index] => CollectionsMarshal.AsSpan(_writes)[index].Outcome ?? WriteAttempt.StartAgain;
 
     /// <summary>
     /// Adds a write. <paramref name="replaces"/>: true if the key has the policy <see cref="ConflictPolicy.Replace"/>.
@@ -107,12 +104,12 @@ internal sealed partial class BatchedWrites
     public async ValueTask EndAsync(ClusterSnapshot cluster, BatchCalls? questions, long began, Deadline deadline)
     {
         _began = began;
-        _isPrompt = _parts.IsPrompt(began);
+        _isPrompt = PlainOrder.IsPrompt(began, _services.Limits, _services.Time);
 
         // No write begins after the deadline: its client may have been told that the outcome is unknown, and have written the key again.
-        var storing = deadline.HasPassed(_parts.Time) ? default : Store(cluster, questions);
+        var storing = deadline.HasPassed(_services.Time) ? default : Store(cluster, questions);
         _storing = storing.IsCompletedSuccessfully ? null : storing.AsTask();
-        var replication = _replication = new Replication(_parts, _coordinator, cluster, Count);
+        var replication = _replication = new Replication(_services.Spreader, _services.BatchCallsServices, cluster, Count);
         var calls = replication.Calls;
         AddWrites(cluster, replication);
         calls.Send(deadline);
@@ -123,7 +120,7 @@ internal sealed partial class BatchedWrites
         }
 
         // An owner that answers late is asked again, write by write, while others can still stand in for it.
-        await calls.UntilAsync(Deadline.After(deadline.Remaining(_parts.Time) / 4, _parts.Time), _areDone);
+        await calls.UntilAsync(Deadline.After(deadline.Remaining(_services.Time) / 4, _services.Time), _areDone);
         Conclude();
         SendToFollowers(cluster);
         var going = GoOn(cluster, deadline);
@@ -147,7 +144,7 @@ internal sealed partial class BatchedWrites
 
     private void NoteDiskWait()
     {
-        if (_parts.Waits is not { } waits || !waits.IsLong(_storesSince, out var seconds))
+        if (_services.Waits is not { } waits || !waits.IsLong(_storesSince, out var seconds))
         {
             return;
         }
@@ -166,7 +163,7 @@ internal sealed partial class BatchedWrites
     private async ValueTask EndHereAsync(ClusterSnapshot cluster, ValueTask storing, Deadline deadline)
     {
         var ending = storing.AsTask();
-        if (!await Alarm.EndsBeforeAsync(ending, deadline, _parts.Wheel))
+        if (!await Alarm.EndsBeforeAsync(ending, deadline, _services.Wheel))
         {
             _group = null;
             _notices = null;
@@ -184,10 +181,10 @@ internal sealed partial class BatchedWrites
             return default;
         }
 
-        _group ??= Interlocked.Exchange(ref _spare, null) ?? _parts.Replica.NewGroup(_durability.ToStore());
+        _group ??= Interlocked.Exchange(ref _spare, null) ?? _services.Replica.NewGroup(_durability.ToStore());
         _group.Expect(Count, cluster);
-        _storesSince = _parts.Time.GetTimestamp();
-        var keys = new Prefetching(_parts.Store);
+        _storesSince = _services.Time.GetTimestamp();
+        var keys = new Prefetching(_services.Store);
         foreach (ref readonly var write in CollectionsMarshal.AsSpan(_writes))
         {
             keys.Add(write.Key);
@@ -203,7 +200,7 @@ internal sealed partial class BatchedWrites
             {
                 write.Joined = _group.Count - 1;
                 write.Context = write.Plain.Details is { } details
-                    ? Coordinator.Token(cluster, write.Slot, _group.SeenByWriter(write.Joined, details))
+                    ? cluster.TokenOf(write.Slot, _group.SeenByWriter(write.Joined, details))
                     : null;
             }
         }
@@ -217,7 +214,7 @@ internal sealed partial class BatchedWrites
     {
         if (write.Replaces && HaveOtherOwners)
         {
-            return _parts.Replica.TryReadDigest(write.Place, out var digest, out _, out var unknowing)
+            return _services.Replica.TryReadDigest(write.Place, out var digest, out _, out var unknowing)
                 && !unknowing
                 && (write.Question < 0 || questions!.Confirms(write.Question, digest));
         }
@@ -285,7 +282,7 @@ internal sealed partial class BatchedWrites
 
     private void Conclude()
     {
-        _isPrompt = _parts.IsPrompt(_began);
+        _isPrompt = PlainOrder.IsPrompt(_began, _services.Limits, _services.Time);
         var done = default(WriteOutcome.Done);
         foreach (ref var write in CollectionsMarshal.AsSpan(_writes))
         {
@@ -309,7 +306,11 @@ internal sealed partial class BatchedWrites
         {
             if (write is { Joined: >= 0, Outcome: not null } && _group.TryChanged(write.Joined, out var container))
             {
-                _parts.Followers.Send(cluster, write.Slot, new PeerRequest.StorePlain(write.Key, container.ToArray(), _group.Durability));
+                _services.Followers.Send(
+                    cluster,
+                    write.Slot,
+                    new PeerRequest.StorePlain(write.Key, container.ToArray(), _group.Durability)
+                );
             }
         }
     }
@@ -323,13 +324,13 @@ internal sealed partial class BatchedWrites
             ref readonly var write = ref CollectionsMarshal.AsSpan(_writes)[index];
             if (write is { Sent: { } sent, Outcome: null })
             {
-                var before = new Coordinator.FirstTry(_group!.Taken(write.Joined, _storing), _replication!.AnswersTo(sent))
+                var before = new FirstTry(_group!.Taken(write.Joined, _storing), _replication!.AnswersTo(sent))
                 {
                     Ordered = write.Notice == 0 ? null : ToOrdered(cluster, write),
                 };
                 var change = write.ToClientWrite(before.Local.Result.LastWrite!.Value);
                 (going ??= []).Add(
-                    (index, _coordinator.GoOnWithPlainAsync(cluster, write.Key, change, OptionsOf(write), before, deadline).AsTask())
+                    (index, _services.Spreader.GoOnWithPlainAsync(cluster, write.Key, change, OptionsOf(write), before, deadline).AsTask())
                 );
             }
         }
@@ -392,3 +393,17 @@ internal sealed partial class BatchedWrites
             };
     }
 }
+
+/// <summary>The services that every <see cref="BatchedWrites"/> of a node uses.</summary>
+internal sealed record BatchedWritesServices(
+    IStore Store,
+    RecentWaits? Waits,
+    Replica Replica,
+    Followers Followers,
+    WriteSpreader Spreader,
+    BatchCallsServices BatchCallsServices,
+    OrderedWriteServices OrderedWriteServices,
+    NodeLimits Limits,
+    TimerWheel Wheel,
+    TimeProvider Time
+);

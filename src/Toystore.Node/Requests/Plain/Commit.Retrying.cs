@@ -19,17 +19,17 @@ internal sealed partial class Commit
         // A disk that is nearly full takes some single records and refuses others. Anti-entropy brings the rest of a set only if an
         // owner has all of it.
         var isOneRecord = entry.Set.Places.Length == 1;
-        _ = isOneRecord || await Alarm.EndsBeforeAsync(entry.Own, entry.Set.Deadline, parts.Wheel);
+        _ = isOneRecord || await Alarm.EndsBeforeAsync(entry.Own, entry.Set.Deadline, services.Wheel);
         var quorum = replication.Fold(entry.Sent, entry.OwnOutcome);
         var answers = replication.AnswersTo(entry.Sent);
         if (Array.Exists(answers, static answer => answer is PeerReply.Refused { Reason: StoreWrite.Full }))
         {
-            coordinator.NoteFullDisks();
+            services.StoreRefusals.NoteFullDisks();
         }
 
         return isOneRecord || quorum.Stored > 0 ? await WriteEachAsync(entry, answers)
             : quorum.State == WriteState.NotDone && entry.OwnOutcome is { } own
-                ? coordinator.Refused(LocalWrite.Refused(CopyRefusal.NotWritable, own), own)
+                ? services.StoreRefusals.Refused(LocalWrite.Refused(CopyRefusal.NotWritable, own), own)
             : new WriteOutcome.Unknown(
                 entry.Needed.Most,
                 0,
@@ -57,10 +57,8 @@ internal sealed partial class Commit
 
         Task<WriteAttempt> WriteAsync(int index)
         {
-            var before = answers is null
-                ? null
-                : new Coordinator.FirstTry(entry.Local!.Each[index] with { Stored = new(entry.Own) }, answers);
-            return coordinator.WriteRecordAsync(cluster, set, index, entry.Needed, before).AsTask();
+            var before = answers is null ? null : new FirstTry(entry.Local!.Each[index] with { Stored = new(entry.Own) }, answers);
+            return services.Spreader.WriteRecordAsync(cluster, set, index, entry.Needed, before).AsTask();
         }
     }
 }

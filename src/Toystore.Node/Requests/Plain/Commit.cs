@@ -16,19 +16,14 @@ namespace Toystore.Node.Requests;
 /// its listener is told as soon as that is decided. A set that has to wait for this node's disk to be read leaves the commit, and one
 /// that too few owners have stored is retried alone. For one use.
 /// </summary>
-internal sealed partial class Commit(CoordinationParts parts, Coordinator coordinator, ClusterSnapshot cluster)
+internal sealed partial class Commit(CommitServices services, ClusterSnapshot cluster)
 {
     private readonly List<Entry> _open = []; // the sets that are undecided, and have not left
 
     /// <summary>Stores one set by itself.</summary>
-    public static ValueTask<WriteAttempt> OfOneAsync(
-        CoordinationParts parts,
-        Coordinator coordinator,
-        ClusterSnapshot cluster,
-        WriteSet set
-    )
+    public static ValueTask<WriteAttempt> OfOneAsync(CommitServices services, ClusterSnapshot cluster, WriteSet set)
     {
-        var commit = new Commit(parts, coordinator, cluster);
+        var commit = new Commit(services, cluster);
         var outcome = new AwaitedOutcome();
         commit.Add(set, outcome);
         commit.Run();
@@ -54,7 +49,7 @@ internal sealed partial class Commit(CoordinationParts parts, Coordinator coordi
         }
     }
 
-    private WriteDurability DurabilityOf(WriteSet set) => set.Options.Durability ?? parts.Limits.Durability;
+    private WriteDurability DurabilityOf(WriteSet set) => set.Options.Durability ?? services.Limits.Durability;
 
     // Returns false if the set has ended, or left the commit.
     private bool TryWriteHere(Entry entry)
@@ -62,7 +57,7 @@ internal sealed partial class Commit(CoordinationParts parts, Coordinator coordi
         try
         {
             var set = entry.Set;
-            if (parts.TooFew(cluster, set.Slot, entry.Needed, sloppy: !set.IsAtomic) is { } refused)
+            if (services.Reach.TooFew(cluster, set.Slot, entry.Needed, sloppy: !set.IsAtomic) is { } refused)
             {
                 entry.End(refused);
                 return false;
@@ -75,14 +70,14 @@ internal sealed partial class Commit(CoordinationParts parts, Coordinator coordi
             }
 
             // The last write has the permit, so that it is taken only when nothing can refuse the set any more.
-            var permit = new WritePermit(parts.Time, set.BeginBy);
+            var permit = new WritePermit(services.Time, set.BeginBy);
             for (var index = 0; index < set.Writes.Length; index++)
             {
                 var since = cluster.Topology.SinceOf(set.Places[index].Slot);
                 set.Writes[index] = set.Writes[index] with { Since = since, Permit = index == set.Writes.Length - 1 ? permit : null };
             }
 
-            var writing = parts.Replica.ApplyTogetherAsync(set.Places, set.Writes, DurabilityOf(set).ToStore(), set.IsKnown);
+            var writing = services.Replica.ApplyTogetherAsync(set.Places, set.Writes, DurabilityOf(set).ToStore(), set.IsKnown);
             if (writing.IsCompletedSuccessfully)
             {
                 return TryTake(entry, writing.Result);
@@ -102,10 +97,10 @@ internal sealed partial class Commit(CoordinationParts parts, Coordinator coordi
     {
         try
         {
-            var isLate = !await Alarm.EndsBeforeAsync(writing, entry.Set.BeginBy, parts.Wheel) && permit.TryWithdraw();
+            var isLate = !await Alarm.EndsBeforeAsync(writing, entry.Set.BeginBy, services.Wheel) && permit.TryWithdraw();
             if (TryTake(entry, isLate ? new LocalWrites([LocalWrite.Refused(CopyRefusal.TooLate)]) : await writing))
             {
-                var alone = new Commit(parts, coordinator, cluster);
+                var alone = new Commit(services, cluster);
                 alone._open.Add(entry);
                 _ = alone.ReplicateAsync();
             }
@@ -121,7 +116,7 @@ internal sealed partial class Commit(CoordinationParts parts, Coordinator coordi
     {
         if (local.Each[0] is { Refusal: not CopyRefusal.None } refused)
         {
-            entry.End(coordinator.OutcomeOf(refused));
+            entry.End(services.StoreRefusals.OutcomeOf(refused));
             return false;
         }
 
@@ -138,14 +133,14 @@ internal sealed partial class Commit(CoordinationParts parts, Coordinator coordi
     {
         try
         {
-            var replication = new Replication(parts, coordinator, cluster, _open.Count);
+            var replication = new Replication(services.Spreader, services.BatchCallsServices, cluster, _open.Count);
             var deadline = Send(replication);
 
             // Each answer may decide some of the sets.
             while (true)
             {
                 var underway = replication.Calls.Underway;
-                var now = parts.Time.GetTimestamp();
+                var now = services.Time.GetTimestamp();
                 _open.RemoveAll(entry => TryDecide(replication, entry, mayWait: underway > 0 && now < entry.RetryAt));
                 if (_open.Count == 0)
                 {
@@ -168,7 +163,7 @@ internal sealed partial class Commit(CoordinationParts parts, Coordinator coordi
     private Deadline Send(Replication replication)
     {
         var latest = long.MinValue;
-        var now = parts.Time.GetTimestamp();
+        var now = services.Time.GetTimestamp();
         foreach (var entry in _open)
         {
             var set = entry.Set;
@@ -215,7 +210,7 @@ internal sealed partial class Commit(CoordinationParts parts, Coordinator coordi
     {
         foreach (var owner in cluster.Ring.AllOwners(slot))
         {
-            if (!parts.IsUp(cluster, owner, Up.Connected))
+            if (!services.Reach.IsUp(cluster, owner, Up.Connected))
             {
                 return false;
             }
@@ -237,7 +232,7 @@ internal sealed partial class Commit(CoordinationParts parts, Coordinator coordi
                 replication.NoteDone(entry.Sent);
                 if (Followers.MayExist(cluster))
                 {
-                    parts.Followers.Send(cluster, entry.Set.Slot, ToStore(entry));
+                    services.Followers.Send(cluster, entry.Set.Slot, ToStore(entry));
                 }
 
                 entry.End(new WriteOutcome.Done(ContextOf(entry), quorum.Stored, DurabilityOf(entry.Set)));
@@ -250,8 +245,7 @@ internal sealed partial class Commit(CoordinationParts parts, Coordinator coordi
 
     private ContextToken ContextOf(Entry entry) =>
         entry.Set is { Options.OmitsContext: false, Writes: [var write] } && entry.Local!.Each is [var local]
-            ? Coordinator.Token(
-                cluster,
+            ? cluster.TokenOf(
                 entry.Set.Slot,
                 Presentation.SeenByWriter(local.Result, local.Newest, write.Seen, write.Covers == Coverage.All)
             )
@@ -293,3 +287,16 @@ internal sealed partial class Commit(CoordinationParts parts, Coordinator coordi
         }
     }
 }
+
+/// <summary>The services that every <see cref="Commit"/> of a node uses.</summary>
+internal sealed record CommitServices(
+    Replica Replica,
+    Followers Followers,
+    Reach Reach,
+    StoreRefusals StoreRefusals,
+    WriteSpreader Spreader,
+    BatchCallsServices BatchCallsServices,
+    NodeLimits Limits,
+    TimerWheel Wheel,
+    TimeProvider Time
+);

@@ -3,6 +3,7 @@ using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
@@ -14,7 +15,7 @@ namespace Toystore.Node.Requests;
 /// none. The rest of the quorum is asked for its digests. A read with a digest that differs or is late has no result, and is left to
 /// <see cref="QuorumReader"/>. For one use, and not thread-safe.
 /// </summary>
-internal sealed class DigestReads(CoordinationParts parts, ClusterSnapshot cluster)
+internal sealed class DigestReads(DigestReadsServices services, ClusterSnapshot cluster)
 {
     private BatchCalls? _questions;
     private Deadline? _earliest; // the earliest deadline that leaves time for a second try
@@ -43,13 +44,13 @@ internal sealed class DigestReads(CoordinationParts parts, ClusterSnapshot clust
         var needed = hold == default ? cluster.Ring.QuorumsOf(slot).Strict.Reads : HoldersNeeded(cluster, slot);
         var self = cluster.PositionToRead(slot);
         var others = self < 0 ? needed : needed - 1;
-        var own = self < 0 ? null : parts.Replica.PeekKnown(new StoreKey(StoreArea.Data, slot, key));
+        var own = self < 0 ? null : services.Replica.PeekKnown(new StoreKey(StoreArea.Data, slot, key));
         if (
             Spans.Current is not null
-            || (self >= 0 && parts.Check.IsUnverified)
+            || (self >= 0 && services.DiskCheck.IsUnverified)
             || !cluster.Ring.IsSettled(slot)
             || (others > 0 && !LeavesTime(deadline))
-            || !parts.Cluster.IsSince(slot, parts.Cluster.SinceUnder(cluster, slot))
+            || !services.Cluster.IsSince(slot, services.Cluster.SinceUnder(cluster, slot))
         )
         {
             return default;
@@ -62,7 +63,7 @@ internal sealed class DigestReads(CoordinationParts parts, ClusterSnapshot clust
 
         var needsOwnCopy = self >= 0 && own is null;
         var first = Questions;
-        return (!needsOwnCopy || (mayReadDisk && parts.Replica.Large.BytesOf(key) == 0)) && TryAsk(key, slot, self, others, hold)
+        return (!needsOwnCopy || (mayReadDisk && services.Replica.Large.BytesOf(key) == 0)) && TryAsk(key, slot, self, others, hold)
             ? new DigestRead(own, _questions, first, others) { NeedsOwnCopy = needsOwnCopy }
             : default;
     }
@@ -70,8 +71,8 @@ internal sealed class DigestReads(CoordinationParts parts, ClusterSnapshot clust
     /// <summary>Asks for the digests. Completes when they have arrived, or are late.</summary>
     public ValueTask AskAsync()
     {
-        _questions?.Send(Deadline.After(parts.Limits.Timeout, parts.Time));
-        return _questions?.UntilAsync(Deadline.After(parts.Hedging.PatienceOfBatch, parts.Time)) ?? default;
+        _questions?.Send(Deadline.After(services.Limits.Timeout, services.Time));
+        return _questions?.UntilAsync(Deadline.After(services.Hedges.OfVoters.BatchTimeout, services.Time)) ?? default;
     }
 
     // Returns false if too few owners are eligible. `self`: this node's position among the owners; negative if it is not one.
@@ -86,12 +87,12 @@ internal sealed class DigestReads(CoordinationParts parts, ClusterSnapshot clust
         for (var index = 0; index < others; index++)
         {
             var fetches = self < 0 && index == 0;
-            if (!BatchCalls.TryPick(parts, _questions, cluster.Ring.Owners(slot), ref asked, out var other))
+            if (!BatchCalls.TryPick(services.BatchCallsServices, _questions, cluster.Ring.Owners(slot), ref asked, out var other))
             {
                 return false;
             }
 
-            _questions ??= new BatchCalls(parts, cluster);
+            _questions ??= new BatchCalls(services.BatchCallsServices, cluster);
             PeerRequest question =
                 hold != default ? new PeerRequest.HoldKey(key, hold, fetches)
                 : fetches ? new PeerRequest.ReadContainer(key)
@@ -103,7 +104,7 @@ internal sealed class DigestReads(CoordinationParts parts, ClusterSnapshot clust
     }
 
     private bool LeavesTime(Deadline deadline) =>
-        deadline.Timestamp >= (_earliest ??= Deadline.After(4 * parts.Hedging.PatienceOfBatch, parts.Time)).Timestamp;
+        deadline.Timestamp >= (_earliest ??= Deadline.After(4 * services.Hedges.OfVoters.BatchTimeout, services.Time)).Timestamp;
 }
 
 /// <summary>A read of <see cref="DigestReads"/> that has begun.</summary>
@@ -145,3 +146,14 @@ internal readonly struct DigestRead(Container? own, BatchCalls? questions = null
         return true;
     }
 }
+
+/// <summary>The services that every <see cref="DigestReads"/> of a node uses.</summary>
+internal sealed record DigestReadsServices(
+    CurrentCluster Cluster,
+    Replica Replica,
+    DiskCheck DiskCheck,
+    Hedges Hedges,
+    BatchCallsServices BatchCallsServices,
+    NodeLimits Limits,
+    TimeProvider Time
+);

@@ -82,18 +82,18 @@ internal sealed class OpenBatches(Func<RequestBatch?, RequestBatch?> batchAfter,
         /// <summary>Schedules the open batches to end with the current loop iteration. Returns false if the thread is not in one.</summary>
         public bool TryEndWithRound()
         {
-            if (!SocketLoop.IsInRound)
+            if (!SocketLoop.IsInIteration)
             {
                 return false;
             }
 
-            _isDue = _isDue || SocketLoop.TryRunAfterRound(_endRound);
+            _isDue = _isDue || SocketLoop.TryRunAfterIteration(_endRound);
             return _isDue;
         }
 
         private bool TryEndWithNextRound()
         {
-            _isDue = _isDue || SocketLoop.TryRunAfterNextRound(_endRound);
+            _isDue = _isDue || SocketLoop.TryRunAfterNextIteration(_endRound);
             return _isDue;
         }
 

@@ -10,15 +10,15 @@ namespace Toystore.Node.Requests;
 /// <summary>
 /// Brings new writes of any slots from this node to their other owners, in one message to each. <see cref="WriteQuorum"/> decides each
 /// write by itself. Plain batches (<see cref="BatchedWrites"/>) and the leaders' rounds (<see cref="Commit"/>) both end here; a write that
-/// too few owners have stored is retried alone (<see cref="WriteGathering"/>). For one use.
+/// too few owners have stored is retried alone (<see cref="QuorumWriteCall"/>). For one use.
 /// </summary>
-internal sealed class Replication(CoordinationParts parts, Coordinator coordinator, ClusterSnapshot cluster, int writes)
+internal sealed class Replication(WriteSpreader spreader, BatchCallsServices batchCallsServices, ClusterSnapshot cluster, int writes)
 {
     private List<int>? _missed; // the calls of writes that are done, to owners that had not stored them by then
 
     /// <summary>The calls to the other owners.</summary>
     public BatchCalls Calls { get; } =
-        new(parts, cluster, writes * (Math.Min(cluster.Topology.Quorums.Copies, cluster.Topology.Members.Length) - 1));
+        new(batchCallsServices, cluster, writes * (Math.Min(cluster.Topology.Quorums.Copies, cluster.Topology.Members.Length) - 1));
 
     /// <summary>Adds a write of a slot that this node owns. <paramref name="store"/> may be null if the slot has no other owner.</summary>
     public Replicated Add(Slot slot, OwnersNeeded needed, PeerRequest? store)
@@ -123,38 +123,13 @@ internal sealed class Replication(CoordinationParts parts, Coordinator coordinat
         foreach (var number in _missed)
         {
             var call = Calls[number];
-            foreach (var store in cluster.IsMember(call.To) ? MissedShares.StoresOf(call.Request) : [])
+            foreach (var store in cluster.IsMember(call.To) ? MissedCopies.StoresOf(call.Request) : [])
             {
-                BringMissed(parts, coordinator, cluster, call.To, store, call.Reply, deadline);
+                spreader.BringMissed(cluster, call.To, store, call.Reply, deadline);
             }
         }
 
         return _missed.Count == 0;
-    }
-
-    /// <summary>
-    /// Resends an acknowledged write to an owner that missed it, or keeps a hint. Writes are not resent one by one to an owner that cannot
-    /// keep up with batches, nor to one that is down, unless another member can stand in for it.
-    /// </summary>
-    public static void BringMissed(
-        CoordinationParts parts,
-        Coordinator coordinator,
-        ClusterSnapshot cluster,
-        NodeId owner,
-        PeerRequest.Store store,
-        PeerReply? reply,
-        Deadline deadline
-    )
-    {
-        var hasStandIn = cluster.Ring.PreferenceList(Slot.Of(store.Key)).StandIns.GetEnumerator().MoveNext();
-        if ((reply is PeerReply.Unreachable && !hasStandIn) || reply is PeerReply.Overloaded || deadline.HasPassed(parts.Time))
-        {
-            parts.Hints.Keep(store, owner);
-        }
-        else
-        {
-            coordinator.BringMissed(cluster, store, owner);
-        }
     }
 
     private static StoreWrite? OutcomeOf(PeerReply? reply) =>

@@ -16,7 +16,7 @@ internal sealed partial class RequestBatch
     public const int ReplyBytesMax = 32 << 10;
 
     private Keyspace Keys =>
-        field ??= new Keyspace(default, parts.Random, new KeyspaceLimits(ValueBytesMax, 0) { ReplyBytesMax = ReplyBytesMax });
+        field ??= new Keyspace(default, services.Random, new KeyspaceLimits(ValueBytesMax, 0) { ReplyBytesMax = ReplyBytesMax });
 
     /// <summary>
     /// Begins a read that runs a command on the request's first key. Returns the reply, which is valid if the read
@@ -31,15 +31,15 @@ internal sealed partial class RequestBatch
         }
 
         // The clock is read before the record, so that no key expires after a write that has extended its life.
-        Keys.Now = parts.Time.GetUtcNow();
+        Keys.Now = services.Time.GetUtcNow();
         var place = new StoreKey(StoreArea.Data, slot, key);
         var needed = _cluster.Ring.QuorumsOf(slot).Strict.Reads;
-        var watch = parts.Replica.Holds.Watch(slot);
+        var watch = services.Replica.Holds.Watch(slot);
         if (
             needed > 2
-            || parts.Replica.PeekKnown(place) is not { } record
-            || !parts.Cluster.IsSince(slot, parts.Cluster.SinceUnder(_cluster, slot))
-            || parts.Replica.Holds.StateSince(place, watch) != HoldState.Free
+            || services.Replica.PeekKnown(place) is not { } record
+            || !services.Cluster.IsSince(slot, services.Cluster.SinceUnder(_cluster, slot))
+            || services.Replica.Holds.StateSince(place, watch) != HoldState.Free
             || run(Keys, request, key, record) is not { } reply
             || !MayAsk(needed, slot, key, wantsDigest: true, out var question)
         )

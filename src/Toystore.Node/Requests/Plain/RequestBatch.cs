@@ -5,6 +5,7 @@ using Toystore.Core.Quorum;
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
@@ -21,7 +22,7 @@ namespace Toystore.Node.Requests;
 /// The caller adds its requests, and then promptly calls <see cref="EndAsync(Deadline?)"/>, because the timeout starts with the first one.
 /// A read does not show the writes of its own batch, so the caller ends the batch before it reads a key that the batch writes.
 /// </remarks>
-internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator coordinator, WriteDurability? durability = null)
+internal sealed partial class RequestBatch(RequestBatchServices services, WriteDurability? durability = null)
 {
     /// <summary>The size of the largest value that a batch writes, in bytes. Larger ones would hold up the others.</summary>
     public const int ValueBytesMax = WriteGroup.ValueBytesMax;
@@ -35,13 +36,13 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
     private static readonly WriteOutcome TooLate = Refusals.Transient("The node could not begin in time; nothing was written.");
 
     private readonly List<PlainRead> _reads = [];
-    private readonly List<int> _places = []; // for each write, its index in _writes, or the complement of its index in _forwarded
-    private readonly BatchedWrites _writes = new(parts, coordinator, durability ?? parts.Limits.Durability);
+    private readonly List<WritePlace> _places = []; // for each write
+    private readonly BatchedWrites _writes = new(services.BatchedWritesServices, durability ?? services.Limits.Durability);
     private BatchCalls? _questions; // null if no other owner has to be asked first
     private BatchCalls? _forwarded; // writes to keys of which this node has no copy
-    private readonly Reach.OfBatch _reach = new(parts.Peers);
+    private readonly Reach.OfBatch _reach = new(services.Peers);
     private ClusterSnapshot? _cluster; // null before the first request
-    private WriteOutcome? _refusal; // of all writes, if the batch was too late to begin
+    private WriteAttempt _endOfAll; // of all writes, if the batch was too late to begin
     private UnixTime _now;
     private bool _usesHolds;
     private long _forwardedBytes;
@@ -61,13 +62,13 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
     /// The observer of this node's requests. The caller keeps sampled requests out of the batch, and records the others: only it knows
     /// which results it uses, and which requests it repeats in another way.
     /// </summary>
-    public RequestObserver Observer => parts.Observer;
+    public RequestObserver Observer => services.Observer;
 
     /// <summary>The length of the values to be written, in bytes.</summary>
     public long Bytes => _writes.Bytes + _forwardedBytes;
 
-    /// <summary>True if the batch belongs to the node with these parts, and can be used again.</summary>
-    public bool IsOf(CoordinationParts others) => ReferenceEquals(parts, others);
+    /// <summary>True if the batch belongs to the node with this replica, and can be used again.</summary>
+    public bool IsOf(Replica replica) => ReferenceEquals(services.Replica, replica);
 
     /// <summary>
     /// Begins a read. If the value is here, it is copied to the caller's buffer, and <paramref name="value"/> is that part of it. Returns
@@ -87,12 +88,12 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
         }
 
         var needed = _cluster.Ring.QuorumsOf(slot).Reads;
-        var watch = parts.Replica.Holds.Watch(slot);
+        var watch = services.Replica.Holds.Watch(slot);
         if (
             needed > 2
-            || !parts.Replica.TryReadLastValue(new StoreKey(StoreArea.Data, slot, key), _now, buffer, out var shown, out var digest)
-            || !parts.Cluster.IsSince(slot, parts.Cluster.SinceUnder(_cluster, slot))
-            || (_usesHolds && parts.Replica.Holds.StateSince(new StoreKey(StoreArea.Data, slot, key), watch) != HoldState.Free)
+            || !services.Replica.TryReadLastValue(new StoreKey(StoreArea.Data, slot, key), _now, buffer, out var shown, out var digest)
+            || !services.Cluster.IsSince(slot, services.Cluster.SinceUnder(_cluster, slot))
+            || (_usesHolds && services.Replica.Holds.StateSince(new StoreKey(StoreArea.Data, slot, key), watch) != HoldState.Free)
             || !MayAsk(needed, slot, needed < 2 ? key : Key.From(key.Span.ToArray()), wantsDigest: true, out var question)
         )
         {
@@ -117,7 +118,7 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
         WriteOrder? order = null
     )
     {
-        if (value.Length > Math.Min(ValueBytesMax, parts.Limits.ValueBytesMax) || !Takes(key, out var slot))
+        if (value.Length > Math.Min(ValueBytesMax, services.Limits.ValueBytesMax) || !Takes(key, out var slot))
         {
             return Leave(false);
         }
@@ -136,47 +137,13 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
             return TryForward(key, slot, new Value(value.ToArray(), null, expiresAt), order.Value) || Leave(false);
         }
 
-        var place = new StoreKey(StoreArea.Data, slot, key);
-        var notice = order != WriteOrder.None && PlainOrder.AppliesTo(_cluster, slot) ? _writes.NextNotice() : 0;
-        if (notice != 0 && (parts.Replica.Holds.StateOf(place) != HoldState.Free || parts.Fitness.MustWriteAtLeader(slot)))
-        {
-            return Leave(false);
-        }
-
-        // Unreplicated and replicated writes finish differently, so they cannot share a batch. Also, this node's copy counts as one answer
-        // about the last write, which is valid only if the node has lost no data of the slot.
-        var isOnlyCopy = _cluster.Ring.QuorumsOf(slot).Copies == 1;
-        if ((_writes.Count > 0 && _writes.HaveOtherOwners == isOnlyCopy) || (!isOnlyCopy && parts.Replica.Known?.Knows(slot) == false))
-        {
-            return Leave(false);
-        }
-
-        // If the store refused a write that was already sent, this node would have to switch actors. So let the router find another
-        // coordinator.
-        var isDelete = details is { IsDelete: true };
-        if (!isOnlyCopy && (!CanReplicate(slot) || (_writes.Count == 0 && !coordinator.CanStore(isDelete ? null : new Value(value)))))
-        {
-            return Leave(false);
-        }
-
-        // A write that replaces only what its client has seen need not know what other owners hold.
-        var replacesAll = details?.Covers != Coverage.Seen;
-        var replaces = replacesAll && policy == ConflictPolicy.Replace;
-        var asked = isOnlyCopy || !replacesAll ? 1 : Coordinator.AskedBeforePlain(_cluster.Ring.QuorumsOf(slot), replaces, isDelete);
-        if (asked > 2 || !MayAsk(asked, slot, key, wantsDigest: replaces && notice == 0, out var question, notice))
-        {
-            return Leave(false);
-        }
-
         var write = new PlainWrite(value, expiresAt is { } at ? UnixTime.From(at) : null) { Details = details };
-        _places.Add(_writes.Count);
-        _writes.Add(place, write, replaces, question, hasOtherOwners: !isOnlyCopy, order.Value, notice);
-        return true;
+        return TryWriteHere(new StoreKey(StoreArea.Data, slot, key), write, policy, order.Value) || Leave(false);
     }
 
     /// <summary>
     /// Ends the batch. Completes when its outcomes are known, or when the time of a request is up; ask for each with
-    /// <see cref="OutcomeOf"/> and <see cref="IsConfirmed"/>. <paramref name="within"/>: the sender's deadline; null for the default
+    /// <see cref="AttemptOf"/> and <see cref="IsConfirmed"/>. <paramref name="within"/>: the sender's deadline; null for the default
     /// timeout, counted from the first request.
     /// </summary>
     public ValueTask EndAsync(Deadline? within = null)
@@ -187,11 +154,12 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
         }
 
         _cluster = null;
-        var deadline = within ?? Deadline.After(parts.Limits.TimeoutOf(_writes.Bytes) - parts.Time.GetElapsedTime(Began), parts.Time);
-        if ((within is not null || _places.Count > 0) && deadline.HasPassed(parts.Time))
+        var deadline = within
+            ?? Deadline.After(services.Limits.TimeoutOf(_writes.Bytes) - services.Time.GetElapsedTime(Began), services.Time);
+        if ((within is not null || _places.Count > 0) && deadline.HasPassed(services.Time))
         {
             // The client may have given up and written the key again, so its writes are not retried outside the batch either.
-            _refusal = within is null ? TooLate : null;
+            _endOfAll = within is null ? TooLate : WriteAttempt.StartAgain;
             _places.Clear();
             return default;
         }
@@ -200,13 +168,19 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
     }
 
     /// <summary>
-    /// Returns a write's outcome by its index, after the batch has ended. Null if nothing was done, and the caller must retry it outside
-    /// the batch.
+    /// Returns the end of a write by its index, after the batch has ended. A write that <see cref="WriteAttempt.StartsAgain"/> does so
+    /// outside the batch.
     /// </summary>
-    public WriteOutcome? OutcomeOf(int write) =>
-        _places.Count == 0 ? _refusal
-        : _places[write] is >= 0 and var own ? _writes[own]
-        : OutcomeOfForwarded(_forwarded![~_places[write]]);
+    public WriteAttempt AttemptOf(int write)
+    {
+        if (_places.Count == 0)
+        {
+            return _endOfAll;
+        }
+
+        var place = _places[write];
+        return place.IsForwarded ? AttemptOfForwarded(_forwarded![place.Index]) : _writes[place.Index];
+    }
 
     /// <summary>
     /// True if the read with this index is valid, after the batch has ended: either it needs no confirmation, or another owner has a
@@ -215,7 +189,8 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
     public bool IsConfirmed(int read)
     {
         var (question, digest) = _reads[read];
-        if (_reads[read].Value is >= 0 and var value)
+        var value = _reads[read].Value;
+        if (value != NoQuestion)
         {
             if (_questions![value].Reply is not PeerReply.HeldValue shown || !IsFree(shown))
             {
@@ -276,7 +251,7 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
         if (_questions is { } questions)
         {
             questions.Send(deadline);
-            await questions.UntilAsync(Deadline.After(parts.HedgingIn(cluster).PatienceOfBatch, parts.Time));
+            await questions.UntilAsync(Deadline.After(services.Hedges.In(cluster).BatchTimeout, services.Time));
         }
 
         if (_writes.HaveOtherOwners)
@@ -291,12 +266,11 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
         await (_forwarded?.UntilAsync(deadline) ?? default);
     }
 
-    // Returns null if nothing was done.
-    private static WriteOutcome? OutcomeOfForwarded(in BatchCalls.Call call) =>
+    private static WriteAttempt AttemptOfForwarded(in BatchCalls.Call call) =>
         call.Reply switch
         {
             PeerReply.Written { Outcome: not WriteOutcome.NotDone and var outcome } => outcome,
-            PeerReply.Written or PeerReply.Unreachable or PeerReply.StaleEpoch or PeerReply.Overloaded => null,
+            PeerReply.Written or PeerReply.Unreachable or PeerReply.StaleEpoch or PeerReply.Overloaded => WriteAttempt.StartAgain,
             var reply => new WriteOutcome.Unknown(
                 0,
                 0,
@@ -334,7 +308,7 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
             return false;
         }
 
-        _questions ??= new BatchCalls(parts, _cluster, _questionsBefore);
+        _questions ??= new BatchCalls(services.BatchCallsServices, _cluster, _questionsBefore);
         number = _questions.Add(
             owner,
             slot,
@@ -365,17 +339,53 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
         }
 
         key = Key.From(key.Span.ToArray());
-        _questions ??= new BatchCalls(parts, _cluster, _questionsBefore);
+        _questions ??= new BatchCalls(services.BatchCallsServices, _cluster, _questionsBefore);
         var value = _questions.Add(owner, slot, new PeerRequest.ReadValue(key));
         var digest = needed == 2 ? _questions.Add(other, slot, new PeerRequest.ReadDigest(key)) : NoQuestion;
         _reads.Add(new PlainRead(digest, 0) { Value = value });
-        return AwaitsValues = true;
+        AwaitsValues = true;
+        return true;
     }
+
+    private bool TryWriteHere(in StoreKey place, in PlainWrite write, ConflictPolicy policy, WriteOrder order)
+    {
+        var slot = place.Slot;
+        var notice = order != WriteOrder.None && PlainOrder.AppliesTo(_cluster!, slot) ? _writes.NextNotice() : 0;
+        if (notice != 0 && MustGoToLeader(place))
+        {
+            return false;
+        }
+
+        // Unreplicated and replicated writes finish differently, so they cannot share a batch.
+        var quorums = _cluster!.Ring.QuorumsOf(slot);
+        var hasOtherOwners = quorums.Copies > 1;
+        if ((_writes.Count > 0 && _writes.HaveOtherOwners != hasOtherOwners) || (hasOtherOwners && !CanReplicate(slot, write)))
+        {
+            return false;
+        }
+
+        // A write that replaces only what its client has seen need not know what other owners hold.
+        var replacesAll = write.Details?.Covers != Coverage.Seen;
+        var replaces = replacesAll && policy == ConflictPolicy.Replace;
+        var asked =
+            hasOtherOwners && replacesAll ? RequestQuorums.AskedBeforePlain(quorums, replaces, write.Details is { IsDelete: true }) : 1;
+        if (asked > 2 || !MayAsk(asked, slot, place.Key, wantsDigest: replaces && notice == 0, out var question, notice))
+        {
+            return false;
+        }
+
+        _places.Add(new WritePlace(_writes.Count, IsForwarded: false));
+        _writes.Add(place, write, replaces, question, hasOtherOwners, order, notice);
+        return true;
+    }
+
+    private bool MustGoToLeader(in StoreKey place) =>
+        services.Replica.Holds.StateOf(place) != HoldState.Free || services.Fitness.MustWriteAtLeader(place.Slot);
 
     private bool TryForward(Key key, Slot slot, Value value, WriteOrder order)
     {
         var asked = _cluster!.RemovedOf(slot);
-        if (IsRouted || parts.SkipsVoters(_cluster, slot) || !TryPick(slot, ref asked, _forwarded, out var owner))
+        if (IsRouted || services.Reach.SkipsVoters(_cluster, slot) || !TryPick(slot, ref asked, _forwarded, out var owner))
         {
             return false;
         }
@@ -385,17 +395,30 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
             order = WriteOrder.Expected;
         }
 
-        _forwarded ??= new BatchCalls(parts, _cluster);
+        _forwarded ??= new BatchCalls(services.BatchCallsServices, _cluster);
         _forwardedBytes += value.Bytes.Length;
-        _places.Add(~_forwarded.Count);
+        _places.Add(new WritePlace(_forwarded.Count, IsForwarded: true));
         _forwarded.Add(owner, slot, new PeerRequest.CoordinateWrite(key, value, PeerRequest.CoordinateWrite.PlainIn(order)));
         return true;
     }
 
     private bool TryPick(Slot slot, ref OwnerSet asked, BatchCalls? calls, out NodeId node) =>
-        BatchCalls.TryPick(parts, calls, _cluster!.Ring.Owners(slot), ref asked, out node);
+        BatchCalls.TryPick(services.BatchCallsServices, calls, _cluster!.Ring.Owners(slot), ref asked, out node);
 
-    private bool CanReplicate(Slot slot) => _reach.CanReplicate(_cluster!, slot) && _cluster!.PositionToRead(slot) >= 0;
+    private bool CanReplicate(Slot slot, in PlainWrite write)
+    {
+        // This node's copy counts as one answer about the last write, which is valid only if the node has lost no data of the slot.
+        if (services.Replica.Known?.Knows(slot) == false || !_reach.CanReplicate(_cluster!, slot) || _cluster!.PositionToRead(slot) < 0)
+        {
+            return false;
+        }
+
+        // If the store refused a write that was already sent, this node would have to switch actors. The router finds another coordinator.
+        return _writes.Count > 0 || services.StoreRefusals.CanStore(write.Details is { IsDelete: true } ? null : new Value(write.Value));
+    }
+
+    // The index of a write in _forwarded, or else in _writes.
+    private readonly record struct WritePlace(int Index, bool IsForwarded);
 
     // A batched read. Question is the index of the request that confirms it, or NoQuestion.
     private readonly record struct PlainRead(int Question, ulong Digest)
@@ -415,17 +438,17 @@ internal sealed partial class RequestBatch(CoordinationParts parts, Coordinator 
 
         if (_cluster is null)
         {
-            if (parts.Doubt is not null || parts.Check.IsUnverified)
+            if (services.Serving.Doubt is not null || services.DiskCheck.IsUnverified)
             {
                 return false;
             }
 
-            _cluster = parts.Cluster.Now.For(key);
+            _cluster = services.Cluster.Now.For(key);
             _usesHolds = _cluster.UsesHolds;
             IsLocal = _cluster.View == OwnerView.Local;
             _reach.Clear();
-            Began = parts.Time.GetTimestamp();
-            _now = UnixTime.From(parts.Time.GetUtcNow());
+            Began = services.Time.GetTimestamp();
+            _now = UnixTime.From(services.Time.GetUtcNow());
         }
 
         return _cluster.Ring.IsSettled(slot) && _cluster.For(key) == _cluster;
@@ -447,3 +470,22 @@ internal enum BatchRead
     /// <summary>Another owner is asked for the value (<see cref="RequestBatch.TryValueOf"/>).</summary>
     Awaited,
 }
+
+/// <summary>The services that every <see cref="RequestBatch"/> of a node uses.</summary>
+internal sealed record RequestBatchServices(
+    CurrentCluster Cluster,
+    NodeRandom Random,
+    IPeers Peers,
+    Replica Replica,
+    DiskCheck DiskCheck,
+    Hedges Hedges,
+    LeaderFitness Fitness,
+    RequestObserver Observer,
+    ServingState Serving,
+    Reach Reach,
+    StoreRefusals StoreRefusals,
+    BatchCallsServices BatchCallsServices,
+    BatchedWritesServices BatchedWritesServices,
+    NodeLimits Limits,
+    TimeProvider Time
+);

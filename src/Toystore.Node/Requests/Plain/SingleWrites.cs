@@ -12,16 +12,22 @@ namespace Toystore.Node.Requests;
 /// Carries out writes that arrive one by one, over HTTP or <see cref="IToystore"/>, in a <see cref="RequestBatch"/>: together with the
 /// others of the same loop iteration, or as a batch of one. Safe to call from any thread.
 /// </summary>
-internal sealed class SingleWrites(CoordinationParts parts, Coordinator coordinator)
+internal sealed class SingleWrites(
+    bool batchesSingleWrites,
+    Hedges hedges,
+    RequestBatchServices requestBatchServices,
+    NodeLimits limits,
+    TimeProvider time
+)
 {
-    private readonly OpenBatches _synced = Batches(parts, coordinator, WriteDurability.Fsync);
-    private readonly OpenBatches _unsynced = Batches(parts, coordinator, WriteDurability.Os);
+    private readonly OpenBatches _synced = Batches(requestBatchServices, time, WriteDurability.Fsync);
+    private readonly OpenBatches _unsynced = Batches(requestBatchServices, time, WriteDurability.Os);
 
     /// <summary>
-    /// Writes or deletes a key, unless the options rule out batching. Returns null if nothing was done: the key has to be written outside a
-    /// batch. <paramref name="seen"/> and <paramref name="covers"/>: see <see cref="WriteDetails"/>.
+    /// Writes or deletes a key, unless the options rule out batching. A write that <see cref="WriteAttempt.StartsAgain"/> has to be made
+    /// outside a batch. <paramref name="seen"/> and <paramref name="covers"/>: see <see cref="WriteDetails"/>.
     /// </summary>
-    public ValueTask<WriteOutcome?> TryAsync(
+    public ValueTask<WriteAttempt> TryAsync(
         ClusterSnapshot cluster,
         Key key,
         Value? value,
@@ -35,19 +41,19 @@ internal sealed class SingleWrites(CoordinationParts parts, Coordinator coordina
         // Values that need no context come from the Redis endpoint, which has tried them in its own batches. A delete without a context has
         // to read first. A sampled write needs spans of its own. A batch serves a key only in its usual view.
         if (
-            !parts.BatchesSingleWrites
+            !batchesSingleWrites
             || cluster != cluster.For(key)
             || Spans.Current is not null
             || (value is null ? covers == Coverage.Seen && options.Context is null : options.OmitsContext)
             || value.GetValueOrDefault() is not { ContentEncoding: null, Bytes.Length: <= RequestBatch.ValueBytesMax } plain
             || options is not { W: null, RequestId: null, Sloppy: not false, Order: not WriteOrder.Required }
-            || parts.HedgingIn(cluster).PatienceOfBatch > deadline.Remaining(parts.Time) / 4
+            || hedges.In(cluster).BatchTimeout > deadline.Remaining(time) / 4
         )
         {
-            return default;
+            return new(WriteAttempt.StartAgain);
         }
 
-        var batches = (options.Durability ?? parts.Limits.Durability) == WriteDurability.Fsync ? _synced : _unsynced;
+        var batches = (options.Durability ?? limits.Durability) == WriteDurability.Fsync ? _synced : _unsynced;
         var batch = batches.Open(
             value is null ? OpenBatches.Kind.Deletes : OpenBatches.Kind.SingleWrites,
             deadline,
@@ -71,20 +77,20 @@ internal sealed class SingleWrites(CoordinationParts parts, Coordinator coordina
             batch.Close();
         }
 
-        return default;
+        return new(WriteAttempt.StartAgain);
     }
 
-    private static OpenBatches Batches(CoordinationParts parts, Coordinator coordinator, WriteDurability durability) =>
-        new(last => last ?? new RequestBatch(parts, coordinator, durability) { IsRouted = true }, parts.Time);
+    private static OpenBatches Batches(RequestBatchServices requestBatchServices, TimeProvider time, WriteDurability durability) =>
+        new(last => last ?? new RequestBatch(requestBatchServices, durability) { IsRouted = true }, time);
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
-    private static async ValueTask<WriteOutcome?> EndAsync(OpenBatches.Batch batch)
+    private static async ValueTask<WriteAttempt> EndAsync(OpenBatches.Batch batch)
     {
         var number = batch.Count++;
         batch.Hold();
         await batch.EndInlineAsync();
-        var outcome = batch.Requests.OutcomeOf(number);
+        var attempt = batch.Requests.AttemptOf(number);
         batch.Release();
-        return outcome;
+        return attempt;
     }
 }

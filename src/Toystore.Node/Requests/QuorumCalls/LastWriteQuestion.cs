@@ -5,6 +5,8 @@ using Toystore.Core.Quorum;
 using Toystore.Core.Versions;
 using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
@@ -51,11 +53,11 @@ internal enum NoticeState : byte
 /// to mint again if an owner objects with a higher dot, saves a round trip and loses writes: others may read the first try, and overwrite
 /// it, before the objection arrives, and the second try then goes above that.
 /// </remarks>
-internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot cluster, Key key, int needed, Deadline deadline)
-    : Gathering
+internal sealed class LastWriteQuestion(LastWriteQuestionServices services, ClusterSnapshot cluster, Key key, int needed, Deadline deadline)
+    : AnswerSignal
 {
     private readonly Slot _slot = Slot.Of(key);
-    private readonly Deadline _half = Deadline.After(deadline.Remaining(parts.Time) / 2, parts.Time);
+    private readonly Deadline _half = Deadline.After(deadline.Remaining(services.Time) / 2, services.Time);
 
     // Guards the fields below.
     private readonly Lock _lock = new();
@@ -84,7 +86,7 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
 
     private bool LacksExtraOwner => _hasUnverified && _answers <= Covering && needed >= Covering;
 
-    private OwnerSet ExtraOwners => LacksExtraOwner ? ExtraOwner.Candidates(parts, cluster.Ring.Owners(_slot), _ended) : default;
+    private OwnerSet ExtraOwners => LacksExtraOwner ? services.ExtraOwner.Candidates(cluster.Ring.Owners(_slot), _ended) : default;
 
     private bool NeedsLeader => _isHeld && _knowing.Count >= Covering;
 
@@ -99,20 +101,20 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
         if (self >= 0)
         {
             _asked.Add(self);
-            var hold = Write is null ? HoldState.Free : parts.Replica.Holds.StateOf(StoreKey.Data(key));
-            AddAnswer(self, hold, knows: parts.Replica.Known?.Knows(_slot) != false);
-            End(self, parts.Check.IsUnverified);
+            var hold = Write is null ? HoldState.Free : services.Replica.Holds.StateOf(StoreKey.Data(key));
+            AddAnswer(self, hold, knows: services.Replica.Known?.Knows(_slot) != false);
+            End(self, services.DiskCheck.IsUnverified);
         }
 
         if (!Step())
         {
-            parts.Wheel.Schedule(this, parts.HedgingIn(cluster).Moment(_half));
+            services.Wheel.Schedule(this, services.Hedges.In(cluster).Moment(_half));
             while (!Step())
             {
                 await WaitAsync();
             }
 
-            parts.Wheel.Cancel(this);
+            services.Wheel.Cancel(this);
         }
 
         LastWriteReading reading;
@@ -130,7 +132,7 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
         {
             // This node's notice comes last, so that no round waits for it, or cancels it, while another owner is slow.
             var needsOwn = reading.Notices == NoticeState.Left && self >= 0 && noticed.Has(self);
-            if (needsOwn && parts.Replica.Holds.TryNotice(StoreKey.Data(key), Write.Notice) != HoldState.Free)
+            if (needsOwn && services.Replica.Holds.TryNotice(StoreKey.Data(key), Write.Notice) != HoldState.Free)
             {
                 reading = reading with { Notices = NoticeState.Held };
             }
@@ -154,12 +156,12 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
             // Asks one more owner if the budget allows it, and all others once half of the remaining time has gone.
             _spare =
                 _isHedged ? OwnerSet.OwnersMax
-                : parts.HedgingIn(cluster).TrySpend() ? 1
+                : services.Hedges.In(cluster).TrySpend() ? 1
                 : 0;
-            _isOver = _half.HasPassed(parts.Time);
+            _isOver = _half.HasPassed(services.Time);
             if (!_isOver)
             {
-                parts.Wheel.Schedule(this, _isHedged ? _half : Deadline.After(_half.Remaining(parts.Time) / 2, parts.Time));
+                services.Wheel.Schedule(this, _isHedged ? _half : Deadline.After(_half.Remaining(services.Time) / 2, services.Time));
             }
 
             _isHedged = true;
@@ -188,7 +190,7 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
                 else
                 {
                     var hasAskedEnough = _answers + _underway >= needed + _spare;
-                    owner = hasAskedEnough ? -1 : parts.Choice.Pick(cluster.Ring.Owners(_slot), _asked);
+                    owner = hasAskedEnough ? -1 : services.PeerChoice.Pick(cluster.Ring.Owners(_slot), _asked);
                 }
 
                 if (owner < 0)
@@ -211,7 +213,7 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
         if (_isHedged && !_isWaitTimed)
         {
             _isWaitTimed = true;
-            _ = ExtraOwner.EndLaterAsync(parts, _half, EndWait);
+            _ = services.ExtraOwner.EndLaterAsync(_half, EndWait);
         }
 
         return (ExtraOwners - _asked).Nth(0);
@@ -226,7 +228,7 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
                 return;
             }
 
-            ExtraOwner.GiveUp(parts, cluster.Ring.Owners(_slot), ExtraOwners);
+            services.ExtraOwner.GiveUp(cluster.Ring.Owners(_slot), ExtraOwners);
             _isOver = true;
         }
 
@@ -248,7 +250,7 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
             return _answers >= Covering && !mayBeHeld && Write!.IsPrompt ? NoticeState.Left : NoticeState.Held;
         }
 
-        var able = _knowing | (parts.UpAmong(cluster, cluster.Ring.Owners(_slot), Up.Possible) - _unable);
+        var able = _knowing | (services.Reach.UpAmong(cluster, cluster.Ring.Owners(_slot), Up.Possible) - _unable);
         return able.Count < Covering ? NoticeState.NoMajority
             : _isOverloaded ? NoticeState.Overloaded
             : NoticeState.Unanswered;
@@ -297,18 +299,18 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
     {
         var owner = cluster.Ring.Owners(_slot)[position];
         var question = new PeerRequest.ReadLast(key) { Notice = Write?.Notice ?? 0 };
-        var sent = parts.Time.GetTimestamp();
+        var sent = services.Time.GetTimestamp();
         var reply = cluster.IsMember(owner)
-            ? await parts.Peers.CallAsync(owner, cluster.EpochOf(_slot), question, _half, CancellationToken.None)
+            ? await services.Peers.CallAsync(owner, cluster.EpochOf(_slot), question, _half, CancellationToken.None)
             : null;
         if (reply is PeerReply.LastWrite { Mark.Value: > 0 } marked)
         {
-            parts.Replica.Adopt(marked.Mark);
+            services.Replica.Adopt(marked.Mark);
         }
 
         if (reply is PeerReply.OfCopy { Hold: HoldState.Unsure } or { IsUnverified: true })
         {
-            parts.Choice.Laggards.SaidUnknowing(owner);
+            services.PeerChoice.Laggards.SaidUnknowing(owner);
         }
 
         var last = reply is PeerReply.LastWrite { Unknowing: false } answer ? answer.Dot : default(Dot?);
@@ -330,9 +332,22 @@ internal sealed class LastWriteQuestion(CoordinationParts parts, ClusterSnapshot
 
         if (last is not null)
         {
-            parts.HedgingIn(cluster).Observe(sent);
+            services.Hedges.In(cluster).Observe(sent);
         }
 
         Signal();
     }
 }
+
+/// <summary>The services that every <see cref="LastWriteQuestion"/> of a node uses.</summary>
+internal sealed record LastWriteQuestionServices(
+    IPeers Peers,
+    Replica Replica,
+    DiskCheck DiskCheck,
+    Hedges Hedges,
+    PeerChoice PeerChoice,
+    Reach Reach,
+    ExtraOwner ExtraOwner,
+    TimerWheel Wheel,
+    TimeProvider Time
+);

@@ -2,18 +2,20 @@ using Toystore.Core;
 using Toystore.Core.Quorum;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Requests;
 
 /// <summary>A single plain write or read repair that respects holds (<see cref="PlainOrder"/>), with its notices.</summary>
-/// <param name="parts">The parts of the coordinator.</param>
+/// <param name="services">The node's services that it uses.</param>
 /// <param name="cluster">The topology under which the notices are left.</param>
 /// <param name="place">The key.</param>
 /// <param name="began">The timestamp before any owner was asked.</param>
-internal sealed class OrderedWrite(CoordinationParts parts, ClusterSnapshot cluster, StoreKey place, long began)
+internal sealed class OrderedWrite(OrderedWriteServices services, ClusterSnapshot cluster, StoreKey place, long began)
 {
     private readonly List<NodeId> _witnesses = []; // the owners that have said yes; guards itself
 
@@ -39,9 +41,9 @@ internal sealed class OrderedWrite(CoordinationParts parts, ClusterSnapshot clus
     public bool IsSent { get; set; }
 
     /// <inheritdoc cref="PlainOrder.IsPrompt"/>
-    public bool IsPrompt => parts.IsPrompt(began);
+    public bool IsPrompt => PlainOrder.IsPrompt(began, services.Limits, services.Time);
 
-    private HoldWatch Watch { get; } = parts.Replica.Holds.Watch(place.Slot);
+    private HoldWatch Watch { get; } = services.Replica.Holds.Watch(place.Slot);
 
     /// <summary>Returns the notice to send with the write to an owner.</summary>
     public ulong NoticeAt(NodeId owner)
@@ -67,7 +69,7 @@ internal sealed class OrderedWrite(CoordinationParts parts, ClusterSnapshot clus
     }
 
     /// <summary>Ends this node's notice, and returns the verdict on its copy. See <see cref="PlainOrder.Judge"/>.</summary>
-    public CopyCounts JudgeHere(bool isLast) => parts.Replica.Holds.Judge(place, NoticeAt(cluster.Self), Watch, isLast);
+    public CopyCounts JudgeHere(bool isLast) => services.Replica.Holds.Judge(place, NoticeAt(cluster.Self), Watch, isLast);
 
     /// <summary>Withdraws the notices at some owners, and does not wait for their answers.</summary>
     public void Withdraw(OwnerSet positions)
@@ -86,12 +88,15 @@ internal sealed class OrderedWrite(CoordinationParts parts, ClusterSnapshot clus
     {
         if (owner == cluster.Self)
         {
-            parts.Replica.Holds.EndNotice(place, Notice);
+            services.Replica.Holds.EndNotice(place, Notice);
             return;
         }
 
         var request = new PeerRequest.Withdraw(place.Key, Notice);
-        var deadline = Deadline.After(parts.Limits.Timeout, parts.Time);
-        await parts.Peers.CallAsync(owner, cluster.EpochOf(place.Slot), request, deadline, CancellationToken.None);
+        var deadline = Deadline.After(services.Limits.Timeout, services.Time);
+        await services.Peers.CallAsync(owner, cluster.EpochOf(place.Slot), request, deadline, CancellationToken.None);
     }
 }
+
+/// <summary>The services that every <see cref="OrderedWrite"/> of a node uses.</summary>
+internal sealed record OrderedWriteServices(IPeers Peers, Replica Replica, NodeLimits Limits, TimeProvider Time);

@@ -5,6 +5,7 @@ using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Node.Requests;
@@ -38,11 +39,11 @@ internal static class PlainOrder
         AppliesTo(cluster, slot) && cluster.Topology.Policies.For(key) != ConflictPolicy.Counters;
 
     /// <summary>True if a request can go to the leader without asking other owners, because a round holds its key here.</summary>
-    public static bool IsHeldHere(this CoordinationParts parts, ClusterSnapshot cluster, in StoreKey place) =>
-        parts.Replica.Holds.StateOf(place) == HoldState.Held && cluster.Owns(place.Slot) && parts.ReachesMajority(cluster, place.Slot);
+    public static bool IsHeldHere(HeldKeys holds, Reach reach, ClusterSnapshot cluster, in StoreKey place) =>
+        holds.StateOf(place) == HoldState.Held && cluster.Owns(place.Slot) && reach.ReachesMajority(cluster, place.Slot);
 
     /// <summary>True if the request that began at this timestamp is so recent that no hold taken since can have expired.</summary>
-    public static bool IsPrompt(this CoordinationParts parts, long began) => parts.Time.GetElapsedTime(began) <= parts.Limits.Timeout;
+    public static bool IsPrompt(long began, NodeLimits limits, TimeProvider time) => time.GetElapsedTime(began) <= limits.Timeout;
 
     /// <summary>True if an owner's answer says that no round holds the key, and that it has the write's notice.</summary>
     public static bool HasLeftNotice(PeerReply? answer) => answer is PeerReply.OfCopy { Hold: HoldState.Free };

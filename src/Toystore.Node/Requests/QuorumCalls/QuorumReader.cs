@@ -6,6 +6,7 @@ using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 using Toystore.Tasks;
 
@@ -60,7 +61,21 @@ internal readonly record struct QuorumReading(Container? Container, int Answers,
 /// A write that only a few owners had room for cannot be written back. No read has shown it, so the other owners answer without it.
 /// </para>
 /// </remarks>
-internal sealed class QuorumReader(CoordinationParts parts)
+internal sealed class QuorumReader(
+    CurrentCluster current,
+    NodeCounters counters,
+    Replica replica,
+    DiskCheck diskCheck,
+    Hedges hedges,
+    Reach reach,
+    OrderedWriteServices orderedWriteServices,
+    ExtendedReadServices extendedReadServices,
+    QuorumWriteCallServices quorumWriteCallServices,
+    NodeLimits limits,
+    TimeProvider time,
+    ReadCallPool readCalls,
+    RecordHealing healing
+)
 {
     /// <summary>The result of a read that has to go to the leader.</summary>
     public static readonly QuorumReading Held = new(null, 0, 0, "") { Transient = Refusals.Held };
@@ -68,11 +83,8 @@ internal sealed class QuorumReader(CoordinationParts parts)
     private const int RepairsInTimeoutMin = 8;
     private const int RepairsInTimeoutMax = 32;
 
-    private readonly RecordHealing _healing = new(parts);
-    private readonly ReadGatherings _gatherings = new(parts);
-
     /// <summary>The number of keys that are being repaired in the background.</summary>
-    public int Healing => _healing.Count;
+    public int Healing => healing.Count;
 
     /// <summary>
     /// Accepts the loss of a key's only copy, so that the key counts as empty from now on. Returns false if a part of it is left, or if
@@ -80,7 +92,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
     /// </summary>
     public async ValueTask<bool> GiveUpAsync(ClusterSnapshot cluster, Key key, Deadline deadline) =>
         cluster.Ring.AllOwners(Slot.Of(key)).Length == 1
-        && await _healing.HealAsync(cluster, key, OwnerSet.Of(0), deadline, givesUp: true) == HealingEnd.Whole;
+        && await healing.HealAsync(cluster, key, OwnerSet.Of(0), deadline, givesUp: true) == HealingEnd.Whole;
 
     /// <summary>
     /// Asks <paramref name="needed"/> owners for their copies, for a write that replaces them. If fewer answer in part of the time, returns
@@ -90,37 +102,37 @@ internal sealed class QuorumReader(CoordinationParts parts)
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<QuorumReading> AskAsync(ClusterSnapshot cluster, Key key, int needed, bool sloppy, Deadline deadline)
     {
-        var until = Deadline.After(deadline.Remaining(parts.Time) * 0.75, parts.Time);
+        var until = Deadline.After(deadline.Remaining(time) * 0.75, time);
         var slot = Slot.Of(key);
         var merged = Container.Empty;
         var lacking = default(OwnerSet); // owners whose digests differed, and whose containers have come in no round
         for (var containersOnly = false; ; containersOnly = true)
         {
-            var half = Deadline.After(deadline.Remaining(parts.Time) / 2, parts.Time);
-            var own = cluster.PositionToRead(slot) >= 0 ? parts.Replica.ReadWithoutValuesAsync(key, CancellationToken.None).AsTask() : null;
-            var gathering = _gatherings.Rent().Begin(cluster, key, needed, sloppy, half, containersOnly, own, CancellationToken.None);
+            var half = Deadline.After(deadline.Remaining(time) / 2, time);
+            var own = cluster.PositionToRead(slot) >= 0 ? replica.ReadWithoutValuesAsync(key, CancellationToken.None).AsTask() : null;
+            var quorumCall = readCalls.Rent().Begin(cluster, key, needed, sloppy, half, containersOnly, own, CancellationToken.None);
             bool isWhole;
             ReadQuorum heard;
             OwnerSet asked;
             Newer newer;
             try
             {
-                isWhole = await gathering.DecideAsync() is ReadState.Agreed or ReadState.NeedsRepair;
-                heard = gathering.Fold();
-                asked = gathering.Asked;
-                newer = gathering.Newer;
+                isWhole = await quorumCall.DecideAsync() is ReadState.Agreed or ReadState.NeedsRepair;
+                heard = quorumCall.Fold();
+                asked = quorumCall.Asked;
+                newer = quorumCall.Newer;
             }
             finally
             {
-                gathering.LetGo();
+                quorumCall.LetGo();
             }
 
             if (!containersOnly && (!isWhole || heard.StandIns > 0) && !newer.IsThere)
             {
                 // An owner that has let half of the time pass is not asked again. But the read may have spent that on waiting for the
                 // container behind a digest, and have left another owner unasked.
-                var isLate = half.HasPassed(parts.Time);
-                var question = new PatientQuestion(parts, cluster, key, heard, isLate ? until : half);
+                var isLate = half.HasPassed(time);
+                var question = new ExtendedRead(extendedReadServices, cluster, key, heard, isLate ? until : half);
                 (heard, newer) = await question.AskAsync(except: isLate ? asked : default, awaitsSuspects: !isLate && !isWhole);
             }
 
@@ -142,7 +154,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
             // Some owners do not answer, but the others' copies are still needed, and some have perhaps sent only a digest. So ask again
             // for one container fewer, unless that many have already arrived.
             needed--;
-            if (isWhole || newer.IsThere || containers >= needed || until.HasPassed(parts.Time))
+            if (isWhole || newer.IsThere || containers >= needed || until.HasPassed(time))
             {
                 return new QuorumReading(merged, heard.Answers, heard.StandIns, "") { Newer = newer, IsPartial = lacking.Count > 0 };
             }
@@ -160,7 +172,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
         Deadline deadline,
         CancellationToken cancellationToken
     ) =>
-        parts.IsHeldHere(cluster, StoreKey.Data(key))
+        PlainOrder.IsHeldHere(replica.Holds, reach, cluster, StoreKey.Data(key))
             ? new(Held)
             : ReadAsync(cluster, key, needed, sloppy, deadline, cancellationToken, order: ReadOrder.Ordered);
 
@@ -180,12 +192,12 @@ internal sealed class QuorumReader(CoordinationParts parts)
         OwnerSet without = default
     )
     {
-        var began = parts.Time.GetTimestamp();
+        var began = time.GetTimestamp();
         Task<HeldContainer>? own = null;
         var slot = Slot.Of(key);
-        if (needed == 1 && cluster.PositionToRead(slot) >= 0 && order == ReadOrder.None && !parts.Check.IsUnverified)
+        if (needed == 1 && cluster.PositionToRead(slot) >= 0 && order == ReadOrder.None && !diskCheck.IsUnverified)
         {
-            var reading = parts.Replica.ReadAsync(key, CancellationToken.None);
+            var reading = replica.ReadAsync(key, CancellationToken.None);
             if (!reading.IsCompletedSuccessfully)
             {
                 // The disk has to be read, which may take longer than the request may.
@@ -194,7 +206,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
             else if (
                 await reading is { Unknowing: false } held
                 && cluster.Ring.StageOf(slot) == MoveStage.Settled
-                && parts.Cluster.IsSince(slot, cluster.Topology.SinceOf(slot))
+                && current.IsSince(slot, cluster.Topology.SinceOf(slot))
             )
             {
                 return new QuorumReading(held.Container, 1, 0, "");
@@ -205,26 +217,26 @@ internal sealed class QuorumReader(CoordinationParts parts)
         string? refusal = null;
         for (var isHealed = false; ; isHealed = true)
         {
-            var gathering = _gatherings
+            var quorumCall = readCalls
                 .Rent()
                 .Begin(cluster, key, needed, sloppy, deadline, containersOnly: false, isHealed ? null : own, cancellationToken)
                 .In(order)
                 .Without(ahead | without);
             try
             {
-                var state = await gathering.DecideAsync();
-                if (order != ReadOrder.None && NeedsLeader(gathering, state, order, began))
+                var state = await quorumCall.DecideAsync();
+                if (order != ReadOrder.None && NeedsLeader(quorumCall, state, order, began))
                 {
                     // After a restart, an owner is unsure about holds in whole slots. Asking the other owners keeps those reads away from
                     // the leaders.
-                    var others = cluster.Ring.Owners(slot).Length - gathering.Unsure.Count;
-                    if (gathering.IsHeld || gathering.Unsure.Count == 0 || ahead.Count > 0 || others < needed)
+                    var others = cluster.Ring.Owners(slot).Length - quorumCall.Unsure.Count;
+                    if (quorumCall.IsHeld || quorumCall.Unsure.Count == 0 || ahead.Count > 0 || others < needed)
                     {
                         return Held;
                     }
 
                     order = ReadOrder.SecondTry;
-                    ahead = gathering.Unsure;
+                    ahead = quorumCall.Unsure;
                     sloppy = false;
                     continue;
                 }
@@ -233,29 +245,29 @@ internal sealed class QuorumReader(CoordinationParts parts)
                 switch (state)
                 {
                     case ReadState.Agreed:
-                        if (gathering.Unknowing() is { Count: > 0 } unknowing)
+                        if (quorumCall.Unknowing() is { Count: > 0 } unknowing)
                         {
-                            _ = _healing.BeginAsync(cluster, key, unknowing);
+                            _ = healing.BeginAsync(cluster, key, unknowing);
                         }
 
-                        return cluster.Ring.StageOf(slot) == MoveStage.Settled || IsWithBoth(cluster, slot, gathering.Fold(), needed)
-                            ? gathering.Reading()
-                            : gathering.WithOwnPart(
-                                await GiveBackAsync(cluster, key, gathering.Fold(), needed, sloppy, deadline, orderedSince)
+                        return cluster.Ring.StageOf(slot) == MoveStage.Settled || IsWithBoth(cluster, slot, quorumCall.Fold(), needed)
+                            ? quorumCall.Reading()
+                            : quorumCall.WithOwnPart(
+                                await GiveBackAsync(cluster, key, quorumCall.Fold(), needed, sloppy, deadline, orderedSince)
                             );
                     case ReadState.NeedsRepair:
-                        parts.Counters.CountReadRepair();
-                        var lacking = gathering.Unknowing();
-                        var repaired = await GiveBackAsync(cluster, key, gathering.Fold(), needed, sloppy, deadline, orderedSince);
+                        counters.CountReadRepair();
+                        var lacking = quorumCall.Unknowing();
+                        var repaired = await GiveBackAsync(cluster, key, quorumCall.Fold(), needed, sloppy, deadline, orderedSince);
                         if (lacking.Count > 0)
                         {
                             // The repair needs a fresh read, because the others may have answered this one before the record was lost.
-                            _ = _healing.BeginAsync(cluster, key, lacking);
+                            _ = healing.BeginAsync(cluster, key, lacking);
                         }
 
                         if (repaired.Refused is not null && ahead.Count == 0)
                         {
-                            ahead = Dispensable(cluster, slot, gathering.Fold(), needed, sloppy);
+                            ahead = Dispensable(cluster, slot, quorumCall.Fold(), needed, sloppy);
                             if (ahead.Count > 0)
                             {
                                 sloppy = false;
@@ -264,39 +276,39 @@ internal sealed class QuorumReader(CoordinationParts parts)
                             }
                         }
 
-                        return gathering.WithOwnPart(repaired);
+                        return quorumCall.WithOwnPart(repaired);
                     default:
-                        if (gathering.Newer is { IsThere: true } newer)
+                        if (quorumCall.Newer is { IsThere: true } newer)
                         {
-                            return gathering.Reading() with { Container = null, Detail = gathering.Detail, Newer = newer };
+                            return quorumCall.Reading() with { Container = null, Detail = quorumCall.Detail, Newer = newer };
                         }
 
                         if (
                             !isHealed
-                            && gathering.Unknowing() is { Count: > 0 } lost
-                            && await _healing.HealAsync(cluster, key, lost, deadline) == HealingEnd.Whole
+                            && quorumCall.Unknowing() is { Count: > 0 } lost
+                            && await healing.HealAsync(cluster, key, lost, deadline) == HealingEnd.Whole
                         )
                         {
-                            parts.Counters.CountReadRepair();
+                            counters.CountReadRepair();
                             continue;
                         }
 
-                        return gathering.Reading() with
+                        return quorumCall.Reading() with
                         {
                             Container = null,
-                            Detail = refusal ?? gathering.Detail,
-                            Transient = gathering.Transient(),
+                            Detail = refusal ?? quorumCall.Detail,
+                            Transient = quorumCall.Transient(),
                         };
                 }
             }
             finally
             {
-                gathering.LetGo();
+                quorumCall.LetGo();
             }
         }
     }
 
-    private bool NeedsLeader(ReadGathering read, ReadState state, ReadOrder order, long began)
+    private bool NeedsLeader(QuorumReadCall read, ReadState state, ReadOrder order, long began)
     {
         if (state == ReadState.Hopeless)
         {
@@ -311,7 +323,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
 
         // Without a majority the read falls back, whatever is held. Owners that are only slow are no reason for that.
         return read.HasReachedOwners
-            ? read.IsHeld || read.Unsure.Count > 0 || read.Reading().StandIns > 0 || !parts.IsPrompt(began)
+            ? read.IsHeld || read.Unsure.Count > 0 || read.Reading().StandIns > 0 || !PlainOrder.IsPrompt(began, limits, time)
             : read.MayHaveSlowQuorum();
     }
 
@@ -363,12 +375,12 @@ internal sealed class QuorumReader(CoordinationParts parts)
         var owners = cluster.Ring.Owners(slot);
         for (var owner = 0; owner < owners.Length && cluster.Ring.IsSettled(slot); owner++)
         {
-            if (!read.HoldsMerged(owner) && !read.IsStale(owner) && parts.IsUp(cluster, owners[owner], Up.Connected))
+            if (!read.HoldsMerged(owner) && !read.IsStale(owner) && reach.IsUp(cluster, owners[owner], Up.Connected))
             {
-                // The patience grows with slow answers, which a bad disk causes too.
-                var timeout = parts.Limits.Timeout.Ticks;
-                var patience = parts.HedgingIn(cluster).PatienceOfBatch.Ticks;
-                return new TimeSpan(Math.Clamp(patience, timeout / RepairsInTimeoutMax, timeout / RepairsInTimeoutMin));
+                // The timeout grows with slow answers, which a bad disk causes too.
+                var timeout = limits.Timeout.Ticks;
+                var waitTimeout = hedges.In(cluster).BatchTimeout.Ticks;
+                return new TimeSpan(Math.Clamp(waitTimeout, timeout / RepairsInTimeoutMax, timeout / RepairsInTimeoutMin));
             }
         }
 
@@ -390,14 +402,15 @@ internal sealed class QuorumReader(CoordinationParts parts)
         var promised = IsPromised(cluster, slot, read, needed);
         var ordered =
             promised && orderedSince is { } began
-                ? new OrderedWrite(parts, cluster, StoreKey.Data(key), began)
+                ? new OrderedWrite(orderedWriteServices, cluster, StoreKey.Data(key), began)
                 {
                     Order = sloppy ? WriteOrder.Preferred : WriteOrder.Required,
                 }
                 : null;
         var holders = OwnersNeeded.Of(cluster, slot);
         var repair = WriteBack.Begin(
-            parts,
+            quorumWriteCallServices,
+            limits,
             cluster,
             key,
             read,
@@ -417,14 +430,15 @@ internal sealed class QuorumReader(CoordinationParts parts)
             // Not all stale owners could be repaired: any other member will do.
             written = await WriteBack
                 .Begin(
-                    parts,
+                    quorumWriteCallServices,
+                    limits,
                     cluster,
                     key,
                     read,
                     holders,
                     deadline,
                     onlyStale: false,
-                    shares: sloppy ? Shares.StandIn : Shares.Leave,
+                    missedCopy: sloppy ? MissedCopy.StandIn : MissedCopy.Leave,
                     ordered: ordered
                 )
                 .DecideAsync();
@@ -449,7 +463,7 @@ internal sealed class QuorumReader(CoordinationParts parts)
                 Newer = written.Newer,
                 Transient =
                     written is { State: WriteState.NotDone, Refusal: StoreWrite.Overloaded } ? Refusals.OwnersOverloaded
-                    : written.Refusal is StoreWrite.Full or StoreWrite.ReadOnly || parts.LacksWriters(cluster, slot) ? null
+                    : written.Refusal is StoreWrite.Full or StoreWrite.ReadOnly || reach.LacksWriters(cluster, slot) ? null
                     : Refusals.SlowOwners,
                 Refused = !written.Newer.IsThere && written.Refusal is (StoreWrite.Full or StoreWrite.ReadOnly) ? read.Merged : null,
             };

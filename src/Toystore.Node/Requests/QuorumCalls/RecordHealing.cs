@@ -5,7 +5,9 @@ using Toystore.Core.Quorum;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Node.Requests;
@@ -26,7 +28,15 @@ namespace Toystore.Node.Requests;
 /// owner restores only its own records, and no read waits for that.
 /// </para>
 /// </remarks>
-internal sealed class RecordHealing(CoordinationParts parts)
+internal sealed class RecordHealing(
+    NodeCounters counters,
+    IPeers peers,
+    Replica replica,
+    QuorumReadCallServices quorumReadCallServices,
+    QuorumWriteCallServices quorumWriteCallServices,
+    NodeLimits limits,
+    TimeProvider time
+)
 {
     // The keys being repaired in the background, at most one per read under way. Also the lock that guards them.
     private readonly HashSet<Key> _underway = [];
@@ -54,8 +64,8 @@ internal sealed class RecordHealing(CoordinationParts parts)
             }
         }
 
-        parts.Counters.CountReadRepair();
-        await HealAsync(cluster, key, unknowing, Deadline.After(parts.Limits.Timeout, parts.Time));
+        counters.CountReadRepair();
+        await HealAsync(cluster, key, unknowing, Deadline.After(limits.Timeout, time));
         lock (_underway)
         {
             _underway.Remove(key);
@@ -88,7 +98,7 @@ internal sealed class RecordHealing(CoordinationParts parts)
         {
             if (cluster.PositionOfSelf(slot) is >= 0 and var self)
             {
-                stamps[self] = parts.Replica.StampOf(slot);
+                stamps[self] = replica.StampOf(slot);
             }
 
             if (
@@ -111,7 +121,18 @@ internal sealed class RecordHealing(CoordinationParts parts)
             }
 
             var needed = OwnersNeeded.Any(all, holders);
-            var writing = WriteBack.Begin(parts, cluster, key, read, needed, deadline, onlyStale: true, unknowing, stamps: stamps);
+            var writing = WriteBack.Begin(
+                quorumWriteCallServices,
+                limits,
+                cluster,
+                key,
+                read,
+                needed,
+                deadline,
+                onlyStale: true,
+                unknowing,
+                stamps: stamps
+            );
             if ((await writing.DecideAsync()).State == WriteState.Done)
             {
                 return HealingEnd.Whole;
@@ -137,7 +158,7 @@ internal sealed class RecordHealing(CoordinationParts parts)
     private async ValueTask<HealingEnd> HealFromGroupsAsync(ClusterSnapshot cluster, Key key, Deadline deadline)
     {
         var slot = Slot.Of(key);
-        var losses = parts.Replica.LossesOf(slot);
+        var losses = replica.LossesOf(slot);
         var answers = await AskAllAsync(cluster, key, deadline);
         var knowing = default(OwnerSet);
         var answered = default(OwnerSet);
@@ -156,9 +177,9 @@ internal sealed class RecordHealing(CoordinationParts parts)
         }
 
         // Each report and exchange changes the stamp too, so it may never outlast a long round trip. Only a new loss matters here.
-        var arrival = new Arrival(IsForeign: false, default, parts.Replica.StampOf(slot)) { Since = cluster.Topology.SinceOf(slot) };
+        var arrival = new Arrival(IsForeign: false, default, replica.StampOf(slot)) { Since = cluster.Topology.SinceOf(slot) };
         var sources = new RefillSources(cluster.Ring, slot, cluster.Self, knowing, answered);
-        if (parts.Replica.LossesOf(slot) != losses || !(sources.CoverLoss() || sources.AreAllOwners))
+        if (replica.LossesOf(slot) != losses || !(sources.CoverLoss() || sources.AreAllOwners))
         {
             return HealingEnd.Open;
         }
@@ -168,13 +189,13 @@ internal sealed class RecordHealing(CoordinationParts parts)
             return HealingEnd.NobodyHasAny;
         }
 
-        var local = await parts.Replica.MergeAsync(key, merged, Durability.Fsync, completes: true, arrival);
+        var local = await replica.MergeAsync(key, merged, Durability.Fsync, completes: true, arrival);
         return await local.Stored == StoreWrite.Done && local.Refusal == CopyRefusal.None ? HealingEnd.Whole : HealingEnd.Open;
     }
 
     private async ValueTask<ReadQuorum?> ReadSomeAsync(ClusterSnapshot cluster, Key key, int needed, Deadline deadline)
     {
-        var gathering = new ReadGathering(parts, home: null).Begin(
+        var quorumCall = new QuorumReadCall(quorumReadCallServices, home: null).Begin(
             cluster,
             key,
             needed,
@@ -184,8 +205,8 @@ internal sealed class RecordHealing(CoordinationParts parts)
             own: null,
             CancellationToken.None
         );
-        var state = await gathering.DecideAsync();
-        return state is ReadState.Agreed or ReadState.NeedsRepair && gathering.Fold() is { CanRestore: true } read ? read : null;
+        var state = await quorumCall.DecideAsync();
+        return state is ReadState.Agreed or ReadState.NeedsRepair && quorumCall.Fold() is { CanRestore: true } read ? read : null;
     }
 
     // While the slot moves, this includes the owners that answer no reads: they may hold what nobody else does. A removed owner has no more
@@ -237,7 +258,7 @@ internal sealed class RecordHealing(CoordinationParts parts)
     {
         if (owner != cluster.Self)
         {
-            return await parts.Peers.CallAsync(
+            return await peers.CallAsync(
                     owner,
                     cluster.EpochOf(Slot.Of(key)),
                     new PeerRequest.ReadContainer(key),
@@ -248,10 +269,7 @@ internal sealed class RecordHealing(CoordinationParts parts)
 
         try
         {
-            var own = await parts
-                .Replica.ReadAsync(key, CancellationToken.None)
-                .AsTask()
-                .WaitAsync(deadline.Remaining(parts.Time), parts.Time);
+            var own = await replica.ReadAsync(key, CancellationToken.None).AsTask().WaitAsync(deadline.Remaining(time), time);
             return own.Trouble == RecordTrouble.Unreadable ? null : new PeerReply.Held(own.Container, own.Unknowing);
         }
         catch (TimeoutException)

@@ -3,6 +3,7 @@ using Toystore.Core.Placement;
 using Toystore.Core.Quorum;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Requests;
 
@@ -16,8 +17,9 @@ internal static class WriteBack
     /// that reported a loss; otherwise null. It completes no other owner's record, which may have been damaged and lost a write since that
     /// owner answered.
     /// </summary>
-    public static WriteGathering Begin(
-        CoordinationParts parts,
+    public static QuorumWriteCall Begin(
+        QuorumWriteCallServices quorumWriteCallServices,
+        NodeLimits limits,
         ClusterSnapshot cluster,
         Key key,
         ReadQuorum read,
@@ -25,7 +27,7 @@ internal static class WriteBack
         Deadline deadline,
         bool onlyStale,
         OwnerSet also = default,
-        Shares shares = Shares.Leave,
+        MissedCopy missedCopy = MissedCopy.Leave,
         IReadOnlyDictionary<int, ulong>? stamps = null,
         OrderedWrite? ordered = null
     )
@@ -34,8 +36,8 @@ internal static class WriteBack
         var self = cluster.PositionOfSelf(slot);
         var owners = cluster.Ring.AllOwners(slot).Length;
         var readable = cluster.Ring.Owners(slot).Length;
-        var request = new PeerRequest.Store(key, read.Merged, parts.Limits.Durability.ToStore(), TellHigher: false, Completes: false);
-        var gathering = new WriteGathering(parts, cluster, request, needed, deadline, shares) { Ordered = ordered };
+        var request = new PeerRequest.Store(key, read.Merged, limits.Durability.ToStore(), TellHigher: false, Completes: false);
+        var quorumCall = new QuorumWriteCall(quorumWriteCallServices, cluster, request, needed, deadline, missedCopy) { Ordered = ordered };
         for (var owner = 0; owner < owners; owner++)
         {
             var (holds, isStale) = owner < readable ? (read.HoldsMerged(owner), read.IsStale(owner)) : default;
@@ -43,22 +45,22 @@ internal static class WriteBack
             var stamp = stamps?.GetValueOrDefault(owner) ?? 0;
             if (holds)
             {
-                gathering.Holds(owner);
+                quorumCall.Holds(owner);
             }
             else if (onlyStale && !isStale && !also.Has(owner))
             {
-                gathering.Skip(owner);
+                quorumCall.Skip(owner);
             }
             else if (owner == self)
             {
-                gathering.MergeHere(owner, restores, stamp);
+                quorumCall.MergeHere(owner, restores, stamp);
             }
             else
             {
-                gathering.Send(owner, restores, stamp);
+                quorumCall.Send(owner, restores, stamp);
             }
         }
 
-        return gathering;
+        return quorumCall;
     }
 }

@@ -106,13 +106,13 @@ public sealed class DevNetworkTests : IDisposable
     public async Task Connecting_across_a_cut_hangs_until_it_is_cancelled()
     {
         Become(Cut);
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
         var connecting = new DevTransport(new Connections(new Wire()), _network)
-            .ConnectAsync(IPEndPoint.Parse(There), patience.Token)
+            .ConnectAsync(IPEndPoint.Parse(There), timeout.Token)
             .AsTask();
         _time.Advance(TimeSpan.FromMinutes(1));
         Assert.False(connecting.IsCompleted);
-        patience.Cancel();
+        timeout.Cancel();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => connecting);
     }
 

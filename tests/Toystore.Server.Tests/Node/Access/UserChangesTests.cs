@@ -247,7 +247,11 @@ public sealed class UserChangesTests
         [.. node.Access.Now.Section.Find("u")?.Selectors[0].Keys.Select(static key => key.Pattern) ?? []];
 
     private static Caller CallerAt(AgreementNode node, string name) =>
-        new(new DoorAccess([], node.Access, TimeProvider.System), Identity.OfSecret(node.Access.Now.Section.Find(name)!, Hash), default);
+        new(
+            new EndpointAccess([], node.Access, TimeProvider.System),
+            Identity.OfSecret(node.Access.Now.Section.Find(name)!, Hash),
+            default
+        );
 
     private static void Part(AgreementWorld world, int node)
     {

@@ -65,7 +65,7 @@ internal sealed class GuardedServer : IAsyncDisposable
             node: Node,
             time: TimeProvider.System,
             mode: Mode,
-            access: _app.Services.GetRequiredService<DoorAccess>()
+            access: _app.Services.GetRequiredService<EndpointAccess>()
         );
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

@@ -25,7 +25,7 @@ public sealed class KeyCountRightsTests
         await using var server = await GuardedServer.StartAsync();
         await server.SetAsync("u", $"+@all {rules}");
         var store = new CountingStore(server.Node);
-        var access = new DoorAccess([GuardedServer.Token], server.Node.Access, TimeProvider.System);
+        var access = new EndpointAccess([GuardedServer.Token], server.Node.Access, TimeProvider.System);
         await using var client = new RespServer(
             store: store,
             node: server.Node,

@@ -194,7 +194,7 @@ public sealed class RedisRightsTests
     {
         await using var server = await GuardedServer.StartAsync();
         var time = new ManualTime();
-        await using var client = new RespServer(access: new DoorAccess([GuardedServer.Token], server.Node.Access, time)).Connect();
+        await using var client = new RespServer(access: new EndpointAccess([GuardedServer.Token], server.Node.Access, time)).Connect();
         await client.AskAsync($"AUTH {GuardedServer.Token}");
         await server.SetAsync("u", "+@all");
         Assert.Equal(1, await LinesAsync());

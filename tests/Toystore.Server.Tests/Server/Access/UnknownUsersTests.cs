@@ -31,7 +31,7 @@ public sealed class UnknownUsersTests
     {
         await using var server = Server("n1", members: 2, GuardedServer.Token);
         Assert.Equal((503, 401), ((await AskAsync(server, Shop)).Status, (await AskAsync(server, "a-wrong-token")).Status));
-        await using var client = new RespServer(access: server.Services.GetRequiredService<DoorAccess>()).Connect();
+        await using var client = new RespServer(access: server.Services.GetRequiredService<EndpointAccess>()).Connect();
         Assert.StartsWith("-TRYAGAIN The node is starting", await client.AskAsync("AUTH shop secret"), StringComparison.Ordinal);
         Assert.StartsWith("-WRONGPASS", await client.AskAsync("AUTH token wrong"), StringComparison.Ordinal);
     }

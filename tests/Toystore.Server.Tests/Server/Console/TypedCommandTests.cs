@@ -102,7 +102,7 @@ public sealed class TypedCommandTests
         await server.SetAsync(name, rules);
         var origin = new Origin("console", IPAddress.Loopback, 1, IsPrivate: true);
         var login = await server
-            .Services.GetRequiredService<DoorAccess>()
+            .Services.GetRequiredService<EndpointAccess>()
             .LogInAsync(name, Encoding.ASCII.GetBytes(GuardedServer.Secret), origin);
         return new Prompt(server.Services.GetRequiredService<LocalRedis>(), login.Caller!);
     }

@@ -22,7 +22,7 @@ public sealed class AccessPassageTests
     [InlineData("127.0.0.1.elsewhere.example", 421)]
     public async Task Without_authentication_a_host_name_that_allows_DNS_rebinding_is_refused(string host, int status)
     {
-        var passage = new AccessPassage(new DoorAccess([], null, TimeProvider.System) { ChecksHost = true }, "http");
+        var passage = new AccessPassage(new EndpointAccess([], null, TimeProvider.System) { ChecksHost = true }, "http");
         for (var again = 0; again < 2; again++)
         {
             Assert.Equal(status, await AskAsync(passage, "/v1/keys/k", ("Host", host)));
@@ -45,7 +45,7 @@ public sealed class AccessPassageTests
     [InlineData("", 401)]
     public async Task Only_the_right_token_is_admitted(string authorization, int status)
     {
-        var passage = new AccessPassage(new DoorAccess(["one-that-was-before", Token], null, TimeProvider.System), "http");
+        var passage = new AccessPassage(new EndpointAccess(["one-that-was-before", Token], null, TimeProvider.System), "http");
         Assert.Equal(status, await AskAsync(passage, "/v1/keys/k", ("Authorization", authorization)));
         Assert.Equal(401, await AskAsync(passage, "/v1/keys/k", ("Authorization", new string('x', 5000))));
     }

@@ -108,7 +108,7 @@ public sealed class BodyTests
     public async Task A_value_waits_for_room_no_longer_than_half_the_time_that_its_request_names()
     {
         var time = new ManualTime();
-        var rooms = new ValueRooms(100_000, time);
+        var rooms = new ValueMemoryPools(100_000, time);
         using var others = await rooms.Writes.TakeAsync(100_000, cancellationToken: TestContext.Current.CancellationToken);
         await using var door = await Door.OpenAsync(new HttpDoorOptions { Rooms = rooms }, time: time);
         var late = door.Put("/v1/keys/k", new byte[90_000], ("Toystore-Timeout", "1000"));

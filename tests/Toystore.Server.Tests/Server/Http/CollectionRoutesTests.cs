@@ -50,7 +50,7 @@ public sealed class CollectionRoutesTests : IDisposable
         Assert.Null(ElementJson.ReadWrite(body, out var ofWrite));
         Assert.Null(ElementJson.ReadNames(body, out var ofRemoval));
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 500_000);
-        Assert.All([ofWrite, ofRemoval], problem => Assert.Contains(said, problem, StringComparison.Ordinal));
+        Assert.All([ofWrite, ofRemoval], problem => Assert.Contains(said, problem.Detail, StringComparison.Ordinal));
     }
 
     [Theory]
@@ -162,7 +162,7 @@ public sealed class CollectionRoutesTests : IDisposable
     public async Task A_large_write_waits_for_its_turn(bool getsTurn, int status, int calls)
     {
         var time = new ManualTime();
-        var rooms = new ValueRooms(1_000_000, time);
+        var rooms = new ValueMemoryPools(1_000_000, time);
         using var others = await rooms.Jobs.TakeAsync(long.MaxValue, cancellationToken: Token);
         await using var door = await Door.OpenAsync(new HttpDoorOptions { Rooms = rooms }, time: time);
         var writing = door.Put("/v1/collections/k", $$"""{"type":"list","elements":[{"value":"{{new string('v', 90_000)}}"}]}""");
@@ -176,7 +176,7 @@ public sealed class CollectionRoutesTests : IDisposable
     public async Task A_large_page_waits_for_room_and_is_read_again(bool getsRoom, int status, int calls)
     {
         var time = new ManualTime();
-        var rooms = new ValueRooms(1_000_000, time);
+        var rooms = new ValueMemoryPools(1_000_000, time);
         using var others = await rooms.Reads.TakeAsync(long.MaxValue, cancellationToken: Token);
         await using var door = await Door.OpenAsync(new HttpDoorOptions { Rooms = rooms }, time: time);
         door.Store.NextElements = new ElementReadOutcome.Page(CollectionType.Set, 1, [new CollectionElement(new byte[90_000])], null);

@@ -67,7 +67,7 @@ public sealed class EventStreamsTests
     public async Task A_large_value_waits_for_its_turn_but_not_for_a_stalled_watcher()
     {
         using var backlog = _backlogs.Open("watcher", static () => { });
-        var memory = new StreamMemory(backlog, new ValueRooms(MiB, _time).Watched, _time);
+        var memory = new StreamMemory(backlog, new ValueMemoryPools(MiB, _time).Watched, _time);
         using var stalled = await memory.ReserveAsync(MiB, Cancel);
         var waiting = memory.ReserveAsync(MiB, Cancel).AsTask();
         Assert.False(waiting.IsCompleted);
@@ -81,7 +81,7 @@ public sealed class EventStreamsTests
         var response = new StartedResponse(output);
         context.Features.Set<IHttpResponseFeature>(response);
         context.Features.Set<IHttpResponseBodyFeature>(response);
-        return new EventStreams(_backlogs, new ValueRoom(MiB, _time), _time)
+        return new EventStreams(_backlogs, new ValueMemory(MiB, _time), _time)
             .AnswerAsync(context, (_, _) => AsyncEnumerable.Repeat(new byte[eventBytes], 1), static (to, bytes) => to.Write(bytes))
             .AsTask();
     }

@@ -57,10 +57,10 @@ public sealed class OpenApiTests
 
         // Whatever is asked, strangers are refused.
         await using var asking = await Door.OpenAsync(
-            new HttpDoorOptions { Access = new DoorAccess(["0123456789abcdef"], null, TimeProvider.System) }
+            new HttpDoorOptions { Access = new EndpointAccess(["0123456789abcdef"], null, TimeProvider.System) }
         );
         await using var local = await Door.OpenAsync(
-            new HttpDoorOptions { Access = new DoorAccess([], null, TimeProvider.System) { ChecksHost = true } }
+            new HttpDoorOptions { Access = new EndpointAccess([], null, TimeProvider.System) { ChecksHost = true } }
         );
         using var document = JsonDocument.Parse(Page.OpenApi.Content);
         foreach (var (method, path, _) in Operations(document))

@@ -16,7 +16,7 @@ public sealed class BacklogTests : IAsyncLifetime
 
     private readonly Backlogs _backlogs = new(1 << 20, NullLogger.Instance);
     private readonly ManualTime _turns = new();
-    private ValueRoom _jobs = null!;
+    private ValueMemory _jobs = null!;
     private ToystoreNode _node = null!;
     private RespServer _server = null!;
 
@@ -25,7 +25,7 @@ public sealed class BacklogTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _node = await MemoryNodes.StartAloneAsync(new MemoryStore(), "started");
-        _jobs = new ValueRoom(1, _turns);
+        _jobs = new ValueMemory(1, _turns);
         _server = new RespServer(store: _node, node: _node, time: TimeProvider.System, backlogs: _backlogs, jobs: _jobs);
     }
 
@@ -181,7 +181,7 @@ public sealed class BacklogTests : IAsyncLifetime
         using (await _jobs.TakeAsync(1 << 20, cancellationToken: Cancel))
         {
             await client.SendAsync($"{request}\r\n");
-            await RedisServer.UntilAsync("it waits", () => Task.FromResult(_turns.IsArmedFor(_jobs.Patience)));
+            await RedisServer.UntilAsync("it waits", () => Task.FromResult(_turns.IsArmedFor(_jobs.WaitTimeout)));
         }
 
         await client.ReplyAsync();
@@ -203,7 +203,7 @@ public sealed class BacklogTests : IAsyncLifetime
         var refusal = client.AskAsync("EXEC");
         await RedisServer.UntilAsync("it is refused", () =>
         {
-            _turns.Advance(_jobs.Patience);
+            _turns.Advance(_jobs.WaitTimeout);
             return Task.FromResult(refusal.IsCompleted);
         });
 
@@ -278,7 +278,7 @@ public sealed class BacklogTests : IAsyncLifetime
         using (await _jobs.TakeAsync(1 << 20, cancellationToken: Cancel))
         {
             await client.SendAsync(Push("a", 10));
-            await RedisServer.UntilAsync("it waits", () => Task.FromResult(_turns.IsArmedFor(_jobs.Patience)));
+            await RedisServer.UntilAsync("it waits", () => Task.FromResult(_turns.IsArmedFor(_jobs.WaitTimeout)));
             Assert.Equal(":1", await other.AskAsync($"CLIENT KILL ID {id}"));
         }
 

@@ -14,7 +14,7 @@ namespace Toystore.Tests.Server.Resp;
 public sealed class KeyspaceCommandsTests
 {
     private readonly ScriptedToystore _store = new();
-    private readonly RespSession _session = new(1, new DoorAccess([], null, TimeProvider.System).Of(default, null));
+    private readonly RespSession _session = new(1, new EndpointAccess([], null, TimeProvider.System).Of(default, null));
 
     [Fact]
     public async Task A_pattern_whose_beginning_is_longer_than_a_key_matches_nothing()

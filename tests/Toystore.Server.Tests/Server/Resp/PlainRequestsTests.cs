@@ -384,7 +384,7 @@ public sealed class PlainRequestsTests : IAsyncLifetime
                 _ = client.SendAsync(request + "\r\n");
             }
 
-            Assert.True(SocketLoop.TryRunAfterRound(() => sent.SetResult(clients)));
+            Assert.True(SocketLoop.TryRunAfterIteration(() => sent.SetResult(clients)));
         });
         return await sent.Task;
     }

@@ -12,7 +12,7 @@ namespace Toystore.Tests.Server.Resp;
 /// </summary>
 internal sealed class RespClient : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2); // longer than any timeout of the door
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(2); // longer than any timeout of the door
 
     private readonly Pipe _requests;
     private readonly Pipe _replies;
@@ -99,11 +99,11 @@ internal sealed class RespClient : IAsyncDisposable
     {
         try
         {
-            await task.WaitAsync(Patience, TimeProvider.System, TestContext.Current.CancellationToken);
+            await task.WaitAsync(WaitTimeout, TimeProvider.System, TestContext.Current.CancellationToken);
         }
         catch (TimeoutException) when (!task.IsCompleted)
         {
-            Assert.Fail($"The door has {failure} for {Patience.TotalSeconds} s: look for what the last request of this test waits for.");
+            Assert.Fail($"The door has {failure} for {WaitTimeout.TotalSeconds} s: look for what the last request of this test waits for.");
         }
     }
 

@@ -25,9 +25,9 @@ internal sealed class RespServer
         IToystore? store = null,
         ToystoreNode? node = null,
         TimeProvider? time = null,
-        DoorAccess? access = null,
+        EndpointAccess? access = null,
         Backlogs? backlogs = null,
-        ValueRoom? jobs = null,
+        ValueMemory? jobs = null,
         RedisMode mode = RedisMode.Cluster,
         string? sentinelName = null,
         IClusterView? cluster = null,
@@ -35,7 +35,7 @@ internal sealed class RespServer
     )
     {
         Store = new RecordingToystore(time ?? Time);
-        var rooms = new ValueRooms(bodiesBytesMax, Time);
+        var rooms = new ValueMemoryPools(bodiesBytesMax, Time);
         _door = new RespDoor(
             store ?? Store,
             cluster ?? Cluster,
@@ -48,7 +48,7 @@ internal sealed class RespServer
                 ValueBytesMax = valueBytesMax,
                 Rooms = rooms with { Jobs = jobs ?? rooms.Jobs },
                 Backlogs = backlogs,
-                Access = token is null ? access : new DoorAccess([token], null, Time),
+                Access = token is null ? access : new EndpointAccess([token], null, Time),
             },
             time ?? Time,
             NullLogger<RespDoor>.Instance,

@@ -34,7 +34,7 @@ public sealed class BackupRunTests
                 read.AddRange(asked is SlotQuery { Detail: SlotDetail.Values } query ? query.Slots : []);
                 return Task.CompletedTask;
             });
-            var patient = new PatientCluster(watched, default, world.Cluster.Time);
+            var patient = new RetryingCluster(watched, default, world.Cluster.Time);
             var second = await (await BackupRun.BeginAsync(patient, world.Archive, "", isFull: false, default)).FinishAsync(default);
             Assert.InRange(second.Summary.BytesWritten, 1, first.Summary.BytesWritten / 8);
             Assert.Equal([Slot.Of("{0}"u8).Index, Slot.Of("{20}"u8).Index], read.ToHashSet());

@@ -25,7 +25,7 @@ internal sealed class BackupWorld
 
     public IClusterBackup Node => Cluster.Nodes[0].Engine.Backup;
 
-    public PatientCluster Patient => new(Node, TimeSpan.FromSeconds(3), Cluster.Time);
+    public RetryingCluster Patient => new(Node, TimeSpan.FromSeconds(3), Cluster.Time);
 
     public static void Run(Func<BackupWorld, Task> scenario, int members = 1) =>
         TestCluster.Run((members == 1 ? new ClusterShape(1, 1, 1, 1) : new ClusterShape(members)), async cluster =>

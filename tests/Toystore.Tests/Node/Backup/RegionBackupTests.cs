@@ -86,7 +86,7 @@ public sealed class RegionBackupTests
     private static async Task<List<string>> BackUpAsync(TestCluster cluster, string prefix)
     {
         var archive = new Archive(new MemoryPlace(cluster.Time), $"{cluster.ClusterId}", BackupKey.None);
-        var patient = new PatientCluster(cluster.Nodes[West].Engine.Backup, TimeSpan.FromSeconds(3), cluster.Time);
+        var patient = new RetryingCluster(cluster.Nodes[West].Engine.Backup, TimeSpan.FromSeconds(3), cluster.Time);
         var backup = await (await BackupRun.BeginAsync(patient, archive, prefix, isFull: true, default)).FinishAsync(default);
         Assert.Empty(backup.Doubts);
         return await BackupWorld.LinesAsync(archive, backup);

@@ -219,7 +219,7 @@ public sealed class RestoreRunTests
                 var watched = new WatchedCluster(world.Node, asked => asked is not RestoreBatch { Entries.Count: > 0 } ? Task.CompletedTask
                     : ++calls < 3 ? world.Cluster.PassAsync(1100)
                     : throw new BackupException("killed"));
-                var run = new RestoreRun(new PatientCluster(watched, default, world.Cluster.Time), world.Archive, backup, state);
+                var run = new RestoreRun(new RetryingCluster(watched, default, world.Cluster.Time), world.Archive, backup, state);
                 if (await Record.ExceptionAsync(() => run.RunAsync(TestContext.Current.CancellationToken)) is null)
                 {
                     break;

@@ -143,7 +143,7 @@ public sealed class SnapshotTests
         var watched = new WatchedCluster(world.Node, asked =>
             asked is SlotQuery { Detail: SlotDetail.Values, Slots.Length: > 0 } or PartQuery ? change() : Task.CompletedTask
         );
-        var patient = new PatientCluster(watched, TimeSpan.FromSeconds(3), world.Cluster.Time);
+        var patient = new RetryingCluster(watched, TimeSpan.FromSeconds(3), world.Cluster.Time);
         return await (await BackupRun.BeginAsync(patient, world.Archive, "", isFull: true, default)).FinishAsync(default);
     }
 }

@@ -288,7 +288,7 @@ public sealed class SurveyTests
 
             var keys = new List<string>();
             var pages = 0;
-            var patient = new Toystore.Node.Backup.PatientCluster(cluster.Nodes[0].Engine.Backup, default, cluster.Time);
+            var patient = new Toystore.Node.Backup.RetryingCluster(cluster.Nodes[0].Engine.Backup, default, cluster.Time);
             await foreach (var page in patient.PagesAsync(new SlotQuery([Slot.Of(Cart).Index], SlotDetail.Values, [], null), default))
             {
                 keys.AddRange(page.Entries.Select(static entry => $"{entry.Key}"));

@@ -167,13 +167,13 @@ public sealed class LevelChangeTests
 
                 // Then n2 has it decided that the cluster is raised, and does not hear so either.
                 world.Fabric[world[1].Id, world[2].Id].Rule = request => IsVote(request) ? Passage.LoseReply : Passage.Deliver;
-                using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(1), world.Time);
+                using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(1), world.Time);
                 await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
                     world[1]
                         .Agreement.ChangeAtAnyLevelAsync(
                             "The raise.",
                             edition => new TopologyVerdict.Next(edition.Topology.RaisedTo(7)),
-                            patience.Token
+                            timeout.Token
                         )
                 );
                 world.Heal();

@@ -109,9 +109,9 @@ public sealed class TopologyAgreementTests
         {
             world.Crash(1);
             world.Crash(2);
-            using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2), world.Time);
+            using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(2), world.Time);
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
-                world[0].Agreement.ChangeAsync("A change.", edition => new TopologyVerdict.Next(edition.Topology), patience.Token)
+                world[0].Agreement.ChangeAsync("A change.", edition => new TopologyVerdict.Next(edition.Topology), timeout.Token)
             );
             Assert.Equal(1UL, world[0].Agreement.Epoch.Number);
         });

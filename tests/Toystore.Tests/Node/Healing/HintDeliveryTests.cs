@@ -291,7 +291,7 @@ public sealed class HintDeliveryTests
 
         await cluster.PassAsync(2_000);
         await cluster.StartAsync(away);
-        cluster.Nodes[away].Engine.HintRoom.BytesPerSecond = bytesPerSecond;
+        cluster.Nodes[away].Engine.HintPace.BytesPerSecond = bytesPerSecond;
     }
 
     // How long ago who has hints began to compare with the owner that was away.

@@ -224,7 +224,7 @@ public sealed class SweeperTests
                 Assert.Equal(1, await world.CountAsync());
                 Assert.Equal(Written(A, 2).Digest, (await world.Replica.ReadAsync(written, default)).Container.Digest);
             },
-            patience: TimeSpan.FromSeconds(60)
+            timeout: TimeSpan.FromSeconds(60)
         );
 
     [Fact]
@@ -263,7 +263,7 @@ public sealed class SweeperTests
                 await world.Loop.PassAsync(TimeSpan.FromSeconds(2));
                 Assert.Equal(0, await world.CountAsync());
             },
-            patience: TimeSpan.FromSeconds(60)
+            timeout: TimeSpan.FromSeconds(60)
         );
 
     [Fact]
@@ -480,7 +480,7 @@ public sealed class SweeperTests
         return gate.IsEngaged;
     }
 
-    private static void Run(Func<World, Task> scenario, TimeSpan patience = default, long keyBytesMax = 0) =>
+    private static void Run(Func<World, Task> scenario, TimeSpan timeout = default, long keyBytesMax = 0) =>
         Pump.Run(async loop =>
         {
             var store = new FaultyStore(new MemoryStore());
@@ -500,7 +500,10 @@ public sealed class SweeperTests
                 counters,
                 log
             );
-            await using var sweeper = new Sweeper(store, replica, floors, untidy, IsLast, counters, time, log) { Patience = _ => patience };
+            await using var sweeper = new Sweeper(store, replica, floors, untidy, IsLast, counters, time, log)
+            {
+                WaitTimeout = _ => timeout,
+            };
             sweeper.Start();
             await scenario(new World(loop, store, floors, untidy, replica, counters, sweeper));
 

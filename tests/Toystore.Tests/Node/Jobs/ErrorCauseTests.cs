@@ -114,7 +114,7 @@ public sealed class ErrorCauseTests
             Assert.True(batch.TryWrite("lww:k", "v"u8.ToArray()));
             await cluster.PassAsync(10_000);
             await batch.EndAsync();
-            Assert.Equal("TRYAGAIN", WordOf(Errors.Of(batch.OutcomeOf(0)!)));
+            Assert.Equal("TRYAGAIN", WordOf(Errors.Of(batch.AttemptOf(0).Outcome!)));
         });
 
     private static Reply Passed(Reply reply) => JobCodec.DecodeReplies(JobCodec.Encode([reply]))![0];

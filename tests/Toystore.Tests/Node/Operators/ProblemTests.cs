@@ -99,7 +99,7 @@ public sealed class ProblemTests
         {
             var place = new MemoryPlace(cluster.Time);
             var archive = new Archive(place, $"{cluster.ClusterId}", BackupKey.None);
-            var source = new PatientCluster(cluster.Nodes[0].Engine.Backup, TimeSpan.FromSeconds(3), cluster.Time);
+            var source = new RetryingCluster(cluster.Nodes[0].Engine.Backup, TimeSpan.FromSeconds(3), cluster.Time);
             var slow = await BackupRun.BeginAsync(source, archive, "", isFull: false, CancellationToken.None);
             await cluster.PassAsync(10 * Minute);
             await slow.FinishAsync(CancellationToken.None);
@@ -125,7 +125,7 @@ public sealed class ProblemTests
             await using var running = schedule = new BackupSchedule(
                 new BackupOptions { Every = TimeSpan.FromMinutes(5) },
                 new Archive(place, $"{cluster.ClusterId}", BackupKey.None),
-                new PatientCluster(cluster.Nodes[0].Engine.Backup, TimeSpan.FromSeconds(3), cluster.Time),
+                new RetryingCluster(cluster.Nodes[0].Engine.Backup, TimeSpan.FromSeconds(3), cluster.Time),
                 static () => 0,
                 new FakeLogger()
             );

@@ -17,10 +17,10 @@ public sealed class TcpTransportTests
         member.Start();
         using var silent = new SilentAddress(both[0], ((IPEndPoint)member.LocalEndpoint).Port);
         var transport = new TcpTransport(NullLoggerFactory.Instance, (_, _) => Task.FromResult(both));
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        patience.CancelAfter(TimeSpan.FromSeconds(30));
-        using var wire = await transport.ConnectAsync(new DnsEndPoint("two-addresses", silent.Port), patience.Token);
-        using var accepted = await member.AcceptSocketAsync(patience.Token);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        timeout.CancelAfter(TimeSpan.FromSeconds(30));
+        using var wire = await transport.ConnectAsync(new DnsEndPoint("two-addresses", silent.Port), timeout.Token);
+        using var accepted = await member.AcceptSocketAsync(timeout.Token);
         Assert.Equal(both[1], ((IPEndPoint)accepted.LocalEndPoint!).Address);
     }
 }

@@ -63,7 +63,8 @@ public sealed class BatchAllocationTests
             var bytes = GC.GetAllocatedBytesForCurrentThread() - before;
             await ending;
             var areDone =
-                taken == Keys.Length && Enumerable.Range(0, writes ? taken : 0).All(write => batch.OutcomeOf(write) is WriteOutcome.Done);
+                taken == Keys.Length
+                && Enumerable.Range(0, writes ? taken : 0).All(write => batch.AttemptOf(write).Outcome is WriteOutcome.Done);
             batch.Clear();
             return isOver && areDone ? bytes / Keys.Length : null;
         }

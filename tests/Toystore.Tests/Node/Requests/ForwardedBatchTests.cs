@@ -83,7 +83,7 @@ public sealed class ForwardedBatchTests
         var batch = cluster.Nodes[0].Engine.BatchAfter(null);
         keys.ForEach(key => Assert.True(batch.TryWrite(key, key.Memory)));
         await batch.EndAsync();
-        return [.. keys.Select((_, write) => batch.OutcomeOf(write))];
+        return [.. keys.Select((_, write) => batch.AttemptOf(write).Outcome)];
     }
 
     // Returns null for each key that must be read outside the batch.

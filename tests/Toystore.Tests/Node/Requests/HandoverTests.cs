@@ -70,7 +70,7 @@ public sealed class HandoverTests
                     var batch = node.BatchAfter(null);
                     var count = Enumerable.Range(0, 8).Count(number => batch.TryWrite($"lww:{key}:{number}", new byte[1]));
                     await batch.EndAsync();
-                    return Enumerable.Range(0, count).Select(batch.OutcomeOf).ToList();
+                    return Enumerable.Range(0, count).Select(write => batch.AttemptOf(write).Outcome).ToList();
                 },
                 syncMicroseconds
             )
@@ -87,7 +87,7 @@ public sealed class HandoverTests
             {
                 Members = 5,
                 SiblingsMax = 1000,
-                Work = new Shape().Work with { Patience = TimeSpan.FromSeconds(1) },
+                Work = new Shape().Work with { WaitTimeout = TimeSpan.FromSeconds(1) },
             }
         );
         var answers = new List<(string, T)>();

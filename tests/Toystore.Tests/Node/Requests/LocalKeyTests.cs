@@ -83,7 +83,7 @@ public sealed class LocalKeyTests
             var batch = cluster.Nodes[0].Engine.BatchAfter(null);
             Assert.True(batch.TryWrite(key, "1"u8.ToArray()));
             await batch.EndAsync();
-            Assert.IsType<WriteOutcome.Done>(batch.OutcomeOf(0));
+            Assert.IsType<WriteOutcome.Done>(batch.AttemptOf(0).Outcome);
             await cluster.PassAsync(1);
             batch.Clear();
             Assert.Equal(BatchRead.Found, batch.TryRead(key, new byte[1000], out _));
@@ -103,7 +103,7 @@ public sealed class LocalKeyTests
             Assert.True(batch.TryWrite(first, "1"u8.ToArray()));
             Assert.False(batch.TryWrite(second, "1"u8.ToArray()));
             await batch.EndAsync();
-            Assert.IsType<WriteOutcome.Done>(batch.OutcomeOf(0));
+            Assert.IsType<WriteOutcome.Done>(batch.AttemptOf(0).Outcome);
         });
 
     [Fact]

@@ -24,7 +24,7 @@ public sealed class OnlyCopyBatchTests
             {
                 Assert.True(TryWrite(batch, "a", "1") && TryWrite(batch, "b", "1"));
                 await batch.EndAsync();
-                Assert.All((int[])[0, 1], write => Assert.IsType<WriteOutcome.Done>(batch.OutcomeOf(write)));
+                Assert.All((int[])[0, 1], write => Assert.IsType<WriteOutcome.Done>(batch.AttemptOf(write).Outcome));
                 batch.Clear();
                 Assert.True(TryWrite(batch, "b", "2"));
                 Assert.Equal("1", Read(batch, "a"));
@@ -59,7 +59,7 @@ public sealed class OnlyCopyBatchTests
                     outcome == StoreWrite.Done ? typeof(WriteOutcome.Done)
                     : outcome == StoreWrite.Failed ? typeof(WriteOutcome.Unknown)
                     : null;
-                Assert.All((int[])[0, 1, 2, 3], write => Assert.Equal(expected, batch.OutcomeOf(write)?.GetType()));
+                Assert.All((int[])[0, 1, 2, 3], write => Assert.Equal(expected, batch.AttemptOf(write).Outcome?.GetType()));
                 Assert.Equal(outcome == StoreWrite.Done ? "3" : "-", await cluster.ReadAsync(0, "k"));
                 store.Rule = static _ => StoreWrite.Done;
                 await cluster.PutAsync(0, "k", "its turn is free");
@@ -75,7 +75,7 @@ public sealed class OnlyCopyBatchTests
                 Assert.True(TryWrite(batch, "k", "old"));
                 await cluster.PassAsync(2_100);
                 await batch.EndAsync();
-                Assert.IsType<WriteOutcome.NotDone>(batch.OutcomeOf(0));
+                Assert.IsType<WriteOutcome.NotDone>(batch.AttemptOf(0).Outcome);
                 Assert.Equal("-", await cluster.ReadAsync(0, "k"));
             }
         );
@@ -89,7 +89,7 @@ public sealed class OnlyCopyBatchTests
                 await cluster.PutAsync(0, "k", "two");
                 Assert.True(TryWrite(batch, "k", "three"));
                 await batch.EndAsync();
-                Assert.Null(batch.OutcomeOf(0));
+                Assert.Null(batch.AttemptOf(0).Outcome);
             }
         );
 
@@ -106,7 +106,7 @@ public sealed class OnlyCopyBatchTests
                 Assert.False(ending.IsCompleted);
                 await cluster.PassAsync(200);
                 Assert.True(ending.IsCompleted);
-                Assert.IsType<WriteOutcome.Unknown>(batch.OutcomeOf(0));
+                Assert.IsType<WriteOutcome.Unknown>(batch.AttemptOf(0).Outcome);
 
                 // The store still writes it while the next ones join.
                 batch.Clear();
@@ -114,7 +114,7 @@ public sealed class OnlyCopyBatchTests
                 var next = batch.EndAsync();
                 store.ReleaseWrites();
                 await next;
-                Assert.IsType<WriteOutcome.Done>(batch.OutcomeOf(0));
+                Assert.IsType<WriteOutcome.Done>(batch.AttemptOf(0).Outcome);
                 Assert.Equal("v", Read(batch, "k"));
             }
         );
@@ -167,8 +167,8 @@ public sealed class OnlyCopyBatchTests
                 Assert.True(TryWrite(batch, "k", "v"));
                 await batch.EndAsync();
                 Assert.Equal(1, looked);
-                Assert.IsType<WriteOutcome.Done>(batch.OutcomeOf(0));
-                Assert.Null(other.OutcomeOf(0)); // it has to wait for its turn
+                Assert.IsType<WriteOutcome.Done>(batch.AttemptOf(0).Outcome);
+                Assert.Null(other.AttemptOf(0).Outcome); // it has to wait for its turn
                 Assert.True(await raising!);
                 Assert.Equal("v", Read(batch, "k"));
             }
@@ -195,8 +195,8 @@ public sealed class OnlyCopyBatchTests
                 var ending = batch.EndAsync();
                 store.ReleaseWrites();
                 await ending;
-                Assert.Equal(outcome == StoreWrite.Failed, batch.OutcomeOf(0) is WriteOutcome.Unknown);
-                Assert.Equal(outcome != StoreWrite.Failed, batch.OutcomeOf(0) is null);
+                Assert.Equal(outcome == StoreWrite.Failed, batch.AttemptOf(0).Outcome is WriteOutcome.Unknown);
+                Assert.Equal(outcome != StoreWrite.Failed, batch.AttemptOf(0).Outcome is null);
                 Assert.Equal("-", await cluster.ReadAsync(0, "k"));
             }
         );
@@ -231,7 +231,7 @@ public sealed class OnlyCopyBatchTests
             var batch = cluster.Nodes[0].Engine.BatchAfter(null);
             Assert.True(TryWrite(batch, key, "v"));
             await batch.EndAsync();
-            Assert.IsType<WriteOutcome.Done>(batch.OutcomeOf(0));
+            Assert.IsType<WriteOutcome.Done>(batch.AttemptOf(0).Outcome);
             batch.Clear();
             Assert.Equal("awaited", Read(batch, key));
             await batch.EndAsync();
@@ -282,7 +282,7 @@ public sealed class OnlyCopyBatchTests
             var only = cluster.Nodes[0].Engine.BatchAfter(null);
             Assert.True(TryWrite(only, alone, "v"));
             await only.EndAsync();
-            Assert.IsType<WriteOutcome.Done>(only.OutcomeOf(0));
+            Assert.IsType<WriteOutcome.Done>(only.AttemptOf(0).Outcome);
 
             Key KeyWith(int owners) =>
                 Enumerable

@@ -158,7 +158,7 @@ public sealed partial class PlainOrderTests
         if (isBatched && batch.TryWrite(key, Encoding.UTF8.GetBytes(value)))
         {
             await batch.EndAsync();
-            if (batch.OutcomeOf(0) is { } outcome)
+            if (batch.AttemptOf(0).Outcome is { } outcome)
             {
                 return TextOf(outcome);
             }

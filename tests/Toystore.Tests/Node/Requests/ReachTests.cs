@@ -63,14 +63,14 @@ public sealed class ReachTests
             (string Name, bool IsSo)[] decisions =
             [
                 ("batches", new Reach.OfBatch(parts.Peers).CanReplicate(now, slot)),
-                ("shares", parts.Leaders.LeaderWithMajority(now, slot) is not null),
-                ("expects a majority", parts.ReachesMajority(now, slot)),
-                ("refuses writes", parts.TooFew(now, slot, OwnersNeeded.Of(now, slot), sloppy: true) is not null),
-                ("refuses reads", !parts.CanReadStrictly(now, slot)),
-                ("refuses votes", !parts.CanVote(now, slot)),
-                ("falls back", parts.LacksMajority(now, slot)),
-                ("lets jobs fall back", !parts.MayHaveMajority(now, slot, unable: [])),
-                ("reads stale", parts.MayFallBack(Key, new ReadOutcome.Unavailable(2, 1, "late") { IsTransient = true })),
+                ("shares", parts.Reach.LeaderWithMajority(now, slot) is not null),
+                ("expects a majority", parts.Reach.ReachesMajority(now, slot)),
+                ("refuses writes", parts.Reach.TooFew(now, slot, OwnersNeeded.Of(now, slot), sloppy: true) is not null),
+                ("refuses reads", !parts.Reach.CanReadStrictly(now, slot)),
+                ("refuses votes", !parts.Reach.CanVote(now, slot)),
+                ("falls back", parts.Reach.LacksMajority(now, slot)),
+                ("lets jobs fall back", !parts.Reach.MayHaveMajority(now, slot, unable: [])),
+                ("reads stale", parts.Reach.MayFallBack(Key, new ReadOutcome.Unavailable(2, 1, "late") { IsTransient = true })),
             ];
             Assert.Equal(expected, string.Join(", ", decisions.Where(each => each.IsSo).Select(each => each.Name)));
             return Task.CompletedTask;
@@ -90,8 +90,8 @@ public sealed class ReachTests
             Believe(cluster, node, cluster.NodesIn(RegionPlan.East), voters);
             var parts = cluster.Nodes[node].Engine.Coordination;
             var slot = Slot.Of(Key);
-            Assert.Equal(usesRegion, parts.SkipsVoters(parts.Cluster.Now, slot));
-            Assert.Equal(usesRegion, parts.GivesUpVoters(parts.Cluster.Now, slot));
+            Assert.Equal(usesRegion, parts.Reach.SkipsVoters(parts.Cluster.Now, slot));
+            Assert.Equal(usesRegion, parts.Reach.GivesUpVoters(parts.Cluster.Now, slot));
             return Task.CompletedTask;
         });
 
@@ -102,12 +102,14 @@ public sealed class ReachTests
         TestCluster.Run(cluster =>
         {
             Believe(cluster, 0, [1, 2], others);
-            var parts = cluster.Nodes[0].Engine.Coordination with { IsInDoubt = static () => true };
+            var parts = cluster.Nodes[0].Engine.Coordination;
+            var inDoubt = new ServingState(static () => true, parts.Clock);
+            var reach = new Reach(parts.Cluster, parts.Peers, parts.Leaders, inDoubt, parts.Limits);
             var now = parts.Cluster.Now;
             var slot = Slot.Of(Key);
-            Assert.Equal(areTooFew, parts.LacksMajority(now, slot));
-            Assert.Equal(areTooFew, parts.LacksReaders(now, slot, needed: 2));
-            Assert.Equal(areTooFew, parts.LacksWriters(now, slot));
+            Assert.Equal(areTooFew, reach.LacksMajority(now, slot));
+            Assert.Equal(areTooFew, reach.LacksReaders(now, slot, needed: 2));
+            Assert.Equal(areTooFew, reach.LacksWriters(now, slot));
             return Task.CompletedTask;
         });
 

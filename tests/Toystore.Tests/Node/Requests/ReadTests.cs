@@ -47,7 +47,7 @@ public sealed class ReadTests
             cluster.Link(0, 1).Hold();
             var parts = cluster.Nodes[0].Engine.Coordination;
             var soon = Deadline.After(TimeSpan.FromSeconds(1), cluster.Time);
-            var read = new ReadGathering(parts, home: null);
+            var read = new QuorumReadCall(parts.QuorumReadCallServices, home: null);
             read.Begin(parts.Cluster.Now, "k", needed: 2, sloppy: false, soon, containersOnly: true, own: null, CancellationToken.None);
             Assert.Equal(ReadState.Agreed, await read.DecideAsync());
             Assert.Equal(3, read.Asked.Count);

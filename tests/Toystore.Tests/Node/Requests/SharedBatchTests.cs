@@ -42,7 +42,7 @@ public sealed class SharedBatchTests
             var batch = cluster.Nodes[0].Engine.BatchAfter(null);
             Assert.True(batch.TryWrite("new:k", "later"u8.ToArray()));
             await batch.EndAsync();
-            Assert.Equal(isBehind, batch.OutcomeOf(0) is null);
+            Assert.Equal(isBehind, batch.AttemptOf(0).Outcome is null);
             Assert.Equal(isBehind ? "earlier" : "later", await cluster.ReadAsync(2, "new:k", r: 3));
         });
 
@@ -96,7 +96,7 @@ public sealed class SharedBatchTests
             var batch = cluster.Nodes[0].Engine.BatchAfter(null);
             Assert.True(batch.TryWrite(Keys[0], "1"u8.ToArray()));
             await batch.EndAsync(Deadline.After(TimeSpan.Zero, cluster.Nodes[0].Clock));
-            Assert.Null(batch.OutcomeOf(0));
+            Assert.Null(batch.AttemptOf(0).Outcome);
             Assert.Equal("-", await cluster.ReadAsync(1, Keys[0], r: 3));
         });
 
@@ -139,7 +139,7 @@ public sealed class SharedBatchTests
                     round == 3 ? batch.TryWrite("lww:missed", "this"u8.ToArray()) : batch.TryWrite("lww:stored", "that"u8.ToArray())
                 );
                 await batch.EndAsync();
-                Assert.IsType<WriteOutcome.Done>(batch.OutcomeOf(0));
+                Assert.IsType<WriteOutcome.Done>(batch.AttemptOf(0).Outcome);
                 batch.Clear();
                 await cluster.PassAsync(300);
             }
@@ -287,7 +287,7 @@ public sealed class SharedBatchTests
             var batch = cluster.Nodes[0].Engine.BatchAfter(null);
             Assert.True(batch.TryWrite(key, "1"u8.ToArray()));
             await batch.EndAsync();
-            Assert.IsType<WriteOutcome.Done>(batch.OutcomeOf(0));
+            Assert.IsType<WriteOutcome.Done>(batch.AttemptOf(0).Outcome);
             await cluster.PassAsync(100);
             var keeper = Assert.Single(cluster.Nodes, node => node.IsUp && node.Engine.Hints.HasFor(cluster.Nodes[2].Id));
             Assert.Equal(members == 3, cluster.OwnersOf(key).Contains(cluster.Nodes.IndexOf(keeper))); // a stand-in, where there is one
@@ -342,7 +342,7 @@ public sealed class SharedBatchTests
                 new Random(round).NextBytes(value);
                 Assert.True(batch.TryWrite(key, value));
                 await batch.EndAsync();
-                Assert.IsType<WriteOutcome.Done>(batch.OutcomeOf(0));
+                Assert.IsType<WriteOutcome.Done>(batch.AttemptOf(0).Outcome);
                 batch.Clear();
                 await cluster.PassAsync(10);
             }
@@ -380,7 +380,7 @@ public sealed class SharedBatchTests
         var batch = cluster.Nodes[0].Engine.BatchAfter(null);
         Assert.All(Keys, key => Assert.True(batch.TryWrite(key, Encoding.UTF8.GetBytes(value))));
         await batch.EndAsync();
-        return [.. Keys.Select((_, write) => batch.OutcomeOf(write))];
+        return [.. Keys.Select((_, write) => batch.AttemptOf(write).Outcome)];
     }
 
     private static async Task AssertAllHoldAsync(TestCluster cluster, string value)

@@ -5,7 +5,7 @@ namespace Toystore.Tests.Node.Runtime;
 /// <summary>Whatever hangs, who asked has an answer when the time is up.</summary>
 public sealed class DeadlineTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMilliseconds(300);
 
     [Theory]
     [InlineData(1)]
@@ -16,7 +16,7 @@ public sealed class DeadlineTests
         {
             Hang(cluster);
             Assert.IsType<ReadOutcome.Unavailable>(
-                await InTimeAsync(cluster, cluster[0].GetAsync("k", new ReadOptions { R = r, Timeout = Patience }))
+                await InTimeAsync(cluster, cluster[0].GetAsync("k", new ReadOptions { R = r, Timeout = WaitTimeout }))
             );
         });
 
@@ -28,7 +28,7 @@ public sealed class DeadlineTests
             cluster.Nodes[0].Store.HoldReads();
             Assert.Equal(
                 "v",
-                TestCluster.Text(await InTimeAsync(cluster, cluster[0].GetAsync("k", new ReadOptions { Timeout = Patience })))
+                TestCluster.Text(await InTimeAsync(cluster, cluster[0].GetAsync("k", new ReadOptions { Timeout = WaitTimeout })))
             );
         });
 
@@ -52,7 +52,7 @@ public sealed class DeadlineTests
 
             var outcome = await InTimeAsync(
                 cluster,
-                cluster[0].PutAsync("k", TestCluster.Value("v"), new WriteOptions { W = w, Timeout = Patience })
+                cluster[0].PutAsync("k", TestCluster.Value("v"), new WriteOptions { W = w, Timeout = WaitTimeout })
             );
             Assert.True(alsoReads ? outcome is WriteOutcome.NotDone : outcome is WriteOutcome.Unknown, $"{outcome}");
         });
@@ -62,7 +62,7 @@ public sealed class DeadlineTests
         TestCluster.Run(async cluster =>
         {
             cluster.Nodes.ForEach(node => node.Store.HoldWrites());
-            var options = new WriteOptions { W = 3, Timeout = Patience };
+            var options = new WriteOptions { W = 3, Timeout = WaitTimeout };
             Assert.IsType<WriteOutcome.Unknown>(await InTimeAsync(cluster, cluster[0].PutAsync("lww:k", TestCluster.Value("v"), options)));
         });
 
@@ -73,7 +73,7 @@ public sealed class DeadlineTests
         {
             cluster.Link(0, 1).Hold();
             cluster.Link(0, 2).Hold();
-            var options = new WriteOptions { W = 3, Timeout = Patience };
+            var options = new WriteOptions { W = 3, Timeout = WaitTimeout };
             Assert.IsType<WriteOutcome.NotDone>(await InTimeAsync(cluster, cluster[0].PutAsync("lww:k", TestCluster.Value("v"), options)));
             cluster.Heal();
             await cluster.PassAsync(5000);
@@ -87,7 +87,7 @@ public sealed class DeadlineTests
         {
             cluster.Nodes[0].Store.HoldReads();
             Assert.IsType<WriteOutcome.NotDone>(
-                await InTimeAsync(cluster, cluster[0].PutAsync("k", TestCluster.Value("v"), new WriteOptions { Timeout = Patience }))
+                await InTimeAsync(cluster, cluster[0].PutAsync("k", TestCluster.Value("v"), new WriteOptions { Timeout = WaitTimeout }))
             );
             cluster.Nodes[0].Store.ReleaseReads();
             await Pump.SettleAsync();
@@ -101,7 +101,7 @@ public sealed class DeadlineTests
         TestCluster.Run(async cluster =>
         {
             Hang(cluster);
-            var options = new WriteOptions { Timeout = Patience };
+            var options = new WriteOptions { Timeout = WaitTimeout };
             Assert.IsType<WriteOutcome.NotDone>(await InTimeAsync(cluster, cluster[0].DeleteAsync("k", options)));
             var key = cluster.KeyWhere(owners => owners[0] == 0);
             Assert.IsType<WriteOutcome.NotDone>(
@@ -118,10 +118,10 @@ public sealed class DeadlineTests
             Hang(cluster);
             var key = cluster.KeyWhere(owners => !owners.Contains(0));
             Assert.IsType<ReadOutcome.Unavailable>(
-                await InTimeAsync(cluster, cluster[0].GetAsync(key, new ReadOptions { Timeout = Patience }))
+                await InTimeAsync(cluster, cluster[0].GetAsync(key, new ReadOptions { Timeout = WaitTimeout }))
             );
             Assert.IsType<WriteOutcome.Unknown>(
-                await InTimeAsync(cluster, cluster[0].PutAsync(key, TestCluster.Value("v"), new WriteOptions { Timeout = Patience }))
+                await InTimeAsync(cluster, cluster[0].PutAsync(key, TestCluster.Value("v"), new WriteOptions { Timeout = WaitTimeout }))
             );
         });
 
@@ -131,7 +131,7 @@ public sealed class DeadlineTests
         {
             Hang(cluster);
             Assert.IsType<ListOutcome.Unavailable>(
-                await InTimeAsync(cluster, cluster[0].ListAsync(new ListOptions { Timeout = Patience }))
+                await InTimeAsync(cluster, cluster[0].ListAsync(new ListOptions { Timeout = WaitTimeout }))
             );
         });
 
@@ -184,7 +184,7 @@ public sealed class DeadlineTests
     {
         var began = cluster.Time.GetTimestamp();
         var outcome = await request;
-        Assert.InRange(cluster.Time.GetElapsedTime(began), TimeSpan.Zero, Patience + TimeSpan.FromMilliseconds(10));
+        Assert.InRange(cluster.Time.GetElapsedTime(began), TimeSpan.Zero, WaitTimeout + TimeSpan.FromMilliseconds(10));
         return outcome;
     }
 

@@ -208,7 +208,7 @@ public sealed class SocketLoopTests : IAsyncLifetime
         var ran = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         loop.Run(() =>
         {
-            _ = SocketLoop.TryRunAfterNextRound(() => ran.SetResult(SocketLoop.TryRunAfterNextRound(static () => { })));
+            _ = SocketLoop.TryRunAfterNextIteration(() => ran.SetResult(SocketLoop.TryRunAfterNextIteration(static () => { })));
             if (ends)
             {
                 loop.Dispose();
@@ -231,7 +231,7 @@ public sealed class SocketLoopTests : IAsyncLifetime
         await hangs.Task;
         loop.Run(goesOn.SetResult);
         Assert.False(goesOn.Task.IsCompleted);
-        _time.Advance(2 * SocketLoop.Patience);
+        _time.Advance(2 * SocketLoop.WaitTimeout);
         await goesOn.Task.WaitAsync(Cancel);
     }
 }

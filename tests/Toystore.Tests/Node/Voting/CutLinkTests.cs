@@ -98,9 +98,7 @@ public sealed class CutLinkTests
                 TimeSpan.FromMilliseconds(request is PeerRequest.Votes { Kind: VoteKind.Store } ? 100 : 0);
             var outvoted = WithinAsync(cluster, seconds: 0.6, node: 0, $"incr {key}");
             await cluster.PassAsync(10);
-            var rival = await cluster
-                .Nodes[2]
-                .Engine.Leader.Leads.ClaimAsync(cluster.Nodes[2].Engine.Snapshot, [Slot.Of(key)], asHub: false);
+            var rival = await cluster.Nodes[2].Engine.Claims.ClaimAsync(cluster.Nodes[2].Engine.Snapshot, [Slot.Of(key)], asHub: false);
             Assert.NotNull(rival[Slot.Of(key)].Lead);
             Assert.Equal("2", await outvoted);
         });

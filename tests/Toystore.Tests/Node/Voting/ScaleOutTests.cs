@@ -75,7 +75,7 @@ public sealed class ScaleOutTests(ITestOutputHelper output)
             await batch.EndAsync();
 
             // As in the Redis endpoint, a write that its batch could not make goes by itself.
-            var rest = keys.Except(batched.Where((_, index) => batch.OutcomeOf(index) is WriteOutcome.Done));
+            var rest = keys.Except(batched.Where((_, index) => batch.AttemptOf(index).Outcome is WriteOutcome.Done));
             Assert.All(await Task.WhenAll(rest.Select(key => cluster.AskAsync(node, $"set {key} value"))), static ok =>
                 Assert.Equal("OK", ok)
             );

@@ -28,7 +28,7 @@ public sealed class CatchUpTests
         );
 
     [Fact]
-    public void A_write_whose_last_notices_are_late_counts_as_reported_before_its_read_has_ended() =>
+    public void A_write_whose_last_observations_are_late_counts_as_reported_before_its_read_has_ended() =>
         Run(
             async (cluster, feed, reported) =>
             {

@@ -11,7 +11,7 @@ namespace Toystore.Tests.Node.Watching;
 public sealed class WatchCodecTests
 {
     private static readonly SlotSet Slots = new([Slot.Of((Key)"a"), Slot.Of((Key)"b")]);
-    private static readonly Notice[] Notices = [new("a", Container.Empty, NoticeKind.Expired)];
+    private static readonly Observation[] Observations = [new("a", Container.Empty, ObservationKind.Expired)];
 
     private static readonly WatchRequest[] Requests =
     [
@@ -25,8 +25,8 @@ public sealed class WatchCodecTests
     [
         new WatchReply.Broken(),
         new WatchReply.Purged(),
-        new WatchReply.Polled(Notices, [new KeyEvent("a", "set", default)], new OwnerReport(Slots, new SlotReadings())),
-        new WatchReply.Page(Notices, "a"),
+        new WatchReply.Polled(Observations, [new KeyEvent("a", "set", default)], new OwnerReport(Slots, new SlotReadings())),
+        new WatchReply.Page(Observations, "a"),
     ];
 
     [Fact]

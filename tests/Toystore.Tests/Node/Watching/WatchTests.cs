@@ -59,7 +59,7 @@ public sealed class WatchTests
         });
 
     [Fact]
-    public void A_write_is_reported_although_only_one_owner_can_send_notices() =>
+    public void A_write_is_reported_although_only_one_owner_can_send_observations() =>
         Run(async cluster =>
         {
             var key = cluster.KeyOf(1, 2, 3);

@@ -16,7 +16,7 @@ internal static class RegionWorld
         shape ??= new Shape
         {
             BatchesSingleWrites = true,
-            Work = new WorkloadPlan { Patience = TimeSpan.FromSeconds(2) },
+            Work = new WorkloadPlan { WaitTimeout = TimeSpan.FromSeconds(2) },
         };
         var world = new World(1, shape.In(regions) with { Reshaping = [(ReshapeKind.Join, 1)] });
         prepare?.Invoke(world);

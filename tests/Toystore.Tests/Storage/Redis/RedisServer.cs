@@ -16,7 +16,7 @@ public sealed class RedisServer : IAsyncLifetime
     private const int SigStop = 19;
     private const int SigCont = 18;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(3);
 
     private readonly TemporaryDirectory _temporary = new();
     private Process? _process;
@@ -111,7 +111,7 @@ public sealed class RedisServer : IAsyncLifetime
         var began = TimeProvider.System.GetTimestamp();
         while (!await holds())
         {
-            Assert.True(TimeProvider.System.GetElapsedTime(began) < Patience, $"Gave up waiting until {what}.");
+            Assert.True(TimeProvider.System.GetElapsedTime(began) < WaitTimeout, $"Gave up waiting until {what}.");
             await Task.Delay(TimeSpan.FromMilliseconds(10), TestContext.Current.CancellationToken);
         }
     }

@@ -25,7 +25,7 @@ public sealed class ReclaimPolicyTests
     [Fact]
     public void No_merge_is_due_before_the_records_have_been_counted()
     {
-        var policy = new ReclaimPolicy(new SlotTrees(isStoreEmpty: false), new ShardShare(0, 1), static () => 0, _time);
+        var policy = new ReclaimPolicy(new SlotTrees(isStoreEmpty: false), new ShardSlots(0, 1), static () => 0, _time);
         policy.NoteRemoved(1000);
         Assert.False(policy.IsDue(1000));
     }
@@ -113,6 +113,6 @@ public sealed class ReclaimPolicyTests
             trees.Apply(Added(new Slot((ushort)slot)));
         }
 
-        return new ReclaimPolicy(trees, new ShardShare(0, 1), () => _written, _time);
+        return new ReclaimPolicy(trees, new ShardSlots(0, 1), () => _written, _time);
     }
 }

@@ -185,7 +185,7 @@ public sealed class RecordTableTests : IDisposable
     {
         var table = new RecordTable(bytesMax: 0);
         table.BeginEmpty();
-        table.Write([new StoreChange(StoreKey.Data("k"), "one"u8.ToArray(), Delete: false)], new ShardShare(0, 1), areSaved: true);
+        table.Write([new StoreChange(StoreKey.Data("k"), "one"u8.ToArray(), Delete: false)], new ShardSlots(0, 1), areSaved: true);
         Assert.False(table.TryRead(StoreKey.Data("k"), [], out _, out _));
     }
 
@@ -279,7 +279,7 @@ public sealed class RecordTableTests : IDisposable
             {
                 table.Write(
                     new StoreBatch().Put(StoreKey.Data($"{{hot}}{written}"), new byte[1]).Changes,
-                    new ShardShare(0, 1),
+                    new ShardSlots(0, 1),
                     areSaved: false
                 );
             }
@@ -317,7 +317,7 @@ public sealed class RecordTableTests : IDisposable
     private void Write(string key, string? record, bool isSaved = true) =>
         _table.Write(
             [new StoreChange(StoreKey.Data(key), Encoding.ASCII.GetBytes(record ?? ""), record is null)],
-            new ShardShare(0, 1),
+            new ShardSlots(0, 1),
             isSaved
         );
 

@@ -108,5 +108,5 @@ public sealed class UnsavedNamesTests : IDisposable
 
     private void Remove(Key key) => Write(new StoreBatch().Delete(StoreKey.Data(key)));
 
-    private void Write(StoreBatch batch) => _table.Write(batch.Changes, new ShardShare(0, 1), areSaved: false);
+    private void Write(StoreBatch batch) => _table.Write(batch.Changes, new ShardSlots(0, 1), areSaved: false);
 }

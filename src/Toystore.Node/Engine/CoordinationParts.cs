@@ -1,0 +1,236 @@
+using Toystore.Commands;
+using Toystore.Core;
+using Toystore.Node.Cluster;
+using Toystore.Node.Copies;
+using Toystore.Node.Peers;
+using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
+using Toystore.Node.Voting;
+using Toystore.Storage;
+
+namespace Toystore.Node;
+
+/// <summary>
+/// The parts that all requests work with: the topology, the other nodes, this node's copies and hints, timers and limits.
+/// </summary>
+internal sealed class CoordinationParts
+{
+    public CoordinationParts(NodeBasis basis, CopyParts copies, IPeers peers, Func<bool> isInDoubt, RequestMetrics? metrics)
+    {
+        var seams = basis.Seams;
+        Cluster = basis.Cluster;
+        Limits = basis.Limits;
+        Wheel = basis.Wheel;
+        Clock = basis.Clock;
+        Counters = basis.Counters;
+        Foreground = basis.Foreground;
+        Random = basis.Random;
+        Time = seams.Time;
+        Store = seams.Store;
+        Waits = seams.Activity?.Waits;
+        BatchesSingleWrites = seams.BatchesSingleWrites;
+        Peers = peers;
+        Replica = copies.Replica;
+        HintStore = copies.Hints;
+        Check = copies.Check;
+        Leaders = new LeaderCalls(Cluster, peers, Time);
+        Hints = new MissedCopies(Cluster, peers, Replica, HintStore, Limits, seams.PromptHintsMax, Time);
+        Hedges = new Hedges(Time);
+        Choice = new PeerChoice(peers, Leaders, new Laggards(HintStore, Time), Random);
+        Window = new WorkWindow(Limits.Timeout, Time);
+        Followers = new Followers(Cluster, peers, Replica, HintStore, Hints, Limits, Time);
+        Fitness = new LeaderFitness(Store, Leaders, Cluster, Clock);
+        Observer = new RequestObserver(basis.Self, Counters, Foreground, metrics, Time);
+        Serving = new ServingState(isInDoubt, Clock);
+        Reach = new Reach(Cluster, peers, Leaders, Serving, Limits);
+        Learner = new TopologyLearner(Cluster, Wheel);
+        ExtraOwner = new ExtraOwner(Cluster, Leaders, Time);
+    }
+
+    public CurrentCluster Cluster { get; }
+
+    public NodeLimits Limits { get; }
+
+    public TimerWheel Wheel { get; }
+
+    public ClusterClock Clock { get; }
+
+    public NodeCounters Counters { get; }
+
+    public Foreground Foreground { get; }
+
+    public NodeRandom Random { get; }
+
+    public TimeProvider Time { get; }
+
+    public IStore Store { get; }
+
+    public RecentWaits? Waits { get; }
+
+    public bool BatchesSingleWrites { get; }
+
+    public IPeers Peers { get; }
+
+    public Replica Replica { get; }
+
+    public HintStore HintStore { get; }
+
+    public DiskCheck Check { get; }
+
+    public LeaderCalls Leaders { get; }
+
+    public MissedCopies Hints { get; }
+
+    public Hedges Hedges { get; }
+
+    public PeerChoice Choice { get; }
+
+    public WorkWindow Window { get; }
+
+    public Followers Followers { get; }
+
+    public LeaderFitness Fitness { get; }
+
+    public RequestObserver Observer { get; }
+
+    public ServingState Serving { get; }
+
+    public Reach Reach { get; }
+
+    public TopologyLearner Learner { get; }
+
+    public ExtraOwner ExtraOwner { get; }
+
+    public Handover Handover { get; } = new();
+
+    // The parts below are created on first use, so that their order here does not matter.
+    public QuorumReader Reader =>
+        field ??= new QuorumReader(
+            Cluster,
+            Counters,
+            Replica,
+            Check,
+            Hedges,
+            Reach,
+            OrderedWriteServices,
+            ExtendedReadServices,
+            QuorumWriteCallServices,
+            Limits,
+            Time,
+            new ReadCallPool(QuorumReadCallServices),
+            new RecordHealing(Counters, Peers, Replica, QuorumReadCallServices, QuorumWriteCallServices, Limits, Time)
+        );
+
+    public OwnCopies OwnCopies => field ??= new OwnCopies(Cluster, Replica, HintStore);
+
+    public StoreRefusals StoreRefusals => field ??= new StoreRefusals(Store, Serving, Time);
+
+    public WriteSpreader Spreader =>
+        field ??= new WriteSpreader(
+            Waits,
+            Peers,
+            Replica,
+            HintStore,
+            Hints,
+            Followers,
+            Reach,
+            Learner,
+            StoreRefusals,
+            QuorumWriteCallServices,
+            Limits,
+            Wheel,
+            Time
+        );
+
+    public CounterWrites CounterWrites =>
+        field ??= new CounterWrites(Replica, Learner, Reader, OwnCopies, StoreRefusals, Spreader, Wheel, Time);
+
+    public SingleWrites Singles => field ??= new SingleWrites(BatchesSingleWrites, Hedges, RequestBatchServices, Limits, Time);
+
+    public ReadCoordinator ReadCoordinator => field ??= new ReadCoordinator(Counters, Peers, Learner, Reader, OwnCopies, Wheel, Time);
+
+    public WriteCoordinator WriteCoordinator =>
+        field ??= new WriteCoordinator(
+            Counters,
+            Replica,
+            Fitness,
+            Reach,
+            Learner,
+            Reader,
+            Spreader,
+            CounterWrites,
+            Singles,
+            LastWriteQuestionServices,
+            OrderedWriteServices,
+            Limits,
+            Time
+        );
+
+    public ReadRouter ReadRouter => field ??= new ReadRouter(Counters, Peers, Choice, Reach, Learner, ReadCoordinator, Time);
+
+    public WriteRouter WriteRouter =>
+        field ??= new WriteRouter(
+            Cluster,
+            Counters,
+            Waits,
+            Peers,
+            Choice,
+            Fitness,
+            Reach,
+            Learner,
+            StoreRefusals,
+            WriteCoordinator,
+            LeaderSearchServices,
+            Limits,
+            Time
+        );
+
+    public BatchCallsServices BatchCallsServices => field ??= new(Cluster, Peers, Hedges, Choice, Reach, Wheel, Time);
+
+    public BatchedWritesServices BatchedWritesServices =>
+        field ??= new(Store, Waits, Replica, Followers, Spreader, BatchCallsServices, OrderedWriteServices, Limits, Wheel, Time);
+
+    public CommitServices CommitServices =>
+        field ??= new(Replica, Followers, Reach, StoreRefusals, Spreader, BatchCallsServices, Limits, Wheel, Time);
+
+    public DigestReadsServices DigestReadsServices => field ??= new(Cluster, Replica, Check, Hedges, BatchCallsServices, Limits, Time);
+
+    public HoldingReadServices HoldingReadServices =>
+        field ??= new(Cluster, Replica, Check, Leaders, Reach, ExtraOwner, Reader, BatchCallsServices, Limits, Time);
+
+    public LastWriteQuestionServices LastWriteQuestionServices =>
+        field ??= new(Peers, Replica, Check, Hedges, Choice, Reach, ExtraOwner, Wheel, Time);
+
+    public LeaderSearchServices LeaderSearchServices => field ??= new(Leaders, Reach, Learner, Time);
+
+    public OrderedWriteServices OrderedWriteServices => field ??= new(Peers, Replica, Limits, Time);
+
+    public ExtendedReadServices ExtendedReadServices => field ??= new(Cluster, Peers, Replica, Reach, Wheel, Time);
+
+    public ProposalServices ProposalServices => field ??= new(Random, Replica, Limits, Wheel, Time);
+
+    public QuorumReadCallServices QuorumReadCallServices =>
+        field ??= new(Cluster, Counters, Waits, Peers, Replica, HintStore, Check, Hedges, Choice, Reach, ExtraOwner, Wheel, Time);
+
+    public RequestBatchServices RequestBatchServices =>
+        field ??= new(
+            Cluster,
+            Random,
+            Peers,
+            Replica,
+            Check,
+            Hedges,
+            Fitness,
+            Observer,
+            Serving,
+            Reach,
+            StoreRefusals,
+            BatchCallsServices,
+            BatchedWritesServices,
+            Limits,
+            Time
+        );
+
+    public QuorumWriteCallServices QuorumWriteCallServices =>
+        field ??= new(Cluster, Counters, Peers, Replica, HintStore, Hints, Reach, Wheel, Time);
+}

@@ -1,0 +1,36 @@
+using Toystore.Core;
+using Toystore.Core.Placement;
+using Toystore.Core.Versions;
+using Toystore.Node.Cluster;
+using Toystore.Node.Peers.Messages;
+
+namespace Toystore.Node.Requests;
+
+/// <summary>A write of one key that this node coordinates.</summary>
+internal readonly record struct CoordinatedWrite(
+    ClusterSnapshot Cluster,
+    Key Key,
+    Slot Slot,
+    Value? Value,
+    WriteOptions Options,
+    OwnersNeeded Needed,
+    Quorums Quorums,
+    bool Sloppy,
+    Deadline Deadline
+)
+{
+    /// <summary>
+    /// True for a last write if too few owners could be asked beforehand. One of them may then hold a higher dot of an acknowledged
+    /// write, and has to say so when it stores this one.
+    /// </summary>
+    public bool MayBeOutdone { get; init; }
+
+    /// <summary>True if the write first reads the versions that it replaces (<see cref="ConflictPolicy.Replace"/>).</summary>
+    public bool Replaces { get; init; }
+
+    /// <summary>True if the write depends on what its leader has read.</summary>
+    public bool IsAtomic { get; init; }
+
+    /// <summary>The notices of a write that respects holds; null for any other.</summary>
+    public OrderedWrite? Ordered { get; init; }
+}

@@ -1,0 +1,61 @@
+using Toystore.Core.Quorum;
+
+namespace Toystore.Node.Requests;
+
+/// <summary>Waits for an <see cref="ExtraOwner"/> if an unverified one is among those that have answered.</summary>
+internal sealed partial class QuorumReadCall
+{
+    // Guarded by the lock, and constant once the read is decided.
+    private bool _hasUnverified;
+    private bool _isWaitTimed;
+    private bool _hasWaited;
+
+    /// <summary>True if the read promises the last write, and one damaged disk could have kept that from it.</summary>
+    public bool LacksExtraOwner =>
+        _hasUnverified && _fold.Answers - _fold.StandIns <= _needed && _needed >= _cluster.Ring.QuorumsOf(_slot).Covering;
+
+    // The state of the fold, but pending while an extra owner is awaited.
+    private ReadState State()
+    {
+        var state = _fold.State;
+        return _hasUnverified && state is (ReadState.Agreed or ReadState.NeedsRepair) && ExtraOwners().Count > 0
+            ? ReadState.Pending
+            : state;
+    }
+
+    private OwnerSet ExtraOwners()
+    {
+        var isRepeated = _order != ReadOrder.None && (IsHeld || _unsure.Count > 0); // at other owners, or at the leader
+        return !LacksExtraOwner || _hasWaited || _expired || isRepeated
+            ? default
+            : _services.ExtraOwner.Candidates(_cluster.Ring.Owners(_slot), _fold.Heard);
+    }
+
+    // Most answers come before the hedge and need no timer. After the hedge, this object is not used again.
+    private int NextExtraOwner()
+    {
+        if (_hedged && !_isWaitTimed)
+        {
+            _isWaitTimed = true;
+            _ = _services.ExtraOwner.EndLaterAsync(_deadline, EndWait);
+        }
+
+        return (ExtraOwners() - _asked).Nth(0);
+    }
+
+    private void EndWait()
+    {
+        lock (_lock)
+        {
+            if (_decided)
+            {
+                return;
+            }
+
+            _services.ExtraOwner.GiveUp(_cluster.Ring.Owners(_slot), ExtraOwners());
+            _hasWaited = true;
+        }
+
+        SignalElsewhere();
+    }
+}

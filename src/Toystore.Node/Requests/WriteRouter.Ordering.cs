@@ -1,0 +1,60 @@
+using Toystore.Node.Peers.Messages;
+
+namespace Toystore.Node.Requests;
+
+/// <summary>
+/// Routes the writes that respect holds (<see cref="PlainOrder"/>). The client's node decides whether they fall back: an owner that it
+/// asks may be cut off from a majority that this node reaches.
+/// </summary>
+internal sealed partial class WriteRouter
+{
+    private static readonly TimeSpan UntilNextLeader = TimeSpan.FromMilliseconds(20);
+
+    private async ValueTask<WriteAttempt> ForwardInOrderAsync(RoutedWrite write, WriteOutcome? refused)
+    {
+        var (snapshot, slot, _, _, options, deadline) = write;
+        if (options is { Order: WriteOrder.Preferred, W: null } && snapshot.UsesHolds && !reach.LacksMajority(snapshot, slot))
+        {
+            var attempt = await ForwardWriteAsync(write with { Options = options with { Order = WriteOrder.Expected } }, refused);
+            if (attempt.Outcome != Refusals.NoMajority || deadline.HasPassed(time))
+            {
+                return attempt;
+            }
+        }
+
+        return await ForwardWriteAsync(write, refused);
+    }
+
+    // A Redis client's write of a held key becomes a job instead, which its caller runs.
+    private async ValueTask<WriteAttempt> WriteHeldAsync(RoutedWrite write)
+    {
+        write = write with { Snapshot = current.Now };
+        var (snapshot, slot, key, value, options, deadline) = write;
+        if (snapshot.IsLocal(key.Span))
+        {
+            return WriteAttempt.StartAgain;
+        }
+
+        var attempt = await WriteAtLeaderAsync(write with { Options = options with { Order = WriteOrder.AtLeader } });
+        if (attempt.Outcome is not WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } refusal)
+        {
+            return attempt;
+        }
+
+        // A leader that is busy, changing or cut off is no reason to fall back. The write starts again, and may find the key free.
+        if (refusal != Refusals.Interrupted && refusal != Refusals.Refilling && !reach.LacksMajority(snapshot, slot))
+        {
+            await Task.Delay(UntilNextLeader, time);
+            return deadline.HasPassed(time) ? attempt : WriteAttempt.StartAgain;
+        }
+
+        // The leader may have used up the time on finding that the owners are away.
+        counters.CountFallback();
+        if (options.Timeout is null)
+        {
+            deadline = Deadline.After(limits.TimeoutOf(value?.Bytes.Length ?? 0), time);
+        }
+
+        return await RouteWriteAsync(write with { Options = options with { Order = WriteOrder.None }, Deadline = deadline });
+    }
+}
