@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.Xml.Linq;
 using Toystore.EndToEnd.Hosting;
 using Toystore.EndToEnd.Processes;
 using Toystore.EndToEnd.Redis;
@@ -98,6 +99,26 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
             using var symbols = ZipFile.OpenRead(Path.ChangeExtension(package, ".snupkg"));
             Assert.Contains(symbols.Entries, file => file.Name.EndsWith(".pdb", StringComparison.Ordinal));
         });
+    }
+
+    [Theory]
+    [InlineData("Toystore")]
+    [InlineData("Toystore.Abstractions")]
+    [InlineData("Toystore.Caching")]
+    [InlineData("Toystore.Client")]
+    [InlineData("Toystore.Commands")]
+    [InlineData("Toystore.EntityFrameworkCore")]
+    [InlineData("Toystore.Storage")]
+    public void A_library_asks_for_no_update_of_a_package_that_comes_with_NET_10(string package)
+    {
+        using var files = ZipFile.OpenRead(Path.Combine(feed.Packages, $"{package}.{PackageFeed.Version}.nupkg"));
+        using var manifest = files.GetEntry($"{package}.nuspec")!.Open();
+        var dependencies = XDocument.Load(manifest).Descendants().Where(static each => each.Name.LocalName == "dependency").ToList();
+        Assert.NotEmpty(dependencies);
+        Assert.All(
+            dependencies.Where(static each => each.Attribute("id")!.Value.Split('.')[0] is "Microsoft" or "System"),
+            static each => Assert.Equal("10.0.0", each.Attribute("version")!.Value)
+        );
     }
 
     [Theory]
