@@ -93,6 +93,7 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
         {
             using var files = ZipFile.OpenRead(package);
             Assert.NotNull(files.GetEntry("README.md"));
+Assert.NotNull(files.GetEntry("icon.png"));
             Assert.Contains(files.Entries, file =>
                 file.FullName.StartsWith("tools/", StringComparison.Ordinal) || file.FullName.EndsWith(".xml", StringComparison.Ordinal)
             );

@@ -1,5 +1,6 @@
 using System.Runtime.Versioning;
 using System.Text.RegularExpressions;
+using Toystore.EndToEnd.Packaging;
 using Toystore.EndToEnd.Processes;
 
 namespace Toystore.EndToEnd.Shell;
@@ -111,6 +112,37 @@ public sealed partial class ShellScriptTests : RealProcessTests
         var source = Path.Combine(settings, "toystore");
         Assert.Contains($"\"{source}\"", File.ReadAllText(Path.Combine(settings, "NuGet.Config")), StringComparison.Ordinal);
         Assert.Single(Directory.GetFiles(source, "*.nupkg"));
+    }
+
+    [Theory]
+    [InlineData("Fix what isn't 100% \"right\"; really", false, "RELEASE.1800000000")]
+    [InlineData("Release RELEASE", false, "RELEASE")]
+    [InlineData("Release 0.1.0", false, "RELEASE.1800000000")]
+    [InlineData("Release RELEASE", true, "RELEASE.NOW")]
+    [InlineData(null, false, "RELEASE.NOW")]
+    public async Task The_packages_of_a_commit_have_one_version_in_every_clone(string? subject, bool isChanged, string expected)
+    {
+        FakeDotnet($"""case $1 in msbuild) exec '{Dotnet.Host}' "$@" ;; esac""");
+        Write(".gitignore", "calls");
+        if (subject is not null)
+        {
+            Write("subject", subject.Replace("RELEASE", PackageFeed.Release, StringComparison.Ordinal));
+            Write("commit", "git init -q && git add -A && GIT_COMMITTER_DATE='1800000000 +0000' git -c user.name=a -c user.email=a@b commit -qF subject");
+            (await RunAsync("commit")).Expect(0);
+        }
+
+        if (isChanged)
+        {
+            Write("src/New.cs", "");
+        }
+
+        var before = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
+        (await RunAsync("pack")).Expect(0);
+
+        var after = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
+        var version = Calls.Split("-p:PackageVersion=")[1].Trim().Replace(PackageFeed.Release, "RELEASE", StringComparison.Ordinal);
+        var isNow = long.TryParse(version.Split('.')[^1], out var time) && time >= before && time <= after;
+        Assert.Equal(expected, isNow ? "RELEASE.NOW" : version);
     }
 
     [Theory]
