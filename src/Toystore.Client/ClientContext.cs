@@ -15,6 +15,8 @@ internal sealed class ClientContext : IDisposable
     /// <summary>The time for a TLS handshake. The first one of a process takes a busy machine more than a second.</summary>
     public static readonly TimeSpan HandshakeMax = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan ConnectionLifetime = TimeSpan.FromMinutes(5); // so that a busy client sees changes of DNS too
+
     private readonly ILogger _logger;
     private readonly SslClientAuthenticationOptions _tls;
     private readonly AuthenticationHeaderValue? _authorization;
@@ -100,6 +102,7 @@ internal sealed class ClientContext : IDisposable
             ConnectTimeout = Options.ConnectTimeout + HandshakeMax,
             ConnectCallback = (context, cancellationToken) => ConnectAsync(context.DnsEndPoint, firstAddress, cancellationToken),
             PooledConnectionIdleTimeout = Options.IdleTimeout,
+            PooledConnectionLifetime = ConnectionLifetime,
             MaxConnectionsPerServer = Options.ConnectionsPerNodeMax,
         };
 

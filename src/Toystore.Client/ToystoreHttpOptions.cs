@@ -43,10 +43,10 @@ public sealed record ToystoreHttpOptions
     public TimeSpan AvoidFor { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// The time after which an idle connection is closed. 60 s by default; shorter than the server's own limit, since a write is unknown if
-    /// the server closes the connection under it.
+    /// The time after which an idle connection is closed. 50 s by default. Keep it below the limits of the nodes and of any load balancer,
+    /// often 60 s: a write is unknown if the other side closes the connection under it.
     /// </summary>
-    public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(60);
+    public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(50);
 
     /// <summary>The largest number of requests at one node, beside probes; further calls wait for a connection. 256 by default.</summary>
     public int ConnectionsPerNodeMax { get; init; } = 256;

@@ -29,20 +29,20 @@ internal sealed record ScheduleReport(string Name, DateTimeOffset At, IReadOnlyL
             _ => "",
         };
 
-    /// <summary>The next occurrence; null if it is paused, no host has it, or this machine lacks its time zone.</summary>
-    public DateTimeOffset? Next =>
-        IsPaused ? null : Versions.Where(static version => version.IsInUse).Min(version => version.NextAfter(At));
+    /// <summary>Returns the next occurrence; null if it is paused, no host has it, or <paramref name="findZone"/> lacks its time zone.</summary>
+    public DateTimeOffset? NextIn(Func<string, TimeZoneInfo?> findZone) =>
+        IsPaused ? null : Versions.Where(static version => version.IsInUse).Min(version => version.NextAfter(At, findZone(version.Zone)));
 }
 
 /// <summary>An expression and a time zone of a schedule. <c>IsInUse</c> is true if a host has had it within the last two minutes.</summary>
 internal sealed record ScheduleVersion(string Expression, string Zone, bool IsInUse)
 {
-    /// <summary>Returns the first occurrence after a time; null if this machine lacks the zone, or cannot read the expression.</summary>
-    public DateTimeOffset? NextAfter(DateTimeOffset time)
+    /// <summary>Returns the first occurrence after a time; null without a zone, or if the expression cannot be read.</summary>
+    public DateTimeOffset? NextAfter(DateTimeOffset time, TimeZoneInfo? zone)
     {
         try
         {
-            return TimeZoneInfo.TryFindSystemTimeZoneById(Zone, out var zone) ? CronSchedule.Parse(Expression, zone).Next(time) : null;
+            return zone is null ? null : CronSchedule.Parse(Expression, zone).Next(time);
         }
         catch (ArgumentException)
         {

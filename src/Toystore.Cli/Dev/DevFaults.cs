@@ -8,6 +8,8 @@ namespace Toystore.Cli.Dev;
 /// </summary>
 internal sealed record DevFaults
 {
+    private const int ReplaceAttemptsMax = 10_000;
+
     /// <summary>No faults: the network works.</summary>
     public static readonly DevFaults None = new();
 
@@ -26,7 +28,7 @@ internal sealed record DevFaults
         try
         {
             return !File.Exists(file) ? None
-                : JsonSerializer.Deserialize<DevFaults>(File.ReadAllText(file))
+                : JsonSerializer.Deserialize<DevFaults>(TextOf(file))
                     is { Cuts: not null, CutLinks: not null, LateBy: not null } faults
                     ? faults
                 : None;
@@ -41,7 +43,18 @@ internal sealed record DevFaults
     public void Write(string file)
     {
         File.WriteAllText(file + ".new", JsonSerializer.Serialize(this));
-        File.Move(file + ".new", file, overwrite: true);
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                File.Move(file + ".new", file, overwrite: true);
+                return;
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException && attempt < ReplaceAttemptsMax)
+            {
+                Thread.Yield(); // Windows replaces no file while a node reads it
+            }
+        }
     }
 
     /// <summary>True if a cut separates the two members, so that nothing passes between them.</summary>
@@ -64,4 +77,10 @@ internal sealed record DevFaults
                 .GroupBy(member => string.Concat(Cuts.Select(side => side.Contains(member.Peer) ? '1' : '0')))
                 .Select(side => side.ToList()),
         ];
+
+    private static string TextOf(string file)
+    {
+        using var reader = new StreamReader(new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
+        return reader.ReadToEnd();
+    }
 }

@@ -167,6 +167,9 @@ internal static class KubernetesFiles
 
     private static string Scheme(InitPlan plan) => plan.UsesTls ? "https" : "http";
 
+    // A mesh such as Istio would take the name "http" for plain HTTP. That breaks TLS, and the upgrade to a shared connection.
+    private static string AppProtocol(InitPlan plan) => plan.UsesTls ? "https" : "tcp";
+
     private static string TlsFlags() =>
         ", --peer-names=any, "
         + string.Join(", ", InitCertificates.Flags("/etc/toystore-tls/tls.crt", "/etc/toystore-tls/tls.key", "/etc/toystore-tls/ca.crt"));
@@ -225,7 +228,7 @@ internal static class KubernetesFiles
               publishNotReadyAddresses: true # a drained node still serves
               selector: { statefulset.kubernetes.io/pod-name: {{pod}} }
               ports:
-                - { name: http, port: 8101, nodePort: {{portOf(plan.Members[0].Http!.Port)}} }
+                - { name: http, appProtocol: {{AppProtocol(plan)}}, port: 8101, nodePort: {{portOf(plan.Members[0].Http!.Port)}} }
                 - { name: redis, port: 7101, nodePort: {{portOf(plan.Members[0].Redis!.Port)}} }
                 - { name: sentinel, port: {{plan.SentinelPort}}, nodePort: {{portOf(plan.SentinelOf(plan.Members[0]).Port)}} }
             """;
@@ -243,7 +246,7 @@ internal static class KubernetesFiles
               publishNotReadyAddresses: true
               selector: { app: toystore }
               ports:
-                - { name: http, port: 8101 }
+                - { name: http, appProtocol: {{AppProtocol(plan)}}, port: 8101 }
                 - { name: redis, port: 7101 }
                 - { name: sentinel, port: {{plan.SentinelPort}} }
                 - { name: peers, port: 9101 }
@@ -258,7 +261,7 @@ internal static class KubernetesFiles
             spec:
               selector: { app: toystore }
               ports:
-                - { name: http, port: 8101 }
+                - { name: http, appProtocol: {{AppProtocol(plan)}}, port: 8101 }
                 - { name: redis, port: 7101 }
                 - { name: sentinel, port: 6101, targetPort: sentinel }
             ---

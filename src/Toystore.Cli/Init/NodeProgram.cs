@@ -36,6 +36,9 @@ internal sealed record NodeProgram(string? Folder)
     private static string? BaseImage =>
         typeof(NodeProgram).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(static each => each.Key == "BaseImage").Value;
 
+    // COPY --chmod needs BuildKit, which the Docker of some Linux distributions uses only on request.
+    private static string WithBuildKit => OperatingSystem.IsLinux() ? "DOCKER_BUILDKIT=1 " : "";
+
     // The csproj has the same settings for `dotnet publish -t:PublishContainer`, and a test compares the two images.
     private static string Image =>
         $"""
@@ -53,5 +56,5 @@ internal sealed record NodeProgram(string? Folder)
 
     /// <summary>Returns the step that builds the image from the Dockerfile in a directory.</summary>
     public string BuildStep(string directory) =>
-        $"Build the image: docker build --tag toystore --file {InitFiles.ShellWord(Path.Combine(directory, Dockerfile.Name))} {ShellWord}";
+        $"Build the image: {WithBuildKit}docker build --tag toystore --file {InitFiles.ShellWord(Path.Combine(directory, Dockerfile.Name))} {ShellWord}";
 }

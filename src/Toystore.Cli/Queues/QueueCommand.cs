@@ -1,3 +1,4 @@
+using Toystore.Server;
 using System.CommandLine;
 using Toystore.Queues;
 
@@ -137,7 +138,7 @@ internal static class QueueCommand
                         SafeText.InOneLine(schedule.Name),
                         SafeText.InOneLine(string.Join(", ", schedule.Versions)),
                         FormattableString.Invariant($"{schedule.Last:u}"),
-                        FormattableString.Invariant($"{schedule.Next:u}"),
+                        FormattableString.Invariant($"{schedule.NextIn(TimeZones.Find):u}"),
                         schedule.Note,
                     ]
                 )

@@ -67,6 +67,11 @@ internal static class StatusTables
             lines.Add(new Text(pending.Summary));
         }
 
+        if (DifferentVersions(status) is { } versions)
+        {
+            lines.Add(Doubtful($"The nodes run different versions: {versions}."));
+        }
+
         if (HasNoBackupSchedule(status))
         {
             lines.Add(Doubtful("No backups are scheduled."));
@@ -76,6 +81,24 @@ internal static class StatusTables
         return lines;
 
         static Text[] LinesOf(ClusterProblem problem) => [Doubtful(problem.Summary), new Text($"  Remedy: {problem.Remedy}")];
+    }
+
+    // Returns null if all nodes that have answered run one build. Builds of one release are told apart by their commits.
+    private static string? DifferentVersions(ClusterStatus status)
+    {
+        var builds = status.Members.Where(static member => member.Node is not null).GroupBy(static member => member.Node!.Version).ToList();
+        if (builds.Count < 2)
+        {
+            return null;
+        }
+
+        var needsCommits = builds.DistinctBy(static build => ReleaseOf(build.Key)).Count() < builds.Count;
+        return string.Join(
+            ", ",
+            builds.Select(build => $"{(needsCommits ? build.Key : ReleaseOf(build.Key))} ({string.Join(", ", build.Select(static member => member.Id))})")
+        );
+
+        static string ReleaseOf(string version) => version.Split('+')[0];
     }
 
     // The nodes do not know of backups that a client makes, so this is a remark, and no problem that scripts would act on.

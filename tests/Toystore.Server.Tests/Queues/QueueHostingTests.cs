@@ -137,7 +137,7 @@ public sealed class QueueHostingTests
                     "daily",
                     "0 9 * * *",
                     static due => $"{due:t}",
-                    TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin")
+                    TimeZoneConverter.TZConvert.GetTimeZoneInfo("Europe/Berlin")
                 )
         );
         await RedisServer.UntilAsync("the schedule is stored", async () =>

@@ -8,6 +8,11 @@ labels: { app: toystore }
 {{ if .Values.announce }}7001{{ else }}6101{{ end }}
 {{- end }}
 
+{{/* A mesh such as Istio would take the name "http" for plain HTTP. That breaks TLS, and the upgrade to a shared connection. */}}
+{{- define "toystore.httpProtocol" -}}
+{{ if .Values.tls.enabled }}https{{ else }}tcp{{ end }}
+{{- end }}
+
 {{/* The bytes in a quantity like 512Mi, 1.5G or 1e9. */}}
 {{- define "toystore.bytes" -}}
 {{- $unit := regexFind "[a-zA-Z]*$" (toString .) }}

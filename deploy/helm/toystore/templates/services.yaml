@@ -9,7 +9,7 @@ spec:
   publishNotReadyAddresses: true
   selector: { app: toystore }
   ports:
-    - { name: http, port: 8101 }
+    - { name: http, appProtocol: {{ include "toystore.httpProtocol" $ }}, port: 8101 }
     - { name: redis, port: 7101 }
     - { name: sentinel, port: {{ include "toystore.sentinelPort" . }} }
     - { name: peers, port: 9101 }
@@ -24,7 +24,7 @@ metadata:
 spec:
   selector: { app: toystore }
   ports:
-    - { name: http, port: 8101 }
+    - { name: http, appProtocol: {{ include "toystore.httpProtocol" $ }}, port: 8101 }
     - { name: redis, port: 7101 }
     - { name: sentinel, port: 6101, targetPort: sentinel }
 {{- if .Values.announce }}
@@ -41,7 +41,7 @@ spec:
   publishNotReadyAddresses: true # a drained node still serves
   selector: { statefulset.kubernetes.io/pod-name: toystore-{{ $index }} }
   ports:
-    - { name: http, port: 8101, nodePort: {{ add 30801 $index }} }
+    - { name: http, appProtocol: {{ include "toystore.httpProtocol" $ }}, port: 8101, nodePort: {{ add 30801 $index }} }
     - { name: redis, port: 7101, nodePort: {{ add 30701 $index }} }
     - { name: sentinel, port: {{ include "toystore.sentinelPort" $ }}, nodePort: {{ add 30601 $index }} }
 {{- end }}

@@ -198,11 +198,26 @@ public sealed class InitCommandTests : IDisposable
         Assert.Equal(kind != InitKind.Systemd, File.Exists(In("toystore.Dockerfile")));
     }
 
+    [Theory]
+    [InlineData("--tls", "https")]
+    [InlineData("--announce k8s.example", "tcp")]
+    public async Task No_service_lets_a_mesh_take_the_HTTP_port_for_plain_HTTP(string flags, string protocol)
+    {
+        await InitAsync(0, ["--for", "kubernetes", .. flags.Split(' ')]);
+        var protocols =
+            from manifest in Yaml("toystore.yaml")
+            where Text(manifest["kind"]) == "Service"
+            from port in (YamlSequenceNode)manifest["spec"]["ports"]
+            where Text(port["name"]) == "http"
+            select Text(port["appProtocol"]);
+        Assert.Equal([protocol], protocols.Distinct());
+    }
+
     [Fact]
-    public async Task The_Dockerfile_begins_with_the_chiseled_image_of_ASP_NET()
+    public async Task The_Dockerfile_begins_with_the_chiseled_image_of_ASP_NET_that_has_time_zones()
     {
         await InitAsync(0, "--for", "compose");
-        Assert.Matches(@"\nFROM \S+/dotnet/aspnet:10\.0-noble-chiseled\r?\n", File.ReadAllText(In("toystore.Dockerfile")));
+        Assert.Matches(@"\nFROM \S+/dotnet/aspnet:10\.0-noble-chiseled-extra\r?\n", File.ReadAllText(In("toystore.Dockerfile")));
     }
 
     [Fact]

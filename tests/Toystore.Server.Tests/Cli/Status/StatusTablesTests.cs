@@ -53,6 +53,20 @@ public sealed class StatusTablesTests
         Assert.Equal(!hasSchedule, terminal.Output.Split('╭')[0].Contains(NoBackups, StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("0.8.0+a 0.8.0+a 0.8.0+a", null)]
+    [InlineData("0.8.0+a 0.9.0+b 0.8.0+a", "0.8.0 (n1, n3), 0.9.0 (n2)")]
+    [InlineData("0.8.0+a 0.8.0+a 0.8.0+b", "0.8.0+a (n1, n2), 0.8.0+b (n3)")]
+    public void The_status_says_which_nodes_run_which_version_if_they_differ(string versions, string? said)
+    {
+        var member = Well.Members[0];
+        var members = versions.Split(' ').Select((version, index) => member with { Id = $"n{index + 1}", Node = member.Node! with { Version = version } });
+
+        var lines = LinesAboveTheTables(Well with { Members = [.. members] });
+
+        Assert.Equal(said is null ? ["All is well."] : ["All is well.", $"The nodes run different versions: {said}."], lines);
+    }
+
     [Fact]
     public void Nodes_that_do_not_report_their_schedule_are_not_said_to_have_none() =>
         Assert.Equal(["All is well."], LinesAboveTheTables(Well));
