@@ -28,8 +28,7 @@ internal sealed record DevFaults
         try
         {
             return !File.Exists(file) ? None
-                : JsonSerializer.Deserialize<DevFaults>(TextOf(file))
-                    is { Cuts: not null, CutLinks: not null, LateBy: not null } faults
+                : JsonSerializer.Deserialize<DevFaults>(TextOf(file)) is { Cuts: not null, CutLinks: not null, LateBy: not null } faults
                     ? faults
                 : None;
         }

@@ -1,6 +1,6 @@
-using Toystore.Server;
 using System.CommandLine;
 using Toystore.Queues;
+using Toystore.Server;
 
 namespace Toystore.Cli.Queues;
 

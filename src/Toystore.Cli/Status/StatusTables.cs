@@ -95,7 +95,9 @@ internal static class StatusTables
         var needsCommits = builds.DistinctBy(static build => ReleaseOf(build.Key)).Count() < builds.Count;
         return string.Join(
             ", ",
-            builds.Select(build => $"{(needsCommits ? build.Key : ReleaseOf(build.Key))} ({string.Join(", ", build.Select(static member => member.Id))})")
+            builds.Select(build =>
+                $"{(needsCommits ? build.Key : ReleaseOf(build.Key))} ({string.Join(", ", build.Select(static member => member.Id))})"
+            )
         );
 
         static string ReleaseOf(string version) => version.Split('+')[0];

@@ -136,10 +136,10 @@ internal sealed class ClusterSnapshot
     /// Returns the epoch that every request about a slot carries: that of the topology in which the slot last changed
     /// (docs/protocols/moves.md, rule 4), or of the one that raised the level if that is later.
     /// </summary>
-    public Epoch EpochOf(Slot slot) => AtLeastRaised(Epoch with { Number = Topology.SinceOf(slot) });
+    public Epoch EpochOf(Slot slot) => NoEarlierThanLevel(Epoch with { Number = Topology.SinceOf(slot) });
 
     /// <summary>Returns an epoch no earlier than a given one, which makes its receiver learn the cluster's level first.</summary>
-    public Epoch AtLeastRaised(Epoch epoch) => new(Epoch.Lineage, Math.Max(epoch.Number, Topology.Level.Since));
+    public Epoch NoEarlierThanLevel(Epoch epoch) => new(Epoch.Lineage, Math.Max(epoch.Number, Topology.Level.Since));
 
     /// <summary>True while the cluster is at an old level. The node then serves nothing (docs/protocols/levels.md).</summary>
     public bool AwaitsRaise => Topology.Level.Number < ClusterLevel.Newest;

@@ -49,12 +49,12 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     public ulong Digest { get; private set; }
 
     /// <summary>The digest of the head's record under which nothing was missing here; null if something may be.</summary>
-    public ulong? WholeUnder { get; set; }
+    public ulong? CompleteAtHeadDigest { get; set; }
 
     /// <summary>
     /// The ballot under which a majority is known to have these elements, apart from the arrivals (collections.md, rule 8); null if none.
     /// </summary>
-    public SlotLead? ConfirmedUnder { get; set; }
+    public SlotLead? ConfirmedAtBallot { get; set; }
 
     /// <summary>True if a load has run out of memory. The next round reports that, and evicts the collection.</summary>
     public bool LacksMemory { get; set; }
@@ -108,8 +108,8 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     /// <summary>Notes that nothing is missing under a head.</summary>
     public void NoteWhole(in HeadReading reading)
     {
-        WholeUnder = reading.Record;
-        ConfirmedUnder = reading.Lead ?? ConfirmedUnder;
+        CompleteAtHeadDigest = reading.Record;
+        ConfirmedAtBallot = reading.Lead ?? ConfirmedAtBallot;
     }
 
     /// <summary>Returns the records that have arrived, and forgets them.</summary>

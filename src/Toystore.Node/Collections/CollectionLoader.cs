@@ -43,7 +43,7 @@ internal sealed class CollectionLoader(
     private Deadline Soon => Deadline.After(limits.Timeout, time);
 
     /// <summary>
-    /// Loads what is missing. Afterwards <see cref="CachedCollection.WholeUnder"/> says whether that was all. Never throws.
+    /// Loads what is missing. Afterwards <see cref="CachedCollection.CompleteAtHeadDigest"/> says whether that was all. Never throws.
     /// </summary>
     public async Task LoadAsync(ClusterSnapshot cluster, CachedCollection cached, HeadReading reading)
     {
@@ -54,10 +54,10 @@ internal sealed class CollectionLoader(
         var isWhole = hasQuorum && reading.FindsWhole(cached);
         if (!hasQuorum)
         {
-            cached.ConfirmedUnder = null;
+            cached.ConfirmedAtBallot = null;
         }
 
-        cached.WholeUnder = null;
+        cached.CompleteAtHeadDigest = null;
         try
         {
             var unstored = hasQuorum || !head.IsAlive(UnixTime.From(time.GetUtcNow())) ? null : replica.BeingWritten(cached.Records.Prefix);

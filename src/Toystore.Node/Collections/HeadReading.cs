@@ -10,12 +10,12 @@ namespace Toystore.Node.Collections;
 internal readonly record struct HeadReading(CollectionHead Head, ulong Record, bool HasQuorum, SlotLead? Lead)
 {
     /// <summary>True if the owners have to be compared, even if a copy adds up to the head's digest (collections.md, rule 8).</summary>
-    public bool Doubts(CachedCollection cached) => Head.ConfirmedDigest is null && Lead is not null && cached.ConfirmedUnder != Lead;
+    public bool Doubts(CachedCollection cached) => Head.ConfirmedDigest is null && Lead is not null && cached.ConfirmedAtBallot != Lead;
 
     /// <summary>True if the head's digest proves that a copy is whole.</summary>
     public bool Proves(CachedCollection cached) => Head.Digest == cached.Digest && !Doubts(cached);
 
     /// <summary>True if a copy is whole, apart from its arrivals.</summary>
     public bool FindsWhole(CachedCollection cached) =>
-        cached is { IsLoaded: true, LacksMemory: false } && (Proves(cached) || (cached.WholeUnder == Record && !Doubts(cached)));
+        cached is { IsLoaded: true, LacksMemory: false } && (Proves(cached) || (cached.CompleteAtHeadDigest == Record && !Doubts(cached)));
 }

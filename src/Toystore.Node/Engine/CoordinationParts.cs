@@ -1,4 +1,3 @@
-using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;

@@ -3,7 +3,6 @@ using Toystore.Core;
 using Toystore.Node.Blocking;
 using Toystore.Node.Collections;
 using Toystore.Node.Copies;
-using Toystore.Node.Peers;
 using Toystore.Node.Publishing;
 using Toystore.Node.Requests;
 using Toystore.Node.Rounds;

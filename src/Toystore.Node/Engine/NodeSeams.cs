@@ -21,7 +21,10 @@ using Toystore.Storage;
 
 namespace Toystore.Node;
 
-/// <summary>The interfaces of a node to the outside world. Each has a real and a simulated form, and nothing bypasses them.</summary>
+/// <summary>
+/// The interfaces of a node to the outside world. Each has a real and a simulated form. Only the files of audits, backups, keys and
+/// certificates bypass them.
+/// </summary>
 /// <param name="Store">The disk. The node disposes of it.</param>
 /// <param name="Network">The other nodes. The node disposes of it.</param>
 /// <param name="Time">The clocks and timers.</param>
@@ -130,8 +133,8 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     /// <summary>The number of missed writes in half a second that become hints at once. Tests lower it to make them wait.</summary>
     public int PromptHintsMax { get; init; } = DefaultPromptHintsMax;
 
-    /// <inheritdoc cref="AheadOptions"/>
-    public AheadOptions BallotsAhead { get; init; } = new();
+    /// <inheritdoc cref="BallotsAheadOptions"/>
+    public BallotsAheadOptions BallotsAhead { get; init; } = new();
 
     /// <summary>The slow and frequent requests of clients; null if nobody records them.</summary>
     public ClientActivity? Activity { get; init; }

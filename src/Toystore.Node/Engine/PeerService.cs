@@ -9,7 +9,6 @@ using Toystore.Node.Membership;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Publishing;
-using Toystore.Node.Requests;
 using Toystore.Node.Watching;
 using Toystore.Storage;
 

@@ -1,7 +1,4 @@
-using Toystore.Node.Collections;
 using Toystore.Node.Copies;
-using Toystore.Node.Peers;
-using Toystore.Node.Requests;
 using Toystore.Node.Voting;
 
 namespace Toystore.Node;
@@ -50,7 +47,7 @@ internal sealed class VotingParts
 
     public KnownSlots Known { get; }
 
-    public AheadOptions Ahead { get; }
+    public BallotsAheadOptions Ahead { get; }
 
     public LeaderEvents Events { get; }
 

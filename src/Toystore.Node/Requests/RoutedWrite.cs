@@ -1,7 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
-using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Requests;
 

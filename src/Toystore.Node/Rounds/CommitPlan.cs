@@ -109,7 +109,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
         // Stand-ins may take these writes. Reading them again brings them to a majority, without comparing the whole collection.
         foreach (var write in IsAtomic ? [] : CollectionsMarshal.AsSpan(Writes))
         {
-            if (write.Collection is { ConfirmedUnder: not null })
+            if (write.Collection is { ConfirmedAtBallot: not null })
             {
                 cache.NoteArrival(write.Key);
             }
@@ -316,7 +316,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
         var created = new CachedCollection(key.Key, generations, collection, topology.SinceOf(Slot.Of(key.Key)))
         {
             IsLoaded = true,
-            WholeUnder = 0,
+            CompleteAtHeadDigest = 0,
             View = View,
         };
         cache.Add(created);
@@ -368,7 +368,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
         }
 
         var awaitsUntil = cached is null || head.AwaitsUntil > cached.AwaitsUntil ? head.AwaitsUntil : cached.AwaitsUntil;
-        var isWhole = cached is null || cached.WholeUnder is not null;
+        var isWhole = cached is null || cached.CompleteAtHeadDigest is not null;
         var awaits = awaitsUntil != default && awaitsUntil > floors[Slot.Of(key.Key)];
         if (collection.Count == 0 && isWhole && !awaits)
         {
@@ -378,7 +378,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
 
         if (key.Certainty < Certainty.Strict)
         {
-            cached?.ConfirmedUnder = null;
+            cached?.ConfirmedAtBallot = null;
         }
 
         var isConfirmed = IsAtomic && key.Certainty == Certainty.Strict;

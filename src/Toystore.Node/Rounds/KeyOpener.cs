@@ -110,7 +110,7 @@ internal sealed class KeyOpener(
             reading = reading with { Transient = NoMemory };
         }
 
-        var mayWriteHead = lead is not null && reading.Certainty == Certainty.Strict && cached.WholeUnder is not null;
+        var mayWriteHead = lead is not null && reading.Certainty == Certainty.Strict && cached.CompleteAtHeadDigest is not null;
         var isMiscounted = head.ConfirmedDigest is { } counted && counted != cached.Digest;
         var repairsHead = mayWriteHead && isMiscounted && Repairs.Of(key) != HeadRepair.Refused;
         if (repairsHead && !authority.NeedsHolds)
@@ -166,7 +166,7 @@ internal sealed class KeyOpener(
             certainty = reading.IfAbsent;
         }
 
-        var isWhole = cached is null || cached.WholeUnder is not null;
+        var isWhole = cached is null || cached.CompleteAtHeadDigest is not null;
 
         // A read without a strict quorum may lack elements, but not because this node has failed to list its own.
         var hasFailedToLoad = !isWhole && (certainty > Certainty.Sloppy || cached is { IsLoaded: false });
@@ -210,7 +210,7 @@ internal sealed class KeyOpener(
             return OpenResult.TryAgain(RetryCause.StillLoading);
         }
 
-        if (cached.WholeUnder is not null)
+        if (cached.CompleteAtHeadDigest is not null)
         {
             return OpenString(key, reading, moment);
         }

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;

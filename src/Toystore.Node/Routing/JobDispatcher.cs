@@ -1,11 +1,8 @@
 using System.Diagnostics;
-using Microsoft.Extensions.Logging;
 using Toystore.Commands;
 using Toystore.Node.Cluster;
 using Toystore.Node.Jobs;
-using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
-using Toystore.Node.Rounds;
 using Toystore.Node.Runtime;
 using Toystore.Node.Sockets;
 using Toystore.Tasks;

@@ -1,11 +1,7 @@
-using System.Diagnostics;
-using Microsoft.Extensions.Logging;
 using Toystore.Commands;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Jobs;
-using Toystore.Node.Peers;
-using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 
 namespace Toystore.Node.Routing;

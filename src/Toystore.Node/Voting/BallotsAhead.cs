@@ -19,7 +19,7 @@ internal sealed class BallotsAhead(
     LeaderFitness fitness,
     ServingState serving,
     Handover handover,
-    AheadOptions ahead,
+    BallotsAheadOptions ahead,
     VoteRefusals voteRefusals,
     NodeLimits limits,
     TimeProvider time,

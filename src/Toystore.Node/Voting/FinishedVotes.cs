@@ -68,7 +68,7 @@ internal sealed class FinishedVotes(CurrentCluster current, IPeers peers, Servin
         if (Take(owner) is { IsEmpty: false } finished && cluster.Ring.Member(owner) is not null && !serving.IsClosed)
         {
             var message = new PeerRequest.Votes(VoteKind.Store, cluster.Self, []) { Finished = finished };
-            var epoch = cluster.AtLeastRaised(default);
+            var epoch = cluster.NoEarlierThanLevel(default);
             _ = peers.CallAsync(owner, epoch, message, Deadline.After(limits.Timeout, time), CancellationToken.None).AsTask();
         }
     }

@@ -42,7 +42,7 @@ internal sealed class HoldReleases(CurrentCluster current, IPeers peers, Serving
             {
                 var request = new PeerRequest.Votes(VoteKind.Release, cluster.Self, releases);
                 var deadline = Deadline.After(limits.Timeout, time);
-                await peers.CallAsync(owner, cluster.AtLeastRaised(default), request, deadline, CancellationToken.None);
+                await peers.CallAsync(owner, cluster.NoEarlierThanLevel(default), request, deadline, CancellationToken.None);
             }
         }
     }

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Core.Voting;

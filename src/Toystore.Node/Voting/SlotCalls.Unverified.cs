@@ -1,7 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Voting;
 using Toystore.Node.Peers.Messages;
-using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Voting;

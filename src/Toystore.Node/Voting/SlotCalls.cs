@@ -250,7 +250,7 @@ internal sealed partial class SlotCalls : AnswerSignal
     {
         var isOwn = to == _cluster.Self;
         var request = RequestFor(to, numbers);
-        var epoch = _cluster.AtLeastRaised(_cluster.Epoch with { Number = request.Since });
+        var epoch = _cluster.NoEarlierThanLevel(_cluster.Epoch with { Number = request.Since });
         var isOwnUnverified = isOwn && _services.DiskCheck.IsUnverified;
         var reply = isOwn
             ? await _services.Voter.AnswerAsync(request)

@@ -93,7 +93,7 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
         {
             using var files = ZipFile.OpenRead(package);
             Assert.NotNull(files.GetEntry("README.md"));
-Assert.NotNull(files.GetEntry("icon.png"));
+            Assert.NotNull(files.GetEntry("icon.png"));
             Assert.Contains(files.Entries, file =>
                 file.FullName.StartsWith("tools/", StringComparison.Ordinal) || file.FullName.EndsWith(".xml", StringComparison.Ordinal)
             );
@@ -116,9 +116,8 @@ Assert.NotNull(files.GetEntry("icon.png"));
         using var manifest = files.GetEntry($"{package}.nuspec")!.Open();
         var dependencies = XDocument.Load(manifest).Descendants().Where(static each => each.Name.LocalName == "dependency").ToList();
         Assert.NotEmpty(dependencies);
-        Assert.All(
-            dependencies.Where(static each => each.Attribute("id")!.Value.Split('.')[0] is "Microsoft" or "System"),
-            static each => Assert.Equal("10.0.0", each.Attribute("version")!.Value)
+        Assert.All(dependencies.Where(static each => each.Attribute("id")!.Value.Split('.')[0] is "Microsoft" or "System"), static each =>
+            Assert.Equal("10.0.0", each.Attribute("version")!.Value)
         );
     }
 

@@ -127,7 +127,10 @@ public sealed partial class ShellScriptTests : RealProcessTests
         if (subject is not null)
         {
             Write("subject", subject.Replace("RELEASE", PackageFeed.Release, StringComparison.Ordinal));
-            Write("commit", "git init -q && git add -A && GIT_COMMITTER_DATE='1800000000 +0000' git -c user.name=a -c user.email=a@b commit -qF subject");
+            Write(
+                "commit",
+                "git init -q && git add -A && GIT_COMMITTER_DATE='1800000000 +0000' git -c user.name=a -c user.email=a@b commit -qF subject"
+            );
             (await RunAsync("commit")).Expect(0);
         }
 

@@ -27,8 +27,8 @@ internal static class LevelMutations
                 ),
                 new Edit(
                     "src/Toystore.Node/Cluster/ClusterSnapshot.cs",
-                    "AtLeastRaised(Epoch epoch) => new(",
-                    "AtLeastRaised(Epoch epoch) => IsPlanted ? epoch : new("
+                    "NoEarlierThanLevel(Epoch epoch) => new(",
+                    "NoEarlierThanLevel(Epoch epoch) => IsPlanted ? epoch : new("
                 )
             ),
             new(

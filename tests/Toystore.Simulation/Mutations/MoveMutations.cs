@@ -129,8 +129,8 @@ internal static class MoveMutations
                 "What a read of a moving slot shows need not be with W of both sets first.",
                 new Edit(
                     Reader,
-                    "return cluster.Ring.StageOf(slot) == MoveStage.Settled || IsWithBoth(cluster, slot, quorumCall.Fold(), needed)",
-                    "return IsPlanted || cluster.Ring.StageOf(slot) == MoveStage.Settled || IsWithBoth(cluster, slot, quorumCall.Fold(), needed)"
+                    "return cluster.Ring.StageOf(slot) == MoveStage.Settled || IsOnOldAndNewQuorums(cluster, slot, quorumCall.Fold(), needed)",
+                    "return IsPlanted || cluster.Ring.StageOf(slot) == MoveStage.Settled || IsOnOldAndNewQuorums(cluster, slot, quorumCall.Fold(), needed)"
                 )
             )
             {

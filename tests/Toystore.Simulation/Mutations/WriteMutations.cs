@@ -71,8 +71,8 @@ internal static class WriteMutations
             "A last write is minted again above a higher dot that an owner has got since, although somebody may have read it.",
             new Edit(
                 "src/Toystore.Node/Requests/Plain/WriteCoordinator.cs",
-                "MayBeOutdone = !last.IsCovering",
-                "MayBeOutdone = IsPlanted || !last.IsCovering"
+                "OwnerMayHaveHigherDot = !last.IsCovering",
+                "OwnerMayHaveHigherDot = IsPlanted || !last.IsCovering"
             ),
             new Edit(Service, "&& !IsReplaced(write.Newest, local.Result);", "&& (IsPlanted || !IsReplaced(write.Newest, local.Result));")
         )

@@ -34,10 +34,10 @@ internal sealed record BankPlan
     /// <summary>
     /// The nodes' settings for getting ballots ahead. In half of the banks, one or two new slots make a node get those of all accounts.
     /// </summary>
-    public AheadOptions BallotsAhead =>
+    public BallotsAheadOptions BallotsAhead =>
         Salt % 2 == 0
-            ? new AheadOptions()
-            : new AheadOptions
+            ? new BallotsAheadOptions()
+            : new BallotsAheadOptions
             {
                 Threshold = Salt % 4 == 1 ? 1 : 2,
                 SlotsAtOnce = 2,

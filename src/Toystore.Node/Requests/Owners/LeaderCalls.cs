@@ -123,7 +123,7 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
         if (choice.Role != LeaderRole.Owner || first != leader)
         {
             request = new PeerRequest.ToLeader(leader, choice.Role, request);
-            epoch = cluster.Now.AtLeastRaised(epoch);
+            epoch = cluster.Now.NoEarlierThanLevel(epoch);
         }
 
         return givesUp

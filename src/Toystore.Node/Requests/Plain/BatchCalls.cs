@@ -183,7 +183,7 @@ internal sealed class BatchCalls(BatchCallsServices services, ClusterSnapshot cl
             }
         }
 
-        epoch = cluster.AtLeastRaised(cluster.Epoch with { Number = since });
+        epoch = cluster.NoEarlierThanLevel(cluster.Epoch with { Number = since });
         return requests;
     }
 

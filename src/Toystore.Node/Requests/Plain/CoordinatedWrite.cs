@@ -1,8 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
-using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Requests;
 
@@ -23,7 +21,7 @@ internal readonly record struct CoordinatedWrite(
     /// True for a last write if too few owners could be asked beforehand. One of them may then hold a higher dot of an acknowledged
     /// write, and has to say so when it stores this one.
     /// </summary>
-    public bool MayBeOutdone { get; init; }
+    public bool OwnerMayHaveHigherDot { get; init; }
 
     /// <summary>True if the write first reads the versions that it replaces (<see cref="ConflictPolicy.Replace"/>).</summary>
     public bool Replaces { get; init; }

@@ -3,7 +3,6 @@ using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
-using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Requests;
@@ -59,7 +58,7 @@ internal sealed class CounterWrites(
         var above = id is not null && current.LastWrite is { } last && last.RequestId != id ? last.Dot.Time : default;
         var plain = new ClientWrite(request.Value, seen.Join(current.Context), Coverage.Seen, id, above);
         var write = KeepingShares(plain, current, time.GetUtcNow());
-        request = request with { MayBeOutdone = reading.IsPartial };
+        request = request with { OwnerMayHaveHigherDot = reading.IsPartial };
         var attempt = await spreader.SpreadAsync(request, write);
         return attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.TooManySiblings }
             ? await spreader.SpreadAsync(request, write with { Covers = Coverage.All })

@@ -1,9 +1,7 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
-using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Requests;
 

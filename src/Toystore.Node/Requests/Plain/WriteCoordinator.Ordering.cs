@@ -67,7 +67,7 @@ internal sealed partial class WriteCoordinator
             if (lacksMajority && options.Order == WriteOrder.Preferred)
             {
                 counters.CountFallback();
-                return await WriteAboveAsync(request with { MayBeOutdone = !request.Replaces }, seen, last.Last);
+                return await WriteAboveAsync(request with { OwnerMayHaveHigherDot = !request.Replaces }, seen, last.Last);
             }
 
             if (lacksMajority || question == QuestionsMax)

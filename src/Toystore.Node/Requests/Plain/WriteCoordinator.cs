@@ -6,7 +6,6 @@ using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
-using Toystore.Storage;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Requests;
@@ -150,7 +149,7 @@ internal sealed partial class WriteCoordinator(
         if (covering == 1 && !isMoving)
         {
             // A stand-in does not know what the owners hold. An owner that turns out to be reachable may report a higher dot.
-            return await spreader.SpreadAsync(request with { MayBeOutdone = !answersReads }, write);
+            return await spreader.SpreadAsync(request with { OwnerMayHaveHigherDot = !answersReads }, write);
         }
 
         var last = await new LastWriteQuestion(lastWriteQuestionServices, cluster, request.Key, covering, request.Deadline).AskAsync();
@@ -159,7 +158,7 @@ internal sealed partial class WriteCoordinator(
             return WriteAttempt.StartAgain;
         }
 
-        return await spreader.SpreadAsync(request with { MayBeOutdone = !last.IsCovering }, write with { Last = last.Last });
+        return await spreader.SpreadAsync(request with { OwnerMayHaveHigherDot = !last.IsCovering }, write with { Last = last.Last });
     }
 
     // A delete without a context removes the versions that a quorum holds now.

@@ -89,7 +89,7 @@ internal sealed class WriteSpreader(
                 request.Key,
                 local.Result,
                 durability.ToStore(),
-                TellHigher: request.MayBeOutdone,
+                TellHigher: request.OwnerMayHaveHigherDot,
                 Completes: false
             )
             {

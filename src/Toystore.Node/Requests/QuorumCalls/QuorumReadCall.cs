@@ -161,12 +161,12 @@ internal sealed partial class QuorumReadCall : AnswerSignal
     {
         lock (_lock)
         {
-            return WithOwnPart(new QuorumReading(_fold.Merged, _fold.Answers, _fold.StandIns, ""));
+            return WithLocalCopyNoted(new QuorumReading(_fold.Merged, _fold.Answers, _fold.StandIns, ""));
         }
     }
 
     /// <summary>Records in the result of a decided read whether this node's copy was included.</summary>
-    public QuorumReading WithOwnPart(QuorumReading reading)
+    public QuorumReading WithLocalCopyNoted(QuorumReading reading)
     {
         var isLeftOut = _self < 0 && _cluster.PositionToRead(_slot) >= 0;
         return reading with

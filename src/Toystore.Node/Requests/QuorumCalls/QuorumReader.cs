@@ -250,9 +250,11 @@ internal sealed class QuorumReader(
                             _ = healing.BeginAsync(cluster, key, unknowing);
                         }
 
-                        return cluster.Ring.StageOf(slot) == MoveStage.Settled || IsWithBoth(cluster, slot, quorumCall.Fold(), needed)
+                        return
+                            cluster.Ring.StageOf(slot) == MoveStage.Settled
+                            || IsOnOldAndNewQuorums(cluster, slot, quorumCall.Fold(), needed)
                             ? quorumCall.Reading()
-                            : quorumCall.WithOwnPart(
+                            : quorumCall.WithLocalCopyNoted(
                                 await GiveBackAsync(cluster, key, quorumCall.Fold(), needed, sloppy, deadline, orderedSince)
                             );
                     case ReadState.NeedsRepair:
@@ -276,7 +278,7 @@ internal sealed class QuorumReader(
                             }
                         }
 
-                        return quorumCall.WithOwnPart(repaired);
+                        return quorumCall.WithLocalCopyNoted(repaired);
                     default:
                         if (quorumCall.Newer is { IsThere: true } newer)
                         {
@@ -328,7 +330,7 @@ internal sealed class QuorumReader(
     }
 
     // True if enough old and new owners hold the result that no later read can return an older one, or if the quorums do not promise that.
-    private static bool IsWithBoth(ClusterSnapshot cluster, Slot slot, ReadQuorum read, int needed)
+    private static bool IsOnOldAndNewQuorums(ClusterSnapshot cluster, Slot slot, ReadQuorum read, int needed)
     {
         if (read.Merged.IsEmpty || !IsPromised(cluster, slot, read, needed))
         {

@@ -60,7 +60,9 @@ public sealed class StatusTablesTests
     public void The_status_says_which_nodes_run_which_version_if_they_differ(string versions, string? said)
     {
         var member = Well.Members[0];
-        var members = versions.Split(' ').Select((version, index) => member with { Id = $"n{index + 1}", Node = member.Node! with { Version = version } });
+        var members = versions
+            .Split(' ')
+            .Select((version, index) => member with { Id = $"n{index + 1}", Node = member.Node! with { Version = version } });
 
         var lines = LinesAboveTheTables(Well with { Members = [.. members] });
 

@@ -44,10 +44,10 @@ internal sealed partial class CollectionWorld
                 if (next?.Type != type)
                 {
                     next = new Head(type, 1UL << (++_creations * 37 % 64));
-                    member.Memory = new Memory(type, next.Generations) { WholeUnder = 0 };
+                    member.Memory = new Memory(type, next.Generations) { CompleteAtHeadDigest = 0 };
                 }
 
-                if (shown.Count == 0 && member.Memory!.WholeUnder is not null)
+                if (shown.Count == 0 && member.Memory!.CompleteAtHeadDigest is not null)
                 {
                     next = next.Expiring(null, now);
                 }
@@ -132,7 +132,7 @@ internal sealed partial class CollectionWorld
     private Head? Completed(Head head, Memory memory, HybridTime floor)
     {
         var until = head.AwaitsUntil > memory.AwaitsUntil ? head.AwaitsUntil : memory.AwaitsUntil;
-        var isWhole = memory.WholeUnder is not null;
+        var isWhole = memory.CompleteAtHeadDigest is not null;
         var awaits = until > floor && broken != BrokenCollection.Rule5NothingIsAwaited;
         return memory.Elements.Count == 0 && (isWhole || broken == BrokenCollection.Rule3EmptyPartDeletesTheHead) && !awaits
             ? null
@@ -170,7 +170,7 @@ internal sealed partial class CollectionWorld
             Load(member.IsOwner ? Names : [], [member]);
         }
 
-        var isWhole = memory.WholeUnder == record || head.Digest == memory.Digest;
+        var isWhole = memory.CompleteAtHeadDigest == record || head.Digest == memory.Digest;
         Load([.. memory.Arrivals], owners.Length > 1 ? quorum : owners);
         isWhole |= head.Digest == memory.Digest;
         if (!isWhole && owners.Length > 1)
@@ -183,7 +183,7 @@ internal sealed partial class CollectionWorld
             }
         }
 
-        memory.WholeUnder = isWhole ? record : null;
+        memory.CompleteAtHeadDigest = isWhole ? record : null;
         return memory;
 
         void Load(string[] names, Member[] asked)
@@ -309,7 +309,7 @@ internal sealed partial class CollectionWorld
     {
         public SortedDictionary<string, List<Add>> Elements { get; } = new(StringComparer.Ordinal);
         public HashSet<string> Arrivals { get; } = [];
-        public ulong? WholeUnder { get; set; }
+        public ulong? CompleteAtHeadDigest { get; set; }
         public HybridTime AwaitsUntil { get; set; }
         public List<Add> All => [.. Elements.Values.SelectMany(static adds => adds)];
         public ulong Digest => All.Aggregate(0UL, static (sum, add) => sum + DotHash.Of(add.Dot));

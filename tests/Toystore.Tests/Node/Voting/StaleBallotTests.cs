@@ -11,7 +11,7 @@ namespace Toystore.Tests.Node.Voting;
 public sealed class StaleBallotTests
 {
     private static readonly string[] Keys = [.. Enumerable.Range(0, 40).Select(static number => $"key{number}")];
-    private static readonly AheadOptions Ahead = new() { Threshold = 4, Slots = [.. Keys.Select(static key => Slot.Of(key))] };
+    private static readonly BallotsAheadOptions Ahead = new() { Threshold = 4, Slots = [.. Keys.Select(static key => Slot.Of(key))] };
     private static readonly ClusterShape Three = VotingWorld.Five with { Members = 3 };
 
     [Fact]

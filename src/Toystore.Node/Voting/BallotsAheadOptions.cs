@@ -3,7 +3,7 @@ using Toystore.Core.Placement;
 namespace Toystore.Node.Voting;
 
 /// <summary>The settings for getting ballots ahead of their use. The simulator lowers them, so that its few keys are affected.</summary>
-internal sealed record AheadOptions
+internal sealed record BallotsAheadOptions
 {
     /// <summary>The number of new slots after which a node gets all the others (see <see cref="SlotDemand"/>).</summary>
     public int Threshold { get; init; } = 256;
