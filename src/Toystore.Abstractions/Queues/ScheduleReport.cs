@@ -29,7 +29,7 @@ internal sealed record ScheduleReport(string Name, DateTimeOffset At, IReadOnlyL
             _ => "",
         };
 
-    /// <summary>Returns the next occurrence; null if it is paused, no host has it, or <paramref name="findZone"/> lacks its time zone.</summary>
+    /// <summary>Returns the next occurrence; null if it is paused, no host has it, or its time zone is not found.</summary>
     public DateTimeOffset? NextIn(Func<string, TimeZoneInfo?> findZone) =>
         IsPaused ? null : Versions.Where(static version => version.IsInUse).Min(version => version.NextAfter(At, findZone(version.Zone)));
 }

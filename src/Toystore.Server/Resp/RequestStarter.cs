@@ -33,7 +33,7 @@ internal sealed class RequestStarter(
     [AsyncMethodBuilder(typeof(PooledBuilder))]
     public async ValueTask BeginAsync(RespRequest request)
     {
-        // Step 1 of an INCR (ARCHITECTURE.md) begins here.
+        // Step 1 of an INCR (ARCHITECTURE.md): the request becomes a job. Next: PathChooser.PathOf, through CommandChoice.Find.
         order.EndRunIfIdle();
         var start = await WaitForTurnAsync(Choose(request));
         if (start.When == Moment.Never)
@@ -216,10 +216,13 @@ internal sealed class RequestStarter(
                 return;
             }
 
-            running = new ValueTask<Reply>(reply);
+            await QueueAsync(start, new ValueTask<Reply>(reply));
+        }
+        else
+        {
+            await QueueAsync(start, running);
         }
 
-        await QueueAsync(start, running);
         if (start is { IsAlone: true, Command: not null })
         {
             await order.WaitForEarlierAsync(isAlone: true);

@@ -119,12 +119,13 @@ public sealed class QueueControlTests
     public async Task A_paused_schedule_skips_its_occurrences_and_can_still_be_triggered()
     {
         using var host = await StartScheduleAsync();
-        Assert.Equal(_time.GetUtcNow().AddHours(1), (await ScheduleAsync()).Next);
+        Assert.Equal(_time.GetUtcNow().AddHours(1), (await ScheduleAsync()).NextIn(TimeZoneInfo.FindSystemTimeZoneById));
         Assert.Equal(ChangeOutcome.Done, await Queue.ChangeScheduleAsync("hourly", ScheduleAction.Pause, Cancel));
         _time.Advance(TimeSpan.FromHours(1.25));
         Assert.Equal(ChangeOutcome.Done, await Queue.ChangeScheduleAsync("hourly", ScheduleAction.Trigger, Cancel));
         Assert.Equal("hourly:triggered:2027-01-04T01:15:00.000Z", await NextJobAsync());
-        Assert.True(await ScheduleAsync() is { IsPaused: true, IsTriggered: false, Next: null, Last.Minute: 15 });
+        Assert.True(await ScheduleAsync() is { IsPaused: true, IsTriggered: false, Last.Minute: 15 });
+        Assert.Null((await ScheduleAsync()).NextIn(TimeZoneInfo.FindSystemTimeZoneById));
 
         _time.SetUtcNow(new DateTimeOffset(2027, 1, 4, 2, 59, 50, TimeSpan.Zero));
         Assert.Equal(ChangeOutcome.Done, await Queue.ChangeScheduleAsync("hourly", ScheduleAction.Resume, Cancel));
