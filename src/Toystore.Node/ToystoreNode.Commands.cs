@@ -111,11 +111,10 @@ public sealed partial class ToystoreNode
         var tickets = new List<WriteGate.Ticket>();
         try
         {
-            foreach (
-                var ticket in job
-                    .Commands.Select(request => Caches?.Begin(Job.CommandOf(request), request, isNoTouch, isInTransaction: true))
-                    .OfType<WriteGate.Ticket>()
-            )
+            var commandTickets = job
+                .Commands.Select(request => Caches?.Begin(Job.CommandOf(request), request, isNoTouch, isInTransaction: true))
+                .OfType<WriteGate.Ticket>(); // lazy: each ticket is taken only after the wait for the one before
+            foreach (var ticket in commandTickets)
             {
                 if (ticket.MustWait)
                 {
@@ -154,7 +153,8 @@ public sealed partial class ToystoreNode
         return commands;
     }
 
-    // A wait that is ended returns what a run under way has taken, so a cancellation loses no element.
+    // Runs a blocking command, such as BLPOP. If an attempt in progress has already taken an element, it is returned in spite of a
+    // cancellation, so no element is lost.
     private async ValueTask<Reply> WaitAsync(Words request, CancellationToken cancellationToken)
     {
         if (FindCommands(request.Command!.IsWrite, out var problem) is not { } commands)

@@ -20,8 +20,8 @@ public sealed partial class ToystoreNode
         : IsWitness ? WitnessRefusal
         : _quorum?.Problem;
 
-    /// <summary>True while this node takes no writes for a moment: it is starting, or its process has just stood still.</summary>
-    internal bool RefusesWrites => IsStarting || _standstill?.IsJustOver(_time.GetTimestamp()) == true;
+    /// <summary>True while this node takes no writes for a moment: it is starting, or its process was just suspended.</summary>
+    internal bool RefusesWrites => IsStarting || WasJustSuspended;
 
     /// <summary>The number of members that this node reaches, including itself.</summary>
     internal int ReachableMembers => _quorum?.Reachable ?? 1;
@@ -45,7 +45,8 @@ public sealed partial class ToystoreNode
             ? await engine.View.StatusAsync(onlyNear: true, CancellationToken.None).ThenOnPool()
             : null;
 
-    // A container publishes other ports than it listens at. The Sentinel's is taken to be shifted as far as the announced Redis port.
+    // A container may publish other ports than it listens on. The Sentinel's port is assumed to be shifted as far as the announced Redis
+    // port.
     private string? SentinelAddress()
     {
         if (_node?.Engine?.Snapshot is not { } now || now.Ring.Member(now.Self)?.RedisEndpoint is not { } redis)

@@ -88,7 +88,7 @@ public sealed partial class ToystoreNode
         _logger = _loggers.CreateLogger<ToystoreNode>();
         _origin = new StoreOrigin(AskForClusterAsync) { IsEmbedded = true };
 
-        // Its lines are not among the events, which are shown to users who may not read the audit log.
+        // The audit log bypasses _loggers: recent events are shown to users who may not read the audit log.
         var hasFiles = !_options.Audit.ToLog && _options is { DataDirectory.Length: > 0 };
         var files = hasFiles ? new AuditFiles(Path.Combine(_options.DataDirectory, "audit")) : null;
         Access = new NodeAccess(new AuditLog(_options.NodeId, _options.Audit, files, time, loggers.CreateLogger(AuditLog.Category)), time);
@@ -162,7 +162,7 @@ public sealed partial class ToystoreNode
     private NodeLifetime Node =>
         _node ?? throw new InvalidOperationException("The Toystore node is not running: it starts and stops with the host.");
 
-    /// <summary>The users that this node's endpoints judge by, and its audit log.</summary>
+    /// <summary>The users against which this node's endpoints check clients, and its audit log.</summary>
     internal NodeAccess Access { get; }
 
     /// <summary>The slow and frequent requests of this node's clients.</summary>
@@ -196,7 +196,7 @@ public sealed partial class ToystoreNode
     /// <summary>The function that answers a user's commands about the server for scripts; null without a Redis endpoint.</summary>
     internal Func<string?, WordList, ValueTask<Reply>>? RedisServer { get; set; }
 
-    /// <summary>Passes these sources to the other members; null until the node is up.</summary>
+    /// <summary>Passes the sources of scripts to the other members; null until the node is up.</summary>
     internal SharedScripts? SharedScripts => Running?.Scripts;
 
     /// <summary>The changes of keys in the whole cluster; null until the node is up.</summary>
@@ -218,19 +218,18 @@ public sealed partial class ToystoreNode
     internal int BytesOf(Key key) => Running?.BytesOf(key) ?? 0;
 
     /// <summary>
-    /// Returns a batch for requests that a client sends together: <paramref name="last"/>, if it is still of use. Null if the node takes no
-    /// requests, or has just stood still: what it then receives may be outdated.
+    /// Returns a batch for requests that a client sends together: <paramref name="last"/>, if it can be reused. Null if the node takes no
+    /// requests, or if its process was just suspended, since the requests that it then reads may be outdated.
     /// </summary>
-    internal RequestBatch? BatchAfter(RequestBatch? last) =>
-        Serving is { } engine && _standstill?.IsJustOver(_time.GetTimestamp()) != true ? engine.BatchAfter(last) : null;
+    internal RequestBatch? BatchAfter(RequestBatch? last) => Serving is { } engine && !WasJustSuspended ? engine.BatchAfter(last) : null;
 
     /// <summary>
-    /// Returns what runs commands on collections, transactions and scripts; null, with the reason, while the node takes none. After it has
-    /// stood still, it takes none that write.
+    /// Returns the router of commands on collections, transactions and scripts; null, with the reason, while the node takes no commands.
+    /// Just after its process was suspended, it takes none that write.
     /// </summary>
     internal CommandRouter? CommandsFor(bool writes, out string problem)
     {
-        var isOutdated = writes && _standstill?.IsJustOver(_time.GetTimestamp()) == true;
+        var isOutdated = writes && WasJustSuspended;
         var commands = isOutdated ? null : Serving?.Commands;
         problem =
             commands is not null ? ""
@@ -251,8 +250,11 @@ public sealed partial class ToystoreNode
     // Before there is a topology, no owner can be asked.
     private IToystore Store => Serving?.Store ?? new WaitingStore(WhyNotServing);
 
-    // Writes that clients had sent before the process stood still may have been made anew elsewhere.
-    private IToystore Writes => _standstill?.IsJustOver(_time.GetTimestamp()) != true ? Store : new WaitingStore(StoodStill);
+    // Refuses writes just after the process was suspended. Their clients may have given up and written through another node meanwhile, and
+    // a late write would overwrite that.
+    private IToystore Writes => WasJustSuspended ? new WaitingStore(StoodStill) : Store;
+
+    private bool WasJustSuspended => _standstill?.IsJustOver(_time.GetTimestamp()) == true;
 
     /// <summary>
     /// Opens the store, and starts to take requests of other nodes. A new cluster has to be founded first, by a majority of its members.
@@ -342,19 +344,21 @@ public sealed partial class ToystoreNode
             _node = node;
             _meter = meter;
             _standstill = new Standstill(_time, _options.Timeout);
-            var saying = SayAsync(node, hasPort, () =>
+            var reporting = ReportStartAsync(node, hasPort, () =>
                 Backup.Start(_options.Backup, secrets.BackupKey, meter, _loggers.CreateLogger<BackupOptions>())
             );
             var timeout = setup is { Joins: false, Topology.Members.Length: 1 } ? AloneTimeout : FoundingTimeout;
-            await Task.WhenAny(saying, Task.Delay(timeout, _time, cancellationToken));
-            if (saying.IsCompleted)
+            await Task.WhenAny(reporting, Task.Delay(timeout, _time, cancellationToken));
+            if (reporting.IsCompleted)
             {
+                // Throws if the start has failed, unless the node was removed: that node stays up, and reports its removal.
                 if (node.Departure is null)
                 {
                     await node.Up;
                 }
-                // a node that was removed stays up, and says so
-                await Task.Yield(); // the caller may dispose of the node, which waits for its own tasks: so the caller must not continue within one of them
+
+                // The caller may dispose of the node, which waits for the node's tasks. So the caller must not continue inside one of them.
+                await Task.Yield();
             }
             else if (node.Problem is { } problem)
             {
@@ -396,8 +400,9 @@ public sealed partial class ToystoreNode
                     )),
             ];
 
-    // A node that founds its cluster may come up long after the host.
-    private async Task SayAsync(NodeLifetime node, bool hasPort, Action whenUp)
+    // Waits until the node is up, logs the outcome, and starts what needs a running engine. This may outlast StartAsync, because a node
+    // that founds its cluster can come up long after the host.
+    private async Task ReportStartAsync(NodeLifetime node, bool hasPort, Action whenUp)
     {
         try
         {
@@ -408,7 +413,7 @@ public sealed partial class ToystoreNode
                 var peer = hasPort
                     ? $"{snapshot.Ring.Member(snapshot.Self)!.PeerEndpoint}"
                     : "no port (others can join once it has a Peer address)";
-                Log.Started(_logger, snapshot.Self, snapshot.ClusterId, peer, StorePlace, snapshot.Topology);
+                Log.Started(_logger, snapshot.Self, snapshot.ClusterId, peer, StoreDescription, snapshot.Topology);
                 whenUp();
             }
         }
@@ -426,7 +431,7 @@ public sealed partial class ToystoreNode
         }
     }
 
-    private string StorePlace =>
+    private string StoreDescription =>
         _options.OpenStore is not null ? "a store of the application"
         : _options.Store == StoreKind.Memory ? "memory"
         : Path.GetFullPath(_options.DataDirectory);

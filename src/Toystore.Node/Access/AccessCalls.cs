@@ -6,7 +6,10 @@ using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Access;
 
-/// <summary>Asks members whom they let in, and for entries of their audit logs; and answers these questions.</summary>
+/// <summary>
+/// Asks members for their access status, and answers the same question from them. That status (a "standing") says how a member
+/// authenticates clients and which topology its users come from. It can include entries of the member's audit log.
+/// </summary>
 /// <param name="agreement">The part of this node that has the topology.</param>
 /// <param name="peers">The other nodes.</param>
 /// <param name="access">This node's users and audit log.</param>
@@ -14,11 +17,11 @@ namespace Toystore.Node.Access;
 /// <param name="time">The clock.</param>
 internal sealed class AccessCalls(TopologyAgreement agreement, IPeers peers, NodeAccess access, bool requiresTls, TimeProvider time)
 {
-    private const int ReadsMax = 4; // of the audit log at a time, each on a thread
+    private const int AuditReadsMax = 4; // concurrent reads of the audit log, each of which takes a thread
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan EntriesTimeout = TimeSpan.FromSeconds(10);
 
-    private int _reads;
+    private int _auditReads;
 
     /// <summary>True if this node speaks to others over TLS only.</summary>
     public bool RequiresTls => requiresTls;
@@ -54,14 +57,14 @@ internal sealed class AccessCalls(TopologyAgreement agreement, IPeers peers, Nod
         try
         {
             var (entries, isIncomplete) =
-                Interlocked.Increment(ref _reads) > ReadsMax
+                Interlocked.Increment(ref _auditReads) > AuditReadsMax
                     ? ([], true)
                     : await access.Audit.ReadAsync(Math.Min(question.Entries, AuditQuery.LimitMax), question.Last, question.User);
             return new PeerReply.Access(standing with { Entries = entries, IsIncomplete = isIncomplete });
         }
         finally
         {
-            Interlocked.Decrement(ref _reads);
+            Interlocked.Decrement(ref _auditReads);
         }
     }
 

@@ -9,11 +9,12 @@ using Toystore.Node.Runtime;
 namespace Toystore.Node.Access;
 
 /// <summary>
-/// Looks after access in the background. Notes when most members have not answered for too long to trust the users that this node has.
-/// Has the key of sessions replaced when others than the members may know it: after a member has gone, and once all require TLS.
+/// Runs two background checks. One marks this node's users as stale when a majority has not answered for too long, since users may have
+/// been removed meanwhile. The other replaces the key that signs browser sessions when outsiders may know it: after a member has gone, and
+/// once all members require TLS.
 /// </summary>
 /// <param name="agreement">The part of this node that has the topology.</param>
-/// <param name="changes">The part that has changes of users agreed on.</param>
+/// <param name="changes">The part that gets the cluster to agree on changes of users.</param>
 /// <param name="members">The other members.</param>
 /// <param name="access">This node's users.</param>
 /// <param name="ageMax">The time after which users are stale; null for never.</param>
@@ -35,14 +36,20 @@ internal sealed class AccessWatch(
     /// <inheritdoc/>
     protected override Task WorkAsync()
     {
-        // The disk may be old, so a restart does not make stale users fresh.
-        _ = ageMax is not null && access.NoteStale(true);
+        // Users start out stale: the disk may be old, so a restart must not make them fresh.
+        if (ageMax is not null)
+        {
+            _ = access.NoteStale(true);
+        }
+
         return Task.WhenAll(ageMax is { } age ? WatchAgeAsync(age) : Task.CompletedTask, WatchKeyAsync());
     }
 
-    private static bool IsKnownToFormer(SessionKey? key, Topology topology) => topology.Former is [.., var last] && key?.Since <= last.Gone;
+    private static bool IsKnownToFormerMember(SessionKey? key, Topology topology) =>
+        topology.Former is [.., var last] && key?.Since <= last.Gone;
 
-    // With regions, most members can be cut off from the acceptors, which go on changing users.
+    // Returns the nodes of which a majority must answer. With regions these are the acceptors, because they can go on changing users while
+    // most members are cut off from them.
     private IEnumerable<NodeId> Deciders() =>
         agreement.Edition!.Topology is { Regions.IsEmpty: true } topology
             ? topology.Members.ToArray().Select(static member => member.Id)
@@ -51,9 +58,9 @@ internal sealed class AccessWatch(
     private async Task WatchAgeAsync(TimeSpan age)
     {
         await agreement.First;
-        for (long? heard = null; ; await Task.Delay(access.Now.IsStale ? Tick / 4 : Tick, time, Stopping))
+        for (long? majorityHeardAt = null; ; await Task.Delay(access.Now.IsStale ? Tick / 4 : Tick, time, Stopping))
         {
-            if (heard is not { } last || time.GetElapsedTime(last) >= age / 4)
+            if (majorityHeardAt is not { } last || time.GetElapsedTime(last) >= age / 4)
             {
                 // A member with a later topology may have other users, so its answer counts only once this node has that topology too.
                 var asked = time.GetTimestamp();
@@ -62,19 +69,25 @@ internal sealed class AccessWatch(
                 var agreeing = all.Count(member => member.Standing is { } its && its.Lineage == own.Lineage && its.Number <= own.Number);
                 if (agreeing > all.Length / 2)
                 {
-                    heard = asked;
+                    majorityHeardAt = asked;
                 }
             }
 
-            var isStale = heard is not { } since || time.GetElapsedTime(since) > age;
-            if (access.NoteStale(isStale))
+            var isStale = majorityHeardAt is not { } since || time.GetElapsedTime(since) > age;
+            var hasChanged = access.NoteStale(isStale);
+            if (hasChanged && isStale)
             {
-                (isStale ? () => logger.UsersStale(age) : (Action)logger.UsersFresh)();
+                logger.UsersStale(age);
+            }
+            else if (hasChanged)
+            {
+                logger.UsersFresh();
             }
         }
     }
 
-    // Members take turns by their position, so that they do not all propose at once.
+    // Replaces the session key when needed. Each member waits as many turns as its position in the topology, so that they do not all
+    // propose at once.
     private async Task WatchKeyAsync()
     {
         await agreement.First;
@@ -82,7 +95,7 @@ internal sealed class AccessWatch(
         {
             var topology = agreement.Edition!.Topology;
             var mayBePrivate = members.RequiresTls && topology.Access.Key is { IsPrivate: false };
-            turns = mayBePrivate || IsKnownToFormer(topology.Access.Key, topology) ? turns + 1 : 0;
+            turns = mayBePrivate || IsKnownToFormerMember(topology.Access.Key, topology) ? turns + 1 : 0;
             if (turns > Array.FindIndex(topology.Members.ToArray(), member => member.Id == agreement.Self) && turns > 0)
             {
                 turns = 0;
@@ -94,7 +107,7 @@ internal sealed class AccessWatch(
                 var order = new ReadyOrder([], 0)
                 {
                     IsPrivate = isPrivate,
-                    NeedsKey = key => (isPrivate && key is { IsPrivate: false }) || IsKnownToFormer(key, topology),
+                    NeedsKey = key => (isPrivate && key is { IsPrivate: false }) || IsKnownToFormerMember(key, topology),
                 };
                 if (order.NeedsKey(topology.Access.Key))
                 {

@@ -12,7 +12,7 @@ namespace Toystore.Node.Access;
 /// and any may read. All calls block on the disk.
 /// </summary>
 /// <param name="directory">The directory, which is created with the first line.</param>
-/// <param name="fileBytesMax">The length from which on a file is full.</param>
+/// <param name="fileBytesMax">The length at which a file is full.</param>
 internal sealed class AuditFiles(string directory, long fileBytesMax = 64 << 20)
 {
     private const int FilesMax = 10;
@@ -31,7 +31,7 @@ internal sealed class AuditFiles(string directory, long fileBytesMax = 64 << 20)
     public void Append(IEnumerable<AuditEntry> entries, bool syncs)
     {
         PrivateDirectory.Create(directory);
-        var numbers = Numbers();
+        var numbers = FileNumbers();
         if (numbers is not [.., var last] || new FileInfo(PathOf(last)).Length >= fileBytesMax)
         {
             numbers.Add(numbers.LastOrDefault() + 1);
@@ -39,7 +39,7 @@ internal sealed class AuditFiles(string directory, long fileBytesMax = 64 << 20)
 
         using (var file = new FileStream(PathOf(numbers[^1]), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite, 0))
         {
-            // A crash may have cut the last line.
+            // A crash may have cut off the last line. If so, end that line first.
             var length = file.Length;
             file.Position = Math.Max(0, length - 1);
             var text = (file.ReadByte() is -1 or '\n' ? "" : "\n") + string.Concat(entries.Select(static entry => $"{LineOf(entry)}\n"));
@@ -70,7 +70,7 @@ internal sealed class AuditFiles(string directory, long fileBytesMax = 64 << 20)
         }
     }
 
-    /// <summary>Returns the newest entries from a time on, oldest first, and whether the search had to be given up.</summary>
+    /// <summary>Returns the newest entries since a given time, oldest first, and whether the search was abandoned.</summary>
     /// <param name="limit">The largest number of entries.</param>
     /// <param name="since">The time of the oldest wanted entry.</param>
     /// <param name="user">The user whose entries are wanted; empty for all.</param>
@@ -78,10 +78,10 @@ internal sealed class AuditFiles(string directory, long fileBytesMax = 64 << 20)
     public (List<AuditEntry> Entries, bool IsIncomplete) Read(int limit, DateTimeOffset since, string user, Func<bool> isOutOfTime)
     {
         var found = new List<AuditEntry>();
-        var mark = user.Length == 0 ? "" : $"\"user\":\"{user}\"";
+        var userField = user.Length == 0 ? "" : $"\"user\":\"{user}\"";
         try
         {
-            foreach (var number in Enumerable.Reverse(Numbers()))
+            foreach (var number in Enumerable.Reverse(FileNumbers()))
             {
                 if (isOutOfTime())
                 {
@@ -90,7 +90,7 @@ internal sealed class AuditFiles(string directory, long fileBytesMax = 64 << 20)
 
                 using var file = new StreamReader(new FileStream(PathOf(number), FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
                 var entries = LinesOf(file)
-                    .Where(line => line.Contains(mark, StringComparison.Ordinal))
+                    .Where(line => line.Contains(userField, StringComparison.Ordinal))
                     .TakeLast(limit - found.Count)
                     .Select(EntryOf)
                     .OfType<AuditEntry>()
@@ -132,7 +132,7 @@ internal sealed class AuditFiles(string directory, long fileBytesMax = 64 << 20)
 
     private string PathOf(int number) => Path.Combine(directory, string.Create(CultureInfo.InvariantCulture, $"{number:000000}.jsonl"));
 
-    private List<int> Numbers() =>
+    private List<int> FileNumbers() =>
         !Directory.Exists(directory)
             ? []
             :

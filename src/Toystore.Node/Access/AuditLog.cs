@@ -10,8 +10,8 @@ namespace Toystore.Node.Access;
 
 /// <summary>
 /// The audit log of a node (docs/operations/audit.md). Lines wait in a bounded queue for a thread that writes them, so no request waits for
-/// the disk unless it changes users or the cluster. Lines that find no room are counted, and a line says how many. Safe to call from any
-/// thread.
+/// the disk unless it changes users or the cluster. When the queue is full, lines are dropped, and a later line says how many. Safe to call
+/// from any thread.
 /// </summary>
 /// <param name="node">The id of the node.</param>
 /// <param name="options">The options.</param>
@@ -23,7 +23,7 @@ internal sealed class AuditLog(string node, AuditOptions options, AuditFiles? fi
     /// <summary>The category of the lines in the application's log.</summary>
     public const string Category = "Toystore.Audit";
 
-    /// <summary>The largest number of lines that wait, those of changes aside.</summary>
+    /// <summary>The largest number of queued lines. <see cref="KeepAsync"/> may fill the queue to twice as many.</summary>
     public const int WaitingMax = 16_384;
 
     /// <summary>The largest number of refusals that are logged in a second, so that strangers cannot push other lines out.</summary>
@@ -35,25 +35,25 @@ internal sealed class AuditLog(string node, AuditOptions options, AuditFiles? fi
     private static readonly TimeSpan ReadingMax = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
-    private readonly (byte[] Prefix, KeyUse Use)[] _data = AuditOptions.Read(options.Data) ?? [];
+    private readonly (byte[] Prefix, KeyUse Use)[] _loggedPrefixes = AuditOptions.Read(options.Data) ?? [];
     private readonly Lock _lock = new(); // guards all fields below
     private readonly List<(AuditEntry Entry, TaskCompletionSource<bool>? Kept)> _waiting = [];
     private Task _writing = Task.CompletedTask;
     private bool _isWriting;
     private bool _isStopped;
-    private long _missing;
+    private long _droppedLines;
     private (long Since, int Count) _refusals;
 
     /// <summary>True if the use of any keys is logged.</summary>
-    public bool HasData => _data.Length > 0;
+    public bool HasData => _loggedPrefixes.Length > 0;
 
-    /// <summary>True if requests are to be refused whose lines cannot be kept.</summary>
+    /// <summary>True if a request must be refused when its line cannot be stored.</summary>
     public bool IsStrict => options.Strict;
 
-    /// <summary>True if this use of a key is logged. A look counts as a read.</summary>
+    /// <summary>True if this use of a key is logged. <see cref="KeyUse.Look"/> counts as a read.</summary>
     public bool Covers(ReadOnlySpan<byte> key, KeyUse use)
     {
-        foreach (var (prefix, logged) in _data)
+        foreach (var (prefix, logged) in _loggedPrefixes)
         {
             if (((use == KeyUse.Look ? KeyUse.Read : use) & logged) != 0 && Databases.NameOf(key).StartsWith(prefix))
             {
@@ -64,7 +64,7 @@ internal sealed class AuditLog(string node, AuditOptions options, AuditFiles? fi
         return false;
     }
 
-    /// <summary>Returns a key as entries have it.</summary>
+    /// <summary>Returns a key as the log shows it: either hashed, or truncated and percent-encoded.</summary>
     public string Shown(ReadOnlySpan<byte> key)
     {
         key = Databases.NameOf(key);
@@ -101,14 +101,19 @@ internal sealed class AuditLog(string node, AuditOptions options, AuditFiles? fi
             }
 
             var hasRoom = _waiting.Count < WaitingMax && (entry.Outcome != "refused" || _refusals.Count <= RefusalsMax);
-            _missing += hasRoom ? 0 : 1;
+            if (!hasRoom)
+            {
+                _droppedLines++;
+            }
+
             Enqueue(hasRoom ? entry : null, null);
             return hasRoom;
         }
     }
 
     /// <summary>
-    /// Adds the line of a change, and waits until it is on the disk. Returns false if the disk refuses it, or hangs; the line then waits.
+    /// Adds the line of a change, and waits until it is on the disk. Returns false if the disk fails or hangs, in which case the line stays
+    /// queued; or if the queue is full.
     /// </summary>
     public async Task<bool> KeepAsync(AuditEntry entry)
     {
@@ -117,7 +122,7 @@ internal sealed class AuditLog(string node, AuditOptions options, AuditFiles? fi
         {
             if (_waiting.Count >= 2 * WaitingMax)
             {
-                _missing++;
+                _droppedLines++;
                 return false;
             }
 
@@ -196,7 +201,8 @@ internal sealed class AuditLog(string node, AuditOptions options, AuditFiles? fi
         }
     }
 
-    // Pauses between batches, which gathers lines. A count of missing lines waits for the end of the second that it is about.
+    // Writes the queue in batches, with a pause after each so that lines accumulate. Dropped lines are reported only after the current
+    // one-second window of refusals has ended.
     private async Task WriteAsync()
     {
         await Task.Yield();
@@ -209,28 +215,31 @@ internal sealed class AuditLog(string node, AuditOptions options, AuditFiles? fi
             {
                 isLastTry = _isStopped;
                 batch = [.. _waiting];
-                missing = time.GetElapsedTime(_refusals.Since) < Second ? 0 : _missing;
-                if (batch.Length == 0 && _missing == 0)
+                missing = time.GetElapsedTime(_refusals.Since) < Second ? 0 : _droppedLines;
+                if (batch.Length == 0 && _droppedLines == 0)
                 {
                     _isWriting = false;
                     return;
                 }
             }
 
-            var problem =
-                batch.Length + missing == 0 ? null
-                : files is null ? Write(batch, missing, to: null)
-                : await OwnThread.RunAsync(() => Write(batch, missing, files));
+            string? problem = null;
+            if (batch.Length + missing != 0)
+            {
+                problem = files is null ? Write(batch, missing, to: null) : await OwnThread.RunAsync(() => Write(batch, missing, files));
+            }
+
             if (problem is not null && !hasFailed)
             {
                 logger.AuditNotWritten(problem);
             }
 
+            // A failed batch stays queued for a retry. After the stop there is no retry, so it goes to the application's log instead.
             hasFailed = problem is not null && (!isLastTry || Write(batch, missing, to: null) is not null);
             lock (_lock)
             {
                 _waiting.RemoveRange(0, hasFailed ? 0 : batch.Length);
-                _missing -= hasFailed ? 0 : missing;
+                _droppedLines -= hasFailed ? 0 : missing;
             }
 
             Array.ForEach(batch, line => line.Kept?.TrySetResult(problem is null));
@@ -259,9 +268,12 @@ internal sealed class AuditLog(string node, AuditOptions options, AuditFiles? fi
         try
         {
             to?.Append(entries, syncs: Array.Exists(batch, static line => line.Kept is not null));
-            foreach (var line in to is null ? entries.Select(AuditFiles.LineOf) : [])
+            if (to is null)
             {
-                logger.Audited(line);
+                foreach (var line in entries.Select(AuditFiles.LineOf))
+                {
+                    logger.Audited(line);
+                }
             }
 
             return null;

@@ -8,9 +8,9 @@ using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Access;
 
-/// <summary>The operators' interface to users and audit logs. It asks for no rights: endpoints do.</summary>
+/// <summary>The operators' interface to users and audit logs. It checks no rights; the endpoints do that.</summary>
 /// <param name="agreement">The part of this node that has the topology.</param>
-/// <param name="changes">The part that has changes of users agreed on.</param>
+/// <param name="changes">The part that gets the cluster to agree on changes of users.</param>
 /// <param name="members">The other members.</param>
 /// <param name="access">This node's users and audit log.</param>
 /// <param name="time">The clock.</param>
@@ -25,7 +25,7 @@ internal sealed class ClusterAccess(
     private const int PasswordsMax = 32; // in one order; each takes 0.1 s
     private const string CertificateIsAdded =
         " The user 'certificate' is also added, as an admin, so that clients with a certificate keep their rights. Restrict or remove it.";
-    private static readonly TimeSpan Spreading = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan SpreadTimeout = TimeSpan.FromSeconds(1);
     private static readonly AuditEntry Application = new("application", "", "node", "", "");
 
     /// <summary>True if a change has a password in the clear, which must not cross a network that others can read.</summary>
@@ -77,7 +77,7 @@ internal sealed class ClusterAccess(
         AccessSection planned;
         try
         {
-            ready = await ReadyAsync(order, topology, cancellationToken);
+            ready = await PrepareOrderAsync(order, topology, cancellationToken);
             planned = UserChanges.Apply(topology, topology.Access, ready);
         }
         catch (RuleException wrong)
@@ -85,7 +85,7 @@ internal sealed class ClusterAccess(
             return new UserChangeReport(false, wrong.Message, []);
         }
 
-        // The lines show the rights that result, and no word of the order: a mistyped password could be among these.
+        // The audit lines show the resulting rights, never the words of the order, which could include a mistyped password.
         var lines = order.Changes.Select(change => LineOf(change, topology.Access, planned, by)).ToList();
         var addsCertificate =
             topology.Access.Find(User.Certificate) is null
@@ -96,16 +96,17 @@ internal sealed class ClusterAccess(
         var areKept = !(await Task.WhenAll(lines.Select(line => access.Audit.KeepAsync(line with { Outcome = "ordered" })))).Contains(
             false
         );
-        var (problem, isUnknown, epoch) =
-            !areKept && access.Audit.IsStrict && order.Changes.Any(static change => change.Rules is not (null or ["off"]))
-                ? new OrderOutcome("The audit log cannot be written, so users can only be removed or disabled. Check this node's disk.")
-                : await changes.ChangeAsync(
-                    // A second attempt at a removal finds the user gone.
-                    ready with
-                    {
-                        Changes = [.. ready.Changes.Select(static change => change.Rules is null ? change with { New = null } : change)],
-                    }
-                );
+        var isRefusedByAudit =
+            !areKept && access.Audit.IsStrict && order.Changes.Any(static change => change.Rules is not (null or ["off"]));
+        var (problem, isUnknown, epoch) = isRefusedByAudit
+            ? new OrderOutcome("The audit log cannot be written, so users can only be removed or disabled. Check this node's disk.")
+            : await changes.ChangeAsync(
+                // A removal must not require that the user exists, because a retry would find the user gone.
+                ready with
+                {
+                    Changes = [.. ready.Changes.Select(static change => change.Rules is null ? change with { New = null } : change)],
+                }
+            );
         var outcome =
             problem is null ? "done"
             : isUnknown ? "unknown"
@@ -219,7 +220,7 @@ internal sealed class ClusterAccess(
             + (isAudited ? "" : " The audit log cannot be written: the entry is queued in memory.");
     }
 
-    private async Task<ReadyOrder> ReadyAsync(UserOrder order, Topology topology, CancellationToken cancellationToken)
+    private async Task<ReadyOrder> PrepareOrderAsync(UserOrder order, Topology topology, CancellationToken cancellationToken)
     {
         if (order.Changes.Sum(static change => change.Rules?.Count(IsPassword) ?? 0) > PasswordsMax)
         {
@@ -229,7 +230,7 @@ internal sealed class ClusterAccess(
         var hashed = new List<UserChange>();
         foreach (var change in order.Changes)
         {
-            hashed.Add(change.Rules is null ? change : change with { Rules = await HashedAsync(change, topology) });
+            hashed.Add(change.Rules is null ? change : change with { Rules = await HashPasswordsAsync(change, topology) });
         }
 
         var ready = new ReadyOrder(hashed, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))))
@@ -240,7 +241,8 @@ internal sealed class ClusterAccess(
             NeedsKey = key => order.EndSessions && key?.Since <= topology.Epoch.Number,
         };
 
-        // The other members matter for the first user, and when no admin is left. A silent one would cost every change a second.
+        // Ask the other members for their tokens and authorities only for the first user, or if no admin would be left. Otherwise a silent
+        // member would delay every change by a second.
         if (!topology.Access.IsEnforced || !UserChanges.HasAdmin(UserChanges.Apply(topology, topology.Access, ready), ready.HasAuthority))
         {
             var all = await members.AskAllAsync(PeerRequest.AskAccess.Standing, cancellationToken);
@@ -257,8 +259,9 @@ internal sealed class ClusterAccess(
         };
     }
 
-    // A password that is removed may have come as a quick hash, from the file of a Redis server.
-    private static async Task<List<string>> HashedAsync(UserChange change, Topology topology)
+    // Replaces the passwords in a change's rules by their hashes. A password to be removed may be stored as a quick hash, if it came from
+    // the file of a Redis server.
+    private static async Task<List<string>> HashPasswordsAsync(UserChange change, Topology topology)
     {
         var rules = new List<string>();
         var known = topology.Access.Find(change.Name)?.Secrets ?? [];
@@ -281,14 +284,15 @@ internal sealed class ClusterAccess(
         return rules;
     }
 
-    // Asking a member tells it of the topology, and it fetches that. Returns those that do not have it in time.
+    // Spreads a new topology by polling the members: the question names the epoch, which makes them fetch it. Returns the members that do
+    // not have it in time.
     private async Task<List<string>> SpreadAsync(Epoch epoch)
     {
         var began = time.GetTimestamp();
         var all = await members.AskAllAsync(PeerRequest.AskAccess.Standing, CancellationToken.None);
-        while (all.Any(member => member.Standing?.HasReached(epoch) == false) && time.GetElapsedTime(began) < Spreading)
+        while (all.Any(member => member.Standing?.HasReached(epoch) == false) && time.GetElapsedTime(began) < SpreadTimeout)
         {
-            await Task.Delay(Spreading / 20, time);
+            await Task.Delay(SpreadTimeout / 20, time);
             var again = all.Where(member => member.Standing?.HasReached(epoch) == false).Select(static member => member.Node).ToList();
             all =
             [

@@ -6,8 +6,8 @@ using Toystore.Core.Placement;
 namespace Toystore.Node.Access;
 
 /// <summary>
-/// The users that a node judges by, for its endpoints. It exists before the node starts, and has no users until the node has a topology; no
-/// data can be reached before. Safe to call from any thread.
+/// The users against which a node's endpoints check clients. This object exists before the node starts, and has no users until the node has
+/// a topology. No data can be reached until then. Safe to call from any thread.
 /// </summary>
 /// <param name="audit">The audit log.</param>
 /// <param name="time">The clock.</param>
@@ -41,7 +41,7 @@ internal sealed class NodeAccess(AuditLog audit, TimeProvider time)
     /// <summary>True if an endpoint of this node has an authority for the certificates of clients.</summary>
     public bool TakesCertificates { get; set; }
 
-    /// <summary>Judges by the users of a topology from now on. To be called in order.</summary>
+    /// <summary>Uses the users of a topology from now on. To be called with the topologies in order.</summary>
     public void Follow(Topology topology)
     {
         Change(now =>
@@ -56,10 +56,10 @@ internal sealed class NodeAccess(AuditLog audit, TimeProvider time)
         _known.TrySetResult();
     }
 
-    /// <summary>Notes whether the users may be out of date (<see cref="AccessState.IsStale"/>). Returns true if that is news.</summary>
+    /// <summary>Notes whether the users may be out of date (<see cref="AccessState.IsStale"/>). Returns true if that has changed.</summary>
     public bool NoteStale(bool isStale) => Change(now => now.IsStale == isStale ? now : now with { IsStale = isStale });
 
-    /// <summary>Logs the commands that the scripts of a user were refused. The address of the client is not known here.</summary>
+    /// <summary>Logs the commands that were denied to a user's scripts. The address of the client is not known here.</summary>
     public void NoteRefusals(string user, List<ScriptRefusal> refusals)
     {
         foreach (var (right, reason, name) in refusals)
@@ -87,7 +87,7 @@ internal sealed class NodeAccess(AuditLog audit, TimeProvider time)
     }
 }
 
-/// <summary>The users that a node judges by at one moment.</summary>
+/// <summary>A snapshot of the users against which a node checks clients.</summary>
 /// <param name="Section">The users.</param>
 /// <param name="Cluster">The id of the cluster; <c>default</c> while the node has no topology.</param>
 /// <param name="IsStale">True if most members have not answered for longer than the node's options allow.</param>

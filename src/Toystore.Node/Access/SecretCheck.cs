@@ -8,28 +8,28 @@ using Toystore.Node.Runtime;
 namespace Toystore.Node.Access;
 
 /// <summary>
-/// Checks the secrets of users. A password takes 0.1 s, and HTTP sends it with every request. So passwords are derived one at a time, on
-/// another thread, and right ones are remembered for ten minutes under a key of this process. A name that no user has takes as long as
-/// any other. Generated secrets never wait. Safe to call from any thread.
+/// Checks the secrets of users. Hashing a password takes 0.1 s, and HTTP sends the password with every request. So passwords are hashed one
+/// at a time, on another thread, and correct ones are cached for ten minutes under a random key of this process. An unknown user name takes
+/// as long as a known one. Generated secrets need only a quick hash, and never wait. Safe to call from any thread.
 /// </summary>
 internal sealed class SecretCheck(TimeProvider time)
 {
-    /// <summary>The number of wrong passwords for one name that are looked at from one address in a second.</summary>
+    /// <summary>The number of wrong passwords per second, for one name from one address, after which no more are checked.</summary>
     public const int FailuresMax = 5;
 
     private const int WaitingMax = 64; // the last one waits some 6 s
     private const int WaitingOfAddressMax = 32; // many clients may be behind one proxy
     private const int EntriesMax = 4096;
-    private static readonly TimeSpan Remembered = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan RememberedFor = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     private readonly byte[] _key = RandomNumberGenerator.GetBytes(32);
     private readonly Lock _lock = new(); // guards all fields below
-    private readonly Dictionary<UInt128, (Task<string> Hash, long Since)> _derived = []; // under way, or right
-    private readonly Dictionary<(string Address, string Name), int> _failures = []; // in the second from _failuresSince on
-    private readonly List<string> _waiting = []; // the address of each derivation
+    private readonly Dictionary<UInt128, (Task<string> Hash, long Since)> _derived = []; // in progress, or of correct passwords
+    private readonly Dictionary<(string Address, string Name), int> _failures = []; // in the second after _failuresSince
+    private readonly List<string> _waitingAddresses = []; // the address of each derivation
     private long _failuresSince;
-    private Task _turn = Task.CompletedTask;
+    private Task _lastDerivation = Task.CompletedTask;
 
     /// <summary>Checks a secret.</summary>
     /// <param name="access">The users.</param>
@@ -47,24 +47,24 @@ internal sealed class SecretCheck(TimeProvider time)
     {
         var user = access.Find(name);
         var isGenerated = SecretHashes.LooksGenerated(secret.Span);
-        if (!isGenerated && FailuresOf(address, name, more: 0) >= FailuresMax)
+        if (!isGenerated && CountFailures(address, name, more: 0) >= FailuresMax)
         {
             return SecretVerdict.Busy;
         }
 
-        var found = user is { NeedsNoSecret: true } ? "" : Among(user, SecretHashes.Quick(secret.Span));
+        var found = user is { NeedsNoSecret: true } ? "" : FindMatchingHash(user, SecretHashes.Quick(secret.Span));
         if (found is null && !isGenerated && access.HasPasswords)
         {
             var recipes = user?.Secrets.Where(SecretHashes.IsDerived).Select(SecretHashes.RecipeOf).Distinct() ?? [];
             foreach (var recipe in recipes.DefaultIfEmpty(SecretHashes.RecipeFor(cluster, name)))
             {
                 var id = IdOf(recipe, secret.Span);
-                if (Begin(id, recipe, secret, address) is not { } deriving)
+                if (FindOrBeginDerivation(id, recipe, secret, address) is not { } deriving)
                 {
                     return SecretVerdict.Busy;
                 }
 
-                found = Among(user, await deriving);
+                found = FindMatchingHash(user, await deriving);
                 if (found is not null)
                 {
                     break;
@@ -81,7 +81,7 @@ internal sealed class SecretCheck(TimeProvider time)
 
         if (!isGenerated)
         {
-            FailuresOf(address, name, more: 1);
+            CountFailures(address, name, more: 1);
         }
 
         return default;
@@ -96,7 +96,7 @@ internal sealed class SecretCheck(TimeProvider time)
             : await OwnThread.RunAsync(() => SecretHashes.Derive(SecretHashes.RecipeFor(cluster, name), bytes));
     }
 
-    private static string? Among(User? user, string hash)
+    private static string? FindMatchingHash(User? user, string hash)
     {
         foreach (var own in user?.Secrets ?? [])
         {
@@ -112,19 +112,19 @@ internal sealed class SecretCheck(TimeProvider time)
     private UInt128 IdOf(string recipe, ReadOnlySpan<byte> secret) =>
         BitConverter.ToUInt128(HMACSHA256.HashData(_key, (byte[])[.. Encoding.ASCII.GetBytes(recipe), .. secret]));
 
-    // Returns the derivation of a password, which all share who ask at the same time; null if too many wait.
-    private Task<string>? Begin(UInt128 id, string recipe, ReadOnlyMemory<byte> secret, string address)
+    // Returns the task that hashes a password, which concurrent checks of the same password share; null if the queue is full.
+    private Task<string>? FindOrBeginDerivation(UInt128 id, string recipe, ReadOnlyMemory<byte> secret, string address)
     {
         lock (_lock)
         {
-            if (_derived.TryGetValue(id, out var known) && time.GetElapsedTime(known.Since) < Remembered)
+            if (_derived.TryGetValue(id, out var known) && time.GetElapsedTime(known.Since) < RememberedFor)
             {
                 return known.Hash;
             }
 
-            if (_waiting.Count >= WaitingMax || _waiting.Count(other => other == address) >= WaitingOfAddressMax)
+            if (_waitingAddresses.Count >= WaitingMax || _waitingAddresses.Count(other => other == address) >= WaitingOfAddressMax)
             {
-                return known.Hash; // a client that has logged in before is not kept out by those who guess
+                return known.Hash; // an expired entry still serves, so that password guessers cannot lock out a known client
             }
 
             if (_derived.Count >= EntriesMax)
@@ -132,9 +132,9 @@ internal sealed class SecretCheck(TimeProvider time)
                 _derived.Clear();
             }
 
-            _waiting.Add(address);
-            var hash = DeriveAsync(_turn, recipe, secret.ToArray(), address);
-            _turn = hash;
+            _waitingAddresses.Add(address);
+            var hash = DeriveAsync(_lastDerivation, recipe, secret.ToArray(), address);
+            _lastDerivation = hash;
             _derived[id] = (hash, time.GetTimestamp());
             return hash;
         }
@@ -151,7 +151,7 @@ internal sealed class SecretCheck(TimeProvider time)
         {
             lock (_lock)
             {
-                _waiting.Remove(address);
+                _waitingAddresses.Remove(address);
             }
         }
     }
@@ -164,7 +164,8 @@ internal sealed class SecretCheck(TimeProvider time)
         }
     }
 
-    private int FailuresOf(string address, string name, int more)
+    // Adds `more` to this second's failures of a name from an address, and returns the total.
+    private int CountFailures(string address, string name, int more)
     {
         lock (_lock)
         {
@@ -190,7 +191,7 @@ internal sealed class SecretCheck(TimeProvider time)
 /// <param name="Hash">The hash that it has matched; empty for a user who needs no secret.</param>
 internal readonly record struct SecretVerdict(User? User, string Hash)
 {
-    /// <summary>The result for a secret that was not looked at, since too many wait, or were wrong.</summary>
+    /// <summary>The result for a secret that was not checked, because too many checks are queued or have failed.</summary>
     public static readonly SecretVerdict Busy = new() { IsBusy = true };
 
     /// <summary>True for <see cref="Busy"/>.</summary>

@@ -6,8 +6,9 @@ using Toystore.Node.Changes;
 namespace Toystore.Node.Access;
 
 /// <summary>
-/// Has changes of users agreed on. Each is a function of the newest topology, so two operators at once lose nothing. Orders that wait
-/// together become one document, and all documents in a row share one note of the history, which names no user.
+/// Gets the cluster to agree on changes of users, which are stored in the topology. Each order (a list of changes) is applied to the newest
+/// topology, so concurrent operators lose nothing. Orders that wait together become one new topology, and consecutive such topologies share
+/// one entry in the history, which names no user.
 /// </summary>
 internal sealed class UserChanges(TopologyAgreement agreement, TimeProvider time)
 {
@@ -23,7 +24,9 @@ internal sealed class UserChanges(TopologyAgreement agreement, TimeProvider time
     private List<Waiting> _waiting = [];
     private bool _isWorking;
 
-    /// <summary>Returns the section that an order makes of a topology's. Pure, but for a new key of sessions.</summary>
+    /// <summary>
+    /// Applies an order to a topology's users and roles, and returns the result. Pure, except that it may draw a new session key.
+    /// </summary>
     /// <exception cref="RuleException">The order is invalid, or is refused.</exception>
     public static AccessSection Apply(Topology topology, AccessSection access, ReadyOrder order)
     {
@@ -47,7 +50,8 @@ internal sealed class UserChanges(TopologyAgreement agreement, TimeProvider time
             );
         }
 
-        return order.Changes.Count == 0 || order.Force || order.HasToken || !next.IsEnforced || HasAdmin(next, order.HasAuthority)
+        var needsAdmin = order.Changes.Count > 0 && !order.Force && !order.HasToken && next.IsEnforced;
+        return !needsAdmin || HasAdmin(next, order.HasAuthority)
             ? next
             : throw new RuleException(
                 "Nobody could change users afterwards: no user who can log in would have the right acl|setuser, and no member that answers has a token. Add an admin first (`toystore user add NAME --role admin`), or use --force. "
@@ -63,7 +67,7 @@ internal sealed class UserChanges(TopologyAgreement agreement, TimeProvider time
     public static bool HasAdmin(AccessSection access, bool hasAuthority) =>
         access.Users.Any(user => user.CanLogIn(hasAuthority) && access.PermitOf(user).May(SetUser));
 
-    /// <summary>Has an order agreed on.</summary>
+    /// <summary>Queues an order, and returns its outcome once the cluster has agreed on it or the attempt has failed.</summary>
     public Task<OrderOutcome> ChangeAsync(ReadyOrder order)
     {
         var waiting = new Waiting(order);
@@ -89,7 +93,8 @@ internal sealed class UserChanges(TopologyAgreement agreement, TimeProvider time
 
     private static void RequirePresence(AccessSection access, UserChange change, ReadyOrder order)
     {
-        // A user with this order's own birth is what an earlier attempt has left.
+        // User.Birth is a random number of the order that created the user. If it is this order's, an earlier attempt created the user,
+        // which is no conflict.
         var present = (change.Role ? access.Roles : access.Users).FirstOrDefault(user => user.Name == change.Name);
         if (change.New == true && present is not null && present.Birth != order.Birth)
         {
@@ -210,6 +215,6 @@ internal sealed record ReadyOrder(IReadOnlyList<UserChange> Changes, ulong Birth
     /// <summary>True if all members are known to require TLS.</summary>
     public bool IsPrivate { get; init; }
 
-    /// <summary>The test whether a key of sessions has to be replaced.</summary>
+    /// <summary>The function that returns true if a session key has to be replaced.</summary>
     public Func<SessionKey?, bool> NeedsKey { get; init; } = static _ => false;
 }

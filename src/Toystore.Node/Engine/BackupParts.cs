@@ -5,15 +5,15 @@ using Toystore.Node.Backup;
 
 namespace Toystore.Node;
 
-/// <summary>A node's interface for backups and restores, whether it runs or not, with its schedule.</summary>
+/// <summary>A node's interface for backups and restores, and its backup schedule. Exists even while the node is not running.</summary>
 /// <param name="engine">The function that returns the engine; null while the node takes no requests.</param>
-/// <param name="problem">The function that says why it takes none.</param>
+/// <param name="problem">The function that says why the node takes no requests.</param>
 /// <param name="time">The clock.</param>
 internal sealed class BackupParts(Func<NodeEngine?> engine, Func<string> problem, TimeProvider time) : IClusterBackup
 {
     private static readonly TimeSpan BetweenAuditLines = TimeSpan.FromMinutes(1);
 
-    private readonly ConcurrentDictionary<string, long> _audited = new();
+    private readonly ConcurrentDictionary<string, long> _lastAudited = new(); // the timestamp of each activity's last audit line
     private BackupSchedule? _schedule;
 
     /// <inheritdoc cref="BackupSchedule.Age"/>
@@ -44,10 +44,10 @@ internal sealed class BackupParts(Func<NodeEngine?> engine, Func<string> problem
 
     /// <summary>True once a minute for each activity: a backup has hundreds of calls, which make one line in the audit log.</summary>
     public bool IsToBeAudited(string activity) =>
-        !_audited.TryGetValue(activity, out var last) || time.GetElapsedTime(last) >= BetweenAuditLines;
+        !_lastAudited.TryGetValue(activity, out var last) || time.GetElapsedTime(last) >= BetweenAuditLines;
 
     /// <summary>Notes that an activity has its line in the audit log.</summary>
-    public void NoteAudited(string activity) => _audited[activity] = time.GetTimestamp();
+    public void NoteAudited(string activity) => _lastAudited[activity] = time.GetTimestamp();
 
     /// <inheritdoc/>
     public async Task<BackupState> BackupStateAsync(CancellationToken cancellationToken) =>

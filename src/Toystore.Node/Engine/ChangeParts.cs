@@ -68,8 +68,9 @@ internal sealed class ChangeParts
         );
     }
 
-    // Reports under the settled topology, which exchanges follow, too. What this node knows under a later topology counts once its reports
-    // name that one.
+    // Builds this node's progress report on moving slots (its "standing"). A leaving node that has handed everything over also stops
+    // accepting jobs here. The report uses the settled topology, as anti-entropy does, so what this node knows under a later topology
+    // counts only once that topology has settled.
     private RoundsAnswer.Standing ReportAndCloseIfEmptied()
     {
         var settled = Succession.Settled;

@@ -7,7 +7,8 @@ using Toystore.Node.Copies;
 namespace Toystore.Node;
 
 /// <summary>
-/// The parts that hold a node's data, wired together: its copies, its hints, the source of its dots, and the records about its disk.
+/// The parts that hold a node's data, wired together: its copies, its hints, the source of its dots (the identities of writes), and the
+/// records by which it detects that its disk has lost data.
 /// </summary>
 internal sealed class CopyParts
 {
@@ -71,6 +72,8 @@ internal sealed class CopyParts
         };
         Replica.Holds.IsBeingWritten = Replica.IsBeingWritten;
         Replica.HintStore = Hints;
+
+        // A stand-in that used to own a slot may still have a copy of the key, and its writes must build on that copy.
         Hints.Former = async key =>
             basis.Cluster.Now.Whole.PositionOfSelf(Slot.Of(key)) < 0
             && (!seams.Store.Trees.IsReady(Slot.Of(key)) || seams.Store.Trees.KeysOf(Slot.Of(key)) > 0)
@@ -80,18 +83,25 @@ internal sealed class CopyParts
 
     public DotMint Mint { get; }
 
+    /// <summary>The clock reading up to which this node refuses new writes, so that floors can rise.</summary>
     public Marks Marks { get; }
 
+    /// <summary>The slots that have tombstones or expiring values to sweep.</summary>
     public UntidySlots Untidy { get; }
 
+    /// <summary>The floor of each slot: the clock reading up to which every owner has all of its writes.</summary>
     public SlotFloors Floors { get; }
 
+    /// <summary>The slots that this node knows, meaning that it has lost none of their data.</summary>
     public KnownSlots Known { get; }
 
+    /// <summary>The members with which this node has yet to compare its disk after a restart.</summary>
     public DiskCheck Check { get; }
 
+    /// <summary>The disk's record of the processes that used it, which reveals lost writes and rollbacks.</summary>
     public DiskLife Life { get; }
 
+    /// <summary>This node's memory of the other members' disks.</summary>
     public MetMembers Met { get; }
 
     public VoteLog Votes { get; }
@@ -106,10 +116,13 @@ internal sealed class CopyParts
 
     public HintPace HintPace { get; }
 
-    /// <summary>Reads the disk's records about itself. The floors come last: no key is read before they are there.</summary>
+    /// <summary>
+    /// Loads the node's metadata from the disk, and records any loss of data that it reveals. The floors come last, because reads of keys
+    /// wait for them.
+    /// </summary>
     public async Task LoadAsync(CancellationToken cancellationToken)
     {
-        var lost = await Life.LoadAsync(cancellationToken);
+        var diskLossReason = await Life.LoadAsync(cancellationToken);
         await Known.LoadAsync(cancellationToken);
         await Met.LoadAsync(cancellationToken);
         if (Known.IsNew)
@@ -119,7 +132,8 @@ internal sealed class CopyParts
 
         if (Known.IsNew && Met.HadMetAnyone)
         {
-            // A founder takes writes once it has met another, which is before it notes the founding. It may have been killed in between.
+            // A founder accepts writes once it has met another member, which is before it records the founding. If it was killed in
+            // between, its disk looks new but may have keys.
             await Life.LookForKeysAsync();
         }
 
@@ -129,22 +143,22 @@ internal sealed class CopyParts
             Copies.Log.OlderShard(_seams.Log);
         }
 
-        var lostRecords = _seams.Loss?.Why ?? (hasOlderShard ? "the log of a shard has lost its end" : null);
-        var isLossKnown = lostRecords is not null && await Known.LoseAllAsync(lostRecords);
+        var recordLossReason = _seams.Loss?.Why ?? (hasOlderShard ? "the log of a shard has lost its end" : null);
+        var isLossRecorded = recordLossReason is not null && await Known.LoseAllAsync(recordLossReason);
 
-        if (lost is not null && await Known.LoseAllAsync(lost))
+        if (diskLossReason is not null && await Known.LoseAllAsync(diskLossReason))
         {
-            // Only once the loss is on the disk: otherwise the next process would not notice it.
+            // Forget the unsynced writes only after the loss is recorded on the disk, or the next process would not notice the loss.
             await Life.ForgetUnsyncedAsync();
         }
 
         await Votes.LoadAsync(() => Known.LoseAllAsync("a promise or a vote is damaged"), cancellationToken);
         Replica.Holds.Load(_cluster.Now);
-        if (lostRecords is null)
+        if (recordLossReason is null)
         {
             await Floors.LoadAsync(cancellationToken);
         }
-        else if (await Floors.DiscardAsync(isLossKnown))
+        else if (await Floors.DiscardAsync(isLossRecorded))
         {
             _seams.Loss?.Noted();
         }

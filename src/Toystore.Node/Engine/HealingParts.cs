@@ -5,15 +5,18 @@ using Toystore.Node.Requests;
 
 namespace Toystore.Node;
 
-/// <summary>The parts that keep a node's copies like those of the other owners, wired together.</summary>
+/// <summary>
+/// The parts that keep a node's copies in sync with the other owners, wired together: anti-entropy ("exchanges"), hint delivery, disk
+/// scrubbing, repair of damaged records, and the sweeping of tombstones.
+/// </summary>
 internal sealed class HealingParts
 {
     private const int SweepsAfterTurns = 5; // in units of HealingTiming.Soon: by then the other owners have heard of a floor
 
     /// <param name="basis">The basis of all parts of the node.</param>
-    /// <param name="copies">The data that are kept alike.</param>
+    /// <param name="copies">The data to keep in sync.</param>
     /// <param name="requests">The parts that serve requests, which also restore keys.</param>
-    /// <param name="links">The other nodes, whatever membership says of them: no client waits for these calls.</param>
+    /// <param name="links">The other nodes, even if declared dead: no client waits for these calls.</param>
     /// <param name="peers">The other nodes, with membership's verdicts on them.</param>
     public HealingParts(NodeBasis basis, CopyParts copies, RequestParts requests, IPeers links, IPeers peers)
     {
@@ -172,10 +175,12 @@ internal sealed class HealingParts
     /// <summary>The results of the exchanges.</summary>
     public ExchangeResults Results { get; }
 
+    /// <summary>Runs one anti-entropy exchange with another owner.</summary>
     public ExchangeClient Run { get; }
 
     public ExchangeLoop Exchanges { get; }
 
+    /// <summary>The data that this node still has of slots that it no longer owns.</summary>
     public FormerCopies Former { get; }
 
     /// <summary>The operators' interface to the repairs.</summary>

@@ -14,6 +14,10 @@ using Toystore.Node.Watching;
 namespace Toystore.Node;
 
 /// <summary>The parts that run jobs and store collections, wired together.</summary>
+/// <remarks>
+/// A job is a command, script or transaction that runs at the leader of its slot. A round is a batch of jobs that the leader runs and
+/// commits together. A ballot is the leader's right to do so, which a majority has promised.
+/// </remarks>
 internal sealed class JobParts
 {
     private readonly ReplacedElements _replaced;
@@ -59,7 +63,8 @@ internal sealed class JobParts
         var keyspaceLimits = new KeyspaceLimits((int)basis.Limits.ValueBytesMax, MemoryBudgets.OfProcess.Collections);
         var snapshots = new SlotSnapshots(keyspaceLimits.CollectionBytesMax, basis.Random, seams.Time);
 
-        // The queues start rounds, whose ballots in turn need the queues.
+        // The dependency is circular: the queues start rounds, and the rounds' ballots need the queues. So the lambdas capture `leader`
+        // before it is assigned. The first lambda links step 3 of an INCR (WorkQueues.Add) to step 4 (Round.Run).
         LeaderParts leader = null!;
         var queues = new WorkQueues(
             work => Round.Run(leader.RoundServices, work),
@@ -272,7 +277,7 @@ internal sealed class JobParts
             parts.Time,
             isReady
         );
-        copies.Replica.Applied += Follow;
+        copies.Replica.Applied += NoteApplied;
         if (seams.Meter is { } meter)
         {
             Voting.Metrics.Publish(meter, () => Leader.Borrowed);
@@ -331,12 +336,15 @@ internal sealed class JobParts
     /// <summary>Runs the commands of this node's clients.</summary>
     public CommandRouter Commands { get; }
 
-    private void Follow(in AppliedChange change)
+    // Reacts to a change of a local record. A head is the record under a collection's own key. It contains the packed elements; every other
+    // element has a record of its own.
+    private void NoteApplied(in AppliedChange change)
     {
         if (change.HadHead || change.HasHead)
         {
             Leader.Wake(change.Key);
-            if (change.HasSiblings || !(change.HasHead || change.WasWhollyPacked))
+            var mayLeaveElementRecords = !change.HasHead && !change.WasWhollyPacked;
+            if (change.HasSiblings || mayLeaveElementRecords)
             {
                 Tidier.Note(change.Key);
             }

@@ -12,7 +12,7 @@ using Toystore.Node.Watching;
 
 namespace Toystore.Node;
 
-/// <summary>The parts that a leader's rounds work with.</summary>
+/// <summary>The parts that a leader needs for its rounds, the batches of jobs that it runs and commits together.</summary>
 internal sealed record LeaderParts(
     CoordinationParts Coordination,
     KeyReader KeyReader,
@@ -27,7 +27,7 @@ internal sealed record LeaderParts(
     /// <summary>The ballots that this node holds.</summary>
     public required Leads Leads { get; init; }
 
-    /// <summary>The ways to get a ballot.</summary>
+    /// <summary>Acquires ballots: the right to run a slot's jobs.</summary>
     public required LeadClaims Claims { get; init; }
 
     /// <summary>The long polls of blocked clients.</summary>
@@ -51,7 +51,7 @@ internal sealed record LeaderParts(
     /// <inheritdoc cref="PackingLimits"/>
     public required PackingLimits Packing { get; init; }
 
-    /// <summary>The action that logs the commands which the scripts of a user were refused.</summary>
+    /// <summary>The action that logs the commands that were denied to a user's scripts.</summary>
     public required Action<string, List<ScriptRefusal>> Refused { get; init; }
 
     /// <summary>The streams that carry the events of commands to keyspace notifications.</summary>
@@ -73,7 +73,7 @@ internal sealed record LeaderParts(
     public required Func<string?, string, ValueTask<bool>> AuditAsync { get; init; }
 
     /// <summary>
-    /// The bound of the work that changes large strings, each of which is in memory several times on its way to the disks.
+    /// Limits concurrent changes of large strings, because each string is in memory several times on its way to the disks.
     /// </summary>
     public required Turnstile LargeWrites { get; init; }
 

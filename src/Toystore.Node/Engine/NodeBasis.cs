@@ -30,7 +30,7 @@ internal sealed class NodeBasis(NodeSetup setup, ToystoreOptions options, NodeSe
     /// <summary>The timers that wake callers at their deadlines.</summary>
     public TimerWheel Wheel { get; } = new(seams.Time);
 
-    /// <summary>The source of random numbers, for all that run on many threads.</summary>
+    /// <summary>The thread-safe source of random numbers.</summary>
     public NodeRandom Random { get; } = new(seams.Random);
 
     public NodeCounters Counters { get; } = new();

@@ -23,7 +23,8 @@ using Toystore.Storage;
 namespace Toystore.Node;
 
 /// <summary>
-/// One running node between its seams: everything except the code that opens sockets and disks. To be started once and stopped once.
+/// The logic of one running node: everything except the code that opens sockets and disks, which it reaches through <see
+/// cref="NodeSeams"/>. To be started once and stopped once.
 /// </summary>
 internal sealed class NodeEngine : IAsyncDisposable
 {
@@ -163,7 +164,7 @@ internal sealed class NodeEngine : IAsyncDisposable
     /// <summary>The parts that requests work with.</summary>
     public CoordinationParts Coordination => _requests.Coordination;
 
-    /// <summary>The ways in which this node gets ballots.</summary>
+    /// <summary>Acquires ballots: the right to run a slot's jobs.</summary>
     public LeadClaims Claims => _jobs.Claims;
 
     /// <summary>The applications' interface to the cluster.</summary>
@@ -245,7 +246,7 @@ internal sealed class NodeEngine : IAsyncDisposable
     /// <summary>The membership protocol; null for a node that judges others by its links alone.</summary>
     public MembershipLoop? Membership { get; }
 
-    /// <summary>The floors of this node's slots.</summary>
+    /// <summary>The floors of this node's slots: the clock readings up to which every owner has all writes.</summary>
     public SlotFloors Floors => _copies.Floors;
 
     /// <summary>This node's promises and votes.</summary>
@@ -254,7 +255,7 @@ internal sealed class NodeEngine : IAsyncDisposable
     /// <summary>This node's mark, up to which it refuses new writes.</summary>
     public Marks Marks => _copies.Marks;
 
-    /// <summary>The slots that this node knows.</summary>
+    /// <summary>The slots that this node knows, meaning that it has lost none of their data.</summary>
     public KnownSlots Known => _copies.Known;
 
     /// <inheritdoc cref="DiskCheck.IsUnverified"/>
@@ -304,13 +305,13 @@ internal sealed class NodeEngine : IAsyncDisposable
     /// <summary>Returns the length of a key's record, in bytes; 0 if it is small, or was not read here lately.</summary>
     public int BytesOf(Key key) => _copies.Replica.Large.BytesOf(key);
 
-    /// <summary>The holds and notices on the keys of this node.</summary>
+    /// <summary>The keys that rounds have locked here (holds), and those on which plain writes are announced (notices).</summary>
     public HeldKeys Holds => _copies.Replica.Holds;
 
     /// <summary>True if a member has stopped answering the jobs that this node sends it.</summary>
     public bool IsSilentLeader(NodeId member) => _requests.Coordination.Leaders.IsSilent(member);
 
-    /// <summary>Returns the number of healing's questions to a member that wait for an answer.</summary>
+    /// <summary>Returns the number of anti-entropy calls to a member that wait for an answer.</summary>
     public int HealingCallsTo(NodeId other) => _healing.Run.CallsTo(other);
 
     /// <summary>
@@ -346,9 +347,9 @@ internal sealed class NodeEngine : IAsyncDisposable
     }
 
     /// <summary>
-    /// Starts to take requests, once the cluster is at the newest level. Until <paramref name="awaitRaise"/> ends, the node only greets the
-    /// members, takes part in membership and reports its status, so its old release can still open its disk. Neither a disk nor a
-    /// member that does not answer delays the start for long.
+    /// Starts to take requests, once the cluster has been raised to the newest level. Until <paramref name="awaitRaise"/> ends, the node
+    /// only greets the members, takes part in membership and reports its status, so that its old release can still open its disk. A slow
+    /// disk or a silent member delays the start only briefly.
     /// </summary>
     public async Task StartAsync(Func<Task> awaitRaise, CancellationToken cancellationToken)
     {
@@ -361,9 +362,9 @@ internal sealed class NodeEngine : IAsyncDisposable
         _loading = _copies.LoadAsync(_stopping.Token);
         await EndsBeforeAsync(Floors.Loaded, JoinTimeout);
         await _seams.Network.StartAsync(_olderDiskGate.Around(_service, _copies.Check), cancellationToken);
-        var isGated = Snapshot.AwaitsRaise;
-        IBackgroundJob[] beforeRaise = isGated ? [_clockMonitor, _healing.Exchanges] : [];
-        if (isGated)
+        var mustAwaitRaise = Snapshot.AwaitsRaise;
+        IBackgroundJob[] beforeRaise = mustAwaitRaise ? [_clockMonitor, _healing.Exchanges] : [];
+        if (mustAwaitRaise)
         {
             Array.ForEach(beforeRaise, static job => job.Start());
             await JoinMembersAsync(cancellationToken);
@@ -377,9 +378,9 @@ internal sealed class NodeEngine : IAsyncDisposable
 
         await EndsBeforeAsync(_healing.Exchanges.Introduced, GreetTimeout);
         Introductions.Open();
-        _healing.Delivery.Start(); // a node that may have forgotten something gives nothing to others
+        _healing.Delivery.Start(); // only after the greetings: a node that may have lost data must deliver no hints
         await EndsBeforeAsync(_healing.Delivery.Loaded, JoinTimeout);
-        if (!isGated)
+        if (!mustAwaitRaise)
         {
             await JoinMembersAsync(cancellationToken);
         }
@@ -391,7 +392,7 @@ internal sealed class NodeEngine : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _eviction.Evictor.Stop();
-        await UntilAsync(() => Underway == 0, RequestsTimeout);
+        await PollUntilAsync(() => Underway == 0, RequestsTimeout);
         _operators.Samples?.Dispose();
         if (Membership is not null)
         {
@@ -399,8 +400,9 @@ internal sealed class NodeEngine : IAsyncDisposable
             await Membership.DisposeAsync();
         }
 
-        await UntilAsync(() => _requests.Coordination.Followers.AreIdle, 2 * _basis.Limits.Timeout); // unanswered writes become hints
-        await UntilAsync(() => !Coordination.Hints.AnyWait, _basis.Limits.Timeout);
+        // Unanswered writes to other owners become hints. Wait for that, and then for those hints to be stored.
+        await PollUntilAsync(() => _requests.Coordination.Followers.AreIdle, 2 * _basis.Limits.Timeout);
+        await PollUntilAsync(() => !Coordination.Hints.AnyWait, _basis.Limits.Timeout);
         _stopping.Cancel();
         await _loading;
         await _healing.Delivery.DisposeAsync();
@@ -426,7 +428,7 @@ internal sealed class NodeEngine : IAsyncDisposable
         }
     }
 
-    // A member that refuses only this node's connections stays alive for membership.
+    // Asks membership too, because a member that refuses only this node's connections is still alive.
     private bool IsDown(NodeId member) =>
         Peers.Health(member).State == PeerState.Refusing && Membership?.VerdictOf(member) is not { State: MemberState.Alive };
 
@@ -440,12 +442,12 @@ internal sealed class NodeEngine : IAsyncDisposable
     {
         var handover = Coordination.Handover;
         handover.Close();
-        await UntilAsync(() => handover.Underway == 0, _basis.Limits.Timeout);
+        await PollUntilAsync(() => handover.Underway == 0, _basis.Limits.Timeout);
         handover.End();
         await EndsBeforeAsync(membership.LeaveAsync(), FarewellTimeout);
     }
 
-    private async Task UntilAsync(Func<bool> isReached, TimeSpan waitTimeout)
+    private async Task PollUntilAsync(Func<bool> isReached, TimeSpan waitTimeout)
     {
         var deadline = Deadline.After(waitTimeout, _seams.Time);
         while (!isReached() && !deadline.HasPassed(_seams.Time))

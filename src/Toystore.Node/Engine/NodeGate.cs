@@ -7,8 +7,9 @@ using Toystore.Node.Peers.Messages;
 namespace Toystore.Node;
 
 /// <summary>
-/// The network of a node, which listens before there is an engine. Calls about the topology's register go to <see
-/// cref="TopologyAgreement"/>, and all others to the engine, as soon as it takes them.
+/// Lets a node listen before it has an engine: the engine needs a topology, and agreeing on a topology needs the network. Calls about the
+/// topology's register (the value that the acceptors agree on) go to <see cref="TopologyAgreement"/>, and all others to the engine once it
+/// has started.
 /// </summary>
 /// <param name="network">The network that listens.</param>
 /// <param name="agreement">The part of this node that answers for the register.</param>
@@ -49,8 +50,8 @@ internal sealed class NodeGate(IPeerNetwork network, TopologyAgreement agreement
             {
                 PeerRequest.HowAreYou => new PeerReply.Status(waiting()),
                 PeerRequest.AskHistory(var last) when memory is not null => new PeerReply.History(memory.Of(last)),
-                { SpanName: not null } when agreement.HasLostDisk => PeerReply.Unreachable.LostDisk, // to a request for a client
-                _ => PeerReply.Overloaded.Instance, // not done, but soon it may be possible
+                { SpanName: not null } when agreement.HasLostDisk => PeerReply.Unreachable.LostDisk, // a request made for a client
+                _ => PeerReply.Overloaded.Instance, // nothing was done, and a retry may succeed soon
             }
         );
 

@@ -8,8 +8,8 @@ using Toystore.Node.Runtime;
 namespace Toystore.Node;
 
 /// <summary>
-/// One process of a node: it runs the topology's register from the start, and the engine as soon as there is a topology. To be started once
-/// and stopped once; disposing of it disposes of its seams, too.
+/// One process of a node: it takes part in the agreement on the topology from the start, and runs the engine as soon as there is a
+/// topology. To be started once and stopped once; disposing of it disposes of its seams, too.
 /// </summary>
 internal sealed class NodeLifetime : IAsyncDisposable
 {
@@ -22,7 +22,7 @@ internal sealed class NodeLifetime : IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
     private volatile NodeEngine? _engine;
     private volatile string? _departure;
-    private volatile bool _hasMetGate;
+    private volatile bool _hasReachedRaiseWait;
     private Task _up = Task.CompletedTask;
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _isClosing; // 1 once closing has begun
@@ -83,7 +83,7 @@ internal sealed class NodeLifetime : IAsyncDisposable
     public NodeEngine? Engine => _engine;
 
     /// <summary>The status of the cluster; null until the engine takes requests, or waits for the cluster to be raised.</summary>
-    public IClusterView? View => _up.IsCompletedSuccessfully || _hasMetGate ? _engine?.View : null;
+    public IClusterView? View => _up.IsCompletedSuccessfully || _hasReachedRaiseWait ? _engine?.View : null;
 
     /// <summary>The reason why the node waits for a topology, or for the raise of its level; null if it does not.</summary>
     public string? Problem => Agreement.Problem ?? _raise.Problem;
@@ -144,7 +144,7 @@ internal sealed class NodeLifetime : IAsyncDisposable
         }
         catch (Exception)
         {
-            // callers that wait for Up have heard of it
+            // callers that await Up get this exception
         }
 
         await _raise.Ended;
@@ -181,7 +181,7 @@ internal sealed class NodeLifetime : IAsyncDisposable
     // operators stay open, and say why.
     private async Task StandDownAsync()
     {
-        await Task.Yield(); // the caller's answer waits for this method, and closing the network waits for that answer
+        await Task.Yield(); // avoids a deadlock: closing the network waits for the caller's reply, which waits for this method
         _seams.Departed?.Invoke();
         await CloseAsync();
     }
@@ -199,12 +199,12 @@ internal sealed class NodeLifetime : IAsyncDisposable
         Follow(Agreement.Edition!.Topology);
         engine.HeardOf = Agreement.HeardOf;
         engine.Drive(Agreement.ChangeAsync, _options.RemoveAfter);
-        var mayVote = VoteAsync(engine);
+        var mayVote = AllowVotingAfterGreetingsAsync(engine);
         await engine.StartAsync(AwaitRaiseAsync, _stopping.Token);
 
         Task AwaitRaiseAsync()
         {
-            _hasMetGate = true;
+            _hasReachedRaiseWait = true;
             return _raise.WaitAsync(topology.Level.Number, mayVote, _stopping.Token);
         }
     }
@@ -217,8 +217,9 @@ internal sealed class NodeLifetime : IAsyncDisposable
             Settings = _options.SharedValues(),
         };
 
-    // If the disk has gone back to an older state, it has forgotten its promises, and only other members can tell.
-    private async Task VoteAsync(NodeEngine engine)
+    // Keeps the acceptor from voting until the members have been greeted. A disk that was rolled back has forgotten its promises, and only
+    // other members can detect that.
+    private async Task AllowVotingAfterGreetingsAsync(NodeEngine engine)
     {
         await engine.Introductions.Greeted;
         Agreement.Acceptor.MayVote = true;

@@ -64,7 +64,8 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     public MoveTiming Moves { get; init; } = new();
 
     /// <summary>
-    /// Reads the edition in a decree. Each node does so by itself; where many nodes share a thread, one may do it for all of them.
+    /// Decodes the edition (a topology with its history) in an agreed decree. By default each node decodes its own; nodes that share a
+    /// thread may share the result.
     /// </summary>
     public Func<Decree, Func<Edition?>, Edition?> Reads { get; init; } = static (_, read) => read();
 
@@ -80,11 +81,11 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     /// <summary>The id of the disk, which its acceptor has drawn; null for a node without one.</summary>
     public DiskId? Disk { get; init; }
 
-    /// <summary>The id of this start of the machine: what was not synced under another one may be lost.</summary>
+    /// <summary>The id of this boot of the machine. Writes that were not synced during an earlier boot may be lost.</summary>
     public Guid Boot { get; init; } = MachineBoot.Id;
 
     /// <summary>
-    /// The memory for messages to <see cref="Log"/>; null if nobody will ask for them: then there are no samples either.
+    /// The recent messages to <see cref="Log"/>; null if nobody will ask for them, in which case the load is not sampled either.
     /// </summary>
     public RecentEvents? Events { get; init; }
 
@@ -172,7 +173,7 @@ internal sealed record NodeSeams(IStore Store, IPeerNetwork Network, TimeProvide
     /// <summary>Called when the running node learns that it has left the cluster, or was removed.</summary>
     public Action? Departed { get; init; }
 
-    /// <summary>The users that this node's endpoints judge by; null for a node that has no endpoints.</summary>
+    /// <summary>The users against which this node's endpoints check clients; null for a node that has no endpoints.</summary>
     public NodeAccess? Access { get; init; }
 
     /// <summary>Returns the processor time and memory that the node's process uses.</summary>

@@ -89,7 +89,9 @@ internal sealed class OperatorParts
         : _copies.Marks.TakesNew ? null
         : "The node has just started, and refuses writes until it has heard from another member.";
 
-    /// <summary>Returns the part of a status that needs no engine. <paramref name="problem"/> is asked if the store has none.</summary>
+    /// <summary>
+    /// Returns the part of a status that needs no engine. Calls <paramref name="problem"/> only if the store reports no problem.
+    /// </summary>
     public static NodeStatus BaseStatus(NodeSeams seams, ToystoreOptions options, long start, NodeCounters counters, Func<string?> problem)
     {
         var state = seams.Store.State;
@@ -160,7 +162,7 @@ internal sealed class OperatorParts
 
     private VitalCounts CountVitals(JobParts jobs)
     {
-        // The floors of an idle node may rest for good, so they count only while data waits for them.
+        // The floors of an idle node may never rise, so the lowest one is reported only while there is data that waits to be swept.
         var (all, atHub) = jobs.Leader.Jobs;
         return new VitalCounts(jobs.Reloads.Bytes, all, atHub, _copies.Untidy.AnyAt(_copies.Mint.Reading) ? LowestFloor() : null);
     }
@@ -171,7 +173,7 @@ internal sealed class OperatorParts
         foreach (var slot in _basis.Cluster.Now.Whole.Ring.SlotsOf(_basis.Self))
         {
             var floor = _copies.Floors[slot];
-            if (!(lowest < floor))
+            if (lowest is null || floor < lowest)
             {
                 lowest = floor;
             }

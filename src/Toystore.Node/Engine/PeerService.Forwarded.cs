@@ -12,16 +12,22 @@ namespace Toystore.Node;
 /// <content>Coordinates or leads the requests that other nodes forward.</content>
 internal sealed partial class PeerService
 {
-    // True if another node could lead in this one's place. None can for the only owner of a slot.
-    private static bool IsForLeader(ClusterSnapshot snapshot, PeerRequest request) =>
-        request is PeerRequest.ToLeader or PeerRequest.Votes { Kind: VoteKind.Yield }
-        || (
+    // True for a request that asks this node to act as a leader, and that another node could serve instead. No other node can if slots
+    // have only one owner.
+    private static bool IsForLeader(ClusterSnapshot snapshot, PeerRequest request)
+    {
+        if (request is PeerRequest.ToLeader or PeerRequest.Votes { Kind: VoteKind.Yield })
+        {
+            return true;
+        }
+
+        var needsLeader =
             request
-                is PeerRequest.RunJobs
-                    or PeerRequest.CoordinateWrite { Options.DependsOnValue: true }
-                    or PeerRequest.Votes { Kind: VoteKind.Lend }
-            && snapshot.Topology.Quorums.Copies > 1
-        );
+            is PeerRequest.RunJobs
+                or PeerRequest.CoordinateWrite { Options.DependsOnValue: true }
+                or PeerRequest.Votes { Kind: VoteKind.Lend };
+        return needsLeader && snapshot.Topology.Quorums.Copies > 1;
+    }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<PeerReply> AnswerForwardedAsync(ClusterSnapshot snapshot, PeerCall call, CancellationToken cancellationToken)
@@ -34,6 +40,8 @@ internal sealed partial class PeerService
                 return PeerReply.Overloaded.Instance;
             }
 
+            // This node is stopping. It refuses an atomic operation only after those in progress have ended, so that the next leader does
+            // not overlap with them.
             await handover.Over;
             return new PeerReply.Written(Handover.Stopping);
         }
@@ -63,7 +71,7 @@ internal sealed partial class PeerService
     private ValueTask<PeerReply> VoteAsync(PeerRequest.Votes request)
     {
         GatheredWrites.AreForPeer = true;
-        var answering = jobs.Voting.Voter.AnswerAsync(request); // an async method, which does not throw
+        var answering = jobs.Voting.Voter.AnswerAsync(request); // async, so it cannot throw before the flag is reset
         GatheredWrites.AreForPeer = false;
         return answering;
     }
@@ -95,10 +103,21 @@ internal sealed partial class PeerService
             options.DependsOnValue ? requests.Coordination.Fitness.RefusalOfWrite(Slot.Of(key), value)
             : requests.Coordination.StoreRefusals.CanStore(value) ? null
             : requests.Coordination.StoreRefusals.Unwritable();
-        (WriteAttempt attempt, Redirect? redirect) =
-            refused is not null ? (refused, null)
-            : options.DependsOnValue ? await jobs.Leader.WriteAsync(snapshot, role, key, value, options, deadline)
-            : (await requests.Coordination.WriteCoordinator.CoordinateWriteAsync(view, key, value, options, deadline), null);
+        WriteAttempt attempt;
+        Redirect? redirect = null;
+        if (refused is not null)
+        {
+            attempt = refused;
+        }
+        else if (options.DependsOnValue)
+        {
+            (attempt, redirect) = await jobs.Leader.WriteAsync(snapshot, role, key, value, options, deadline);
+        }
+        else
+        {
+            attempt = await requests.Coordination.WriteCoordinator.CoordinateWriteAsync(view, key, value, options, deadline);
+        }
+
         return redirect is not null ? new PeerReply.Redirected(redirect)
             : attempt.StartsAgain ? new PeerReply.StaleEpoch(basis.Cluster.Now.Epoch)
             : new PeerReply.Written(attempt.Outcome);

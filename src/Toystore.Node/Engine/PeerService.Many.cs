@@ -24,14 +24,14 @@ internal sealed partial class PeerService
     )
     {
         var replies = new PeerReply[many.Each.Length];
-        var joined = new Joined[many.Each.Length];
+        var joined = new GroupedWrite[many.Each.Length];
         if (many.Each[0] is PeerRequest.CoordinateWrite)
         {
             return CoordinateAsync(snapshot, call, many, replies, cancellationToken);
         }
 
         Prefetch(many);
-        var group = Join(snapshot, call, many, joined);
+        var group = GroupWrites(snapshot, call, many, joined);
         var storing = group?.WriteAsync() ?? default;
         Task? ending = storing.IsCompletedSuccessfully ? null : storing.AsTask();
         for (var index = 0; index < replies.Length; index++)
@@ -47,7 +47,7 @@ internal sealed partial class PeerService
             return FinishAsync(ending, many, replies, joined, group);
         }
 
-        AddStored(many, replies, joined, group);
+        AddGroupReplies(many, replies, joined, group);
         return new ValueTask<PeerReply>(new PeerReply.Many(replies));
     }
 
@@ -70,7 +70,8 @@ internal sealed partial class PeerService
         keys.Flush();
     }
 
-    // Answers one request by itself. Returns a task that ends when this and all before it have their answers; null if they have.
+    // Answers one request of the batch separately. Returns a task that ends when this request and all earlier ones have their replies; null
+    // if they all have them already.
     private Task? AnswerOne(
         ClusterSnapshot snapshot,
         in PeerCall call,
@@ -93,21 +94,23 @@ internal sealed partial class PeerService
             : AnswerAsync(snapshot, call with { Request = many.Each[index] }, cancellationToken);
         if (!answering.IsCompletedSuccessfully)
         {
-            return FollowAsync(before, replies, index, answering);
+            return AwaitReplyAsync(before, replies, index, answering);
         }
 
         replies[index] = answering.Result;
         return before;
     }
 
-    // Gives only a small container from memory, which bounds the reply and the reads behind it. The sender asks for any other by itself.
+    // Returns a container only if it is small and in memory, which bounds the size of the reply and the reads for it. The sender asks for
+    // any other container in a separate request.
     private PeerReply PeekContainer(in StoreKey place)
     {
         var held = copies.Replica.PeekKnown(place) is { } container ? new PeerReply.Held(container, Unknowing: false) : null;
         return held is { PayloadBound: <= ContainerAmongManyBytesMax } ? held : new PeerReply.Failed("the key has to be read by itself");
     }
 
-    // Plain writes that another node has sent on for its clients are a batch here, as those of this node's clients are.
+    // Runs the plain writes that another node has forwarded as one batch, like the writes of this node's own clients. Requests that do not
+    // fit the batch, or must start again, are answered separately.
     private async ValueTask<PeerReply> CoordinateAsync(
         ClusterSnapshot snapshot,
         PeerCall call,
@@ -155,14 +158,15 @@ internal sealed partial class PeerService
         return new PeerReply.Many(replies);
     }
 
-    // Returns the writes that can go to the disk together, and their numbers in the group; -1 for all other requests.
-    private WriteGroup? Join(ClusterSnapshot snapshot, in PeerCall call, PeerRequest.Many many, Joined[] joined)
+    // Returns the group of writes that can go to the disk together; null if there is none. Fills `joined` with each request's number in the
+    // group, or -1 if it is not in the group.
+    private WriteGroup? GroupWrites(ClusterSnapshot snapshot, in PeerCall call, PeerRequest.Many many, GroupedWrite[] joined)
     {
         WriteGroup? group = null;
 
         for (var index = 0; index < joined.Length; index++)
         {
-            joined[index] = new Joined(-1, default, default);
+            joined[index] = new GroupedWrite(-1, default, default);
             if (many.Each[index] is not PeerRequest.StorePlain write)
             {
                 continue;
@@ -183,14 +187,14 @@ internal sealed partial class PeerService
             var watch = Holds.Watch(place.Slot);
             if (write.Durability == group.Durability && group.TryJoin(place, write.Container.Span))
             {
-                joined[index] = new Joined(group.Count - 1, place.Slot, watch);
+                joined[index] = new GroupedWrite(group.Count - 1, place.Slot, watch);
             }
         }
 
         return group;
     }
 
-    private void AddStored(PeerRequest.Many many, PeerReply[] replies, Joined[] joined, WriteGroup? group)
+    private void AddGroupReplies(PeerRequest.Many many, PeerReply[] replies, GroupedWrite[] joined, WriteGroup? group)
     {
         for (var index = 0; index < replies.Length; index++)
         {
@@ -213,21 +217,22 @@ internal sealed partial class PeerService
         Task ending,
         PeerRequest.Many many,
         PeerReply[] replies,
-        Joined[] joined,
+        GroupedWrite[] joined,
         WriteGroup? group
     )
     {
         await ending;
-        AddStored(many, replies, joined, group);
+        AddGroupReplies(many, replies, joined, group);
         return new PeerReply.Many(replies);
     }
 
-    private static async Task FollowAsync(Task? before, PeerReply[] replies, int index, ValueTask<PeerReply> answering)
+    private static async Task AwaitReplyAsync(Task? before, PeerReply[] replies, int index, ValueTask<PeerReply> answering)
     {
         replies[index] = await answering;
         await (before ?? Task.CompletedTask);
     }
 
-    // A write in a group. Number: -1 for a request that has not joined. Watch: from before it joined.
-    private readonly record struct Joined(int Number, Slot Slot, HoldWatch Watch);
+    // A write in a group. Number: its index in the group; -1 for a request that is not in it. Watch: taken before the write joined, to
+    // detect a hold on its key that has ended meanwhile.
+    private readonly record struct GroupedWrite(int Number, Slot Slot, HoldWatch Watch);
 }

@@ -13,7 +13,11 @@ using Toystore.Tasks;
 
 namespace Toystore.Node;
 
-/// <content>Reads this node's copies for other nodes, and holds keys for their rounds.</content>
+/// <content>
+/// Reads this node's copies for other nodes, and holds keys for their rounds. A hold locks a key against plain requests while a leader's
+/// round uses it. A notice announces a plain write, so that a new hold waits for it (docs/protocols/holds.md). A reply is "unknowing" if
+/// this node may have lost writes of the key.
+/// </content>
 internal sealed partial class PeerService
 {
     private HeldKeys Holds => copies.Replica.Holds;
@@ -102,6 +106,7 @@ internal sealed partial class PeerService
             : await AnswerAsync(snapshot, call with { Request = new PeerRequest.ReadDigest(request.Key) }, CancellationToken.None);
     }
 
-    // A question for the digest or the last write, whose copy is being read. Noticed: the state that its notice has met.
+    // A question for the digest or the last write, while the copy is being read. Noticed: the key's state when the question tried to leave
+    // its notice.
     private readonly record struct VersionQuestion(PeerRequest.OfKey Request, StoreKey Place, HoldWatch Watch, HoldState Noticed);
 }

@@ -16,7 +16,7 @@ internal sealed partial class PeerService
 {
     private static readonly PeerReply Stored = new PeerReply.Stored(default(HybridTime));
 
-    // Step 7 of a PUT (plain-requests.md): another owner merges it into its copy.
+    // Step 7 of a PUT (plain-requests.md): another owner merges the write into its copy.
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<PeerReply> StoreAsync(PeerRequest.Store write, ulong since)
     {
@@ -25,7 +25,7 @@ internal sealed partial class PeerService
         var local = await copies.Replica.MergeAsync(write.Key, write.Container, write.Durability, write.Completes, ArrivalOf(write, since));
         var reply = ReplyTo(write, local, await local.Stored);
 
-        // After these two refusals the write comes again, so its notice stays.
+        // The sender retries after these two refusals, so the write's notice must stay.
         return reply is PeerReply.Stale or PeerReply.StaleEpoch
             ? reply
             : WithVerdict(reply, place, write.Notice, watch, PlainOrder.IsLast(write.Container, local.Result));
@@ -54,7 +54,8 @@ internal sealed partial class PeerService
         return ReplyTo(first, local.Each[0], await local.FinishAsync());
     }
 
-    // Ends the notice of a write that the disk has answered.
+    // Ends the notice that announced a plain write, once the disk has answered. The verdict in the reply says whether this owner counts
+    // towards the quorum, which it does only if no round can have missed the write here (docs/protocols/holds.md, rule 4).
     private PeerReply WithVerdict(PeerReply reply, in StoreKey place, ulong notice, HoldWatch watch, bool isLast)
     {
         if (notice == 0)
@@ -74,10 +75,16 @@ internal sealed partial class PeerService
 
     private static bool AreDistinctIn(Slot slot, Key[] keys)
     {
-        var seen = keys.Length > 8 ? new HashSet<Key>(keys.Length) : null; // fewer are compared faster than hashed
+        var seen = keys.Length > 8 ? new HashSet<Key>(keys.Length) : null; // for a few keys, comparing is faster than hashing
         for (var index = 0; index < keys.Length; index++)
         {
-            if (Slot.Of(keys[index]) != slot || !(seen?.Add(keys[index]) ?? !keys.AsSpan(0, index).Contains(keys[index])))
+            if (Slot.Of(keys[index]) != slot)
+            {
+                return false;
+            }
+
+            var isDuplicate = seen is null ? keys.AsSpan(0, index).Contains(keys[index]) : !seen.Add(keys[index]);
+            if (isDuplicate)
             {
                 return false;
             }
@@ -86,7 +93,7 @@ internal sealed partial class PeerService
         return true;
     }
 
-    // An owner keeps no hint for another owner: the write would be on fewer machines than it counts for.
+    // Keeps a write as a hint for another member. An owner of the slot refuses: one machine would count twice towards the quorum.
     private ValueTask<PeerReply> KeepAsync(ClusterSnapshot snapshot, PeerRequest.Store write)
     {
         var slot = Slot.Of(write.Key);
@@ -145,10 +152,11 @@ internal sealed partial class PeerService
 
     private PeerReply.Refused NotWritten(StoreWrite outcome) => new(outcome, basis.Seams.Store.State.Problem ?? "its store did not write");
 
-    // A write that was replaced before it came here had been seen by then: it is the earlier one, and must not be brought above the other.
-    private static bool IsReplaced(Dot write, Container now)
+    // True if the write is no longer among the live values. Whatever replaced it had seen it, so it is the earlier write, and the sender
+    // must not retry it with a higher dot.
+    private static bool IsReplaced(Dot write, Container merged)
     {
-        foreach (var sibling in now.Siblings)
+        foreach (var sibling in merged.Siblings)
         {
             if (sibling.Dot == write)
             {

@@ -15,14 +15,15 @@ using Toystore.Storage;
 namespace Toystore.Node;
 
 /// <summary>
-/// Answers the requests of other nodes: gives and takes copies of the keys that this node owns, keeps hints for owners that cannot be
+/// Answers the requests of other nodes: reads and stores copies of the keys that this node owns, keeps hints for owners that cannot be
 /// reached, and coordinates for nodes that do not own a key.
 /// </summary>
 /// <remarks>
-/// Requests are checked against the topology (docs/protocols/moves.md, rules 4 and 19). A sender that is no member, or belongs to another
-/// lineage, is refused. A request about one slot carries the number of the topology in which that slot last changed. If the slot has
-/// changed since, nothing is done, and the sender learns of the newer topology. If this node is the one that does not know the change, it
-/// learns the topology first. Changes of other slots refuse nothing.
+/// A request that was routed by an outdated topology could reach the wrong owners, so requests are checked against the topology
+/// (docs/protocols/moves.md, rules 4 and 19). A sender is refused if it is not a member, or if its topology has another lineage (descends
+/// from another founding). A request about one slot carries the number of the topology in which that slot last changed. If the slot has
+/// changed again, nothing is done, and the sender learns of the newer topology. If the sender is ahead, this node learns the topology
+/// first. Changes to other slots cause no refusal.
 /// </remarks>
 internal sealed partial class PeerService(
     NodeBasis basis,
@@ -65,9 +66,9 @@ internal sealed partial class PeerService(
 
         if (call.Epoch.Number > snapshot.Epoch.Number)
         {
-            if (call.Request is not (PeerRequest.Rounds or PeerRequest.Repair or PeerRequest.AskRoom))
+            if (!IsForHealing(call.Request))
             {
-                return LearnFirstAsync(call, cancellationToken);
+                return LearnTopologyFirstAsync(call, cancellationToken);
             }
 
             basis.Cluster.HeardOf(call.From, call.Epoch);
@@ -75,11 +76,11 @@ internal sealed partial class PeerService(
 
         if (snapshot.Ring.Member(call.From) is null)
         {
-            return new ValueTask<PeerReply>(SendAway(snapshot, call.From));
+            return new ValueTask<PeerReply>(RefuseNonMember(snapshot, call.From));
         }
 
         var mayServe = healing.Introductions.MayServe && basis.Clock.State != ClockState.Checking;
-        if (!mayServe && call.Request is not (PeerRequest.Rounds or PeerRequest.Repair or PeerRequest.AskRoom))
+        if (!mayServe && !IsForHealing(call.Request))
         {
             return new ValueTask<PeerReply>(
                 healing.Introductions.IsInDoubt ? PeerReply.Unreachable.LostDisk : PeerReply.Overloaded.Instance
@@ -91,8 +92,26 @@ internal sealed partial class PeerService(
             return new ValueTask<PeerReply>(PeerReply.Overloaded.Instance);
         }
 
-        if (
-            call.Request
+        if (IsAwaitedByClient(call.Request))
+        {
+            basis.Foreground.Serve();
+        }
+
+        if (call.Request is PeerRequest.ToLeader relayed && relayed.Leader != snapshot.Self)
+        {
+            return requests.Coordination.Leaders.RelayAsync(relayed, call.Epoch, call.Deadline);
+        }
+
+        return IsForwardedWrite(call.Request)
+            ? AnswerForwardedAsync(snapshot, call, cancellationToken)
+            : AnswerAllAsync(snapshot, call, cancellationToken);
+    }
+
+    // True for anti-entropy, repair and the pacing of hints. They wait neither for a newer topology nor for this node to serve keys.
+    private static bool IsForHealing(PeerRequest request) => request is PeerRequest.Rounds or PeerRequest.Repair or PeerRequest.AskRoom;
+
+    private static bool IsAwaitedByClient(PeerRequest request) =>
+        request
             is PeerRequest.ReadDigest
                 or PeerRequest.ReadLast
                 or PeerRequest.Store
@@ -100,21 +119,13 @@ internal sealed partial class PeerService(
                 or PeerRequest.StoreTogether
                 or PeerRequest.ReadContainer
                 or PeerRequest.Many
-                or PeerRequest.Votes { Kind: VoteKind.Propose or VoteKind.Store }
-        )
-        {
-            basis.Foreground.Serve();
-        }
+                or PeerRequest.Votes { Kind: VoteKind.Propose or VoteKind.Store };
 
-        return call.Request is PeerRequest.ToLeader relayed && relayed.Leader != snapshot.Self
-                ? requests.Coordination.Leaders.RelayAsync(relayed, call.Epoch, call.Deadline)
-            : call.Request
-                is PeerRequest.CoordinateWrite
-                    or PeerRequest.ToLeader { Request: PeerRequest.CoordinateWrite }
-                    or PeerRequest.Many { Each: [PeerRequest.CoordinateWrite, ..] }
-                ? AnswerForwardedAsync(snapshot, call, cancellationToken)
-            : AnswerAllAsync(snapshot, call, cancellationToken);
-    }
+    private static bool IsForwardedWrite(PeerRequest request) =>
+        request
+            is PeerRequest.CoordinateWrite
+                or PeerRequest.ToLeader { Request: PeerRequest.CoordinateWrite }
+                or PeerRequest.Many { Each: [PeerRequest.CoordinateWrite, ..] };
 
     // Returns null for a request that depends on the topology.
     private PeerReply? AnswerUnderAnyTopology(ClusterSnapshot snapshot, in PeerCall call) =>
@@ -125,14 +136,14 @@ internal sealed partial class PeerService(
             PeerRequest.Publish message => publisher.Answer(message),
             PeerRequest.AskChannels channels => publisher.Answer(channels),
             PeerRequest.Scripts sources => scripts.Answer(sources),
-            PeerRequest.SentinelClient referred => Expect(referred),
+            PeerRequest.SentinelClient referred => NoteSentinelClient(referred),
             PeerRequest.Probe => PeerReply.Here.Instance,
             PeerRequest.ExchangeMembers exchange => membership?.Exchange(call.From, exchange.Message.Span)
                 ?? new PeerReply.Failed($"{snapshot.Self} has no membership."),
             _ => null,
         };
 
-    private PeerReply.Here Expect(PeerRequest.SentinelClient referred)
+    private PeerReply.Here NoteSentinelClient(PeerRequest.SentinelClient referred)
     {
         var (client, master) = referred;
         basis.Seams.SentinelClients.Add(client, master);
@@ -178,12 +189,12 @@ internal sealed partial class PeerService(
             PeerRequest.RunJobs or PeerRequest.Votes => AnswerAsLeaderAsync(snapshot, call, call.Request, LeaderRole.Owner),
             PeerRequest.ToLeader(_, var role, var request) => AnswerAsLeaderAsync(snapshot, call, request, role),
             PeerRequest.ReadKept read => Fence(snapshot, call, read.Key, owns: false) ?? ReadKeptAsync(read, cancellationToken),
-            PeerRequest.Rounds asked => AnswerRoundsAsync(snapshot, call.From, asked.Message, cancellationToken),
+            PeerRequest.Rounds asked => AnswerAntiEntropyAsync(snapshot, call.From, asked.Message, cancellationToken),
             PeerRequest.Repair asked => new ValueTask<PeerReply>(new PeerReply.Repair(healing.Repairs.Look(asked.Slot, asked.Begins))),
             PeerRequest.Watch asked => streams.AnswerAsync(call.From, asked),
             PeerRequest.Caches asked => new ValueTask<PeerReply>(eviction.Survey.Answer(call.From, asked)),
             PeerRequest.Insight asked => insight.AnswerAsync(asked, cancellationToken),
-            PeerRequest.AskRoom ask => new ValueTask<PeerReply>(GiveRoom(ask)),
+            PeerRequest.AskRoom ask => new ValueTask<PeerReply>(PaceHints(ask)),
             PeerRequest.ScanKeys or PeerRequest.ScanNames => call.Epoch == snapshot.Epoch
                 ? requests.Scanner.ScanAsync(snapshot, call.Request, call.Deadline, cancellationToken)
                 : new ValueTask<PeerReply>(new PeerReply.StaleEpoch(snapshot.Epoch)),
@@ -193,8 +204,8 @@ internal sealed partial class PeerService(
             _ => throw new InvalidOperationException($"unknown request {call.Request.GetType().Name}"),
         };
 
-    // Null if a request about a key may be done: its slot has not changed since the topology that the sender named, and this node owns the
-    // slot in any group, if that matters.
+    // Returns the refusal of a request about a key, or null if it may go ahead: its slot has not changed since the topology that the sender
+    // named, and, if `owns` is true, this node owns the slot in any region.
     private static ValueTask<PeerReply>? Fence(ClusterSnapshot snapshot, in PeerCall call, Key key, bool owns) =>
         Refusal(snapshot, call, Slot.Of(key), owns) is { } refusal ? new ValueTask<PeerReply>(refusal) : null;
 
@@ -208,14 +219,14 @@ internal sealed partial class PeerService(
         return !owns || snapshot.Whole.Owns(slot) ? null : new PeerReply.Failed($"{snapshot.Self} does not own slot {slot}");
     }
 
-    // The sender knows a later topology than this node: its request is judged by that topology, or not done.
-    private async ValueTask<PeerReply> LearnFirstAsync(PeerCall call, CancellationToken cancellationToken) =>
+    // The sender has a newer topology. Fetches that topology and handles the request under it; refuses the request if the fetch fails.
+    private async ValueTask<PeerReply> LearnTopologyFirstAsync(PeerCall call, CancellationToken cancellationToken) =>
         await basis.Cluster.LearnAsync(call.From, call.Epoch, call.Deadline, basis.Wheel) is null
             ? new PeerReply.StaleEpoch(basis.Cluster.Now.Epoch)
             : await HandleAsync(call, cancellationToken);
 
-    // A sender that was never a member may have joined with a topology that has not arrived here yet.
-    private PeerReply.StaleEpoch SendAway(ClusterSnapshot snapshot, NodeId stranger)
+    // A sender that was never a member may have joined in a topology that has not arrived here yet, so this node asks it for a newer one.
+    private PeerReply.StaleEpoch RefuseNonMember(ClusterSnapshot snapshot, NodeId stranger)
     {
         if (snapshot.Topology.FormerMember(stranger) is null)
         {
@@ -225,8 +236,8 @@ internal sealed partial class PeerService(
         return new PeerReply.StaleEpoch(snapshot.Epoch);
     }
 
-    // Delays the answer while clients would notice the work for it.
-    private async ValueTask<PeerReply> AnswerRoundsAsync(
+    // Delays the answer to slow the sender down, if anti-entropy would otherwise slow down clients.
+    private async ValueTask<PeerReply> AnswerAntiEntropyAsync(
         ClusterSnapshot snapshot,
         NodeId from,
         ReadOnlyMemory<byte> message,
@@ -238,7 +249,7 @@ internal sealed partial class PeerService(
         return reply;
     }
 
-    private PeerReply.Room GiveRoom(PeerRequest.AskRoom ask)
+    private PeerReply.Room PaceHints(PeerRequest.AskRoom ask)
     {
         if (HintPace.IsBacklog(ask))
         {

@@ -8,7 +8,7 @@ namespace Toystore.Node;
 /// <summary>The parts that serve clients' requests, wired together.</summary>
 internal sealed class RequestParts
 {
-    private RequestBatch? _spare; // of another node's clients
+    private RequestBatch? _spareBatch; // reused for the writes that other nodes forward
 
     public RequestParts(NodeBasis basis, CopyParts copies, IPeers peers, Func<bool> isInDoubt)
     {
@@ -111,12 +111,12 @@ internal sealed class RequestParts
     /// Returns a batch for writes that another node has sent together for its clients. To be returned when they have ended.
     /// </summary>
     public RequestBatch RentBatch() =>
-        Interlocked.Exchange(ref _spare, null) ?? new RequestBatch(Coordination.RequestBatchServices) { IsRouted = true };
+        Interlocked.Exchange(ref _spareBatch, null) ?? new RequestBatch(Coordination.RequestBatchServices) { IsRouted = true };
 
     /// <summary>Takes a batch back.</summary>
     public void Return(RequestBatch batch)
     {
         batch.Clear();
-        _spare = batch;
+        _spareBatch = batch;
     }
 }

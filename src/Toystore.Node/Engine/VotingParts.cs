@@ -3,7 +3,10 @@ using Toystore.Node.Voting;
 
 namespace Toystore.Node;
 
-/// <summary>The parts that ballots and votes work with.</summary>
+/// <summary>
+/// The parts that ballots and votes work with. A ballot is a leader's right to run a slot's jobs. A vote is an owner's synced record of a
+/// result that the leader has proposed.
+/// </summary>
 internal sealed class VotingParts
 {
     public VotingParts(NodeBasis basis, CopyParts copies, RequestParts requests)

@@ -20,7 +20,7 @@ internal sealed class LoneNode(IServiceProvider services) : IPostConfigureOption
     /// <summary>The peer address in the topology. The node listens there only if others could join it (<see cref="NoNetwork"/>).</summary>
     public const string DefaultPeer = "127.0.0.1:9101";
 
-    private readonly Guid _chance = new(RandomNumberGenerator.GetBytes(16));
+    private readonly Guid _randomClusterId = new(RandomNumberGenerator.GetBytes(16));
 
     /// <inheritdoc/>
     public void PostConfigure(string? name, ToystoreOptions options)
@@ -52,16 +52,17 @@ internal sealed class LoneNode(IServiceProvider services) : IPostConfigureOption
 
         if (options.ClusterId.Length == 0 && options.OpenStore is null)
         {
-            options.ClusterId =
-                $"{(options.Store == StoreKind.RocksDb && options.DataDirectory.Length > 0 ? KeptIn(options.DataDirectory) : _chance)}";
+            var hasDirectory = options.Store == StoreKind.RocksDb && options.DataDirectory.Length > 0;
+            var clusterId = hasDirectory ? ReadOrCreateClusterId(options.DataDirectory) : _randomClusterId;
+            options.ClusterId = $"{clusterId}";
         }
     }
 
-    private Guid KeptIn(string directory)
+    private Guid ReadOrCreateClusterId(string directory)
     {
         try
         {
-            return ClusterIdFile.ReadOrCreate(directory, _chance, "set Toystore:ClusterId").Value;
+            return ClusterIdFile.ReadOrCreate(directory, _randomClusterId, "set Toystore:ClusterId").Value;
         }
         catch (Exception problem) when (problem is StoreException or IOException or UnauthorizedAccessException)
         {

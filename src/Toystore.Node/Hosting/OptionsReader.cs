@@ -24,6 +24,7 @@ internal static class OptionsReader
         return problems;
     }
 
+    // Returns a function that builds the setup, so that mere validation does not pay for placing the slots; null if there are problems.
     private static Func<NodeSetup>? Parse(ToystoreOptions options, out IReadOnlyList<string> problems)
     {
         var found = new List<string>();
@@ -63,14 +64,14 @@ internal static class OptionsReader
         CheckRange(found, nameof(options.RecordCacheBytes), options.RecordCacheBytes, 0, 1L << 40);
         CheckRange(found, nameof(options.HintBytesMax), options.HintBytesMax, 1 << 20, 1L << 40);
         CheckRange(found, nameof(options.HintAgeMax) + " in seconds", (long)options.HintAgeMax.TotalSeconds, 60, 30 * 24 * 3600);
-        CheckLengthOrNever(found, nameof(options.RemoveAfter), options.RemoveAfter);
-        CheckLengthOrNever(found, nameof(options.AccessAge), options.AccessAge);
+        CheckDurationOrNever(found, nameof(options.RemoveAfter), options.RemoveAfter);
+        CheckDurationOrNever(found, nameof(options.AccessAge), options.AccessAge);
         if (!AuditOptions.IsData(options.Audit.Data))
         {
             found.Add($"Audit.Data must be prefixes like read=cards/,write=orders/; it is \"{options.Audit.Data}\".");
         }
 
-        CheckLengthOrNever(found, "Backup.Every", options.Backup.Every);
+        CheckDurationOrNever(found, "Backup.Every", options.Backup.Every);
         if (KeepRule.Read(options.Backup.Keep ?? "") is null)
         {
             found.Add($"Backup.Keep is not a valid rule: {KeepRule.Form}.");
@@ -308,7 +309,7 @@ internal static class OptionsReader
         return null;
     }
 
-    private static void CheckLengthOrNever(List<string> problems, string name, TimeSpan? length) =>
+    private static void CheckDurationOrNever(List<string> problems, string name, TimeSpan? length) =>
         CheckRange(
             problems,
             name + " in seconds",

@@ -12,8 +12,8 @@ namespace Toystore.Node;
 internal sealed class StartingStore(ToystoreNode node, TimeSpan timeout, TimeProvider time) : IToystore
 {
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Least = TimeSpan.FromMilliseconds(1);
-    private static readonly TimeSpan Most = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan TimeoutMin = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan TimeoutMax = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan BetweenTries = TimeSpan.FromMilliseconds(20);
 
     /// <inheritdoc/>
@@ -114,7 +114,7 @@ internal sealed class StartingStore(ToystoreNode node, TimeSpan timeout, TimePro
         {
             var outcome = await write(left);
             left = limit - time.GetElapsedTime(began) - BetweenTries;
-            if (!isEarly || left < Least || !IsUnavailable(outcome))
+            if (!isEarly || left < TimeoutMin || !IsUnavailable(outcome))
             {
                 return outcome;
             }
@@ -126,9 +126,9 @@ internal sealed class StartingStore(ToystoreNode node, TimeSpan timeout, TimePro
     /// <summary>Waits for the node, and returns what is then left of <paramref name="limit"/>.</summary>
     private async Task<TimeSpan> WaitAsync(TimeSpan limit, CancellationToken cancellationToken)
     {
-        if (limit < Least || limit > Most)
+        if (limit < TimeoutMin || limit > TimeoutMax)
         {
-            return limit; // the node refuses it, with a reason
+            return limit; // the node refuses this timeout, and says why
         }
 
         var began = time.GetTimestamp();
@@ -142,6 +142,6 @@ internal sealed class StartingStore(ToystoreNode node, TimeSpan timeout, TimePro
         }
 
         var left = limit - time.GetElapsedTime(began);
-        return left > Least ? left : Least;
+        return left > TimeoutMin ? left : TimeoutMin;
     }
 }

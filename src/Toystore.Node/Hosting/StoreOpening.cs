@@ -4,7 +4,7 @@ using Toystore.Storage;
 
 namespace Toystore.Node;
 
-/// <summary>Opens the store that the options name, and treats a damaged one as they say.</summary>
+/// <summary>Opens the store that the options name, and handles damage as <see cref="ToystoreOptions.DamagedStore"/> says.</summary>
 internal static class StoreOpening
 {
     /// <summary>Opens the store; also returns its loss, if any data were given up.</summary>

@@ -36,7 +36,8 @@ public static class ToystoreHosting
         return services.AddNode();
     }
 
-    // The rest need no using directive here. They are generic, so that a call is not ambiguous where both forms are in scope.
+    // These overloads forward to the Toystore.Node namespace, so that callers need no using directive. They are generic, so that a call is
+    // not ambiguous where both forms are in scope.
 
     /// <inheritdoc cref="ToystoreServiceCollectionExtensions.AddToystore"/>
     public static IServiceCollection AddToystore<T>(this T services, Action<ToystoreOptions> configure)

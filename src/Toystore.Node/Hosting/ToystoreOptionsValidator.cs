@@ -17,12 +17,13 @@ internal sealed partial class ToystoreOptionsValidator(IServiceProvider services
         OptionsReader.Problems(options) is [_, ..] problems
             ? throw new SettingsException(
                 typeof(ToystoreOptions),
-                services.GetService<ConfiguredOptions>() is { } configured ? InKeys(problems, configured) : WithHint(problems)
+                services.GetService<ConfiguredOptions>() is { } configured ? WithConfigKeys(problems, configured) : WithHint(problems)
             )
             : ValidateOptionsResult.Success;
 
-    // Options that were set in code keep their names in code.
-    private List<string> InKeys(IReadOnlyList<string> problems, ConfiguredOptions configured)
+    // Names each option by its configuration key, if the configuration alone causes the same problem. Options that were set in code keep
+    // their names in code.
+    private List<string> WithConfigKeys(IReadOnlyList<string> problems, ConfiguredOptions configured)
     {
         var options = new ToystoreOptions();
         configured.Bind(options, ConfiguredOptions.Section);

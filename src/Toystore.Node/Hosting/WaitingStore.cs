@@ -4,8 +4,8 @@ using Toystore.Node.Peers.Messages;
 namespace Toystore.Node;
 
 /// <summary>
-/// The store's stand-in while this node cannot use the store, for example because it does not know the topology yet: nothing can be read,
-/// and no write is done.
+/// A placeholder for the store while this node cannot serve, for example because it does not know the topology yet. Every request fails
+/// with the reason.
 /// </summary>
 internal sealed class WaitingStore(string problem) : IToystore
 {

@@ -4,8 +4,8 @@ using Toystore.Storage;
 namespace Toystore.Node;
 
 /// <summary>
-/// A key under which records are wrapped with AES-256-GCM. A wrapped record has the frame of every record, so damage shows in its checksum:
-/// one whose checksum holds, and that does not open, belongs to another key.
+/// A key under which records are wrapped (encrypted) with AES-256-GCM. A wrapped record has the usual frame with its checksum, which tells
+/// damage from a wrong key: a record that has a valid checksum but does not decrypt belongs to another key.
 /// <code>
 /// 52 | 00 | checksum | nonce, 12 random bytes | tag, 16 bytes | the whole plain record, encrypted; the record's name is associated data
 /// </code>

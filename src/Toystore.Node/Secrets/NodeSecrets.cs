@@ -41,8 +41,13 @@ internal sealed record NodeSecrets(PeerTls? Tls, DiskKey? DiskKey, DiskKey? OldD
             store = await WrappingStore.OpenAsync(store, DiskKey, OldDiskKey, time, logger, cancellationToken);
             if (Tls is { AllowsPlain: false })
             {
-                var (kept, then) = await new MembershipRecords(store, setup.Topology.ClusterId, logger).ReadKeysAsync(cancellationToken);
-                if (!(kept is null || KeyDistribution.IsConfiguredAnew(setup.Keys, kept, then) ? setup.Keys : kept).Seals)
+                var records = new MembershipRecords(store, setup.Topology.ClusterId, logger);
+                var (storedKeys, configuredEarlier) = await records.ReadKeysAsync(cancellationToken);
+                var gossipKeys =
+                    storedKeys is null || KeyDistribution.IsConfiguredAnew(setup.Keys, storedKeys, configuredEarlier)
+                        ? setup.Keys
+                        : storedKeys;
+                if (!gossipKeys.Seals)
                 {
                     throw Refusal(
                         "PeerTls (--peer-tls) is require, but gossip would be unencrypted. Give all nodes a key in ClusterKeys (TOYSTORE_CLUSTER_KEYS); or start with prefer, and run `toystore keys add` and `toystore keys use` first."

@@ -10,30 +10,31 @@ using Toystore.Storage;
 namespace Toystore.Node;
 
 /// <summary>
-/// A store whose records with secrets are wrapped under a <see cref="DiskKey"/>, once its level is <see cref="ClusterLevel.OfAccess"/>:
-/// the acceptor's state, with every copy of the topology document, and the keys of the gossip. Their readers and writers see plain records;
-/// scans and checkpoints have them wrapped. Everything else passes through, and a node without a key does not use this class once it has
-/// started.
+/// A store that wraps (encrypts) the records with secrets under a <see cref="DiskKey"/>, once its level is <see
+/// cref="ClusterLevel.OfAccess"/>. These records are the acceptor's state, with every copy of the topology document, and the gossip keys.
+/// Reads and writes see them plain; scans and checkpoints see them wrapped. Everything else passes through. A node without a key does not
+/// use this class once it has started.
 /// </summary>
 internal sealed class WrappingStore : IStore
 {
     private static readonly StoreKey[] Secrets = [HostedAcceptor.Place, MembershipRecords.KeysKey];
 
-    // This record is there if the files have no form of the secrets from before the present key. Otherwise the next start erases them.
+    // This record exists if the files contain no copy of the secrets from before the present key. If it is missing, the next start erases
+    // such copies.
     private static readonly StoreKey Erased = StoreKey.System("secrets/erased");
 
     private readonly IStore _store;
     private readonly DiskKey? _key;
-    private readonly DiskKey? _old;
+    private readonly DiskKey? _oldKey;
     private readonly ILogger _logger;
-    private readonly SemaphoreSlim _turn = new(1); // held while secrets are written, so that rewrapping brings back no earlier state
+    private readonly SemaphoreSlim _writeLock = new(1); // held while secrets are written, so that rewrapping undoes no write
     private Task _erasing = Task.CompletedTask;
 
     private WrappingStore(IStore store, DiskKey? key, DiskKey? old, ILogger logger)
     {
         _store = store;
         _key = key;
-        _old = old;
+        _oldKey = old;
         _logger = logger;
     }
 
@@ -62,7 +63,8 @@ internal sealed class WrappingStore : IStore
         {
             foreach (var place in Secrets)
             {
-                // If a later read succeeded without the right key, the node would take the record for damaged, and replace it.
+                // The key must be checked now. If this read failed and a later one succeeded without the right key, the node would take the
+                // record for damaged, and replace it.
                 var read = await SystemReads.ReadAsync(store, place, time, cancellationToken);
                 cancellationToken.ThrowIfCancellationRequested();
                 if (wrapping.Unwrapped(place, read).Status == StoreReadStatus.Unreadable)
@@ -144,7 +146,8 @@ internal sealed class WrappingStore : IStore
 
         if (beginsToWrap && await RewrapAsync(cancellationToken))
         {
-            // The topology does not wait for files to be merged. A snapshot may keep old bytes alive now, so the next start erases again.
+            // Erases in the background, so that the change of topology does not wait for a compaction. A snapshot may keep old bytes alive
+            // now, so the next start erases again.
             _erasing = EraseAsync(CancellationToken.None);
         }
 
@@ -225,7 +228,7 @@ internal sealed class WrappingStore : IStore
 
     private async ValueTask<StoreWrite> WriteSecretsAsync(StoreBatch batch, Durability durability, CancellationToken cancellationToken)
     {
-        await _turn.WaitAsync(cancellationToken);
+        await _writeLock.WaitAsync(cancellationToken);
         try
         {
             var wrapped = new StoreBatch { MakesRoom = batch.MakesRoom };
@@ -238,7 +241,7 @@ internal sealed class WrappingStore : IStore
         }
         finally
         {
-            _turn.Release();
+            _writeLock.Release();
         }
     }
 
@@ -254,43 +257,44 @@ internal sealed class WrappingStore : IStore
         }
 
         var plain = _key?.Unwrap(place, read.Bytes.Span)
-            ?? _old?.Unwrap(place, read.Bytes.Span)
+            ?? _oldKey?.Unwrap(place, read.Bytes.Span)
             ?? throw new StoreException(
-                $"The secrets in this node's store are wrapped under {((_key ?? _old) is null ? "a key, but none was given" : "a different key from the one given")}. Nothing is damaged or lost: start the node with that key as --disk-key FILE (DiskKey), or as --old-disk-key FILE (OldDiskKey) to change or remove the key. If the key is gone for good, start the node with an empty data directory, and the other owners refill it."
+                $"The secrets in this node's store are wrapped under {((_key ?? _oldKey) is null ? "a key, but none was given" : "a different key from the one given")}. Nothing is damaged or lost: start the node with that key as --disk-key FILE (DiskKey), or as --old-disk-key FILE (OldDiskKey) to change or remove the key. If the key is gone for good, start the node with an empty data directory, and the other owners refill it."
             );
         return read with { Bytes = plain };
     }
 
-    // Writes the secrets anew that are not in the form that the key asks for. Returns false if the disk failed.
+    // Rewrites each secret that is not wrapped under the present key, or that is wrapped although there is no key. Returns false if the
+    // disk failed.
     private async ValueTask<bool> RewrapAsync(CancellationToken cancellationToken)
     {
-        await _turn.WaitAsync(cancellationToken);
+        await _writeLock.WaitAsync(cancellationToken);
         try
         {
             var batch = new StoreBatch { MakesRoom = true };
-            var isDone = true;
+            var areAllReadable = true;
             foreach (var place in Secrets)
             {
                 var read = await _store.GetAsync(place, cancellationToken);
-                var isRight = DiskKey.IsWrapped(place, read.Bytes) ? _key?.Unwrap(place, read.Bytes.Span) is not null : _key is null;
-                isDone &= read.Status != StoreReadStatus.Unreadable;
-                if (read.Status == StoreReadStatus.Found && !isRight)
+                var hasWantedForm = DiskKey.IsWrapped(place, read.Bytes) ? _key?.Unwrap(place, read.Bytes.Span) is not null : _key is null;
+                areAllReadable &= read.Status != StoreReadStatus.Unreadable;
+                if (read.Status == StoreReadStatus.Found && !hasWantedForm)
                 {
                     batch.Put(place, Wrapped(place, Unwrapped(place, read).Bytes));
                 }
             }
 
-            var changes = !batch.Changes.IsEmpty;
+            var hasChanges = !batch.Changes.IsEmpty;
             if (
-                !isDone
-                || (changes && await _store.WriteAsync(batch.Delete(Erased), Durability.Fsync, cancellationToken) != StoreWrite.Done)
+                !areAllReadable
+                || (hasChanges && await _store.WriteAsync(batch.Delete(Erased), Durability.Fsync, cancellationToken) != StoreWrite.Done)
             )
             {
                 Log.WrapsNot(_logger, "the secrets stay as they were");
                 return false;
             }
 
-            if (changes)
+            if (hasChanges)
             {
                 Log.Wrapped(_logger, _key is null ? "no longer wrapped" : "wrapped under the disk key");
             }
@@ -299,7 +303,7 @@ internal sealed class WrappingStore : IStore
         }
         finally
         {
-            _turn.Release();
+            _writeLock.Release();
         }
     }
 
