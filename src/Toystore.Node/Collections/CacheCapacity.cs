@@ -5,7 +5,7 @@ namespace Toystore.Node.Collections;
 /// <summary>Decides how much memory the collections may take: their share, and what they can borrow of the heap. Not thread-safe.</summary>
 /// <remarks>
 /// Only a full garbage collection tells live objects from garbage. A cache that counted garbage as used would shrink for no reason, and one
-/// that waited for the collector would shrink too late. So there are three marks, as parts of the heap limit:
+/// that waited for the collector would shrink too late. So there are three thresholds, as parts of the heap limit:
 /// <code>
 /// 55%   The cache grows until it and the other live objects take this much.
 /// 70%   With garbage, this much is used. A garbage collection is started, to find out how much of it is live. That is not
@@ -32,6 +32,7 @@ internal sealed class CacheCapacity(long share, IHeap heap, TimeProvider time)
     /// <summary>Returns the capacity, given the bytes in the cache, and those that it has evicted since the start.</summary>
     public long Measure(long cached, long evicted)
     {
+        // `used` includes all garbage, `kept` is what the last garbage collection of any kind left, and `live` what the last full one left.
         var (limit, used, kept, live, lastFullGc) = heap.Read();
         if (lastFullGc != _lastFullGc)
         {
@@ -46,14 +47,15 @@ internal sealed class CacheCapacity(long share, IHeap heap, TimeProvider time)
         {
             _evictedBefore = evicted;
         }
-        else if (kept > limit * KeptPercent / 100 && Math.Min(cached, capacity) > share && _nextGc?.HasPassed(time) != false)
+        else if (kept > limit * KeptPercent / 100 && Math.Min(cached, capacity) > share && IsGcAllowed())
         {
             _nextGc = Deadline.After(BetweenGcs, time);
             heap.Collect();
         }
 
-        var otherBytesMax = used - cached - (evicted - _evictedBefore);
-        return Math.Max(share, Math.Min(capacity, (limit * UrgentPercent / 100) - otherBytesMax));
+        // At worst, everything is live except the collections that were evicted lately.
+        var otherBytesAtWorst = used - cached - (evicted - _evictedBefore);
+        return Math.Max(share, Math.Min(capacity, (limit * UrgentPercent / 100) - otherBytesAtWorst));
     }
 
     /// <summary>
@@ -66,4 +68,6 @@ internal sealed class CacheCapacity(long share, IHeap heap, TimeProvider time)
         var reading = heap.Read();
         return reading.Kept <= reading.Limit * CollectPercent / 100;
     }
+
+    private bool IsGcAllowed() => _nextGc is not { } next || next.HasPassed(time);
 }

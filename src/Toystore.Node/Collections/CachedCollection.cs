@@ -8,9 +8,13 @@ using Toystore.Node.Cluster;
 namespace Toystore.Node.Collections;
 
 /// <summary>
-/// A collection in the memory of the node that runs its commands, and what says whether that is still the stored one. Only the round of
-/// its slot, or its one <see cref="Loading"/>, touches it; <see cref="NoteArrival"/> is for any thread.
+/// A collection in the memory of the node that runs its commands, with the state that tells whether it still matches the stored collection.
+/// Only the round of its slot, or its one <see cref="Loading"/>, touches it; <see cref="NoteArrival"/> is for any thread.
 /// </summary>
+/// <remarks>
+/// An <em>arrival</em> is an element record that has changed on this node's disk, but not through a command that ran here, so it has to be
+/// read again. The collection is <em>whole</em> if it lacks no element of its <see cref="CollectionHead"/>.
+/// </remarks>
 /// <param name="key">The key of the collection.</param>
 /// <param name="generations">The generations whose element records it has.</param>
 /// <param name="collection">The elements.</param>
@@ -92,7 +96,9 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
     /// <summary>True if records have arrived that have not been read.</summary>
     public bool HasArrivals => !Volatile.Read(ref _arrivals).IsEmpty;
 
-    /// <summary>True if this is of use for a head, in a slot that last changed in this topology.</summary>
+    /// <summary>
+    /// True if this copy has the type and the generations of a head, and was loaded under the same <paramref name="slotSince"/>.
+    /// </summary>
     public bool Suits(CollectionHead head, ulong slotSince) =>
         since == slotSince && head.Type == collection.Type && head.RecordGenerations.AsSpan().SequenceEqual(generations);
 
@@ -149,7 +155,7 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
         Packed = PackedOverlay.None;
     }
 
-    /// <summary>Takes in what a record holds.</summary>
+    /// <summary>Updates the element in memory from the stored state of its record.</summary>
     public void Take(Key record, Container container)
     {
         var before = Find(record);
@@ -158,7 +164,9 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
         NoteStored(record, before, after);
     }
 
-    /// <summary>Notes that a record has another element, or none, which the collection has already.</summary>
+    /// <summary>
+    /// Updates the digest after a record's element was replaced or removed. <see cref="Collection"/> must have the change already.
+    /// </summary>
     public void NoteStored(Key record, Element? before, Element? after)
     {
         Digest += (after?.Stamp ?? 0) - (before?.Stamp ?? 0);

@@ -21,7 +21,7 @@ internal sealed partial class CollectionCache
     // In both lists, the next collection to evict comes first.
     private readonly LinkedList<Entry> _stable = [];
     private readonly LinkedList<Entry> _probation = [];
-    private Trace[]? _traces; // by the hash of the key; a later trace overwrites an earlier one
+    private EvictionTrace[]? _traces; // by the hash of the key; a later trace overwrites an earlier one
     private long _stableBytes;
     private long _evictedBytes;
 
@@ -71,7 +71,7 @@ internal sealed partial class CollectionCache
             if (cached != _lastUsed && cached.Loading.IsCompleted && !IsGrowing(cached))
             {
                 var hash = XxHash3.HashToUInt64(cached.Key.Span);
-                TraceOf(hash) = new Trace(hash, bytes, usedAt);
+                TraceOf(hash) = new EvictionTrace(hash, bytes, usedAt);
                 _evictedBytes += bytes;
                 Forget(cached.Key);
             }
@@ -79,7 +79,7 @@ internal sealed partial class CollectionCache
     }
 
     // Returns what is remembered of a key's eviction, and forgets it; null if nothing is.
-    private Trace? TakeTrace(Key key)
+    private EvictionTrace? TakeTrace(Key key)
     {
         var hash = XxHash3.HashToUInt64(key.Span);
         if (_traces is null || TraceOf(hash).Hash != hash)
@@ -92,9 +92,9 @@ internal sealed partial class CollectionCache
         return trace;
     }
 
-    private ref Trace TraceOf(ulong hash)
+    private ref EvictionTrace TraceOf(ulong hash)
     {
-        _traces ??= new Trace[Math.Clamp(_share / ShareBytesPerTrace, 1 << 10, 1 << 20)];
+        _traces ??= new EvictionTrace[Math.Clamp(_share / ShareBytesPerTrace, 1 << 10, 1 << 20)];
         return ref _traces[hash % (ulong)_traces.Length];
     }
 
@@ -105,5 +105,5 @@ internal sealed partial class CollectionCache
     /// <param name="EarlierBytes">Its memory when it was last evicted; 0 if that is not known.</param>
     internal readonly record struct Entry(CachedCollection Cached, long Bytes, long UsedAt, long EarlierBytes);
 
-    private readonly record struct Trace(ulong Hash, long Bytes, long UsedAt);
+    private readonly record struct EvictionTrace(ulong Hash, long Bytes, long UsedAt);
 }

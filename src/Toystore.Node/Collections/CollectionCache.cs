@@ -5,8 +5,8 @@ namespace Toystore.Node.Collections;
 
 /// <summary>
 /// The collections that this node has in memory. Beyond its capacity, it evicts some. The one that was used last stays whatever its size,
-/// and so does one that is being loaded or awaits its first use. While loads lack room, only the earliest of them goes on. Safe to call
-/// from any thread.
+/// and so does one that is being loaded or awaits its first use. While there is too little memory for all loads, only the earliest one
+/// continues. Safe to call from any thread.
 /// </summary>
 /// <param name="share">The memory that the cache has in any case, in bytes.</param>
 /// <param name="heap">The heap from which it borrows more (<see cref="CacheCapacity"/>); null if it borrows nothing.</param>
@@ -93,7 +93,7 @@ internal sealed partial class CollectionCache(long share, IHeap? heap, Collectio
     /// <summary>Adds a collection, in the place of any other of its key.</summary>
     public void Add(CachedCollection cached)
     {
-        Trace? trace;
+        EvictionTrace? trace;
         lock (_lock)
         {
             Forget(cached.Key);
@@ -108,7 +108,9 @@ internal sealed partial class CollectionCache(long share, IHeap? heap, Collectio
         }
     }
 
-    /// <summary>Notes that a collection was used, and may have grown. One that was evicted stays so: it has missed arrivals.</summary>
+    /// <summary>
+    /// Notes that a collection was used, and may have grown. An evicted collection is not added again, since it may have missed changes.
+    /// </summary>
     public void NoteUse(CachedCollection cached)
     {
         lock (_lock)

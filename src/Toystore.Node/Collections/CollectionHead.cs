@@ -11,6 +11,12 @@ namespace Toystore.Node.Collections;
 /// The record under the key of a collection (docs/protocols/collections.md). Every write of the collection writes it anew, so a quorum
 /// read of this one record says whether an owner has all elements, and a write on the other side of a partition outlasts a delete.
 /// </summary>
+/// <remarks>
+/// A collection is stored as this <em>head</em> and its elements. A few small elements are <em>packed</em> into the head's own record, and
+/// each other element has a record of its own (<see cref="ElementRecords"/>). Every creation of the collection draws a random
+/// <em>generation</em>, and an element shows only while a head lists its generation. So deleting or replacing the head hides all elements
+/// at once.
+/// </remarks>
 /// <param name="Type">The type of the collection.</param>
 /// <param name="Generations">The random numbers of the creations whose elements show, ascending. Several, if it was created twice at
 /// once.</param>
@@ -131,7 +137,7 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
     }
 
     /// <summary>True if the collection has not expired.</summary>
-    public bool IsAlive(UnixTime now) => !((FieldsEndAt ?? ExpiresAt) <= now);
+    public bool IsAlive(UnixTime now) => (FieldsEndAt ?? ExpiresAt) is not { } end || end > now;
 
     /// <summary>The digest of elements that a majority has stored; null if the head has no such digest.</summary>
     public ulong? ConfirmedDigest => IsUnconfirmed ? null : Digest;
@@ -228,10 +234,10 @@ internal sealed record CollectionHead(KeyType Type, ulong[] Generations)
 
     // Fields that one side has added keep a hash alive whose other fields have expired.
     private static bool Lives(List<CollectionHead> heads, ulong generation, UnixTime now) =>
-        !(LastExpiryOf(heads, generation).ExpiresAt <= now)
+        (LastExpiryOf(heads, generation).ExpiresAt is not { } end || end > now)
         && heads.Exists(head => head.Generations.Contains(generation) && head.IsAlive(now));
 
-    // Of equal times the last write counts.
+    // Returns the head that has set a generation's expiry last. If the times are equal, the last write wins.
     private static CollectionHead LastExpiryOf(List<CollectionHead> heads, ulong generation) =>
         heads.Where(head => head.Generations.Contains(generation)).OrderBy(static head => head.ExpirySetAt).Last();
 

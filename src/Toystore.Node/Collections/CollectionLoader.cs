@@ -17,6 +17,10 @@ namespace Toystore.Node.Collections;
 /// Brings a collection in memory up to date with its head. This node's own records are enough if their stamps add up to the head's digest,
 /// as they nearly always do. Otherwise the other owners list theirs, and those that differ are read with a quorum, which repairs them.
 /// </summary>
+/// <remarks>
+/// A <em>stamp</em> is the random number that each write of an element carries. For arrivals and whole collections, see
+/// <see cref="CachedCollection"/>.
+/// </remarks>
 internal sealed class CollectionLoader(
     IPeers peers,
     Replica replica,
@@ -36,11 +40,11 @@ internal sealed class CollectionLoader(
     private const int ReadsAtOnce = 128;
     private const int WithheldMax = 1000; // each costs every round of its collection a few reads
     private const int TimeoutsForPage = 10;
-    private const int LooksInTimeout = 16;
-    private static readonly TimeSpan UntilUsed = TimeSpan.FromSeconds(1);
+    private const int ChecksPerTimeout = 16;
+    private static readonly TimeSpan FirstUseWait = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan OverloadPause = TimeSpan.FromMilliseconds(10);
 
-    private Deadline Soon => Deadline.After(limits.Timeout, time);
+    private Deadline RequestDeadline => Deadline.After(limits.Timeout, time);
 
     /// <summary>
     /// Loads what is missing. Afterwards <see cref="CachedCollection.CompleteAtHeadDigest"/> says whether that was all. Never throws.
@@ -78,8 +82,10 @@ internal sealed class CollectionLoader(
                 cached.NoteArrival(place.Key);
             }
 
-            // A quorum may miss an element that memory had, if it was written with a small W. It is awaited, so that its head stays.
-            if (isWhole && cached.Digest != before && cached.Digest != head.Digest && replica.Clock > cached.AwaitsUntil)
+            // A quorum may miss an element that memory had, if it was written with a small W. Keep waiting for that element, so that the
+            // head is not removed before it arrives.
+            var mayHaveLostElement = isWhole && cached.Digest != before && cached.Digest != head.Digest;
+            if (mayHaveLostElement && replica.Clock > cached.AwaitsUntil)
             {
                 cached.AwaitsUntil = replica.Clock;
             }
@@ -117,7 +123,7 @@ internal sealed class CollectionLoader(
     // enough of them no job would ever run. The wait must not keep a collection in memory that was used and evicted meanwhile.
     private async Unawaited AwaitUseAsync(WeakReference<CachedCollection> loaded)
     {
-        await Task.Delay(UntilUsed, time);
+        await Task.Delay(FirstUseWait, time);
         if (loaded.TryGetTarget(out var cached))
         {
             cache.NoteLoaded(cached);
@@ -157,7 +163,7 @@ internal sealed class CollectionLoader(
     private async Task<bool> ReadAsync(ClusterSnapshot cluster, CachedCollection cached, List<Key> records, int needed)
     {
         var left = new Queue<Key>(records);
-        var retryUntil = Soon;
+        var retryUntil = RequestDeadline;
         for (var atOnce = ReadsAtOnce; left.Count > 0 && atOnce > 0; )
         {
             var reads = new List<(Key Key, Task<QuorumReading> Reading)>();
@@ -165,7 +171,7 @@ internal sealed class CollectionLoader(
             var overloaded = 0;
             while (reads.Count < atOnce && left.TryDequeue(out var key))
             {
-                reads.Add((key, reader.ReadAsync(cluster, key, needed, sloppy: false, Soon, CancellationToken.None).AsTask()));
+                reads.Add((key, reader.ReadAsync(cluster, key, needed, sloppy: false, RequestDeadline, CancellationToken.None).AsTask()));
             }
 
             foreach (var (key, reading) in reads)
@@ -177,7 +183,8 @@ internal sealed class CollectionLoader(
                 }
                 else if (read.Refused is { } refused)
                 {
-                    // Full disks must not keep the other elements from being popped. A later read may miss this one, so it is awaited.
+                    // Full disks must not keep the other elements from being popped. A later read may miss this element, so the collection
+                    // keeps waiting for it.
                     cached.Take(key, refused);
                     (cached.Refused ??= []).Add(key);
                     cached.AwaitsUntil = ((HybridTime[])[cached.AwaitsUntil, replica.Clock, ((VersionView)refused).Listed]).Max();
@@ -200,7 +207,7 @@ internal sealed class CollectionLoader(
             atOnce = failed > 0 ? reads.Count - failed : Math.Min(atOnce + 1, ReadsAtOnce);
             if (atOnce > 0)
             {
-                retryUntil = Soon;
+                retryUntil = RequestDeadline;
             }
 
             if (overloaded == reads.Count && await TryPauseAsync(retryUntil))
@@ -245,10 +252,11 @@ internal sealed class CollectionLoader(
         }
     }
 
-    // A quorum read leaves out another owner that alone has a version, but never this node.
+    // Reads a record again without this node if its write-back is refused. A quorum read leaves out another owner that alone has a version,
+    // but never this node.
     private async Task<QuorumReading> ReadSpreadAsync(ClusterSnapshot cluster, Key record, int needed)
     {
-        var reading = await reader.ReadAsync(cluster, record, needed, sloppy: false, Soon, CancellationToken.None);
+        var reading = await reader.ReadAsync(cluster, record, needed, sloppy: false, RequestDeadline, CancellationToken.None);
         var position = cluster.PositionToRead(Slot.Of(record));
         if (reading.Refused is null || position < 0)
         {
@@ -256,10 +264,11 @@ internal sealed class CollectionLoader(
         }
 
         var self = OwnerSet.Of(position);
-        return await reader.ReadAsync(cluster, record, needed, sloppy: false, Soon, CancellationToken.None, without: self);
+        return await reader.ReadAsync(cluster, record, needed, sloppy: false, RequestDeadline, CancellationToken.None, without: self);
     }
 
-    // An owner whose elements do not add up to a confirmed head is behind, and another one may be able to lead at once.
+    // Compares the owners. If this owner's elements do not add up to a confirmed head, it counts as behind meanwhile, since another owner
+    // may be able to lead at once.
     private Task<bool> RepairAsync(ClusterSnapshot cluster, CachedCollection cached, CollectionHead head, int needed)
     {
         var slot = Slot.Of(cached.Key);
@@ -292,7 +301,7 @@ internal sealed class CollectionLoader(
         return true;
     }
 
-    // Returns true if so many owners have listed all their elements. All that can be reached are asked, since they may have more.
+    // Returns true if `needed` owners have listed all their elements. All that can be reached are asked, since they may have more.
     private async Task<bool> CompareOnceAsync(ClusterSnapshot cluster, CachedCollection cached, int needed, bool listsRemovals)
     {
         var slot = Slot.Of(cached.Key);
@@ -301,16 +310,19 @@ internal sealed class CollectionLoader(
             .ToArray()
             .Where(owner => owner != cluster.Self && reach.IsUp(cluster, owner, Up.CountedOn))
             .ToList();
-        var knowing = cluster.PositionToRead(slot) >= 0 && replica.Known?.Knows(slot) != false ? 1 : 0;
-        var enoughCopies = cluster.Ring.QuorumsOf(slot).Strict.Writes + 1 - knowing; // this node's page is there even if it does not count
+        var countsOwnPage = cluster.PositionToRead(slot) >= 0 && (replica.Known?.Knows(slot) ?? true);
+        var ownAnswers = countsOwnPage ? 1 : 0;
+
+        // This node's page is among the pages even if it does not count.
+        var enoughCopies = cluster.Ring.QuorumsOf(slot).Strict.Writes + 1 - ownAnswers;
         var listed = new HashSet<Key>();
         for (byte[]? from = []; from is not null; )
         {
             var request = new PeerRequest.ScanElements(cached.Key, from, listsRemovals);
-            var asking = AskAsync(cluster, request, others, needed - knowing);
+            var asking = AskAsync(cluster, request, others, needed - ownAnswers);
             var own = await local.PageAsync(request);
             var pages = await asking;
-            var answers = pages.Count + knowing;
+            var answers = pages.Count + ownAnswers;
             pages.Add(own);
             listed.UnionWith(pages.SelectMany(static page => page.Page).Where(MayHaveElement).Select(static held => held.Key));
             var end = pages.Min(static page => page.Covered?.Key);
@@ -332,8 +344,9 @@ internal sealed class CollectionLoader(
         return await ReadAsync(cluster, cached, unlisted, needed);
     }
 
-    // Returns the pages of other owners, and removes those from the list that give none. A page may take a cold disk longer than a request
-    // has, so the owners get more time unless enough have answered. Beyond those, an owner is waited for only while it answers pings.
+    // Returns the pages of other owners, and removes the owners that give no page from `owners`. A page may take a cold disk longer than a
+    // request has, so the owners get more time unless enough have answered. Beyond those, an owner is waited for only while it answers
+    // pings.
     private async Task<List<PeerReply.Keys>> AskAsync(
         ClusterSnapshot cluster,
         PeerRequest.ScanElements request,
@@ -345,9 +358,9 @@ internal sealed class CollectionLoader(
         var late = Deadline.After(TimeoutsForPage * limits.Timeout, time);
         var calls = owners.ConvertAll(CallAsync);
         var all = Task.WhenAll(calls);
-        var soon = Soon;
+        var soon = RequestDeadline;
         var extraOwnerDue = extraOwner.Due(limits.Timeout);
-        while (!await Alarm.EndsBeforeAsync(all, Deadline.After(limits.Timeout / LooksInTimeout, time), wheel))
+        while (!await Alarm.EndsBeforeAsync(all, Deadline.After(limits.Timeout / ChecksPerTimeout, time), wheel))
         {
             var awaited = owners.Where((_, index) => !calls[index].IsCompleted).ToList();
             var mayLackWrites = diskCheck.IsUnverified || calls.Exists(IsUnverified); // restarts.md, rule 2
@@ -377,7 +390,7 @@ internal sealed class CollectionLoader(
 
         async Task<PeerReply> CallAsync(NodeId owner)
         {
-            for (var retryUntil = Soon; ; )
+            for (var retryUntil = RequestDeadline; ; )
             {
                 var reply = await peers.CallAsync(owner, epoch, request, late, CancellationToken.None);
                 if (reply is not PeerReply.Overloaded || !await TryPauseAsync(retryUntil))
@@ -404,7 +417,8 @@ internal sealed class CollectionLoader(
         return true;
     }
 
-    // An owner whose record is damaged has listed it, but gives no answer about it.
+    // Reads records from all owners that have listed them, and then the failed ones from a mere quorum. An owner lists a damaged record,
+    // but cannot answer a read of it.
     private async Task<bool> MergeAsync(ClusterSnapshot cluster, CachedCollection cached, List<Key> records, int answers, int needed) =>
         await ReadAsync(cluster, cached, records, answers)
         || (answers > needed && await ReadAsync(cluster, cached, cached.TakeArrivals(), needed));

@@ -28,7 +28,7 @@ internal sealed class CollectionReloads(ILogger log, TimeProvider time)
     {
         lock (_lock)
         {
-            if (_minuteEnds?.HasPassed(time) != false)
+            if (_minuteEnds?.HasPassed(time) ?? true)
             {
                 _minuteEnds = Deadline.After(TimeSpan.FromMinutes(1), time);
                 _bytesBeforeMinute = Bytes;
@@ -36,7 +36,7 @@ internal sealed class CollectionReloads(ILogger log, TimeProvider time)
 
             Count++;
             Bytes += bytes;
-            if (Bytes - _bytesBeforeMinute > QuietBytesMax && _nextWarning?.HasPassed(time) != false)
+            if (Bytes - _bytesBeforeMinute > QuietBytesMax && (_nextWarning?.HasPassed(time) ?? true))
             {
                 _nextWarning = Deadline.After(BetweenWarnings, time);
                 log.CollectionsDoNotFit(capacity >> 20, (Bytes - _bytesBeforeMinute) >> 20);

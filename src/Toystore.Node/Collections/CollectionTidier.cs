@@ -11,10 +11,11 @@ using Toystore.Storage;
 namespace Toystore.Node.Collections;
 
 /// <summary>
-/// Tidies up after collections that have ended without their elements: by expiry, or by a write or delete of their key alone. Once the
-/// floor has passed that, no head can come that shows these elements, and each owner purges its own, and evicts the collection from
-/// memory. Also has concurrent heads merged into one, so that listings show the key as commands do. Nobody is told when a head is replaced
-/// by that of a new collection, so all elements are looked through after a start, and again after each <c>betweenWalks</c>.
+/// Purges the element records that a collection leaves behind when it expires, or when only its key is overwritten or deleted. A delayed
+/// head could show them again, so each owner waits until the slot's floor (the time up to which all owners have all writes) has passed the
+/// end of the collection. It then purges its own records, and evicts the collection from memory. Also has concurrent heads merged into one,
+/// so that listings show the key as commands do. Nobody is told when a head is replaced by that of a new collection, so all elements are
+/// scanned after a start, and again after each <c>betweenWalks</c>.
 /// </summary>
 internal sealed class CollectionTidier(
     CurrentCluster current,
@@ -32,7 +33,7 @@ internal sealed class CollectionTidier(
     private const int NotedMax = 100_000;
     private const int KeysAtOnce = 128;
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan WithoutPause = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan WorkBetweenPauses = TimeSpan.FromMilliseconds(10);
 
     private readonly Lock _lock = new(); // guards the three fields below
     private Dictionary<Key, HybridTime> _noted = []; // with the floor that each waits for
@@ -41,7 +42,7 @@ internal sealed class CollectionTidier(
     private long _pausedAt;
     private long _walkedAt;
 
-    /// <summary>True if notes come faster than they are dealt with. One that finds no room costs a look through all elements.</summary>
+    /// <summary>True if notes come faster than they are dealt with. A note that does not fit costs a scan of all elements.</summary>
     public bool IsBehind => Volatile.Read(ref _notedSinceLook) >= NotedMax / 2;
 
     /// <summary>Notes a key whose collection may have ended, or whose head may have to be written anew.</summary>
@@ -149,7 +150,7 @@ internal sealed class CollectionTidier(
         }
     }
 
-    // Returns the record of a key if it says for good which elements show. Otherwise the key is noted again, unless others own it.
+    // Returns the record of a key if it is final about which elements show. Otherwise the key is noted again, unless this node is no owner.
     private async ValueTask<Container?> SettleAsync(Key key, bool isSuspect)
     {
         if (!current.Now.Whole.Owns(Slot.Of(key)))
@@ -292,9 +293,9 @@ internal sealed class CollectionTidier(
     private async ValueTask PauseAsync()
     {
         Stopping.ThrowIfCancellationRequested();
-        if (time.GetElapsedTime(_pausedAt) >= WithoutPause)
+        if (time.GetElapsedTime(_pausedAt) >= WorkBetweenPauses)
         {
-            await Task.Delay(WithoutPause, time, Stopping);
+            await Task.Delay(WorkBetweenPauses, time, Stopping);
             _pausedAt = time.GetTimestamp();
         }
     }

@@ -21,7 +21,7 @@ internal sealed class HiddenElements
     /// <param name="next">The collection after the write; null if there is none.</param>
     public PackedElements Prune(Container record, ulong[] found, bool keepsFound, Collection? next)
     {
-        if (!HasAny(record.Packed, found))
+        if (!HasHidden(record.Packed, found))
         {
             return keepsFound ? record.Packed : PackedElements.None;
         }
@@ -55,7 +55,7 @@ internal sealed class HiddenElements
         return kept.Finish();
     }
 
-    private static bool HasAny(PackedElements packed, ulong[] found)
+    private static bool HasHidden(PackedElements packed, ulong[] found)
     {
         foreach (var element in packed)
         {
@@ -83,7 +83,8 @@ internal sealed class HiddenElements
         return record.LastWrite?.Dot.Time <= floor;
     }
 
-    // A busy key has no old write for the floor to pass, so the first one that this node has seen beside its hidden elements is remembered.
+    // A busy key has no old write for the floor to pass. So this node remembers the first write that it sees beside the hidden elements (a
+    // sighting), and returns true once the floor has passed that write.
     private bool HasFloorPassedSighting(Container record, ulong[] found)
     {
         if (found.Length == 0 || record.Siblings is not [var head])

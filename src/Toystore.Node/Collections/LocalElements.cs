@@ -55,8 +55,8 @@ internal sealed class LocalElements(IStore store, Replica replica, SlotFloors fl
     }
 
     /// <summary>
-    /// Reads the records of many collections as of one. Slots that have few other records are scanned, neighbours together. Each page is
-    /// read after the one before has been taken.
+    /// Reads the records of many collections, as the other overload does for one. Slots that have few other records are scanned, neighbours
+    /// together. Each page is read after the one before has been taken.
     /// </summary>
     /// <exception cref="StoreException">The disk could not be read.</exception>
     public async Task ReadPagesAsync(IReadOnlyList<Key> collections, Func<List<HeldKey>, ValueTask> take)

@@ -4,8 +4,9 @@ using Toystore.Core.Versions;
 namespace Toystore.Node.Collections;
 
 /// <summary>
-/// The packed elements in a collection that has element records too. Commands see both as one collection, and loads see only the records.
-/// If a name is in both, the last dot shows (docs/protocols/packed.md, rule 5). Immutable.
+/// The packed elements (those inside the record of the key) of a collection that has element records too. Commands see both as one
+/// collection, and loads see only the records. If a name is in both, the element with the later dot shows (docs/protocols/packed.md, rule
+/// 5). Immutable.
 /// </summary>
 internal sealed class PackedOverlay
 {

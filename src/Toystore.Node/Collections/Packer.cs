@@ -16,7 +16,10 @@ internal readonly record struct PackingLimits(int ElementsMax, int BytesMax)
     public static PackingLimits None => default;
 }
 
-/// <summary>Decides which of the elements that a round writes to one collection are packed (docs/protocols/packed.md, rule 6).</summary>
+/// <summary>
+/// Decides which of the elements that a round writes to one collection are <em>packed</em>: stored inside the record of the collection's
+/// key, instead of in records of their own (docs/protocols/packed.md, rule 6).
+/// </summary>
 internal struct Packer
 {
     private readonly PackedElements _read;
@@ -72,7 +75,8 @@ internal struct Packer
     /// <summary>Packs a written element whose name has no record. Returns false if it needs one.</summary>
     public bool TryAdd(Element element, bool wasPacked)
     {
-        if (!(wasPacked || _takesNewNames) || element.ExpiresAt is not null || _elementsLeft <= 0 || element.Length > _bytesLeft)
+        var mayBePacked = (wasPacked || _takesNewNames) && element.ExpiresAt is null;
+        if (!mayBePacked || _elementsLeft <= 0 || element.Length > _bytesLeft)
         {
             return false;
         }
@@ -88,7 +92,7 @@ internal struct Packer
     public readonly PackedWrite? Finish()
     {
         var added = _added.AsMemory(0, _addedCount);
-        Number(added.Span);
+        AssignNumbers(added.Span);
         return _read.IsEmpty && added.IsEmpty ? null : new PackedWrite(_read, _drops, added, _generations[0]);
     }
 
@@ -106,13 +110,13 @@ internal struct Packer
     }
 
     // Gives each new element a number above that of the element before it, so that HKEYS in this round and HVALS in the next agree.
-    private readonly void Number(Span<AddedElement> left)
+    private readonly void AssignNumbers(Span<AddedElement> unnumbered)
     {
         var next = 0UL;
         var lastKept = default(Element);
-        foreach (var element in left.IsEmpty ? [] : Order)
+        foreach (var element in unnumbered.IsEmpty ? [] : Order)
         {
-            if (IndexOf(left, element.NameSpan) is not { } index)
+            if (IndexOf(unnumbered, element.NameSpan) is not { } index)
             {
                 if (PackedOverlay.IsPacked(element))
                 {
@@ -127,14 +131,15 @@ internal struct Packer
                 next = Math.Max(next, NumberOf(lastKept.NameSpan) + 1);
             }
 
-            var numbered = left[index] with { Number = next++ };
-            left[index] = left[0];
-            left[0] = numbered;
-            left = left[1..];
+            // Swap the numbered element to the front, and go on with the rest of the span.
+            var numbered = unnumbered[index] with { Number = next++ };
+            unnumbered[index] = unnumbered[0];
+            unnumbered[0] = numbered;
+            unnumbered = unnumbered[1..];
             lastKept = null;
         }
 
-        Invariant.Require(left.IsEmpty, "the order includes each packed name");
+        Invariant.Require(unnumbered.IsEmpty, "the order includes each packed name");
     }
 
     private static int? IndexOf(ReadOnlySpan<AddedElement> elements, ReadOnlySpan<byte> name)

@@ -27,7 +27,7 @@ internal sealed class ReplacedElements(
 )
 {
     private const int NotedMax = 10_000; // further collections are left to the purge
-    private const int AtOnce = 500; // few, since clients' writes wait behind them
+    private const int DeletesAtOnce = 500; // few, since clients' writes wait behind them
 
     private static readonly TimeSpan BetweenFirstTries = TimeSpan.FromSeconds(0.5); // doubles with each failure
     private static readonly TimeSpan BetweenTriesMax = TimeSpan.FromMinutes(1);
@@ -37,7 +37,7 @@ internal sealed class ReplacedElements(
     private readonly Lock _lock = new(); // guards the field below
     private readonly HashSet<Replaced> _noted = [];
 
-    private Deadline Soon => Deadline.After(limits.Timeout, time);
+    private Deadline RequestDeadline => Deadline.After(limits.Timeout, time);
 
     /// <summary>Notes that the write with this dot has replaced a record with heads.</summary>
     public void Note(Key key, Container record, Dot dot)
@@ -60,7 +60,7 @@ internal sealed class ReplacedElements(
         lock (_lock)
         {
             _noted.RemoveWhere(each => each.By.Time <= floors[Slot.Of(each.Key)]);
-            due = [.. _noted.Where(each => each.RetryAt?.HasPassed(time) != false).OrderBy(static each => (each.Pause, each.By))];
+            due = [.. _noted.Where(each => each.RetryAt?.HasPassed(time) ?? true).OrderBy(static each => (each.Pause, each.By))];
         }
 
         var until = Deadline.After(WorkMax, time);
@@ -93,7 +93,8 @@ internal sealed class ReplacedElements(
         }
     }
 
-    // A read sees one group of owners, so it cannot tell with regions or during a move. It is brief, since an owner may just have gone.
+    // A read sees one group of owners, so it cannot tell with regions or during a move. The timeout is short, since an owner may just have
+    // gone.
     private async Task<bool> IsOnAllOwnersAsync(Replaced replaced, CancellationToken cancellationToken)
     {
         var cluster = current.Now;
@@ -131,7 +132,7 @@ internal sealed class ReplacedElements(
 
         // While a quorum still shows the collection, its readers would see it lose its elements one by one.
         var needed = cluster.Ring.QuorumsOf(slot).Reads;
-        var reading = await reader.ReadAsync(cluster, replaced.Key, needed, sloppy: true, Soon, cancellationToken);
+        var reading = await reader.ReadAsync(cluster, replaced.Key, needed, sloppy: true, RequestDeadline, cancellationToken);
         if (reading.Container is not { } record || !record.Context.Covers(replaced.By) || replaced.IsListedIn(record))
         {
             return false;
@@ -143,7 +144,7 @@ internal sealed class ReplacedElements(
             var isDone = true;
             await local.ReadPagesAsync(replaced.Key, async page =>
             {
-                foreach (var some in page.Where(held => IsSeen(held.Container, replaced.Seen)).Chunk(AtOnce))
+                foreach (var some in page.Where(held => IsSeen(held.Container, replaced.Seen)).Chunk(DeletesAtOnce))
                 {
                     cancellationToken.ThrowIfCancellationRequested();
                     isDone = isDone && (await DeleteAsync(cluster, some, replaced.Seen)).Outcome is WriteOutcome.Done;
@@ -157,7 +158,8 @@ internal sealed class ReplacedElements(
         }
     }
 
-    // The elements of the last write have later dots than its head. They are told from those of a concurrent write by the head's digest.
+    // Adds the elements of the collection's last write to `replaced.Seen`, since they have later dots than their head. This is done only if
+    // the stamps add up to the head's digest, which rules out elements of a concurrent write.
     private async Task CoverLastWriteAsync(Replaced replaced)
     {
         if (replaced.Heads is not [{ Digest: { } counted } head])
@@ -197,8 +199,8 @@ internal sealed class ReplacedElements(
         var set = new WriteSet(places, index => writes[index], Options)
         {
             IsAtomic = false,
-            BeginBy = Soon,
-            Deadline = Soon,
+            BeginBy = RequestDeadline,
+            Deadline = RequestDeadline,
         };
         return Commit.OfOneAsync(commitServices, cluster, set);
 

@@ -26,17 +26,17 @@ internal sealed class Listeners
         [],
     ]; // by kind, then by name
     private long _patternSteps;
-    private int _ofKeys;
-    private int _wildcards;
+    private int _keyChannelCount;
+    private int _wildcardCount;
 
     /// <summary>The beginning of the channels of keyspace notifications.</summary>
     public static ReadOnlySpan<byte> KeyChannels => "__key"u8;
 
     /// <summary>True if anybody listens to a channel or a pattern that begins with <see cref="KeyChannels"/>.</summary>
-    public bool AnyOfKeys => Volatile.Read(ref _ofKeys) > 0;
+    public bool AnyOfKeys => Volatile.Read(ref _keyChannelCount) > 0;
 
     /// <summary>True if anybody listens to a pattern that begins with a star.</summary>
-    public bool AnyWildcards => Volatile.Read(ref _wildcards) > 0;
+    public bool AnyWildcards => Volatile.Read(ref _wildcardCount) > 0;
 
     /// <summary>Returns how many names of a kind somebody listens to.</summary>
     public int CountOf(ChannelKind kind)
@@ -73,7 +73,7 @@ internal sealed class Listeners
             if (!groups.TryGetValue(text, out var group))
             {
                 groups[text] = group = new Group(name.ToArray(), []);
-                Sum(kind, name, 1);
+                UpdateTotals(kind, name, 1);
             }
 
             group.Listeners.Add(listener);
@@ -91,14 +91,14 @@ internal sealed class Listeners
             if (groups.TryGetValue(text, out var group) && group.Listeners.Remove(listener) && group.Listeners.Count == 0)
             {
                 groups.Remove(text);
-                Sum(kind, name, -1);
+                UpdateTotals(kind, name, -1);
             }
         }
     }
 
     /// <summary>
     /// Gives a message to all who listen to its channel, and returns their number. A listener counts once for the channel and once for each
-    /// pattern. <paramref name="about"/>: the key of a keyspace notification, which only those get who may know it.
+    /// pattern. <paramref name="about"/>: the key of a keyspace notification, which is delivered only to listeners that may know that key.
     /// </summary>
     public long Deliver(ChannelKind kind, ReadOnlyMemory<byte> channel, ReadOnlyMemory<byte> message, Key? about = null)
     {
@@ -179,11 +179,11 @@ internal sealed class Listeners
         }
     }
 
-    private void Sum(ChannelKind kind, ReadOnlyMemory<byte> name, int sign)
+    private void UpdateTotals(ChannelKind kind, ReadOnlyMemory<byte> name, int sign)
     {
         _patternSteps += sign * StepsOf(kind, name);
-        _ofKeys += kind != ChannelKind.Shard && name.Span.StartsWith(KeyChannels) ? sign : 0;
-        _wildcards += kind == ChannelKind.Pattern && name.Span.StartsWith("*"u8) ? sign : 0;
+        _keyChannelCount += kind != ChannelKind.Shard && name.Span.StartsWith(KeyChannels) ? sign : 0;
+        _wildcardCount += kind == ChannelKind.Pattern && name.Span.StartsWith("*"u8) ? sign : 0;
     }
 
     private sealed record Group(ReadOnlyMemory<byte> Name, HashSet<IListener> Listeners)

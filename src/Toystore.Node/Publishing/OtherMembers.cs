@@ -5,7 +5,7 @@ using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Publishing;
 
-/// <summary>Asks all other members the same.</summary>
+/// <summary>Sends the same request to all other members.</summary>
 internal sealed class OtherMembers(Func<ClusterSnapshot> cluster, IPeers peers, NodeLimits limits, TimeProvider time)
 {
     /// <summary>

@@ -4,7 +4,7 @@ using Toystore.Node.Peers.Messages;
 namespace Toystore.Node.Publishing;
 
 /// <summary>
-/// Publishes messages to those who listen at any member. Each gets a message at most once, and those of one publisher in their order.
+/// Publishes messages to the listeners at all members. A listener gets each message at most once, and one publisher's messages in order.
 /// Nothing is stored: a member that cannot be reached misses what is published meanwhile.
 /// </summary>
 /// <param name="here">Those who listen at this node.</param>
@@ -27,9 +27,12 @@ internal sealed class Publisher(Listeners here, Func<PeerRequest, MemberReplies>
             receivers += ReceiversOf(await answer);
         }
 
-        foreach (var answer in receivers == 0 ? asked.Far : [])
+        if (receivers == 0)
         {
-            receivers += ReceiversOf(await answer);
+            foreach (var answer in asked.Far)
+            {
+                receivers += ReceiversOf(await answer);
+            }
         }
 
         return receivers;

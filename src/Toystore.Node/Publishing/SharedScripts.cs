@@ -4,9 +4,9 @@ using Toystore.Node.Peers.Messages;
 namespace Toystore.Node.Publishing;
 
 /// <summary>
-/// Passes the sources of scripts between members, so that <c>EVALSHA</c> works at whichever one a client turns to. Nothing is stored: a
-/// member that cannot be reached misses a source, and one that has started asks the others for theirs. Clients stay in their region,
-/// so a load or a flush does not wait for the others.
+/// Passes the sources of scripts between members, so that <c>EVALSHA</c> works at any member. Nothing is stored: a member that cannot be
+/// reached misses a source, and one that has started asks the others for theirs. Clients stay in their region, so a load or a flush does
+/// not wait for other regions.
 /// </summary>
 /// <param name="here">The sources at this node.</param>
 /// <param name="askOthers">Sends a request to all other members (<see cref="OtherMembers.Ask"/>).</param>

@@ -9,9 +9,9 @@ using Toystore.Tasks;
 namespace Toystore.Node.Voting;
 
 /// <summary>
-/// Gets ballots ahead of their use, once a program keeps bringing new slots: an owner takes those of all slots that it would lead. The
-/// hub borrows every slot, but only if all have the same owners. These are ordinary elections and loans, so safety does not depend on this
-/// class (docs/protocols/atomic.md).
+/// The first atomic operation in a slot has to wait for an election. So once clients keep using new slots, this class gets ballots ahead of
+/// their use: an owner takes the ballots of all slots that it would lead. The hub borrows every slot, but only if all have the same owners.
+/// These are ordinary elections and loans, so safety does not depend on this class (docs/protocols/atomic.md).
 /// </summary>
 internal sealed class BallotsAhead(
     CurrentCluster current,
@@ -134,7 +134,7 @@ internal sealed class BallotsAhead(
         && !handover.IsClosed
         && fitness.IsSound;
 
-    // Skips the slots that are in a round, since that may hold an election of its own. Returns false if a slot was refused.
+    // Skips the slots that are in a round, since the round may run its own election. Returns false if a slot was refused.
     private async Task<bool> TryTakeAheadAsync(ClusterSnapshot cluster, Slot[] slots)
     {
         using var hold = queues.TryHold(slots);
@@ -144,7 +144,8 @@ internal sealed class BallotsAhead(
         return hold.Slots.All(slot => claims[slot].Refusal is null);
     }
 
-    // Skips the slots that are in an owner's round here, since all loans would wait for it. Returns false unless it gets the others.
+    // Skips the slots that are in an owner's round here, since all loans would wait for that round. Returns true if all other slots were
+    // borrowed.
     private async Task<bool> TryBorrowAheadAsync(ClusterSnapshot cluster, Slot[] slots)
     {
         Task marking;

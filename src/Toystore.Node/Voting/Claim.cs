@@ -4,7 +4,8 @@ using Toystore.Node.Peers.Messages;
 namespace Toystore.Node.Voting;
 
 /// <summary>
-/// The result of an attempt to lead a slot: a lead, the node that has one, or a refusal. The default stands for no attempt.
+/// The result of an attempt to lead a slot: a lead, a redirect to the node that leads the slot, or a refusal. The default stands for no
+/// attempt.
 /// </summary>
 internal readonly record struct Claim(SlotLead? Lead, Redirect? Redirect, WriteOutcome.NotDone? Refusal)
 {

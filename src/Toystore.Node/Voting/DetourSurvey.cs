@@ -91,15 +91,15 @@ internal sealed class DetourSurvey(
             .Select(static each => each.Item)
             .Take(RelaysAskedMax)
             .ToList();
-        var ways = missing.SelectMany(node => candidates.Select(relay => (Node: node, Relay: relay))).ToList();
-        var answers = await Task.WhenAll(ways.Select(way => leaders.PingThroughAsync(way.Relay, way.Node)));
-        var relays = ways.Where((_, index) => answers[index]).DistinctBy(static way => way.Node).ToDictionary();
+        var routes = missing.SelectMany(node => candidates.Select(relay => (Node: node, Relay: relay))).ToList();
+        var answers = await Task.WhenAll(routes.Select(route => leaders.PingThroughAsync(route.Relay, route.Node)));
+        var relays = routes.Where((_, index) => answers[index]).DistinctBy(static route => route.Node).ToDictionary();
         if (relays.Count == 0)
         {
             return null;
         }
 
-        // Requests avoid these links from now on, so nothing else may find that they work again.
+        // Requests avoid these links from now on, so only these pings may find that they work again.
         missing.ForEach(leaders.Ping);
         List<NodeId> stillMissing = [.. missing.Where(node => !relays.ContainsKey(node)), .. full];
         var cutOff = new SlotSet(slots.Where(slot => HasQuorum(cluster, slot, stillMissing, disk)));

@@ -11,7 +11,7 @@ internal sealed class DiskSpeed(IStore store, TimeProvider time)
     /// <summary>The time between two samples.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>The time from which on a write is slow.</summary>
+    /// <summary>The duration at which a write counts as slow.</summary>
     public static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(250);
 
     private const int Samples = 6;
@@ -22,7 +22,7 @@ internal sealed class DiskSpeed(IStore store, TimeProvider time)
 
     private readonly TimeSpan[] _samples = new TimeSpan[Samples]; // a ring
     private int _next;
-    private int _ignored;
+    private int _samplesToSkip;
     private long? _sampledAt;
 
     /// <summary>True if the disk hangs or crawls.</summary>
@@ -47,13 +47,13 @@ internal sealed class DiskSpeed(IStore store, TimeProvider time)
         // A write that was under way while the whole process stood still says nothing about the disk.
         if (_sampledAt is { } last && time.GetElapsedTime(last) > Interval + Pause)
         {
-            _ignored = SamplesAfterPause;
+            _samplesToSkip = SamplesAfterPause;
         }
 
         _sampledAt = time.GetTimestamp();
-        if (_ignored > 0)
+        if (_samplesToSkip > 0)
         {
-            _ignored--;
+            _samplesToSkip--;
             return;
         }
 

@@ -24,16 +24,16 @@ internal sealed class Election(ElectionServices services, ClusterSnapshot cluste
     private const int BackoffMaxMs = 20;
     private static readonly TimeSpan IdleLeaderTimeout = TimeSpan.FromMilliseconds(400);
 
-    private readonly List<Candidate> _all = [];
+    private readonly List<Candidate> _candidates = [];
 
     /// <summary>The result of each slot, in the order in which they were added. A lead is not recovered yet.</summary>
-    public IEnumerable<(Slot Slot, Claim Claim)> Claims => _all.Select(static each => (each.Slot, each.Claim));
+    public IEnumerable<(Slot Slot, Claim Claim)> Claims => _candidates.Select(static each => (each.Slot, each.Claim));
 
-    private IEnumerable<Candidate> Open => _all.Where(static each => each.Claim == default);
+    private IEnumerable<Candidate> Undecided => _candidates.Where(static each => each.Claim == default);
 
     /// <summary>Adds a slot. <paramref name="last"/>: the node that may be leading it; <c>default</c> if none is known.</summary>
     public void Add(Slot slot, NodeId last) =>
-        _all.Add(
+        _candidates.Add(
             new Candidate(slot)
             {
                 LastLeader = last,
@@ -45,7 +45,7 @@ internal sealed class Election(ElectionServices services, ClusterSnapshot cluste
     /// <summary>Gives each slot its result.</summary>
     public async Task RunAsync()
     {
-        foreach (var each in _all)
+        foreach (var each in _candidates)
         {
             each.Claim =
                 !cluster.Owns(each.Slot) ? Refusals.NoLeader
@@ -53,9 +53,9 @@ internal sealed class Election(ElectionServices services, ClusterSnapshot cluste
                 : default(Claim);
         }
 
-        for (var tries = 0; tries < TriesMax && Open.Any() && !deadline.HasPassed(services.Time); tries++)
+        for (var tries = 0; tries < TriesMax && Undecided.Any() && !deadline.HasPassed(services.Time); tries++)
         {
-            // Two candidates would otherwise outbid each other in step.
+            // Back off for a random time, or two candidates would keep outbidding each other.
             if (tries > 1)
             {
                 await Task.Delay(
@@ -70,16 +70,18 @@ internal sealed class Election(ElectionServices services, ClusterSnapshot cluste
                 await AskSilentNodesAsync();
             }
 
-            await PromiseAsync([.. Open]);
+            await PromiseAsync([.. Undecided]);
         }
 
-        foreach (var each in Open)
+        foreach (var each in Undecided)
         {
             each.Claim = Refusals.NoLeader;
         }
     }
 
-    /// <summary>Asks the last leaders to yield. A slot that one keeps gets a redirect as its result; the others get none.</summary>
+    /// <summary>
+    /// Asks the last leaders to yield. A slot that its leader keeps gets a redirect as its result. The other slots stay undecided.
+    /// </summary>
     public Task AskRivalsAsync() => AskRivalsAsync(isGuess: false);
 
     // A silent node may only be behind a cut link, and lead the slot. If it lost its ballot unasked, it would propose under it, and could
@@ -88,19 +90,24 @@ internal sealed class Election(ElectionServices services, ClusterSnapshot cluste
     {
         var leaders = services.Leaders;
         var silent = leaders.Others().FindAll(node => !leaders.CanReach(node) && !services.Reach.IsRefusing(node));
-        foreach (var each in silent.Count == 0 ? [] : Open.Where(each => !services.VoteLog.IsUnused(each.Slot)))
+        if (silent.Count == 0)
+        {
+            return Task.CompletedTask;
+        }
+
+        foreach (var each in Undecided.Where(each => !services.VoteLog.IsUnused(each.Slot)))
         {
             var owners = cluster.Ring.Owners(each.Slot).ToArray();
             each.Rival = silent.Contains(each.LastLeader) ? each.LastLeader : Array.Find(owners, silent.Contains);
             each.Via = Array.Find(owners, owner => owner != cluster.Self && leaders.CanReach(owner));
         }
 
-        return silent.Count == 0 ? Task.CompletedTask : AskRivalsAsync(isGuess: true);
+        return AskRivalsAsync(isGuess: true);
     }
 
     private Task AskRivalsAsync(bool isGuess) =>
         Task.WhenAll(
-            Open.Where(each => each.Rival != default && each.Rival != leader && each.Rival != cluster.Self)
+            Undecided.Where(each => each.Rival != default && each.Rival != leader && each.Rival != cluster.Self)
                 .GroupBy(static each => (each.Rival, each.Via))
                 .ToList()
                 .Select(group => AskToYieldAsync(group.Key.Rival, group.Key.Via, [.. group], isGuess))
@@ -179,7 +186,7 @@ internal sealed class Election(ElectionServices services, ClusterSnapshot cluste
 
         var calls = new SlotCalls(services.SlotCallsServices, cluster, new PeerRequest.Votes(VoteKind.Promise, leader, questions));
 
-        // A busy rival may have used up the time. Owners that miss the rest are not even slow.
+        // A busy rival may have used up the time. Owners that do not answer in the little time that is left must not be reported as slow.
         var isHurried = deadline.Remaining(services.Time) < services.Limits.Timeout / 2;
         calls.Send(deadline);
 
@@ -195,7 +202,7 @@ internal sealed class Election(ElectionServices services, ClusterSnapshot cluste
         }
     }
 
-    // The readable owners come first among all, and only their promises count.
+    // Only the promises of the readable owners count. They come first in the list of all owners.
     private bool IsDecided(SlotCalls calls, Candidate slot)
     {
         var owners = cluster.Ring.Owners(slot.Slot);
@@ -276,7 +283,7 @@ internal sealed class Election(ElectionServices services, ClusterSnapshot cluste
         public NodeId LastLeader;
         public NodeId Rival; // the node to ask to yield
         public NodeId Via; // an owner that hears the rival
-        public NodeId Released;
+        public NodeId Released; // a leader that has given the slot up, so owners need not protect it
         public SlotBallot Ballot;
         public int Row;
         public Claim Claim;

@@ -13,8 +13,9 @@ using Toystore.Tasks;
 namespace Toystore.Node.Voting;
 
 /// <summary>
-/// Tells owners which votes they may drop: with the next message about votes, or else after a moment. A message that is lost costs an
-/// empty proposal (<see cref="VoteUpkeep"/>). Safe to call from any thread.
+/// Tells owners which votes they may drop, because a quorum has stored the result or it can never be chosen. The news travels with the next
+/// message about votes, or else alone after a moment. A message that is lost costs an empty proposal (<see cref="VoteUpkeep"/>). Safe to
+/// call from any thread.
 /// </summary>
 internal sealed class FinishedVotes(CurrentCluster current, IPeers peers, ServingState serving, NodeLimits limits, TimeProvider time)
 {

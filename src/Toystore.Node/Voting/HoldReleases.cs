@@ -9,9 +9,9 @@ using Toystore.Tasks;
 namespace Toystore.Node.Voting;
 
 /// <summary>
-/// Tells other owners to end the holds of rounds that store nothing. One message to each owner is under way at a time, for at most a
-/// timeout, and the releases that come meanwhile share the next. One that is lost costs an empty proposal (<see cref="VoteUpkeep"/>). Safe
-/// to call from any thread.
+/// A round holds its keys at their owners, which keeps plain requests out until the round is stored. If a round stores nothing, this class
+/// tells the other owners to end its holds. One message to each owner is under way at a time, for at most a timeout, and the releases that
+/// come meanwhile share the next message. A lost message costs an empty proposal (<see cref="VoteUpkeep"/>). Safe to call from any thread.
 /// </summary>
 internal sealed class HoldReleases(CurrentCluster current, IPeers peers, ServingState serving, NodeLimits limits, TimeProvider time)
 {

@@ -16,15 +16,16 @@ namespace Toystore.Node.Voting;
 /// those that do (docs/protocols/holds.md, rule 1). For one use.
 /// </summary>
 /// <remarks>
-/// Other owners must not take part. Say that a SET has notices at B and C, and the round holds at A and B. Only B has waited for the SET,
-/// so a read of A and C would miss it.
+/// A <em>hold</em> keeps plain requests away from a key until the round ends. A <em>notice</em> announces a plain write that is under way,
+/// and a new hold waits for it. Owners without the hold must not take part in the read. Say that a SET has notices at B and C, and the
+/// round holds at A and B. Only B has waited for the SET, so a read of A and C would miss it.
 /// </remarks>
 internal sealed class HoldingRead(HoldingReadServices services, ClusterSnapshot cluster, Key key, HoldName hold)
 {
     private readonly StoreKey _place = StoreKey.Data(key);
     private readonly BatchCalls _calls = new(services.BatchCallsServices, cluster) { TakesUnverified = true };
     private readonly bool _isOwnUnverified = services.DiskCheck.IsUnverified && cluster.Owns(Slot.Of(key));
-    private Task<bool>? _own; // null if this node is no owner
+    private Task<bool>? _ownHold; // null if this node is no owner
 
     /// <summary>The number of owners that have just answered another read. If they are enough, late owners are only busy.</summary>
     public int OwnersUp { get; init; }
@@ -94,8 +95,8 @@ internal sealed class HoldingRead(HoldingReadServices services, ClusterSnapshot 
         _calls.Send(due);
         if (cluster.Owns(Slot))
         {
-            _own = HoldHereAsync(services, _place, hold).AsTask();
-            _calls.Follow(_own);
+            _ownHold = HoldHereAsync(services, _place, hold).AsTask();
+            _calls.Follow(_ownHold);
         }
     }
 
@@ -103,7 +104,7 @@ internal sealed class HoldingRead(HoldingReadServices services, ClusterSnapshot 
     private bool CanRead()
     {
         var knowing = OwnersWith(static reply => reply is PeerReply.HeldDigest { Unknowing: false });
-        return _own is null or { IsCompleted: true } && IsQuorum(Holders()) && (knowing & Readable).Count >= ReadsNeeded;
+        return _ownHold is null or { IsCompleted: true } && IsQuorum(Holders()) && (knowing & Readable).Count >= ReadsNeeded;
     }
 
     private bool HasUnverified() => _isOwnUnverified || OwnersWith(static reply => reply is { IsUnverified: true }, own: false).Count > 0;
@@ -119,7 +120,7 @@ internal sealed class HoldingRead(HoldingReadServices services, ClusterSnapshot 
 
     private OwnerSet Holders() => OwnersWith(static reply => reply is PeerReply.HeldDigest);
 
-    // Returns the other owners with such a reply, and this node if it holds the key.
+    // Returns the other owners whose reply `suits`. With `own`, adds this node if it holds the key.
     private OwnerSet OwnersWith(Func<PeerReply?, bool> suits, bool own = true)
     {
         var owners = default(OwnerSet);
@@ -131,7 +132,7 @@ internal sealed class HoldingRead(HoldingReadServices services, ClusterSnapshot 
             }
         }
 
-        if (own && _own is { IsCompletedSuccessfully: true, Result: true })
+        if (own && _ownHold is { IsCompletedSuccessfully: true, Result: true })
         {
             owners.Add(cluster.PositionOfSelf(Slot));
         }
@@ -141,7 +142,7 @@ internal sealed class HoldingRead(HoldingReadServices services, ClusterSnapshot 
 
     // Saves the second round trip if the holders have answered with the digest of this node's copy.
     private QuorumReading? TryConfirmOwnCopy() =>
-        _own is { IsCompleted: true }
+        _ownHold is { IsCompleted: true }
         && cluster.Ring.IsSettled(Slot)
         && services.Replica.PeekKnown(_place) is { } own
         && services.Cluster.IsSince(Slot, services.Cluster.SinceUnder(cluster, Slot))
@@ -176,7 +177,7 @@ internal sealed class HoldingRead(HoldingReadServices services, ClusterSnapshot 
         var reached = OwnersWith(reply =>
             reply is PeerReply.HeldDigest or PeerReply.Overloaded || (reply is null or PeerReply.Lost && OwnersUp >= ReadsNeeded)
         );
-        if (_own is { IsCompleted: false })
+        if (_ownHold is { IsCompleted: false })
         {
             reached.Add(cluster.PositionOfSelf(Slot));
         }
@@ -198,7 +199,7 @@ internal sealed class HoldingRead(HoldingReadServices services, ClusterSnapshot 
         var failed = OwnersWith(static reply => reply is PeerReply.Failed or PeerReply.Refused);
         foreach (var (position, owner) in cluster.Ring.AllOwners(Slot).ToArray().Index())
         {
-            var hasFailed = owner == cluster.Self ? _own is { IsCompletedSuccessfully: true, Result: false } : failed.Has(position);
+            var hasFailed = owner == cluster.Self ? _ownHold is { IsCompletedSuccessfully: true, Result: false } : failed.Has(position);
             if (!hasFailed && !services.Reach.IsOutOfReach(cluster, owner))
             {
                 owners.Add(position);

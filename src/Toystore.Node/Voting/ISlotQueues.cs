@@ -3,8 +3,8 @@ using Toystore.Core.Placement;
 namespace Toystore.Node.Voting;
 
 /// <summary>
-/// The queues in which a leader's work waits, as far as <see cref="Leads"/> needs them. They are in a later layer, since their rounds use
-/// this one.
+/// The queues in which a leader's work waits, as far as <see cref="Leads"/> needs them. The queues are implemented in a higher layer, since
+/// their rounds depend on voting.
 /// </summary>
 internal interface ISlotQueues
 {
@@ -34,7 +34,7 @@ internal interface ISlotQueues
     /// </summary>
     Task<T> BetweenRoundsAsync<T>(Slot slot, Func<T> act, bool passesUnopened = false);
 
-    /// <summary>Takes those of some slots that are idle and not borrowed, as an owner's round would.</summary>
+    /// <summary>Reserves each of the given slots that is idle and not borrowed, as an owner's round would.</summary>
     SlotHold TryHold(IEnumerable<Slot> slots);
 }
 

@@ -22,7 +22,7 @@ internal sealed partial class LeadClaims
     /// </summary>
     public void ReturnIfStale(ClusterSnapshot cluster, Slot slot)
     {
-        // The owners would only send an interrupted transaction back.
+        // Keep a slot with an interrupted transaction, since its owners would only redirect the recovery to the hub.
         var isInterrupted = leads.Held(cluster, slot) is { IsRecovered: false, SlotsToRecover.IsEmpty: false };
         var needsLoan = leads.ReadyFor(cluster, slot) is null && !isInterrupted;
         if (queues.IsBorrowed(slot) && (IsLeaving(cluster) || needsLoan || IsUnusedLoan(cluster, slot)) && !_borrowing.ContainsKey(slot))
@@ -107,25 +107,28 @@ internal sealed partial class LeadClaims
 
     private async Task<Dictionary<Slot, Claim>> GetLoansAsync(
         ClusterSnapshot cluster,
-        Dictionary<Slot, SlotBallot> above,
+        Dictionary<Slot, SlotBallot> ballotsToExceed,
         Deadline deadline
     )
     {
-        foreach (var slot in above.Keys)
+        foreach (var slot in ballotsToExceed.Keys)
         {
             _borrowing[slot] = true;
         }
 
-        var claims = above.Keys.ToDictionary(static slot => slot, slot => new Claim(null, null, voteRefusals.TooFew(cluster, slot)));
-        await Task.WhenAll(above.Keys.Where(slot => claims[slot] == default).ToList().Select(queues.BorrowAsync));
-        foreach (var (slot, ballot) in above.Where(each => claims[each.Key] == default))
+        var claims = ballotsToExceed.Keys.ToDictionary(
+            static slot => slot,
+            slot => new Claim(null, null, voteRefusals.TooFew(cluster, slot))
+        );
+        await Task.WhenAll(ballotsToExceed.Keys.Where(slot => claims[slot] == default).ToList().Select(queues.BorrowAsync));
+        foreach (var (slot, ballot) in ballotsToExceed.Where(each => claims[each.Key] == default))
         {
             claims[slot] = leads.Held(cluster, slot) is { } lead && lead.Ballot > ballot ? lead : default(Claim);
         }
 
         // A lender that refuses is passed over in all its slots.
         var stateOf = leaders.StateOf;
-        while (above.Keys.Where(slot => claims[slot] == default).ToList() is { Count: > 0 } open)
+        while (ballotsToExceed.Keys.Where(slot => claims[slot] == default).ToList() is { Count: > 0 } open)
         {
             var lenders = open.GroupBy(slot =>
                     deadline.HasPassed(time) ? null : Leadership.Choose(cluster, slot, OperationKind.Atomic, stateOf).Node
@@ -136,7 +139,7 @@ internal sealed partial class LeadClaims
                     AskToLendAsync(
                         cluster,
                         each.Key,
-                        [.. each.Select(slot => new SlotQuestion(slot, new SlotVote(above[slot], 0, null)))],
+                        [.. each.Select(slot => new SlotQuestion(slot, new SlotVote(ballotsToExceed[slot], 0, null)))],
                         deadline
                     )
                 )

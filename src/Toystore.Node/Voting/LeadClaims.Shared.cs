@@ -8,9 +8,9 @@ using Toystore.Node.Requests;
 namespace Toystore.Node.Voting;
 
 /// <content>
-/// Proposals for several slots with the same owners, which one of these recovers whole, without the hub (docs/protocols/rounds.md). The
-/// slots of a lost leader have different next owners, which would take the ballots from each other. So all leave the recovery to the
-/// reachable owner with the lowest id, in the first region that has one.
+/// Recovers a proposal for several slots that have the same owners. One of these owners recovers all of it, without the hub
+/// (docs/protocols/rounds.md). The slots of a lost leader have different next owners, which would take the ballots from each other. So all
+/// leave the recovery to the reachable owner with the lowest id, in the first region that has one.
 /// </content>
 internal sealed partial class LeadClaims
 {
@@ -23,7 +23,7 @@ internal sealed partial class LeadClaims
     private ClaimQueue SharedRecoveries =>
         LazyInitializer.EnsureInitialized(ref _sharedRecoveries, () => new ClaimQueue(attemptsMax: 1, RecoverSharedAsync, time));
 
-    // The slots of a proposal are looked at together, since each look takes a step for each of them.
+    // Groups the slots by proposal and plans each recovery once, since planning visits every slot of the proposal.
     private async Task<Dictionary<Slot, Claim>> RecoverSharedAsync(ClusterSnapshot cluster, List<Slot> slots, Deadline deadline)
     {
         var own = ByProposal().Select(static group => group.First().Slot).Where(slot => HasToRecover(cluster, slot));

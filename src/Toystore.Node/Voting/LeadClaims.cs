@@ -14,6 +14,11 @@ namespace Toystore.Node.Voting;
 /// Gets ballots for this node's <see cref="Leads"/>, by elections and loans, and recovers the slots under them (docs/protocols/atomic.md).
 /// A slot gets its ballot when an atomic operation first needs it, or <see cref="BallotsAhead">ahead of that</see>.
 /// </summary>
+/// <remarks>
+/// An owner wins a ballot in an <em>election</em>. The hub, which runs jobs across slots with different owners, gets a ballot as a
+/// <em>loan</em> from an owner. Before either uses a new ballot, a <em>recovery</em> completes or voids the last proposal of the previous
+/// ballot.
+/// </remarks>
 internal sealed partial class LeadClaims(
     CurrentCluster current,
     LeaderCalls leaders,
@@ -172,7 +177,8 @@ internal sealed partial class LeadClaims(
         return election;
     }
 
-    // Rules 4 and 8. A claim whose lead is not recovered in the end becomes a refusal.
+    // Completes or voids the proposals that the new leads have found (atomic.md, rules 4 and 8). A claim whose lead is not recovered in the
+    // end becomes a refusal.
     private async Task RecoverAsync(ClusterSnapshot cluster, Dictionary<Slot, Claim> claims, Deadline deadline)
     {
         var proposer = NewProposer(cluster);
@@ -207,7 +213,7 @@ internal sealed partial class LeadClaims(
 
     private Proposal RecoveryOf(SlotLead lead, SlotLead[] plan, Deadline deadline)
     {
-        var proposal = new Proposal(Later(deadline, plan.Sum(static each => each.Found!.Value.Bytes)))
+        var proposal = new Proposal(RecoveryDeadline(deadline, plan.Sum(static each => each.Found!.Value.Bytes)))
         {
             Name = plan.Length == 0 ? 0 : lead.Found!.Value.Open!.Name,
             IsVoted = true,
@@ -228,10 +234,11 @@ internal sealed partial class LeadClaims(
         return proposal;
     }
 
-    // A recovery gets a timeout of its own, longer for more records. One that timed out would leave another open vote to recover, so a
-    // large proposal or a slow network would block its slots for ever. A step may take half of that time, so after an election that has
-    // taken so long, it gets a second timeout. Otherwise that would only prolong the wait for an owner that has failed.
-    private Deadline Later(Deadline deadline, long bytes)
+    // A recovery gets a timeout of its own, longer for more records. A recovery that timed out would leave another open vote to recover, so
+    // a large proposal or a slow network would block its slots for ever. Each step may take only half of that time, so the recovery gets a
+    // second timeout if the election took more than half of one. After a quick election, the extra time would only prolong the wait for an
+    // owner that has failed.
+    private Deadline RecoveryDeadline(Deadline deadline, long bytes)
     {
         var wasElectionSlow = deadline.Remaining(time) < ClaimTimeout - (limits.Timeout / 2);
         var timeout = limits.TimeoutOf(4 * bytes) + (wasElectionSlow ? limits.Timeout : TimeSpan.Zero);

@@ -31,16 +31,16 @@ internal sealed class LeadYielding(
             return PeerReply.Overloaded.Instance; // the hub asks the next owners
         }
 
-        var kept = Array.ConvertAll(request.Each, question => Keeps(cluster, question, request.Leader, isLoan));
+        var kept = Array.ConvertAll(request.Each, question => AnswerIfKept(cluster, question, request.Leader, isLoan));
         var given = await Task.WhenAll(
             request.Each.Select(
                 (question, index) =>
-                    kept[index] is null ? GiveUpAsync(cluster, question.Slot, request.Leader, isLoan) : Task.FromResult(default(Given))
+                    kept[index] is null ? GiveUpAsync(cluster, question.Slot, request.Leader, isLoan) : Task.FromResult(default(GivenUp))
             )
         );
         if (!isLoan)
         {
-            finishedVotes.Send(request.Leader); // or it would recover the last proposal, and take all its slots for that
+            finishedVotes.Send(request.Leader); // or the asker would take all slots of the last proposal to recover it
         }
 
         var answers = isLoan
@@ -69,7 +69,7 @@ internal sealed class LeadYielding(
 
     // Returns null if this node gives the slot up. The hub yields to a hub that ranks before it, and an unused loan to an owner. An owner
     // yields to any hub, and to a sound owner that comes before it. A node that cannot do its work yields to anybody.
-    private SlotAnswer? Keeps(ClusterSnapshot cluster, SlotQuestion question, NodeId asker, bool isLoan)
+    private SlotAnswer? AnswerIfKept(ClusterSnapshot cluster, SlotQuestion question, NodeId asker, bool isLoan)
     {
         var slot = question.Slot;
         var isForHub = isLoan || question.Options.HasFlag(VoteOptions.IsForHub);
@@ -101,13 +101,13 @@ internal sealed class LeadYielding(
     }
 
     // Another owner's election cannot wait for this node's, since two shared batches may each need a slot of the other.
-    private Task<Given> GiveUpAsync(ClusterSnapshot cluster, Slot slot, NodeId to, bool isLoan)
+    private Task<GivenUp> GiveUpAsync(ClusterSnapshot cluster, Slot slot, NodeId to, bool isLoan)
     {
         return queues.BetweenRoundsAsync(slot, GiveUp, passesUnopened: !isLoan);
 
-        Given GiveUp()
+        GivenUp GiveUp()
         {
-            var given = new Given(leads.Held(cluster, slot), voteLog.LeaderOf(slot));
+            var given = new GivenUp(leads.Held(cluster, slot), voteLog.LeaderOf(slot));
             leads.Return(slot);
             voteLog.NoteLeader(slot, to);
             return given;
@@ -120,7 +120,7 @@ internal sealed class LeadYielding(
         ClusterSnapshot cluster,
         PeerRequest.Votes request,
         SlotAnswer?[] answers,
-        Given[] given,
+        GivenUp[] given,
         Deadline deadline
     )
     {
@@ -147,5 +147,5 @@ internal sealed class LeadYielding(
     }
 
     // The lead that this node has had, and the leader that it knew of.
-    private readonly record struct Given(SlotLead? Lead, NodeId Leader);
+    private readonly record struct GivenUp(SlotLead? Lead, NodeId Leader);
 }

@@ -12,6 +12,10 @@ namespace Toystore.Node.Voting;
 /// The ballots that this node holds (docs/protocols/atomic.md). <see cref="LeadClaims"/> gets them. Only the work whose turn it is in a
 /// slot's queue may run operations under the slot's lead.
 /// </summary>
+/// <remarks>
+/// A <em>ballot</em> is the right to run a slot's jobs, promised by a majority of its owners. A <em>lead</em> (<see cref="SlotLead"/>) is a
+/// ballot with the leader's state under it. A lead is ready once the last proposal of the previous ballot is recovered.
+/// </remarks>
 internal sealed class Leads(
     DiskCheck diskCheck,
     LeaderCalls leaders,
@@ -30,9 +34,9 @@ internal sealed class Leads(
     private SlotLead?[] All => _leads ?? Interlocked.CompareExchange(ref _leads, new SlotLead?[Slot.Count], null) ?? _leads;
 
     /// <summary>Returns the lead under which a slot's operations may run now; null if there is none.</summary>
-    /// <summary>Returns a slot's lead if its ballot is still valid, also before it is recovered; null otherwise.</summary>
     public SlotLead? ReadyFor(ClusterSnapshot cluster, Slot slot) => Held(cluster, slot) is { IsRecovered: true } lead ? lead : null;
 
+    /// <summary>Returns a slot's lead if its ballot is still valid, also before it is recovered; null otherwise.</summary>
     public SlotLead? Held(ClusterSnapshot cluster, Slot slot) =>
         _leads?[slot.Index] is { HasEnded: false } lead
         && lead.Ballot.Since == cluster.Topology.SinceOf(slot)
@@ -64,7 +68,9 @@ internal sealed class Leads(
         return owners.Length == cluster.Ring.Owners(other).Length && cluster.Ring.IsSettled(one) && cluster.Ring.IsSettled(other);
     }
 
-    /// <summary>True if this node, as an owner, may put a slot into one proposal with a first one.</summary>
+    /// <summary>
+    /// True if this node, as an owner, may put <paramref name="slot"/> into the same proposal as <paramref name="first"/>.
+    /// </summary>
     public bool MayShare(ClusterSnapshot cluster, Slot first, Slot slot) =>
         cluster.Owns(slot) && !queues.IsBorrowed(slot) && HaveSameOwners(cluster, first, slot);
 

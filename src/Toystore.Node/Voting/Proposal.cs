@@ -38,7 +38,7 @@ internal sealed class Proposal(Deadline deadline)
     /// <summary>The records that were read from this node's copies alone; null if there are none.</summary>
     public List<ProposalEntry>? Reads { get; set; }
 
-    /// <summary>The questions to vote, one for each part, once it is <see cref="Seal"/>ed.</summary>
+    /// <summary>The requests for votes, one for each part, once it is <see cref="Seal"/>ed.</summary>
     public ArraySegment<SlotQuestion> Rows { get; private set; }
 
     /// <summary>The row of its first part in the calls that are under way.</summary>
@@ -112,11 +112,11 @@ internal sealed class Proposal(Deadline deadline)
         {
             var place = set.Places[index];
             var write = set.WriteAt(index);
-            if (
-                write.Covers != Coverage.Read
-                || set.ReadAloneAt is not { } readAt
-                || !services.Replica.TryDraftUnchanged(place, write, readAt, out draft)
-            )
+            var isDrafted =
+                write.Covers == Coverage.Read
+                && set.ReadAloneAt is { } readAt
+                && services.Replica.TryDraftUnchanged(place, write, readAt, out draft);
+            if (!isDrafted)
             {
                 var drafting = services.Replica.DraftAsync(place, write, cluster.Owns(place.Slot));
                 draft = drafting.IsCompletedSuccessfully
@@ -253,7 +253,7 @@ internal sealed class Proposal(Deadline deadline)
     }
 }
 
-/// <summary>The things that a leader knows about the records of its <see cref="Proposal"/>.</summary>
+/// <summary>A leader's knowledge of whether the records of its <see cref="Proposal"/> can still be chosen.</summary>
 internal enum Prospect : byte
 {
     /// <summary>No owner was asked to vote for any.</summary>

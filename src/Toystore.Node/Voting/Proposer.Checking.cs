@@ -11,12 +11,12 @@ namespace Toystore.Node.Voting;
 /// </content>
 internal sealed partial class Proposer
 {
-    // A proposal that some owners vote for and full ones refuse would be recovered into their reserve (rule 12).
+    // Refuses the proposals for which too few owners have free space. If some owners voted for one and the full owners refused it, a
+    // recovery would store it in the full disks' reserve (atomic.md, rule 12).
     private async Task RefuseWithoutRoomAsync()
     {
-        foreach (
-            var proposal in await FindRefusedAsync(_open.FindAll(static each => each.NeedsRoom), VoteOptions.NeedsRoom, VoteVerdict.Full)
-        )
+        var needingRoom = _open.FindAll(static each => each.NeedsRoom);
+        foreach (var proposal in await FindRefusedAsync(needingRoom, VoteOptions.NeedsRoom, VoteVerdict.Full))
         {
             services.StoreRefusals.NoteFullDisks();
             proposal.Parts.ForEach(static part => part.Lead.Withdraw());
@@ -25,7 +25,8 @@ internal sealed partial class Proposer
         }
     }
 
-    // Under a stale ballot, a silent owner would be the only one that has not refused. The outcome would then be unknown.
+    // Restarts the proposals whose ballots turn out to be stale. In a vote under a stale ballot, a silent owner would be the only one that
+    // has not refused. The outcome would then be unknown.
     private async Task RestartStaleAsync()
     {
         foreach (var proposal in await FindRefusedAsync(_open.FindAll(MustCheckBallots), VoteOptions.None, VoteVerdict.Outvoted))

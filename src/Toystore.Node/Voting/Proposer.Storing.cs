@@ -13,7 +13,8 @@ internal sealed partial class Proposer
 {
     private async Unawaited StoreAsync(SlotCalls votes, List<Proposal> chosen)
     {
-        // Step 7 of an INCR (ARCHITECTURE.md): the owners store the chosen records, and then the client is answered.
+        // Step 7 of an INCR (ARCHITECTURE.md): the owners store the chosen records, and then the client is answered. Next:
+        // RoundWork.Committed, the proposal's listener.
         var open = new List<Proposal>(chosen);
         try
         {
@@ -29,7 +30,7 @@ internal sealed partial class Proposer
                 var arrivals = calls.Arrivals;
                 var areOver = calls.AreOver;
                 var now = services.Time.GetTimestamp();
-                Keep(open, new Look(this, calls, areOver, now), static (proposal, at) =>
+                Keep(open, new CallsSnapshot(this, calls, areOver, now), static (proposal, at) =>
                     !at.Self.TryAnswer(at.Calls, proposal, at.MayWait(proposal))
                 );
                 await NextAsync(calls, arrivals, open);
@@ -47,7 +48,7 @@ internal sealed partial class Proposer
         }
     }
 
-    // An owner that has voted has the records already.
+    // Leaves the records out for owners that have voted, since their votes contain them.
     private SlotCalls AskToStore(SlotCalls votes, List<Proposal> chosen)
     {
         var table = TableFor(chosen);
@@ -90,7 +91,8 @@ internal sealed partial class Proposer
         return calls;
     }
 
-    // Receipts go too: anti-entropy compares them, and a follower may become a voter.
+    // Followers also get the receipts (the records by which a retried request is recognized): anti-entropy compares them, and a follower
+    // may become a voter.
     private void SendToFollowers(Proposal proposal)
     {
         foreach (var row in proposal.Rows)
@@ -153,7 +155,7 @@ internal sealed partial class Proposer
     {
         if (proposal.IsVoted)
         {
-            Announce(proposal);
+            AnnounceFinished(proposal);
         }
 
         var now = services.Time.GetTimestamp();
@@ -167,7 +169,7 @@ internal sealed partial class Proposer
                 part.Lead.Finish(proposal.Name);
             }
 
-            // An owner that has promised a rival would take no part until the next ballot.
+            // End the ballot if an owner has promised a rival, since that owner would take no part until the next ballot.
             if (TallyOf(calls, proposal, index).Has(VoteVerdict.Outvoted) && !proposal.IsRecovery)
             {
                 part.Lead.End();
@@ -177,7 +179,7 @@ internal sealed partial class Proposer
         End(proposal, outcome);
     }
 
-    private void Announce(Proposal proposal)
+    private void AnnounceFinished(Proposal proposal)
     {
         services.VoteLog.Finish(proposal.Rows, cluster);
         services.FinishedVotes.Add(cluster, proposal.Rows);
@@ -188,8 +190,13 @@ internal sealed partial class Proposer
     {
         for (var index = 0; index < proposal.Parts.Count; index++)
         {
+            if (!TallyOf(calls, proposal, index).HasQuorum)
+            {
+                continue;
+            }
+
             var position = 0;
-            foreach (var owner in TallyOf(calls, proposal, index).HasQuorum ? cluster.Ring.AllOwners(proposal.Parts[index].Slot) : [])
+            foreach (var owner in cluster.Ring.AllOwners(proposal.Parts[index].Slot))
             {
                 var verdict = calls[proposal.FirstRow + index, position++]?.Verdict;
                 if (verdict is not (VoteVerdict.Yes or VoteVerdict.Refilling) && cluster.IsOtherMember(owner))

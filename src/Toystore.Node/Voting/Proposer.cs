@@ -16,10 +16,14 @@ namespace Toystore.Node.Voting;
 /// Has proposals voted on, then stored, and only then answered (docs/protocols/atomic.md, rules 2 to 6). Each step of all proposals takes
 /// one message to each owner. Each proposal succeeds or fails by itself. For one use.
 /// </summary>
+/// <remarks>
+/// A proposal is <em>chosen</em> once a quorum of owners has voted for it in each of its slots. A vote is only a synced note: no copy of a
+/// key changes before the records are chosen and stored.
+/// </remarks>
 /// <param name="services">The node's services that it uses.</param>
 /// <param name="cluster">The topology of the proposals' ballots.</param>
 /// <param name="leads">The ballots of this node.</param>
-/// <param name="claims">The ballots that this node has claimed.</param>
+/// <param name="claims">Gets new ballots, to settle a proposal whose outcome is unknown.</param>
 internal sealed partial class Proposer(ProposerServices services, ClusterSnapshot cluster, Leads leads, LeadClaims claims)
 {
     private readonly List<Proposal> _open = new(1);
@@ -50,7 +54,8 @@ internal sealed partial class Proposer(ProposerServices services, ClusterSnapsho
     /// <summary>Begins to run all proposals.</summary>
     public void Run()
     {
-        // Step 6 of an INCR (ARCHITECTURE.md): the owners vote on the records.
+        // Step 6 of an INCR (ARCHITECTURE.md): the owners vote on the records. Next: Proposer.StoreAsync.
+        // TryBegin marks each proposal's ballots as busy. A proposal that cannot begin is told to start again, and leaves the list.
         Keep(_open, this, static (proposal, self) => self.TryBegin(proposal));
         if (_open.Count > 0)
         {
@@ -58,7 +63,7 @@ internal sealed partial class Proposer(ProposerServices services, ClusterSnapsho
         }
     }
 
-    // Removes the proposals that fail a test, without a closure.
+    // Calls `stays` on each proposal, which may advance or end it, and removes those for which it returns false. Needs no closure.
     private static void Keep<TState>(List<Proposal> proposals, TState state, Func<Proposal, TState, bool> stays)
     {
         var kept = 0;
@@ -188,7 +193,7 @@ internal sealed partial class Proposer(ProposerServices services, ClusterSnapsho
                     continue;
                 }
 
-                Keep(_open, new Look(this, calls, areOver, now), static (proposal, at) =>
+                Keep(_open, new CallsSnapshot(this, calls, areOver, now), static (proposal, at) =>
                     !at.Self.TryAdvance(at.Calls, proposal, at.MayWait(proposal))
                 );
                 if (_chosen is { } chosen)
@@ -239,7 +244,9 @@ internal sealed partial class Proposer(ProposerServices services, ClusterSnapsho
         return calls;
     }
 
-    // A busy ballot vouches for an idle one if it has stood all the while, since a rival would have taken the busy slot first.
+    // True if a rival may have replaced a ballot that no quorum has confirmed lately. Such an idle ballot is still trusted if another
+    // ballot of the proposal has been valid from the idle one's last confirmation until lately, since a rival would have taken the busy
+    // slot first. That does not apply to a shared proposal, whose slots a rival may take one by one.
     private bool MayHaveStaleBallot(Proposal proposal)
     {
         var leadingSince = long.MaxValue;
@@ -346,7 +353,7 @@ internal sealed partial class Proposer(ProposerServices services, ClusterSnapsho
         }
     }
 
-    // The owners may only be slow if that is so in each of the proposal's slots.
+    // Reports slow owners only if that is the refusal in every slot of the proposal. Otherwise returns the first other refusal.
     private WriteOutcome.NotDone RefusalOf(SlotCalls calls, Proposal proposal, VoteVerdict verdict) =>
         proposal
             .Parts.Select(
@@ -380,7 +387,7 @@ internal sealed partial class Proposer(ProposerServices services, ClusterSnapsho
 
         if (!tally.EndsBallots && proposal is { IsVoted: true, Parts.Count: > 1 })
         {
-            Announce(proposal); // the votes in its other slots can never be chosen (rule 8)
+            AnnounceFinished(proposal); // the votes in its other slots can never be chosen (rule 8)
         }
 
         foreach (var (part, row) in proposal.Parts.Zip(proposal.Rows))
@@ -397,7 +404,8 @@ internal sealed partial class Proposer(ProposerServices services, ClusterSnapsho
         }
     }
 
-    // Rule 6: only a recovery can tell what has become of the proposal. `refusal`: the outcome if it was never chosen.
+    // Ends a proposal whose fate is unknown, by running a recovery that shows it (atomic.md, rule 6). `refusal`: the outcome if it was
+    // never chosen.
     private async Unawaited SettleAsync(Proposal proposal, WriteAttempt refusal)
     {
         try
@@ -420,7 +428,7 @@ internal sealed partial class Proposer(ProposerServices services, ClusterSnapsho
     }
 
     // The state of some calls at one moment.
-    private readonly record struct Look(Proposer Self, SlotCalls Calls, bool AreOver, long Now)
+    private readonly record struct CallsSnapshot(Proposer Self, SlotCalls Calls, bool AreOver, long Now)
     {
         public bool MayWait(Proposal proposal) => !AreOver && Now < proposal.Due.Timestamp;
     }

@@ -21,7 +21,7 @@ internal sealed partial class SlotCalls
         {
             if (_calls[number].Stage == CallStage.Withheld)
             {
-                Note(number, Corrected(number, Received(number)!), CallStage.Answered);
+                Note(number, CorrectedAnswer(number, ReceivedAnswer(number)!), CallStage.Answered);
             }
         }
     }
@@ -56,22 +56,23 @@ internal sealed partial class SlotCalls
     private IEnumerable<NodeId> AwaitedOwners(List<int> numbers) =>
         numbers
             .Where(number => _calls[number].Stage == CallStage.Withheld)
-            .SelectMany(OfSameSlot)
+            .SelectMany(CallsOfSameSlot)
             .Where(number => _calls[number].Stage is CallStage.Due or CallStage.Sent)
             .Select(number => _calls[number].To)
             .Where(_services.Leaders.CanReach);
 
-    private IEnumerable<int> OfSameSlot(int number) => Enumerable.Range(_firstCall[_calls[number].Row], CallsOf(_calls[number].Row).Length);
+    private IEnumerable<int> CallsOfSameSlot(int number) =>
+        Enumerable.Range(_firstCall[_calls[number].Row], CallsOf(_calls[number].Row).Length);
 
-    private SlotAnswer? Received(int number) => AnswerFrom(CallStage.Withheld, number);
+    private SlotAnswer? ReceivedAnswer(int number) => AnswerFrom(CallStage.Withheld, number);
 
     // Returns the answer that the owner would have given if it knew what the slot's other owners know.
-    private SlotAnswer Corrected(int number, SlotAnswer agreement)
+    private SlotAnswer CorrectedAnswer(int number, SlotAnswer agreement)
     {
         var latest = agreement.Vote;
-        foreach (var other in OfSameSlot(number))
+        foreach (var other in CallsOfSameSlot(number))
         {
-            switch (Received(other))
+            switch (ReceivedAnswer(other))
             {
                 case { Verdict: VoteVerdict.Outvoted or VoteVerdict.Led }:
                     return SlotAnswer.Of(VoteVerdict.Unsure); // not a refusal, since a vote was cast

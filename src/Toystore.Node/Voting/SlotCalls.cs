@@ -56,8 +56,8 @@ internal sealed partial class SlotCalls : AnswerSignal
 
     private enum CallStage : byte
     {
-        Held,
-        Due,
+        Held, // a row for this node that waits for ReleaseOwn
+        Due, // goes out with the next Send
         Sent,
         Withheld, // the agreement of an unverified owner, before it counts
         Answered,
@@ -136,7 +136,7 @@ internal sealed partial class SlotCalls : AnswerSignal
                 if (_calls[number].Stage == CallStage.Due && (pass > 0 || _calls[number].To != _cluster.Self))
                 {
                     Interlocked.Increment(ref _underway);
-                    _ = SendAsync(_calls[number].To, Together(number), deadline);
+                    _ = SendAsync(_calls[number].To, TakeCallsForMessage(number), deadline);
                 }
             }
         }
@@ -197,7 +197,7 @@ internal sealed partial class SlotCalls : AnswerSignal
         }
     }
 
-    private List<int> Together(int first)
+    private List<int> TakeCallsForMessage(int first)
     {
         var numbers = new List<int>(_calls.Length / _cluster.Topology.Members.Length);
         var bytes = 0L;
@@ -304,7 +304,7 @@ internal sealed partial class SlotCalls : AnswerSignal
         public readonly int Row = row;
         public VoteVerdict Verdict = VoteVerdict.Unreachable; // of a node that is no member
         public volatile CallStage Stage = stage; // written after the verdict, and read before it
-        public bool IsBare;
+        public bool IsBare; // true if the row is sent without its records
     }
 }
 

@@ -4,8 +4,8 @@ using Toystore.Core.Placement;
 namespace Toystore.Node.Voting;
 
 /// <summary>
-/// Notices that a program keeps bringing new slots, so that it is cheaper to get all remaining ballots ahead of their use. Safe to call
-/// from any thread.
+/// Notices that clients keep using new slots, so that it is cheaper to get all remaining ballots ahead of their use. Safe to call from any
+/// thread.
 /// </summary>
 /// <remarks>
 /// Neither one large script nor repeated elections in a few slots say anything about the next job. So one claim counts for only a few

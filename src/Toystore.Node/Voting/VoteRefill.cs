@@ -49,7 +49,7 @@ internal sealed class VoteRefill(
 
     private readonly Dictionary<Slot, SeenVote> _seenOpen = []; // only the loop touches it
 
-    private Deadline Soon => Deadline.After(limits.Timeout, time);
+    private Deadline RequestDeadline => Deadline.After(limits.Timeout, time);
 
     /// <inheritdoc/>
     public override void Start()
@@ -70,14 +70,14 @@ internal sealed class VoteRefill(
             return true;
         }
 
-        if (!await AnswersAsync(cluster, member, shared))
+        if (!await TryLearnHighestBallotAsync(cluster, member, shared))
         {
             return false;
         }
 
         var slots = voteLog.Highest == 0 ? [] : shared.ToArray();
         var calls = new SlotCalls(slotCallsServices, cluster, RequestFor(cluster, slots), only: member);
-        var deadline = Soon;
+        var deadline = RequestDeadline;
         calls.Send(deadline);
         await calls.UntilAsync(deadline);
         var later = new List<(Slot Slot, SlotVote Vote)>();
@@ -132,11 +132,11 @@ internal sealed class VoteRefill(
 
     private async Task CopyAsync(ClusterSnapshot cluster, MissingVotes missing)
     {
-        // Leaders are disturbed only by a fence that all owners of some slot are there to take.
+        // A fence disturbs the leaders, so leave out each lost slot that has an absent owner: its fence could not be completed.
         var slots = SlotSet.OwnedBy(cluster.Ring, cluster.Self);
         slots.IntersectWith(missing.All);
         var others = cluster.Topology.Members.ToArray().Select(static member => member.Id).Where(id => id != cluster.Self).ToList();
-        var answers = await Task.WhenAll(others.Select(other => AnswersAsync(cluster, other, slots)));
+        var answers = await Task.WhenAll(others.Select(other => TryLearnHighestBallotAsync(cluster, other, slots)));
         foreach (var absent in others.Where((_, index) => !answers[index]))
         {
             var waiting = SlotSet.OwnedBy(cluster.Ring, absent);
@@ -166,7 +166,8 @@ internal sealed class VoteRefill(
         await known.KnowVotesAsync(copied, missing, cluster.Epoch.Number, again);
     }
 
-    // Rounds may hold keys at a quorum that had another node or disk in this one's place (holds.md, rule 6).
+    // Marks whole slots as held, since rounds may hold their keys at a quorum that had another node or disk in this one's place (holds.md,
+    // rule 6).
     private void HoldSlots(IEnumerable<(Slot Slot, SlotVote Vote)> votes) => holds.HoldSlots(votes.Select(static each => each.Slot));
 
     // Lets refilled slots answer reads without a fence. A slot that has ever had a vote is refilled once more first.
@@ -202,7 +203,7 @@ internal sealed class VoteRefill(
     }
 
     // Learns the highest ballot of a member. Returns false if it shares any of the slots and does not answer.
-    private async Task<bool> AnswersAsync(ClusterSnapshot cluster, NodeId member, SlotSet slots)
+    private async Task<bool> TryLearnHighestBallotAsync(ClusterSnapshot cluster, NodeId member, SlotSet slots)
     {
         if (slots.OwnedToo(cluster.Ring, member) is not { Count: > 0 })
         {
@@ -210,7 +211,7 @@ internal sealed class VoteRefill(
         }
 
         var request = new PeerRequest.Votes(VoteKind.Copy, cluster.Self, []);
-        var reply = await peers.CallAsync(member, cluster.Epoch, request, Soon, Stopping);
+        var reply = await peers.CallAsync(member, cluster.Epoch, request, RequestDeadline, Stopping);
         voteLog.Observe((reply as PeerReply.Votes)?.Highest ?? 0);
         return reply is PeerReply.Votes;
     }
@@ -229,7 +230,7 @@ internal sealed class VoteRefill(
             calls.HoldOwn(row);
         }
 
-        var deadline = Soon;
+        var deadline = RequestDeadline;
         calls.Send(deadline);
         await calls.UntilAsync(deadline);
         var copied = new SlotSet();
@@ -270,7 +271,8 @@ internal sealed class VoteRefill(
             }
         }
 
-        return areAll || (!isLost && counted >= needed) ? latest : null;
+        var hasEnoughAnswers = areAll || (!isLost && counted >= needed);
+        return hasEnoughAnswers ? latest : null;
     }
 
     private readonly record struct SeenVote(int Losses, SlotBallot Ballot, ulong Number)

@@ -14,7 +14,7 @@ namespace Toystore.Node.Voting;
 /// <param name="current">The cluster as this node sees it.</param>
 /// <param name="holds">The keys that leaders hold at this node.</param>
 /// <param name="voteLog">This node's stored votes.</param>
-/// <param name="voteRefusals">The votes that this node has refused.</param>
+/// <param name="voteRefusals">Tells whether too few owners of a slot can be reached.</param>
 /// <param name="limits">The timeouts and limits.</param>
 /// <param name="time">The clock.</param>
 /// <param name="recover">Has the leader of a slot recover it. Returns true if a quorum has accepted its proposal.</param>
@@ -36,7 +36,8 @@ internal sealed class VoteUpkeep(
     private readonly Queue<Slot> _waiting = [];
     private readonly SlotSet _due = new(); // the slots that wait or are being recovered
 
-    // This node may lack the records. A read that has asked another owner before they were stored there must not count this one too.
+    // A hold outlasts its recovery by this time, since this node may lack the records. A read that asked another owner before they were
+    // stored there must not count this node too.
     private TimeSpan ReleaseDelay => limits.Timeout;
 
     private TimeSpan NoticeAgeMax => limits.TimeoutOf(limits.ValueBytesMax);

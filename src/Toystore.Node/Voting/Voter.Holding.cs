@@ -11,7 +11,10 @@ using Toystore.Tasks;
 
 namespace Toystore.Node.Voting;
 
-/// <content>Takes this owner's part in a saved read: holds the keys, and then checks their digests (docs/protocols/holds.md).</content>
+/// <content>
+/// A leader can skip its quorum read by running on its own copies and sending their digests with the proposal (a <em>saved read</em>). This
+/// owner then holds the keys, which keeps plain requests out, and compares the digests with its own copies (docs/protocols/holds.md).
+/// </content>
 internal sealed partial class Voter
 {
     // Answers the questions that this node refuses. All keys are held before the first is read, so that they are read at one moment.

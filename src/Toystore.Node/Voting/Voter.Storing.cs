@@ -36,11 +36,21 @@ internal sealed partial class Voter
         {
             if (answers[index] is null)
             {
-                // A group has no reserve on a full disk.
-                var verdict =
-                    writes[index].Merging is { } merging ? await merging
-                    : group[writes[index].InGroup] == StoreWrite.Done ? VoteVerdict.Yes
-                    : await MergeAsync(request.Each[index], chosen[index], request.Durability);
+                VoteVerdict verdict;
+                if (writes[index].Merging is { } merging)
+                {
+                    verdict = await merging;
+                }
+                else if (group[writes[index].InGroup] == StoreWrite.Done)
+                {
+                    verdict = VoteVerdict.Yes;
+                }
+                else
+                {
+                    // Try the records again on their own, since a group cannot use the reserve of a full disk.
+                    verdict = await MergeAsync(request.Each[index], chosen[index], request.Durability);
+                }
+
                 answers[index] = verdict == VoteVerdict.Yes ? null : SlotAnswer.Of(verdict);
             }
         }
@@ -150,7 +160,7 @@ internal sealed partial class Voter
         return local.Each[0].Refusal == CopyRefusal.Overtaken ? VoteVerdict.Overtaken : VoteLog.VerdictOf(await local.FinishAsync());
     }
 
-    // The way on which the records of one slot reach the disk.
+    // The write of one slot's records: either a part of the group, or a merge of its own.
     private struct SlotWrite
     {
         public int InGroup; // the number of a write in the group; -1 if they are not in it

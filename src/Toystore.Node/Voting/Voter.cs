@@ -15,6 +15,10 @@ namespace Toystore.Node.Voting;
 /// This node as an owner that promises, votes and stores for the leaders of its slots, itself included (docs/protocols/atomic.md). Safe to
 /// call from any thread.
 /// </summary>
+/// <remarks>
+/// A request has a question for each slot, and the methods fill in a parallel array of answers. A null entry means that the question is
+/// still open: each check sets the answers that it refuses, and the last step answers the rest.
+/// </remarks>
 internal sealed partial class Voter(
     CurrentCluster current,
     IStore store,
@@ -71,6 +75,8 @@ internal sealed partial class Voter(
         {
             var slot = request.Each[index].Slot;
             var ballot = request.Each[index].Vote.Ballot;
+
+            // A ballot is valid only for the topology in which its slot last changed, whose number is the ballot's Since.
             answers[index] =
                 cluster.Topology.SinceOf(slot) == ballot.Since && cluster.Owns(slot) ? null : SlotAnswer.Of(VoteVerdict.Overtaken);
         }
@@ -81,7 +87,7 @@ internal sealed partial class Voter(
                 VoteKind.Promise => PromiseAsync(request, missing, answers),
                 VoteKind.Propose => VoteAsync(request, missing, answers),
                 VoteKind.Store => StoreAsync(cluster, request, missing, answers),
-                _ => ShowAsync(request, missing, answers),
+                _ => ShowVotesAsync(request, missing, answers),
             }
         );
         for (var index = 0; index < answers.Length; index++)
@@ -96,6 +102,8 @@ internal sealed partial class Voter(
         return new PeerReply.Votes(answers!, log.Highest, marks.Mark);
     }
 
+    // `missing.Lost` has the slots whose votes this node may have lost, where it must not count at all. `missing.All` adds the slots that
+    // it has gained: there it may vote, but its promises do not count until it has copied the earlier votes.
     private static void RefuseLost(SlotQuestion[] questions, MissingVotes missing, SlotAnswer?[] answers)
     {
         for (var index = 0; index < answers.Length; index++)
@@ -107,7 +115,7 @@ internal sealed partial class Voter(
         }
     }
 
-    private static void LimitShown(SlotAnswer?[] answers)
+    private static void LimitShownVotes(SlotAnswer?[] answers)
     {
         var bytes = 0L;
         for (var index = 0; index < answers.Length; index++)
@@ -128,6 +136,7 @@ internal sealed partial class Voter(
     {
         for (var index = 0; index < answers.Length; index++)
         {
+            // While the slot's leader is active, a rival is sent to it (Led), unless that leader has released the slot.
             var leader = log.LeaderOf(request.Each[index].Slot);
             if (leader != request.Leader && leader != request.Each[index].Terms.Released && Hears(leader))
             {
@@ -144,10 +153,10 @@ internal sealed partial class Voter(
             }
         }
 
-        LimitShown(answers);
+        LimitShownVotes(answers);
     }
 
-    private async ValueTask ShowAsync(PeerRequest.Votes request, MissingVotes missing, SlotAnswer?[] answers)
+    private async ValueTask ShowVotesAsync(PeerRequest.Votes request, MissingVotes missing, SlotAnswer?[] answers)
     {
         var isFenced = request.Fence == 0 || await log.FenceAsync(request.Fence);
         for (var index = 0; index < answers.Length; index++)
@@ -161,7 +170,7 @@ internal sealed partial class Voter(
                 : new SlotAnswer(verdict) { Vote = vote };
         }
 
-        LimitShown(answers);
+        LimitShownVotes(answers);
     }
 
     [AsyncMethodBuilder(typeof(PooledBuilder))]
@@ -170,7 +179,7 @@ internal sealed partial class Voter(
         _heardAt[request.Leader] = time.GetTimestamp();
         RefuseLost(request.Each, missing, answers);
 
-        // The digests come from the leader's own copies.
+        // The leader skips this check, since the digests come from its own copies.
         if (request.Leader != current.Now.Self && Array.Exists(request.Each, static question => !question.Digests.IsEmpty))
         {
             await CheckReadsAsync(request.Each, answers);
@@ -178,7 +187,7 @@ internal sealed partial class Voter(
 
         var (anyGrows, anyRemoves) = AnswerWithoutVotes(request.Each, answers);
 
-        // Two records, so that a push which finds no room does not fail the pops beside it.
+        // The votes are written as two records, so that a push which finds no room does not fail the pops beside it.
         var first = anyGrows ? log.VoteAsync(request, usesReserve: false, answers) : default;
         if (anyRemoves)
         {
@@ -207,7 +216,8 @@ internal sealed partial class Voter(
             }
             else if (question.Vote.Open is null)
             {
-                // After the digests: they are those of the slot under this ballot only if it still stands.
+                // The ballot is checked after the digests. Matching digests confirm the leader's read only if no rival had replaced its
+                // ballot when they were compared.
                 answers[index] = SlotAnswer.Of(log.Admits(question.Slot, question.Vote.Ballot) ? VoteVerdict.Yes : VoteVerdict.Outvoted);
             }
             else

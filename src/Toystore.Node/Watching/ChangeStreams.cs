@@ -15,6 +15,10 @@ namespace Toystore.Node.Watching;
 /// An owner's side of watches: one stream of observations for each node that has watchers (docs/protocols/watch.md). A write only marks its
 /// key as changed, and the copy is read when that node polls. Without streams, nothing here takes part in a write.
 /// </summary>
+/// <remarks>
+/// An <em>observation</em> is this owner's copy of a changed key, without its values. The <see cref="Feed"/> of the polling node compares
+/// the observations of several owners before it tells its watchers.
+/// </remarks>
 /// <param name="current">The cluster as this node sees it.</param>
 /// <param name="store">The store.</param>
 /// <param name="replica">This node's records.</param>
@@ -150,7 +154,7 @@ internal sealed class ChangeStreams(
     {
         lock (_lock)
         {
-            return Outermost(_streams.Values.SelectMany(static stream => stream.Prefixes));
+            return OutermostPrefixes(_streams.Values.SelectMany(static stream => stream.Prefixes));
         }
     }
 
@@ -171,7 +175,7 @@ internal sealed class ChangeStreams(
             _ => throw new InvalidOperationException($"an unknown request: {request}"),
         };
 
-    private List<ReadOnlyMemory<byte>> Outermost(IEnumerable<ReadOnlyMemory<byte>> prefixes)
+    private List<ReadOnlyMemory<byte>> OutermostPrefixes(IEnumerable<ReadOnlyMemory<byte>> prefixes)
     {
         var outermost = new List<ReadOnlyMemory<byte>>();
         var table = new PrefixTable<ChangeStreams>();
@@ -204,7 +208,8 @@ internal sealed class ChangeStreams(
 
         await Alarm.EndsBeforeAsync(ready, Deadline.After(PollTime, time), wheel);
 
-        // The floors are read before the keys are taken, so that they travel behind every observation that they stand for (rule 4).
+        // A floor tells the feed that it has all changes up to that time. So the floors are read before the keys are taken, and never
+        // arrive before an observation that they cover (watch.md, rule 4).
         var reports = poll.Interests is not null || time.GetElapsedTime(stream.ReportedAt) >= PollTime;
         var report = reports ? new OwnerReport(Local.Known(), floors.All) : null;
         List<(Key Key, Container? Expired)> keys;
@@ -248,7 +253,7 @@ internal sealed class ChangeStreams(
                 if (_streams.Count == 0)
                 {
                     replica.IsWatched = true;
-                    replica.Applied += Take;
+                    replica.Applied += OnApplied;
                     _opened.Set();
                 }
 
@@ -265,7 +270,7 @@ internal sealed class ChangeStreams(
             {
                 stream.Follow(interests);
                 stream.Wake();
-                Outermost(unwatched!).ForEach(Expiries.Schedule);
+                OutermostPrefixes(unwatched!).ForEach(Expiries.Schedule);
                 _areEventsWanted = _streams.Values.Any(static each => each.WantsEvents);
             }
 
@@ -317,7 +322,7 @@ internal sealed class ChangeStreams(
             _areEventsWanted = _streams.Values.Any(static each => each.WantsEvents);
             if (_streams.Count == 0)
             {
-                replica.Applied -= Take;
+                replica.Applied -= OnApplied;
                 replica.IsWatched = false;
                 Expiries.Clear();
             }
@@ -325,7 +330,7 @@ internal sealed class ChangeStreams(
     }
 
     // Every write of a collection writes its head, so its elements need no observations.
-    private void Take(in AppliedChange change)
+    private void OnApplied(in AppliedChange change)
     {
         if (change.Origin is ChangeOrigin.Swept or ChangeOrigin.Purged)
         {
@@ -374,6 +379,8 @@ internal sealed class ChangeStreams(
     private void AddEvents(OwnerStream stream, Key key, in AppliedChange change)
     {
         var now = Local.Now;
+
+        // Shows and Showed are the times until which the key is visible after the change, and was visible before it.
         var isWritten = change.Kind == ValueKind.Bytes && change.Shows > Local.Now;
         if (isWritten || change.Showed > now)
         {

@@ -5,7 +5,8 @@ using Toystore.Node.Copies;
 namespace Toystore.Node.Watching;
 
 /// <summary>
-/// An owner's timers that have the expired fields of some hashes removed at once. Other hashes keep theirs until their next command.
+/// An owner's timers that ask the leader to remove the fields of wanted hashes as soon as they expire. Other hashes keep their expired
+/// fields until their next command.
 /// </summary>
 /// <param name="replica">This node's records.</param>
 /// <param name="local">The reader of its copies.</param>

@@ -8,7 +8,9 @@ using Toystore.Storage;
 
 namespace Toystore.Node.Watching;
 
-/// <content>Sets the timers for what was written before its prefix was watched, and for what a full queue has dropped.</content>
+/// <content>
+/// Sets the timers for keys and fields that were written before their prefix was watched, or that a full queue has dropped.
+/// </content>
 internal sealed partial class Expiries
 {
     private readonly ConcurrentQueue<Load> _loads = []; // one for each new prefix; the first is the one in progress
@@ -22,9 +24,12 @@ internal sealed partial class Expiries
         var now = local.Now;
         var keysFrom = _keys.TakeDropped(now);
         var fieldsFrom = _fields.Timers.TakeDropped(now);
-        foreach (var prefix in keysFrom is null && fieldsFrom is null ? [] : streams.Prefixes())
+        if (keysFrom is not null || fieldsFrom is not null)
         {
-            _loads.Enqueue(new Load(prefix, keysFrom ?? (now, default), fieldsFrom ?? (now, default)));
+            foreach (var prefix in streams.Prefixes())
+            {
+                _loads.Enqueue(new Load(prefix, keysFrom ?? (now, default), fieldsFrom ?? (now, default)));
+            }
         }
 
         for (; _loads.TryPeek(out var load); _loads.TryDequeue(out _))

@@ -36,7 +36,7 @@ internal sealed class ExpiryQueue(int capacity = 100_000)
             if (_inOrder.Count > capacity)
             {
                 var last = Remove(_inOrder.Max);
-                if (!(_firstDropped?.CompareTo(last) < 0))
+                if (_firstDropped is not { } first || first.CompareTo(last) >= 0)
                 {
                     _firstDropped = last;
                 }

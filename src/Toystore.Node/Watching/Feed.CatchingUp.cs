@@ -46,7 +46,7 @@ internal sealed partial class Feed
             _catchUps.Add(wait);
         }
 
-        Interrupt();
+        WakePolls();
         _ = GiveUpInTimeAsync(wait);
         return wait.EndAsync();
     }

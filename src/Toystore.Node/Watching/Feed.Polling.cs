@@ -48,7 +48,7 @@ internal sealed partial class Feed
     }
 
     // Has the waiting polls answered, so that the next ones carry the new interests.
-    private void Interrupt()
+    private void WakePolls()
     {
         List<FeedStream> waiting;
         lock (Lock)
@@ -133,19 +133,19 @@ internal sealed partial class Feed
             stream.Known = new SlotSet();
             if (wasOpen)
             {
-                HaveFollowed(stream);
+                NotifyListeners(stream);
             }
 
             return wasOpen;
         }
     }
 
-    private void HaveFollowed(FeedStream stream) => ListenersOf(stream).ForEach(listener => listener.Follow(stream));
+    private void NotifyListeners(FeedStream stream) => ListenersOf(stream).ForEach(listener => listener.Follow(stream));
 
     private List<FeedListener> ListenersOf(FeedStream stream) =>
         _listeners.FindAll(listener => stream.Owners.Serves(stream.Owner, listener));
 
-    // While the feed is full, changes wait at their owners, who break the stream in the end.
+    // Waits while the feed is full. Changes queue up at their owners meanwhile, which break the stream if too many wait.
     private async ValueTask<bool> HasRoomAsync()
     {
         while (Keys.IsFull && !IsStopped && _listeners.Count > 0)
@@ -175,7 +175,7 @@ internal sealed partial class Feed
             stream.PollingSince = ++Keys.Serial;
             stream.IsWoken = false;
             return IsWanted(stream.Owner)
-                ? (new(stream.Id, number, stream.Version == _version ? null : InterestsFor(stream)), _version)
+                ? (new(stream.Id, number, stream.Version == _interestsVersion ? null : InterestsFor(stream)), _interestsVersion)
                 : null;
         }
     }
@@ -183,7 +183,8 @@ internal sealed partial class Feed
     private Interests InterestsFor(FeedStream stream)
     {
         var prefixes = ListenersOf(stream).ConvertAll(static listener => listener.Prefix);
-        return new Interests(prefixes.Sum(static prefix => prefix.Length + 1) > PrefixBytesMax ? [default] : prefixes, _ofEvents.Count > 0);
+        var areTooLong = prefixes.Sum(static prefix => prefix.Length + 1) > PrefixBytesMax;
+        return new Interests(areTooLong ? [default] : prefixes, _eventListeners.Count > 0);
     }
 
     // Returns false if the stream has broken.
@@ -281,7 +282,7 @@ internal sealed partial class Feed
         var isFirst = stream.Version == 0;
         if (isFirst || Differ(global, stream.KnownIn(OwnerView.Voters)) || Differ(local, stream.KnownIn(OwnerView.Local)))
         {
-            HaveFollowed(stream);
+            NotifyListeners(stream);
         }
 
         if (isFirst)
@@ -293,7 +294,8 @@ internal sealed partial class Feed
             Enumerable.Range(0, Slot.Count / SlotSet.RowLength).Any(row => before[row] != now[row]);
     }
 
-    // While a slot moves, only a read says what its readers see.
+    // Returns the number of owners that must agree on a state, and on an expiry. While a slot moves no number is enough, which forces a
+    // read.
     private (int ForState, int ForExpiry) ObservationsNeeded(FeedStream stream, Key key)
     {
         var cluster = _current.Now.For(key);
@@ -305,7 +307,7 @@ internal sealed partial class Feed
             : (int.MaxValue, int.MaxValue);
     }
 
-    // A floor counts once the observations that came before it have been reported (rule 4).
+    // Passes an owner's floors on to the listeners once the observations that came before them have been reported (watch.md, rule 4).
     private void RaiseFloors()
     {
         foreach (var stream in Streams)

@@ -14,6 +14,11 @@ namespace Toystore.Node.Watching;
 /// The changes of keys in the whole cluster, for the listeners at this node (docs/protocols/watch.md). While there are any, the feed polls
 /// one stream from each member, whatever their number.
 /// </summary>
+/// <remarks>
+/// A stream brings <em>observations</em>: an owner's copies of changed keys, without values. <see cref="FeedKeys"/> decides when enough
+/// owners agree to report a change. The feed's <em>interests</em> are the prefixes of its listeners. They get a new version with each
+/// change, and polls carry them to the owners.
+/// </remarks>
 internal sealed partial class Feed : IBackgroundJob
 {
     /// <summary>The number of listeners that a node takes.</summary>
@@ -42,11 +47,11 @@ internal sealed partial class Feed : IBackgroundJob
     private readonly List<FeedListener> _listeners = [];
     private readonly PrefixTable<FeedListener> _byPrefix = new();
     private readonly List<FeedListener> _found = [];
-    private readonly List<FeedListener> _ofEvents = [];
+    private readonly List<FeedListener> _eventListeners = [];
     private readonly List<(FeedListener Listener, long Version, Signal Done)> _attaching = [];
     private WatchedOwners _owners;
-    private long _version;
-    private int _reading;
+    private long _interestsVersion;
+    private int _readsUnderWay;
     private Task _loop = Task.CompletedTask;
 
     public Feed(
@@ -116,7 +121,7 @@ internal sealed partial class Feed : IBackgroundJob
     {
         _stopping.Cancel();
         _wanted.Set();
-        Interrupt();
+        WakePolls();
         await _loop;
     }
 
@@ -140,21 +145,21 @@ internal sealed partial class Feed : IBackgroundJob
                     };
             }
 
-            if (listener.WantsEvents && _ofEvents.Count == 0)
+            if (listener.WantsEvents && _eventListeners.Count == 0)
             {
                 Keys.BeginEvents();
             }
 
             _listeners.Add(listener);
             _byPrefix.Add(listener.Prefix, listener);
-            _ofEvents.AddRange(listener.WantsEvents ? [listener] : []);
-            listener.Version = ++_version;
+            _eventListeners.AddRange(listener.WantsEvents ? [listener] : []);
+            listener.Version = ++_interestsVersion;
             listener.CompleteAfter = Keys.Serial;
-            _attaching.Add((listener, _version, attached));
+            _attaching.Add((listener, _interestsVersion, attached));
         }
 
         _wanted.Set();
-        Interrupt();
+        WakePolls();
         return WaitAsync();
 
         async Task WaitAsync() => await attached.WaitAsync();
@@ -171,11 +176,11 @@ internal sealed partial class Feed : IBackgroundJob
             }
 
             _byPrefix.Remove(listener.Prefix, listener);
-            _ofEvents.Remove(listener);
-            _version++;
+            _eventListeners.Remove(listener);
+            _interestsVersion++;
         }
 
-        Interrupt();
+        WakePolls();
     }
 
     /// <summary>True if a key has a local prefix.</summary>
@@ -232,7 +237,7 @@ internal sealed partial class Feed : IBackgroundJob
                     }
                 }
             },
-            happened => _ofEvents.ForEach(listener => listener.Take(happened))
+            happened => _eventListeners.ForEach(listener => listener.Take(happened))
         );
 
     private async Task WorkAsync()
@@ -302,12 +307,12 @@ internal sealed partial class Feed : IBackgroundJob
     {
         lock (Lock)
         {
-            if (_reading >= ReadsMax || IsStopped || Keys.BeginRead() is not { } key)
+            if (_readsUnderWay >= ReadsMax || IsStopped || Keys.BeginRead() is not { } key)
             {
                 return null;
             }
 
-            _reading++;
+            _readsUnderWay++;
             return (Keys, key);
         }
     }
@@ -318,7 +323,7 @@ internal sealed partial class Feed : IBackgroundJob
         var read = await ReadAsync(key);
         lock (Lock)
         {
-            _reading--;
+            _readsUnderWay--;
             if (keys == Keys)
             {
                 keys.EndRead(key, read);

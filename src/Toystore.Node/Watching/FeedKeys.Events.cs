@@ -24,7 +24,7 @@ internal sealed partial class FeedKeys
 
         var entry = EntryOf(happened.Key);
         (entry.Events ??= []).Enqueue(new WaitingEvent(happened, time.GetTimestamp()));
-        Release(entry);
+        AnnounceReadyEvents(entry);
     }
 
     /// <summary>
@@ -43,7 +43,7 @@ internal sealed partial class FeedKeys
         )
         {
             Confirm(entry, expiry);
-            Release(entry);
+            AnnounceReadyEvents(entry);
         }
     }
 
@@ -68,8 +68,8 @@ internal sealed partial class FeedKeys
 
     private void Confirm(Entry entry, KeyExpiry expiry) => Enqueue(entry, expiry)?.IsConfirmed = _announced.TryAdd(entry.Key, expiry.At);
 
-    // An event that no quorum confirms is dropped in the end.
-    private void Release(Entry entry)
+    // Announces a key's events in order, up to the first that is not ready. An event that no quorum confirms is dropped in the end.
+    private void AnnounceReadyEvents(Entry entry)
     {
         while (entry.Events?.TryPeek(out var first) == true)
         {

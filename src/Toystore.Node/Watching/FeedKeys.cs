@@ -56,19 +56,18 @@ internal sealed partial class FeedKeys(
     public void Take(NodeId from, Observation observation, int needed)
     {
         var entry = EntryOf(observation.Key);
-        if (
-            observation.Kind == ObservationKind.Unreadable
-            || (observation.Kind == ObservationKind.Expired && !(entry.IsToldExpired && Covers(entry.Told, observation.Container)))
-        )
+        var isUnreportedExpiry =
+            observation.Kind == ObservationKind.Expired && !(entry.IsToldExpired && Covers(entry.Told, observation.Container));
+        if (observation.Kind == ObservationKind.Unreadable || isUnreportedExpiry)
         {
-            // The owner's clock may be ahead of this one.
+            // The owner's clock may be ahead, so the read of an expired copy waits until it has expired by this node's clock too.
             var left =
                 observation.Kind == ObservationKind.Expired
                     ? local.EndOf(observation.Key, observation.Container, local.Now) - local.Now
                     : null;
             entry.NeedsRead = true;
             entry.IsInDoubt = true;
-            Want(entry, observation.Container, Serial, left < RetryPauseMax ? left.Value : TimeSpan.Zero);
+            ScheduleRead(entry, observation.Container, Serial, left < RetryPauseMax ? left.Value : TimeSpan.Zero);
             return;
         }
 
@@ -83,7 +82,7 @@ internal sealed partial class FeedKeys(
         {
             if (!Covers(entry.Told, state) && HoldersOf(entry, state) >= needed)
             {
-                Tell(entry, state);
+                ReportState(entry, state);
             }
         }
 
@@ -107,14 +106,14 @@ internal sealed partial class FeedKeys(
             _waiting.Dequeue();
             if (!Covers(first.Entry.Told, first.Observed))
             {
-                Want(first.Entry, first.Observed, first.Serial, TimeSpan.Zero);
+                ScheduleRead(first.Entry, first.Observed, first.Serial, TimeSpan.Zero);
             }
         }
 
         for (var left = _aging.Count; left > 0 && time.GetElapsedTime(_aging.Peek().At) >= MemoryMin; left--)
         {
             var entry = _aging.Dequeue().Entry;
-            Release(entry);
+            AnnounceReadyEvents(entry);
             if (
                 entry.Serial < oldestPoll
                 && time.GetElapsedTime(entry.UsedAt) >= MemoryMin
@@ -150,7 +149,7 @@ internal sealed partial class FeedKeys(
         var entry = EntryOf(key);
         if (read is not null)
         {
-            Tell(entry, read);
+            ReportState(entry, read);
         }
 
         if (read is not null && !entry.NeedsRead && Covers(entry.Told, entry.Wanted!))
@@ -195,7 +194,7 @@ internal sealed partial class FeedKeys(
         entry.Known = entry.Known?.Merge(read) ?? read;
         if (!Covers(entry.Known, found.Container))
         {
-            Want(entry, found.Container, Serial, ObservationWait);
+            ScheduleRead(entry, found.Container, Serial, ObservationWait);
         }
 
         return StateOf(entry);
@@ -240,7 +239,7 @@ internal sealed partial class FeedKeys(
         return entry;
     }
 
-    private void Want(Entry entry, Container observed, long serial, TimeSpan pause)
+    private void ScheduleRead(Entry entry, Container observed, long serial, TimeSpan pause)
     {
         entry.Wanted = entry.Wanted?.Merge(observed) ?? observed;
         if (_unread.Add(entry))
@@ -252,7 +251,7 @@ internal sealed partial class FeedKeys(
         entry.OpenSince = Math.Min(entry.OpenSince, serial);
     }
 
-    private void Tell(Entry entry, Container state)
+    private void ReportState(Entry entry, Container state)
     {
         var before = entry.Told?.Digest;
         entry.Told = entry.Known = entry.Known?.Merge(state) ?? state;
@@ -263,7 +262,7 @@ internal sealed partial class FeedKeys(
             Confirm(entry, expiry.Value);
         }
 
-        Release(entry);
+        AnnounceReadyEvents(entry);
         if (before != entry.Told.Digest || (change is WatchEvent.Expired && !entry.IsToldExpired))
         {
             entry.IsToldExpired = change is WatchEvent.Expired;
@@ -279,17 +278,17 @@ internal sealed partial class FeedKeys(
 
         public Container? Known { get; set; } // the latest state that any watcher has got
 
-        public Container? Told { get; set; } // the latest that all have got
+        public Container? Told { get; set; } // the latest state that was reported to all watchers
 
         public bool IsToldExpired { get; set; }
 
         public Container? Wanted { get; set; } // the state that a read has to show
 
-        public bool NeedsRead { get; set; } // one that begins from now on
+        public bool NeedsRead { get; set; } // true if a read under way is too early, so that a new one must begin
 
         public bool IsInDoubt { get; set; } // until such a read has ended
 
-        public long OpenSince { get; set; }
+        public long OpenSince { get; set; } // the serial of the oldest observation that waits for a read
 
         public int Tries { get; set; }
 

@@ -46,7 +46,7 @@ internal sealed class LocalChanges(CurrentCluster current, IStore store, Replica
 
     /// <summary>True if this node answers the reads of a slot, and has not lost it.</summary>
     public bool Knows(Slot slot) =>
-        current.Now.Whole.PositionToRead(slot) >= 0 && _isFollowing && !floors.IsLost(slot) && replica.Known?.Knows(slot) != false;
+        current.Now.Whole.PositionToRead(slot) >= 0 && _isFollowing && !floors.IsLost(slot) && (replica.Known?.Knows(slot) ?? true);
 
     /// <summary>Returns all slots that this node <see cref="Knows"/>.</summary>
     public SlotSet Known()
@@ -58,7 +58,7 @@ internal sealed class LocalChanges(CurrentCluster current, IStore store, Replica
             _readable = readable = new ReadableSlots(cluster.Ring, slots);
         }
 
-        var hasLostNothing = _isFollowing && floors.Lost.Count == 0 && replica.Known?.KnowsFrom(default) != false;
+        var hasLostNothing = _isFollowing && floors.Lost.Count == 0 && (replica.Known?.KnowsFrom(default) ?? true);
         return hasLostNothing ? readable.Slots.Copy() : new SlotSet(readable.Slots.ToArray().Where(Knows));
     }
 

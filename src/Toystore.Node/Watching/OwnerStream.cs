@@ -18,7 +18,7 @@ internal sealed class OwnerStream(ulong id)
     private const int ObservationBytesMax = 512 << 10;
 
     private readonly HashSet<Key> _changed = [];
-    private readonly Queue<(Key Key, Container? Expired)> _order = []; // a changed key has no container, since the poll reads it
+    private readonly Queue<(Key Key, Container? Expired)> _waitingKeys = []; // a changed key has no container, since the poll reads it
     private readonly TaskCompletionSource<bool> _scansByName = new();
     private List<KeyEvent> _events = [];
     private (List<(Key Key, Container? Expired)> Keys, List<KeyEvent> Events)? _lastReply; // kept until the next poll, if events are wanted
@@ -53,7 +53,7 @@ internal sealed class OwnerStream(ulong id)
     public bool IsBroken { get; private set; }
 
     /// <summary>True if no key waits.</summary>
-    public bool IsDrained => _order.Count == 0;
+    public bool IsDrained => _waitingKeys.Count == 0;
 
     /// <summary>True if so much waits that the timers should pause.</summary>
     public bool IsCrowded => !IsBroken && _bytes > BytesMax / 4;
@@ -105,7 +105,7 @@ internal sealed class OwnerStream(ulong id)
     }
 
     /// <summary>Takes over the observations and events that the stream before this one has never sent.</summary>
-    public void TakeOver(OwnerStream replaced) => AddEarlier(replaced._order, replaced._events);
+    public void TakeOver(OwnerStream replaced) => AddEarlier(replaced._waitingKeys, replaced._events);
 
     /// <summary>Replaces the interests.</summary>
     public void Follow(Interests interests)
@@ -132,24 +132,24 @@ internal sealed class OwnerStream(ulong id)
             return;
         }
 
-        _order.Enqueue((key, expired));
+        _waitingKeys.Enqueue((key, expired));
         _bytes += BytesOf(key, expired);
         if (_bytes > BytesMax)
         {
             Break();
         }
 
-        Release();
+        SignalWaitingPoll();
     }
 
-    /// <summary>Adds an event if those are wanted, unless too many wait.</summary>
+    /// <summary>Adds an event if the stream wants events, unless too many are waiting.</summary>
     public void Add(KeyEvent happened)
     {
         if (WantsEvents && !IsBroken && _eventBytes < BytesMax)
         {
             _events.Add(happened);
             _eventBytes += EntryBytes + happened.Key.Length;
-            Release();
+            SignalWaitingPoll();
         }
     }
 
@@ -168,7 +168,7 @@ internal sealed class OwnerStream(ulong id)
         var keys = new List<(Key, Container?)>();
         var events = _events;
         var least = _bytes - ObservationBytesMax;
-        while (keys.Count < ObservationsMax && _bytes > least && _order.TryDequeue(out var next))
+        while (keys.Count < ObservationsMax && _bytes > least && _waitingKeys.TryDequeue(out var next))
         {
             if (next.Expired is null)
             {
@@ -198,11 +198,11 @@ internal sealed class OwnerStream(ulong id)
         return true;
     }
 
-    /// <summary>Has the waiting poll answered, or the next one.</summary>
+    /// <summary>Makes the waiting poll return at once, or the next poll if none waits.</summary>
     public void Wake()
     {
         _isWoken = true;
-        Release();
+        SignalWaitingPoll();
     }
 
     /// <summary>Ends the stream.</summary>
@@ -210,10 +210,10 @@ internal sealed class OwnerStream(ulong id)
     {
         IsBroken = true;
         _changed.Clear();
-        _order.Clear();
+        _waitingKeys.Clear();
         _events.Clear();
         _lastReply = null;
-        Release();
+        SignalWaitingPoll();
     }
 
     private static int BytesOf(Key key, Container? expired) => key.Length + (expired is null ? EntryBytes : ExpiredBytes);
@@ -231,7 +231,7 @@ internal sealed class OwnerStream(ulong id)
         }
     }
 
-    private void Release()
+    private void SignalWaitingPoll()
     {
         _waiting?.Set();
         _waiting = null;

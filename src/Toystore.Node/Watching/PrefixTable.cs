@@ -25,8 +25,16 @@ internal sealed class PrefixTable<T>
     {
         var hash = XxHash3.HashToUInt64(prefix.Span);
         _byHash[hash].RemoveAll(each => each.Entry == entry);
-        _ = _byHash[hash].Count == 0 && _byHash.Remove(hash);
-        _ = --_lengths[prefix.Length] == 0 && _lengths.Remove(prefix.Length);
+        if (_byHash[hash].Count == 0)
+        {
+            _byHash.Remove(hash);
+        }
+
+        _lengths[prefix.Length]--;
+        if (_lengths[prefix.Length] == 0)
+        {
+            _lengths.Remove(prefix.Length);
+        }
     }
 
     /// <summary>

@@ -35,7 +35,7 @@ internal sealed partial class Watch
                 }
 
                 Array.ForEach(watches, watch => watch.Begin(since, resets: since is null && needsPast));
-                for (var told = default(HybridTime?); ; await wake.WaitAsync())
+                for (var lastCursor = default(HybridTime?); ; await wake.WaitAsync())
                 {
                     cancellationToken.ThrowIfCancellationRequested();
                     var (isReset, changes, cursor) = TakeQueues(feed, watches, takesChanges: values?.IsFull != true);
@@ -46,7 +46,7 @@ internal sealed partial class Watch
 
                     if (isReset)
                     {
-                        since = told = null;
+                        since = lastCursor = null;
                         yield return new WatchEvent.Reset(WatchRules.CursorOf(feed.ClusterId, prefix.Span, null));
                     }
 
@@ -56,9 +56,9 @@ internal sealed partial class Watch
                     }
 
                     Array.ForEach(watches, static watch => watch.NoteDelivered());
-                    if (cursor is not null && cursor != told && values?.IsBehind != true)
+                    if (cursor is not null && cursor != lastCursor && values?.IsBehind != true)
                     {
-                        since = told = cursor;
+                        since = lastCursor = cursor;
                         yield return new WatchEvent.Progress(WatchRules.CursorOf(feed.ClusterId, prefix.Span, cursor));
                     }
                 }
@@ -75,7 +75,7 @@ internal sealed partial class Watch
     {
         var owners = feed.Owners;
         var watches = Array.ConvertAll(owners.Cluster.ViewsOf(prefix.Span), group => new Watch(feed, prefix, group.View, wake, memory));
-        Array.ForEach(watches, watch => watch._together = watches);
+        Array.ForEach(watches, watch => watch._watchesOfWatcher = watches);
         return (watches, owners.PrefixChanges);
     }
 

@@ -3,8 +3,8 @@ using Toystore.Core.Healing;
 namespace Toystore.Node.Watching;
 
 /// <content>
-/// Keeps each slot <em>covered</em> by a stream that has missed nothing since the cursor (rule 5). A slot that loses its last such stream
-/// gets another one, whose owner scans it for the changes since the cursor.
+/// Keeps each slot <em>covered</em> by a stream that has missed nothing since the cursor (watch.md, rule 5). A slot that loses its last
+/// such stream gets another one, whose owner scans it for the changes since the cursor.
 /// </content>
 internal sealed partial class Watch
 {
@@ -13,9 +13,9 @@ internal sealed partial class Watch
     private readonly Dictionary<FeedStream, SlotSet> _covers = [];
     private SlotSet _unscanned = new(); // covered from now on, and not yet for the time before
     private Scan? _scan;
-    private bool _isWhole; // true if nothing has changed since no gap was found
-    private bool _needsRecent;
-    private bool _isResting;
+    private bool _hasNoGaps; // true if CloseGaps has found no gap, and no stream has changed since
+    private bool _needsReportedKeys;
+    private bool _isScanPaused;
 
     /// <inheritdoc/>
     public override void Follow(FeedStream stream)
@@ -29,11 +29,14 @@ internal sealed partial class Watch
                 _scan = null;
             }
 
-            _ = covered.Count == 0 && _covers.Remove(stream);
+            if (covered.Count == 0)
+            {
+                _covers.Remove(stream);
+            }
         }
 
-        _isWhole = false;
-        _isResting = false;
+        _hasNoGaps = false;
+        _isScanPaused = false;
         _wake.Set();
     }
 
@@ -65,8 +68,8 @@ internal sealed partial class Watch
         CompleteAfter = feed.Keys.Serial;
         _unscanned = new SlotSet();
         _scan = null;
-        _isWhole = false;
-        _needsRecent = true;
+        _hasNoGaps = false;
+        _needsReportedKeys = true;
     }
 
     private void End()
@@ -83,9 +86,9 @@ internal sealed partial class Watch
     // Goes on with the next page of a scan, if one is needed. Returns true if every slot is covered, scanned and listed.
     private bool CloseGaps()
     {
-        if (_isWhole || _isResting || _scan is { IsRunning: true })
+        if (_hasNoGaps || _isScanPaused || _scan is { IsRunning: true })
         {
-            return _isWhole;
+            return _hasNoGaps;
         }
 
         var gaps = SlotSet.All();
@@ -111,7 +114,7 @@ internal sealed partial class Watch
             _ = ScanPageAsync(scan);
         }
 
-        return _isWhole = _scan is null && gaps.Count == 0;
+        return _hasNoGaps = _scan is null && gaps.Count == 0;
     }
 
     private Scan? NextScan()
@@ -126,17 +129,19 @@ internal sealed partial class Watch
                 continue;
             }
 
-            // A key that this owner gets after its scan comes on its stream, and need not come on another one.
+            // From now on only this stream covers these slots. A key that this owner gets after its scan comes on this stream, but may
+            // never come on another.
             foreach (var (_, covered) in _covers.Where(each => each.Key != stream))
             {
                 covered.ExceptWith(slots);
             }
 
-            // The feed ignores that observation if it still remembers having reported the key, perhaps before this watch took it. The feed
-            // bounds the memory of these keys; counted here, they could overflow the queue again and again.
-            if (_needsRecent)
+            // The feed ignores an observation that it remembers having reported, perhaps before this watch took changes. So the remembered
+            // states are queued here. The feed bounds their memory; if they counted here too, they could overflow the queue again and
+            // again.
+            if (_needsReportedKeys)
             {
-                _needsRecent = false;
+                _needsReportedKeys = false;
                 foreach (var change in feed.Keys.Reported.Where(change => Covers(change.Key)))
                 {
                     _queue[change.Key] = change;
@@ -177,11 +182,11 @@ internal sealed partial class Watch
 
             if (reply is WatchReply.Purged)
             {
-                Array.ForEach(_together, static watch => watch.StartNow(resets: true));
+                Array.ForEach(_watchesOfWatcher, static watch => watch.StartNow(resets: true));
             }
             else if (!isRead)
             {
-                _isResting = true; // until the next tick
+                _isScanPaused = true; // until the next tick
             }
             else if (((WatchReply.Page)reply!).Next is { } next)
             {

@@ -10,7 +10,11 @@ namespace Toystore.Node.Watching;
 /// One watch of a prefix: its queue of events, and its cursor (docs/protocols/watch.md). The queue has the latest state of each key. If it
 /// overflows it is dropped, and the owners scan for what was missed once the watcher reads again. Guarded by the lock of the feed.
 /// </summary>
-/// <remarks>A watch follows the keys of one group of owners. A prefix with both global and local keys has two watches.</remarks>
+/// <remarks>
+/// The <em>cursor</em> is the time up to which all changes have been reported, from which a watcher can resume. It is the lowest
+/// <em>floor</em> of all slots, and a slot's floor is the time up to which all its owners have all writes. A watch follows the keys of one
+/// group of owners. A prefix with both global and local keys has two watches.
+/// </remarks>
 internal sealed partial class Watch(Feed feed, ReadOnlyMemory<byte> prefix, OwnerView view, Signal wake, IWatcherMemory? memory)
     : FeedListener(prefix)
 {
@@ -21,12 +25,12 @@ internal sealed partial class Watch(Feed feed, ReadOnlyMemory<byte> prefix, Owne
 
     private readonly Signal _wake = wake;
     private Dictionary<Key, WatchEvent.OfKey> _queue = [];
-    private Watch[] _together = []; // the watches of the same watcher, including this one
+    private Watch[] _watchesOfWatcher = []; // the watches of the same watcher, including this one
     private long _bytes;
     private long _takenBytes; // of the events that have left the queue, until the watcher has got the last of them
     private long _countedBytes; // in its memory account
     private Position _position = new(new SlotReadings(), new SlotSet()); // of the end of the queue
-    private Position? _taken; // of its start; null until the watch has begun
+    private Position? _takenPosition; // of its start; null until the watch has begun
     private bool _isReset;
     private bool _isCaughtUp;
     private bool _hasOverflowed;
@@ -37,7 +41,7 @@ internal sealed partial class Watch(Feed feed, ReadOnlyMemory<byte> prefix, Owne
     /// <inheritdoc/>
     public override void Take(WatchEvent.OfKey change)
     {
-        if (_taken is null || _hasOverflowed || !Covers(change.Key))
+        if (_takenPosition is null || _hasOverflowed || !Covers(change.Key))
         {
             return;
         }
@@ -49,7 +53,7 @@ internal sealed partial class Watch(Feed feed, ReadOnlyMemory<byte> prefix, Owne
         {
             _queue = [];
             _bytes = 0;
-            _position = _taken;
+            _position = _takenPosition;
             _hasOverflowed = true;
             Uncover();
         }
@@ -63,7 +67,7 @@ internal sealed partial class Watch(Feed feed, ReadOnlyMemory<byte> prefix, Owne
     {
         lock (feed.Lock)
         {
-            _isResting = false;
+            _isScanPaused = false;
         }
 
         _wake.Set();
@@ -83,7 +87,7 @@ internal sealed partial class Watch(Feed feed, ReadOnlyMemory<byte> prefix, Owne
                     readings.Raise(row, UInt128.MaxValue, reading);
                 }
 
-                _taken = _position = _position with { Since = readings };
+                _takenPosition = _position = _position with { Since = readings };
                 Uncover();
             }
             else
@@ -104,12 +108,12 @@ internal sealed partial class Watch(Feed feed, ReadOnlyMemory<byte> prefix, Owne
             since.Raise(stream.Floors);
         }
 
-        _taken = _position = new Position(since, resets ? SlotSet.All() : new SlotSet());
+        _takenPosition = _position = new Position(since, resets ? SlotSet.All() : new SlotSet());
         _queue = [];
         _bytes = 0;
         _isReset = resets;
         _isCaughtUp = !resets;
-        _needsRecent = resets;
+        _needsReportedKeys = resets;
         _wake.Set();
     }
 
@@ -139,7 +143,7 @@ internal sealed partial class Watch(Feed feed, ReadOnlyMemory<byte> prefix, Owne
             _bytes = 0;
             _isReset = false;
             _hasOverflowed = false;
-            _taken = _position;
+            _takenPosition = _position;
             _takenBytes = changes.Sum(static change => (long)EventBytes + change.Key.Length);
             CountMemory();
             _isCaughtUp |= CloseGaps();

@@ -31,7 +31,7 @@ internal sealed class WatchedValues(
     private const int ReadsAtOnce = 8;
     private const int UnreadMax = 10_000;
 
-    private readonly ReadOptions _strictly = new()
+    private readonly ReadOptions _strictRead = new()
     {
         Sloppy = false,
         OmitsContext = true,
@@ -58,13 +58,13 @@ internal sealed class WatchedValues(
         {
             var some = Enumerable.Range(0, Math.Min(ReadsAtOnce, left.Count)).Select(_ => left.Dequeue()).ToList();
             var readings = await Task.WhenAll(some.Select(change => ReadIfSmallAsync(change, cancellationToken)));
-            using var smallValues = new Counted(memory, readings.Sum(static reading => BytesOf(reading.State)));
+            using var smallValues = new CountedBytes(memory, readings.Sum(static reading => BytesOf(reading.State)));
             foreach (var (change, reading) in some.Zip(readings))
             {
                 var isLarge = reading.LargeBytes > 0;
                 using var turn = isLarge && memory is not null ? await memory.ReserveAsync(reading.LargeBytes, cancellationToken) : null;
                 var state = isLarge ? await StateOfAsync(change, cancellationToken) : reading.State;
-                using var largeValue = new Counted(memory, isLarge ? BytesOf(state) : 0);
+                using var largeValue = new CountedBytes(memory, isLarge ? BytesOf(state) : 0);
                 if (state is null)
                 {
                     _unread[change.Key] = ++_failures;
@@ -119,7 +119,7 @@ internal sealed class WatchedValues(
     }
 
     private async Task<WatchEvent.OfKey?> StateOfAsync(WatchEvent.OfKey change, CancellationToken cancellationToken) =>
-        await store.GetAsync(change.Key, _strictly, cancellationToken) switch
+        await store.GetAsync(change.Key, _strictRead, cancellationToken) switch
         {
             { MayBeStale: true } => null,
             ReadOutcome.Found(var values, _) => new WatchEvent.Written(change.Key)
@@ -135,12 +135,12 @@ internal sealed class WatchedValues(
         };
 
     // Bytes that count in the watcher's account until this is disposed of.
-    private readonly struct Counted : IDisposable
+    private readonly struct CountedBytes : IDisposable
     {
         private readonly IWatcherMemory? _memory;
         private readonly long _bytes;
 
-        public Counted(IWatcherMemory? memory, long bytes)
+        public CountedBytes(IWatcherMemory? memory, long bytes)
         {
             _memory = memory;
             _bytes = bytes;
