@@ -10,10 +10,14 @@ using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Membership;
 
-/// <summary>Asks the other members for their clocks, and has this node's clock judged by them (docs/protocols/clocks.md).</summary>
+/// <summary>
+/// Detects that this node's wall clock is wrong, by comparing it with the other members' clocks (docs/protocols/clocks.md).
+/// </summary>
 internal sealed class ClockMonitor : IBackgroundJob
 {
-    /// <summary>The time between two comparisons of a trusted clock, for each ten members.</summary>
+    /// <summary>
+    /// The time between two comparisons of a trusted clock. It is multiplied by the number of members in tens, rounded up.
+    /// </summary>
     public static readonly TimeSpan UsualInterval = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan IntervalInDoubt = TimeSpan.FromSeconds(1);
@@ -27,8 +31,8 @@ internal sealed class ClockMonitor : IBackgroundJob
     private readonly ITimer _afterJump;
     private readonly ITimer _next;
     private readonly Lock _lock = new(); // guards _next, the fields below, and the answers of a comparison
-    private readonly HashSet<NodeId> _agreeing = []; // by their greetings
-    private readonly HashSet<NodeId> _compared = [];
+    private readonly HashSet<NodeId> _agreeing = []; // members whose greetings showed a clock that agrees with this one
+    private readonly HashSet<NodeId> _compared = []; // members that have answered a comparison
     private readonly TaskCompletionSource _firstVerdict = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _seeksFirstVerdict;
     private bool _hasWarned;
@@ -83,7 +87,10 @@ internal sealed class ClockMonitor : IBackgroundJob
         }
     }
 
-    /// <summary>Takes the clock in a member's greeting. Returns false if it raises a doubt that a comparison does not settle.</summary>
+    /// <summary>
+    /// Checks the clock reading in a member's greeting. Returns false if it puts this node's clock in doubt, and a comparison does not
+    /// settle that.
+    /// </summary>
     /// <remarks>The reading is of a hybrid clock, and of unknown age, so it cannot prove that a clock is wrong.</remarks>
     public async Task<bool> HearAsync(NodeId from, HybridTime reading)
     {
@@ -152,7 +159,8 @@ internal sealed class ClockMonitor : IBackgroundJob
         }
     }
 
-    // A greeting lets this process take writes. Two clocks may be wrong alike, so the other members get their say first (rule 2).
+    // A greeting lets this process take writes. But two clocks may be wrong in the same way, so the greeting waits until a majority agrees,
+    // or all members have had time to answer (clocks.md, rule 2).
     private async Task AwaitFirstVerdictAsync()
     {
         if (!Interlocked.Exchange(ref _seeksFirstVerdict, true))
@@ -191,7 +199,7 @@ internal sealed class ClockMonitor : IBackgroundJob
         var reply = await _peers.CallAsync(member, _cluster.Now.Epoch, PeerRequest.HowAreYou.Instance, deadline, CancellationToken.None);
         var arrived = _clock.GetTimestamp();
 
-        // After a pause of this process, an answer would agree with any clock.
+        // Late answers are dropped: after a pause of this process, the round trip is so long that the answer fits any clock.
         if (reply is not PeerReply.Status(var node) || _clock.GetElapsedTime(sent, arrived) > AnswerTimeout)
         {
             return;

@@ -6,9 +6,9 @@ using Toystore.Core.Placement;
 namespace Toystore.Node.Membership;
 
 /// <summary>
-/// Changes the keys of the cluster, one step at a time: add, use, remove. Keeps no state between two steps, and asks each member for its
-/// keys instead. A step never leaves two members unable to read each other: a key is used only when all members have it, and removed only
-/// when no member uses it. Members take a step one after the other, in the order of their ids, so two concurrent changes meet at the
+/// Rotates the keys that encrypt gossip, one step at a time: add, use, remove. Keeps no state between two steps, and asks each member for
+/// its keys instead. A step never leaves two members unable to read each other: a key is used only when all members have it, and removed
+/// only when no member uses it. Members take a step one after the other, in the order of their ids, so two concurrent changes meet at the
 /// first member, which refuses the second.
 /// </summary>
 internal sealed class ClusterKeys(NodeId self, Func<Topology> topology, KeyDistribution distribution) : IClusterKeys
@@ -19,21 +19,21 @@ internal sealed class ClusterKeys(NodeId self, Func<Topology> topology, KeyDistr
     public async ValueTask<KeysReport> KeysAsync(CancellationToken cancellationToken = default)
     {
         var states = await AskAllAsync([], cancellationToken);
-        if (Lacking(states) is { } away)
+        if (ProblemsOf(states) is { } away)
         {
             return Report(states, false, away);
         }
 
-        var first = states.Select(state => state.Answer!.Keys is [var key, ..] && state.Answer.Seals ? key : "").Distinct().ToList();
-        var isEven = states.All(state => state.Answer!.Keys.SequenceEqual(states[0].Answer!.Keys));
-        var summary = first switch
+        var keysInUse = states.Select(state => state.Answer!.Keys is [var key, ..] && state.Answer.Seals ? key : "").Distinct().ToList();
+        var areAllSame = states.All(state => state.Answer!.Keys.SequenceEqual(states[0].Answer!.Keys));
+        var summary = keysInUse switch
         {
-            [""] when isEven && states[0].Answer!.Keys.IsEmpty => "There is no key: gossip is unencrypted.",
+            [""] when areAllSame && states[0].Answer!.Keys.IsEmpty => "There is no key: gossip is unencrypted.",
             [""] => "No key is in use yet: gossip is unencrypted.",
-            [var key] when isEven => $"Every member encrypts with {key}.",
+            [var key] when areAllSame => $"Every member encrypts with {key}.",
             _ => "The members have different keys, or a different key order: a key change is unfinished. Run its last command again.",
         };
-        return Report(states, isEven, summary);
+        return Report(states, areAllSame, summary);
     }
 
     /// <inheritdoc/>
@@ -90,7 +90,7 @@ internal sealed class ClusterKeys(NodeId self, Func<Topology> topology, KeyDistr
 
         var states = await AskAllAsync(without, cancellationToken);
         await TellAllAsync(states, order, answer => answer.Keys.Contains(key.Fingerprint), cancellationToken);
-        var lacking = Lacking(states);
+        var lacking = ProblemsOf(states);
         return Report(
             states,
             lacking is null,
@@ -108,10 +108,8 @@ internal sealed class ClusterKeys(NodeId self, Func<Topology> topology, KeyDistr
             return refusal;
         }
 
-        if (
-            states.Where(state => state.Answer is { } answer && !answer.Keys.Contains(key)).Select(state => state.Node).ToList() is
-            { Count: > 0 } lacking
-        )
+        var lacking = states.Where(state => state.Answer is { } answer && !answer.Keys.Contains(key)).Select(state => state.Node).ToList();
+        if (lacking.Count > 0)
         {
             return Report(
                 states,
@@ -120,7 +118,7 @@ internal sealed class ClusterKeys(NodeId self, Func<Topology> topology, KeyDistr
             );
         }
 
-        var before = states.SelectMany(state => state.Answer?.Keys ?? []).Where(each => each != key).Distinct().ToList();
+        var otherKeys = states.SelectMany(state => state.Answer?.Keys ?? []).Where(each => each != key).Distinct().ToList();
         await TellAllAsync(
             states,
             Order(KeyStep.Use, default) with
@@ -130,7 +128,7 @@ internal sealed class ClusterKeys(NodeId self, Func<Topology> topology, KeyDistr
             answer => answer.Seals && answer.Keys is [var first, ..] && first == key,
             cancellationToken
         );
-        if (Lacking(states) is { } behind)
+        if (ProblemsOf(states) is { } behind)
         {
             return Report(
                 states,
@@ -140,7 +138,7 @@ internal sealed class ClusterKeys(NodeId self, Func<Topology> topology, KeyDistr
         }
 
         await TellAllAsync(states, Order(KeyStep.Close, default), answer => !answer.TakesOpen, cancellationToken);
-        if (Lacking(states) is { } open)
+        if (ProblemsOf(states) is { } open)
         {
             return Report(
                 states,
@@ -150,9 +148,9 @@ internal sealed class ClusterKeys(NodeId self, Func<Topology> topology, KeyDistr
         }
 
         var next =
-            before.Count == 0
+            otherKeys.Count == 0
                 ? "There is no other key."
-                : $"Next: {string.Join(", ", before.Select(old => $"toystore keys remove {old}"))}";
+                : $"Next: {string.Join(", ", otherKeys.Select(old => $"toystore keys remove {old}"))}";
         return Report(states, true, $"Every member asked encrypts with {key}. {next}");
     }
 
@@ -164,13 +162,11 @@ internal sealed class ClusterKeys(NodeId self, Func<Topology> topology, KeyDistr
             return refusal;
         }
 
-        if (
-            states
-                .Where(state => state.Answer is { Seals: true, Keys: [var first, ..] } && first == key)
-                .Select(state => state.Node)
-                .ToList() is
-            { Count: > 0 } users
-        )
+        var users = states
+            .Where(state => state.Answer is { Seals: true, Keys: [var first, ..] } && first == key)
+            .Select(state => state.Node)
+            .ToList();
+        if (users.Count > 0)
         {
             return Report(
                 states,
@@ -188,7 +184,7 @@ internal sealed class ClusterKeys(NodeId self, Func<Topology> topology, KeyDistr
             answer => !answer.Keys.Contains(key),
             cancellationToken
         );
-        var lacking = Lacking(states);
+        var lacking = ProblemsOf(states);
         return Report(
             states,
             lacking is null,
@@ -237,6 +233,8 @@ internal sealed class ClusterKeys(NodeId self, Func<Topology> topology, KeyDistr
     )
     {
         var answers = states.Select(state => state.Answer).OfType<KeyAnswer>().ToList();
+
+        // A new change gets the next revision. If a member has taken the step already, this run resumes that change.
         var revision = answers.Max(answer => answer.Revision) + (answers.Any(isDone) ? 0UL : 1UL);
         foreach (var state in states)
         {
@@ -280,11 +278,11 @@ internal sealed class ClusterKeys(NodeId self, Func<Topology> topology, KeyDistr
     private static KeysReport? RefusalIfAway(List<State> states)
     {
         const string Advice = "Then run the same command again, or skip a member that is down with --without ID.";
-        return Lacking(states) is { } away ? Report(states, false, $"Nothing has changed. {away} {Advice}") : null;
+        return ProblemsOf(states) is { } away ? Report(states, false, $"Nothing has changed. {away} {Advice}") : null;
     }
 
     // Describes the members that did not answer or did not take a step; null if there are none.
-    private static string? Lacking(List<State> states)
+    private static string? ProblemsOf(List<State> states)
     {
         var problems = states
             .Where(state => state.Problem is not null && !state.IsLeftOut)

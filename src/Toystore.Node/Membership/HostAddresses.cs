@@ -12,7 +12,7 @@ internal sealed class HostAddresses(TimeProvider time, Func<string, Cancellation
 {
     private const int NamesMax = 4096;
 
-    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RefreshAfter = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new(); // guards the names
     private readonly Dictionary<string, Known> _names = [];
@@ -25,7 +25,7 @@ internal sealed class HostAddresses(TimeProvider time, Func<string, Cancellation
         {
             if (_names.TryGetValue(host, out var known))
             {
-                if (!known.IsFixed && !known.IsLookedUp && time.GetElapsedTime(known.At) > Fresh)
+                if (!known.IsLiteral && !known.IsBeingLookedUp && time.GetElapsedTime(known.LookedUpAt) > RefreshAfter)
                 {
                     LookUp(host, known);
                 }
@@ -41,7 +41,7 @@ internal sealed class HostAddresses(TimeProvider time, Func<string, Cancellation
             _names.Add(host, known = new Known());
             if (IPAddress.TryParse(host, out var address))
             {
-                known.IsFixed = true;
+                known.IsLiteral = true;
                 known.Addresses = [address];
             }
             else
@@ -57,7 +57,7 @@ internal sealed class HostAddresses(TimeProvider time, Func<string, Cancellation
 
     private void LookUp(string host, Known known)
     {
-        known.IsLookedUp = true;
+        known.IsBeingLookedUp = true;
         _ = Detached.Start(() => LookUpAsync(host, known), home: null);
     }
 
@@ -81,8 +81,8 @@ internal sealed class HostAddresses(TimeProvider time, Func<string, Cancellation
                 known.Addresses = found;
             }
 
-            known.At = time.GetTimestamp();
-            known.IsLookedUp = false;
+            known.LookedUpAt = time.GetTimestamp();
+            known.IsBeingLookedUp = false;
         }
     }
 
@@ -90,10 +90,10 @@ internal sealed class HostAddresses(TimeProvider time, Func<string, Cancellation
     {
         public IReadOnlyList<IPAddress> Addresses { get; set; } = [];
 
-        public long At { get; set; }
+        public long LookedUpAt { get; set; }
 
-        public bool IsFixed { get; set; }
+        public bool IsLiteral { get; set; }
 
-        public bool IsLookedUp { get; set; }
+        public bool IsBeingLookedUp { get; set; }
     }
 }

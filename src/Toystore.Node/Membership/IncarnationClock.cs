@@ -3,7 +3,8 @@ using Toystore.Core.Membership;
 namespace Toystore.Node.Membership;
 
 /// <summary>
-/// Chooses the first incarnation of a process: above all that this node ever used, even if its disk has forgotten them.
+/// Chooses the first incarnation of a process. An incarnation is SWIM's version number for a member's state, and the higher one wins. So
+/// the first one must exceed every incarnation that this node ever used, even if its disk has forgotten them.
 /// <para>
 /// A plain counter on the disk starts again with an empty disk, and repeats itself with an older copy of the disk. So incarnations are
 /// readings of the wall clock, in units of 1/2^32 hour: the whole hours since 2026 are the boot number (<see cref="Incarnation.Boot"/>).

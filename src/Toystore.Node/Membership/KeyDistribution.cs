@@ -10,7 +10,9 @@ using Toystore.Node.Peers.Messages;
 namespace Toystore.Node.Membership;
 
 /// <summary>
-/// Keeps the keys of this node: stores them on its disk, exchanges them with other members, and passes them to its gossip.
+/// Keeps the keys of this node: stores them on its disk, exchanges them with other members, and passes them to its gossip. To seal is to
+/// encrypt and authenticate with one of these keys. A letter is an encoded order or answer about keys; the key index -1 stands for a letter
+/// that is not sealed.
 /// <para>
 /// The keys come from the configuration until they are changed at run time, and from the disk after that. A configured list counts again if
 /// it has changed since then and is not empty. So a list can still be changed node by node with restarts, and removing the list does not
@@ -71,10 +73,10 @@ internal sealed class KeyDistribution
     /// <summary>Creates a seal with the current keys, for the caller alone.</summary>
     public PacketSeal NewSeal() => new(_cluster, Ring, _fill);
 
-    /// <summary>True if the configured keys count, and not those on the disk.</summary>
+    /// <summary>True if the configured keys take precedence over the keys on the disk.</summary>
     /// <param name="configured">The keys in the configuration.</param>
     /// <param name="kept">The keys on the disk.</param>
-    /// <param name="configuredThen">The fingerprint of the keys that were configured when those were written.</param>
+    /// <param name="configuredThen">The fingerprint of the keys that were configured when the keys on the disk were written.</param>
     public static bool IsConfiguredAnew(KeyRing configured, KeyRing kept, ulong configuredThen) =>
         !configured.Keys.IsEmpty && configuredThen != FingerprintOf(configured) && !configured.Keys.SequenceEqual(kept.Keys);
 
@@ -160,7 +162,7 @@ internal sealed class KeyDistribution
                 problem =
                     ring.Revision != order.Expected
                         ? "its keys have changed meanwhile: somebody else is changing them. Run the same command again."
-                        : await KeepAsync(next with { Revision = Math.Max(ring.Revision + 1, order.Revision) }, cancellationToken);
+                        : await StoreAndUseAsync(next with { Revision = Math.Max(ring.Revision + 1, order.Revision) }, cancellationToken);
             }
 
             return KeyAnswer.Of(problem is null ? KeyEnd.Done : KeyEnd.Refused, _self, order.Question, Ring) with
@@ -232,7 +234,7 @@ internal sealed class KeyDistribution
             notOpened = answer;
         }
 
-        return (notOpened, MissedOf(ring, notOpened!));
+        return (notOpened, DescribeMismatch(ring, notOpened!));
     }
 
     /// <summary>Takes over the keys of another member if that member has changed them more often.</summary>
@@ -255,7 +257,7 @@ internal sealed class KeyDistribution
         var turn = await TakeTurnAsync();
         try
         {
-            if (given.Revision > Ring.Revision && await KeepAsync(given, cancellationToken) is null)
+            if (given.Revision > Ring.Revision && await StoreAndUseAsync(given, cancellationToken) is null)
             {
                 _logger.KeysCaughtUp(with);
             }
@@ -289,8 +291,8 @@ internal sealed class KeyDistribution
         return turn;
     }
 
-    // Writes to the disk first: a key that a member has confirmed must survive its restart.
-    private async ValueTask<string?> KeepAsync(KeyRing ring, CancellationToken cancellationToken)
+    // Writes to the disk first: a key that a member has confirmed must survive its restart. Returns the problem; null if there is none.
+    private async ValueTask<string?> StoreAndUseAsync(KeyRing ring, CancellationToken cancellationToken)
     {
         if (!await _records.WriteKeysAsync(ring, FingerprintOf(_configured), cancellationToken))
         {
@@ -327,7 +329,7 @@ internal sealed class KeyDistribution
         _logger.KeysMissed(with, problem);
     }
 
-    private static string MissedOf(KeyRing mine, KeyAnswer theirs) =>
+    private static string DescribeMismatch(KeyRing mine, KeyAnswer theirs) =>
         theirs.Keys.IsEmpty
             ? $"it has no key, and this node has {mine}: add the first one there as well."
             : $"it has {string.Join(", ", theirs.Keys)} and here is {mine}: none is the same. On the machine of the node that missed the change, add the key in use with 'toystore keys add'.";

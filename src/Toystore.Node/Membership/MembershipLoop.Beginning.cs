@@ -11,7 +11,7 @@ internal sealed partial class MembershipLoop
         var stopping = _stopping.Token;
         var known = await _records.ReadMembersAsync(stopping);
         var (end, isLost) = await _records.ReadEndAsync(stopping);
-        var first = IncarnationClock.First(_time.GetUtcNow(), end, isLost ? AheadOfLost : _setup.ClockSkewMax);
+        var first = IncarnationClock.First(_time.GetUtcNow(), end, isLost ? AheadIfRecordLost : _setup.ClockSkewMax);
         await Keys.BeginAsync(stopping);
         _generation = (ulong)_random.NextInt64(1, long.MaxValue);
         var places = _places;
@@ -34,7 +34,7 @@ internal sealed partial class MembershipLoop
 
             // The keys and the topology may have changed while the disk reserved incarnations.
             swim.Seal = Keys.NewSeal();
-            swim.Topology = _topology;
+            swim.Topology = _epoch;
             swim.IsNear = IsNear;
             if (places != _places)
             {
@@ -52,7 +52,7 @@ internal sealed partial class MembershipLoop
             after = EndTurn();
         }
 
-        var contacts = (after.Calls ?? []).ConvertAll(Begin);
+        var contacts = (after.Calls ?? []).ConvertAll(StartCall);
         Finish(after with { Calls = null });
         await Task.WhenAll(contacts);
     }

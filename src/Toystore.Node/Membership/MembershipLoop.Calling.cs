@@ -9,7 +9,7 @@ namespace Toystore.Node.Membership;
 /// <summary>Sends membership's requests to peers over TCP, and reports its events to logs and metrics.</summary>
 internal sealed partial class MembershipLoop
 {
-    private Task Begin(SwimEffect effect)
+    private Task StartCall(SwimEffect effect)
     {
         // A seed is only an address; the topology knows which node is there.
         var places = _places;
@@ -23,7 +23,7 @@ internal sealed partial class MembershipLoop
             () => GuardedAsync(effect.Kind == SwimEffectKind.TcpPing ? PingAsync(node, effect) : ExchangeAsync(node, effect)),
             _gossip.Home
         );
-        Keep(call);
+        Track(call);
         return call;
     }
 
@@ -48,11 +48,11 @@ internal sealed partial class MembershipLoop
     private async Task ExchangeAsync(NodeId node, SwimEffect effect)
     {
         await Task.Yield();
-        if (!Keys.Ring.Keys.IsEmpty || _isInTheDark)
+        if (!Keys.Ring.Keys.IsEmpty || _mayLackKey)
         {
-            // If two nodes have different keys, one of them has missed a change. This node catches up first if it is the one: otherwise
-            // neither can read the other's table.
-            _isInTheDark = false;
+            // If two nodes have different keys, one of them has missed a change. If that is this node, it fetches the new keys first:
+            // otherwise neither node can read the other's table.
+            _mayLackKey = false;
             await Keys.CatchUpAsync(node, ExchangeTimeout, _stopping.Token);
         }
 
@@ -82,14 +82,14 @@ internal sealed partial class MembershipLoop
 
     private async Task<PeerReply> CallAsync(NodeId node, PeerRequest request, TimeSpan timeout)
     {
-        Count(node, 1);
+        CountCalls(node, 1);
         try
         {
             return await _links.CallAsync(node, Epoch, request, Deadline.After(timeout, _time), _stopping.Token);
         }
         finally
         {
-            Count(node, -1);
+            CountCalls(node, -1);
         }
     }
 
@@ -99,12 +99,12 @@ internal sealed partial class MembershipLoop
         {
             lock (_gate)
             {
-                return _topology;
+                return _epoch;
             }
         }
     }
 
-    private void Count(NodeId node, int change)
+    private void CountCalls(NodeId node, int change)
     {
         lock (_gate)
         {
@@ -147,7 +147,7 @@ internal sealed partial class MembershipLoop
                 _logger.ForeignCluster(from, theirs, ours);
                 break;
             case SwimEvent.Unreadable(var verdict, var from):
-                _isInTheDark |= verdict == SealVerdict.NoKeyOpens;
+                _mayLackKey |= verdict == SealVerdict.NoKeyOpens;
                 _logger.Unreadable(from, verdict);
                 break;
             case SwimEvent.Stranger(var node, var from):

@@ -20,8 +20,8 @@ internal sealed partial class MembershipLoop
         {
             var before = _places;
             var places = Places.Of(topology);
-            var isSame = _member == topology.Member(_setup.Self) || topology.Member(_setup.Self) is null;
-            _topology = topology.Epoch;
+            var isOwnEntrySame = _member == topology.Member(_setup.Self) || topology.Member(_setup.Self) is null;
+            _epoch = topology.Epoch;
             _places = places;
             _member = topology.Member(_setup.Self) ?? _member;
             if (_swim is not { } swim || _stopping.IsCancellationRequested)
@@ -30,13 +30,13 @@ internal sealed partial class MembershipLoop
             }
 
             swim.Topology = topology.Epoch;
-            if (!places.IsLike(before))
+            if (!places.HasSameEndpoints(before))
             {
                 swim.Admit(Now, places.Has);
                 swim.Seek(places.Seeds(_setup.Self), _effects);
             }
 
-            if (!isSame)
+            if (!isOwnEntrySame)
             {
                 swim.Publish(Now, _setup.FactsOf(_member, _generation));
             }
@@ -62,7 +62,7 @@ internal sealed partial class MembershipLoop
 
         public Endpoint[] Seeds(NodeId self) => [.. Endpoints.Where(each => each.Key != self).Select(each => each.Value)];
 
-        public bool IsLike(Places other) =>
+        public bool HasSameEndpoints(Places other) =>
             Endpoints.Count == other.Endpoints.Count
             && Endpoints.All(each => other.Endpoints.TryGetValue(each.Key, out var there) && there == each.Value);
     }

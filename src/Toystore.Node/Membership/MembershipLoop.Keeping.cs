@@ -12,19 +12,20 @@ internal sealed partial class MembershipLoop
     private (DueWrite? Write, Instant Next) DueWrites(Swim swim)
     {
         // Less than half of the reserved incarnations is left, or another member knew of an incarnation that this disk has forgotten.
-        var mustReserve = swim.Incarnation.Value + (IncarnationClock.Reserved / 2) > _reserved.Value;
-        if (_isWriting || (!mustReserve && swim.Version == _saved) || _stopping.IsCancellationRequested)
+        var mustReserve = swim.Incarnation.Value + (IncarnationClock.Reserved / 2) > _reservedEnd.Value;
+        var isDiskCurrent = !mustReserve && swim.Version == _savedVersion;
+        if (_isWriting || isDiskCurrent || _stopping.IsCancellationRequested)
         {
             return (null, Instant.Never);
         }
 
-        if (Now < _savesFrom)
+        if (Now < _nextSaveAt)
         {
-            return (null, _savesFrom);
+            return (null, _nextSaveAt);
         }
 
         _isWriting = true;
-        _savesFrom = Now + BetweenWrites;
+        _nextSaveAt = Now + BetweenWrites;
         return (new DueWrite(mustReserve ? swim.Incarnation : null, swim.Version, swim.Save()), Instant.Never);
     }
 
@@ -43,7 +44,7 @@ internal sealed partial class MembershipLoop
             {
                 if (isSaved)
                 {
-                    _saved = write.Version;
+                    _savedVersion = write.Version;
                 }
             }
         }
@@ -77,9 +78,9 @@ internal sealed partial class MembershipLoop
         lock (_gate)
         {
             _hasComplainedOfDisk = false;
-            if (end > _reserved)
+            if (end > _reservedEnd)
             {
-                _reserved = end;
+                _reservedEnd = end;
             }
         }
     }

@@ -23,7 +23,7 @@ internal sealed partial class MembershipLoop
     /// <summary>Reads a list of figures; empty if the loop has not begun.</summary>
     public IEnumerable<T> Read<T>(Func<MembershipFigures, IEnumerable<T>> read) => Read(read, []);
 
-    /// <summary>Returns this node's own state and its doubts about other members; null before the loop has begun.</summary>
+    /// <summary>Returns this node's own state and the members that it does not see as alive; null before the loop has begun.</summary>
     public NodeMembership? Status()
     {
         lock (_gate)

@@ -10,9 +10,10 @@ using Toystore.Storage;
 namespace Toystore.Node.Membership;
 
 /// <summary>
-/// Carries out what <see cref="Swim"/> decides. Packets go through the gossip transport; the TCP ping and the exchange of tables are
-/// requests to peers. One timer serves all deadlines, and the incarnation and the members are kept on the disk. Each event is one turn
-/// under one lock. A turn sends packets itself; everything else that it wants done is done after it.
+/// Finds out which members are alive, by carrying out what the <see cref="Swim"/> state machine decides. Packets go through the gossip
+/// transport; the TCP ping and the exchange of tables are requests to peers. One timer serves all deadlines, and the incarnation and the
+/// members are kept on the disk. Each event (a packet, a timer, an answer) is handled in a turn: one step of the state machine under the
+/// lock. A turn sends its packets at once, and leaves logging, TCP calls and disk writes until the lock is released.
 /// <para>
 /// The topology says who may be a member (<see cref="Swim.Admit"/>), and at which address: its addresses are the seeds. Any other node is a
 /// guest, whose requests to membership are not answered.
@@ -21,7 +22,7 @@ namespace Toystore.Node.Membership;
 internal sealed partial class MembershipLoop : IAsyncDisposable
 {
     private static readonly TimeSpan ExchangeTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan AheadOfLost = TimeSpan.FromHours(1);
+    private static readonly TimeSpan AheadIfRecordLost = TimeSpan.FromHours(1);
 
     private readonly MembershipSetup _setup;
     private readonly MembershipRecords _records;
@@ -39,21 +40,21 @@ internal sealed partial class MembershipLoop : IAsyncDisposable
     private readonly List<Task> _underWay = [];
     private readonly Dictionary<NodeId, int> _calls = [];
     private Swim? _swim;
-    private Epoch _topology;
+    private Epoch _epoch;
     private Member _member; // this node's entry in the topology
     private ulong _generation;
     private ITimer? _timer;
     private Instant _armed = Instant.Never;
-    private Instant _savesFrom = new(long.MinValue);
-    private Incarnation _reserved;
-    private long _published;
-    private long _saved;
+    private Instant _nextSaveAt = new(long.MinValue);
+    private Incarnation _reservedEnd; // incarnations below this one are reserved on the disk
+    private long _publishedVersion;
+    private long _savedVersion;
     private bool _isWriting;
     private bool _hasComplainedOfDisk;
     private bool _hasLeft;
 
     // True if a packet has arrived that no key opens. Read and set without the lock: one request for keys more or less does not matter.
-    private volatile bool _isInTheDark;
+    private volatile bool _mayLackKey;
 
     // Both are read without the lock, and replaced as a whole.
     private volatile Places _places;
@@ -75,7 +76,7 @@ internal sealed partial class MembershipLoop : IAsyncDisposable
         _time = time;
         _random = random;
         _logger = logger;
-        _topology = setup.Topology.Epoch;
+        _epoch = setup.Topology.Epoch;
         _origin = time.GetTimestamp();
         _records = new MembershipRecords(store, setup.Topology.ClusterId, logger);
         Keys = new KeyDistribution(setup, _records, links, time, logger) { Changed = Use };
@@ -106,7 +107,7 @@ internal sealed partial class MembershipLoop : IAsyncDisposable
         {
             lock (_gate)
             {
-                return _swim is { } swim ? (swim.Incarnation, swim.Incarnation < _reserved) : null;
+                return _swim is { } swim ? (swim.Incarnation, swim.Incarnation < _reservedEnd) : null;
             }
         }
     }
@@ -287,9 +288,9 @@ internal sealed partial class MembershipLoop : IAsyncDisposable
 
         SwimEvent[] events = _effects.Events.Count == 0 ? [] : [.. _effects.Events];
         _effects.Clear();
-        if (swim.Version != _published)
+        if (swim.Version != _publishedVersion)
         {
-            _published = swim.Version;
+            _publishedVersion = swim.Version;
             Volatile.Write(ref _verdicts, swim.View.Members.ToDictionary(member => member.Node, VerdictOn));
         }
 
@@ -332,12 +333,12 @@ internal sealed partial class MembershipLoop : IAsyncDisposable
 
         foreach (var call in after.Calls ?? [])
         {
-            _ = Begin(call);
+            _ = StartCall(call);
         }
 
         if (after.Write is { } write)
         {
-            Keep(Detached.Start(() => GuardedAsync(WriteAsync(write)), _gossip.Home));
+            Track(Detached.Start(() => GuardedAsync(WriteAsync(write)), _gossip.Home));
         }
 
         if (after.IsFarewellTold)
@@ -346,7 +347,7 @@ internal sealed partial class MembershipLoop : IAsyncDisposable
         }
     }
 
-    private void Keep(Task task)
+    private void Track(Task task)
     {
         lock (_gate)
         {

@@ -18,7 +18,7 @@ internal sealed class MembershipRecords(IStore store, ClusterId cluster, ILogger
     public static readonly StoreKey KeysKey = StoreKey.System("membership/keys");
 
     private const byte Version = 1;
-    private const int HeadBytes = 9;
+    private const int HeaderBytes = 9;
 
     private readonly ulong _cluster = BinaryPrimitives.ReadUInt64LittleEndian(cluster.Value.ToByteArray());
 
@@ -26,12 +26,13 @@ internal sealed class MembershipRecords(IStore store, ClusterId cluster, ILogger
     private static readonly StoreKey MembersKey = StoreKey.System("membership/members");
 
     /// <summary>
-    /// Reads the end of the reserved incarnations; null if no record can be read, and then true if there is one.
+    /// Reads the end of the reserved incarnations; null if no record can be read. <c>IsLost</c> is true if a record exists but is
+    /// unreadable.
     /// </summary>
     public async ValueTask<(Incarnation? End, bool IsLost)> ReadEndAsync(CancellationToken cancellationToken)
     {
         var (payload, isLost) = await ReadAsync(IncarnationKey, cancellationToken);
-        return payload.Length == HeadBytes && NumberOf(payload) is var end and > 0 and < long.MaxValue
+        return payload.Length == HeaderBytes && NumberOf(payload) is var end and > 0 and < long.MaxValue
             ? (new Incarnation(end), false)
             : (null, isLost || payload.Length > 0);
     }
@@ -46,7 +47,7 @@ internal sealed class MembershipRecords(IStore store, ClusterId cluster, ILogger
     public async ValueTask<ReadOnlyMemory<byte>> ReadMembersAsync(CancellationToken cancellationToken)
     {
         var (payload, _) = await ReadAsync(MembersKey, cancellationToken);
-        return payload.Length > HeadBytes && NumberOf(payload) == _cluster ? payload[HeadBytes..] : default;
+        return payload.Length > HeaderBytes && NumberOf(payload) == _cluster ? payload[HeaderBytes..] : default;
     }
 
     /// <summary>Writes the members. Returns false if the disk did not take them.</summary>
@@ -60,7 +61,7 @@ internal sealed class MembershipRecords(IStore store, ClusterId cluster, ILogger
     public async ValueTask<(KeyRing? Ring, ulong Configured)> ReadKeysAsync(CancellationToken cancellationToken)
     {
         var (payload, _) = await ReadAsync(KeysKey, cancellationToken);
-        return payload.Length > HeadBytes ? (KeyRing.Restore(payload.Span[HeadBytes..]), NumberOf(payload)) : default;
+        return payload.Length > HeaderBytes ? (KeyRing.Restore(payload.Span[HeaderBytes..]), NumberOf(payload)) : default;
     }
 
     /// <summary>Writes the keys. Returns false if the disk did not take them.</summary>
@@ -80,7 +81,7 @@ internal sealed class MembershipRecords(IStore store, ClusterId cluster, ILogger
         if (
             read.Status == StoreReadStatus.Found
             && SystemRecord.TryDecode(key, read.Bytes, out var payload)
-            && payload.Length >= HeadBytes
+            && payload.Length >= HeaderBytes
             && payload.Span[0] == Version
         )
         {
@@ -99,10 +100,10 @@ internal sealed class MembershipRecords(IStore store, ClusterId cluster, ILogger
         CancellationToken cancellationToken
     )
     {
-        var payload = new byte[HeadBytes + rest.Length];
+        var payload = new byte[HeaderBytes + rest.Length];
         payload[0] = Version;
         BinaryPrimitives.WriteUInt64LittleEndian(payload.AsSpan(1), number);
-        rest.Span.CopyTo(payload.AsSpan(HeadBytes));
+        rest.Span.CopyTo(payload.AsSpan(HeaderBytes));
         var written = await store.WriteAsync(new StoreBatch().Put(key, SystemRecord.Encode(key, payload)), durability, cancellationToken);
         return written == StoreWrite.Done;
     }

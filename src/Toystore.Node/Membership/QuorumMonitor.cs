@@ -15,7 +15,7 @@ namespace Toystore.Node.Membership;
 internal sealed class QuorumMonitor : IDisposable
 {
     private const int MissedPingsMax = 2; // one may be missed because this process was paused
-    private const int LooksPerInterval = 4; // so that the first pings follow the first doubt closely
+    private const int ChecksPerInterval = 4; // so that the first pings follow the first doubt closely
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly CurrentCluster _cluster;
@@ -23,14 +23,14 @@ internal sealed class QuorumMonitor : IDisposable
     private readonly TimeProvider _time;
     private readonly ConcurrentDictionary<NodeId, int> _missedPings = new();
     private readonly ITimer _timer;
-    private int _looksSincePings = LooksPerInterval;
+    private int _checksSincePings = ChecksPerInterval;
 
     public QuorumMonitor(CurrentCluster cluster, IPeers peers, TimeProvider time)
     {
         _cluster = cluster;
         _peers = peers;
         _time = time;
-        _timer = time.CreateTimer(_ => PingIfInDoubt(), null, Interval / LooksPerInterval, Interval / LooksPerInterval);
+        _timer = time.CreateTimer(_ => PingIfInDoubt(), null, Interval / ChecksPerInterval, Interval / ChecksPerInterval);
     }
 
     /// <summary>Returns true if a member has left a client's command unanswered. That is known seconds before it becomes suspect.</summary>
@@ -73,10 +73,10 @@ internal sealed class QuorumMonitor : IDisposable
 
     private void PingIfInDoubt()
     {
-        _looksSincePings = Math.Min(_looksSincePings + 1, LooksPerInterval);
-        if (_looksSincePings == LooksPerInterval && Others().Any(IsInDoubt))
+        _checksSincePings = Math.Min(_checksSincePings + 1, ChecksPerInterval);
+        if (_checksSincePings == ChecksPerInterval && Others().Any(IsInDoubt))
         {
-            _looksSincePings = 0;
+            _checksSincePings = 0;
             foreach (var member in Others())
             {
                 _ = PingAsync(member);
@@ -97,7 +97,7 @@ internal sealed class QuorumMonitor : IDisposable
         }
     }
 
-    // A ping can be stuck behind a backlog of requests, so an answer to any of those counts too.
+    // A ping can be stuck behind a backlog of requests, so an answer to any of those requests counts too.
     private async Task<bool> AnswersAsync(NodeId member)
     {
         var lastAnswer = _peers.Health(member).LastAnswer;

@@ -7,9 +7,9 @@ using Toystore.Node.Runtime;
 namespace Toystore.Node.Membership;
 
 /// <summary>
-/// Carries gossip over UDP, on the port number that takes the requests of peers over TCP: a member has one address, and a firewall one
-/// hole. Received packets wait in the buffer of the socket (<see cref="QueueBytes"/>); the kernel drops those beyond it. A packet that
-/// cannot be sent at once is dropped, as if the network had lost it.
+/// Carries gossip over UDP, on the port number that takes the requests of peers over TCP: a member has one address, and a firewall needs
+/// one port number opened. Received packets wait in the buffer of the socket (<see cref="QueueBytes"/>); the kernel drops those beyond it.
+/// A packet that cannot be sent at once is dropped, as if the network had lost it.
 /// </summary>
 /// <param name="listen">The address to listen on. A name stands for every address it has on this machine.</param>
 /// <param name="time">The clock of pauses, and of how long the addresses of a name are used.</param>

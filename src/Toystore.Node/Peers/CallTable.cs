@@ -4,9 +4,9 @@ using Toystore.Node.Peers.Messages;
 namespace Toystore.Node.Peers;
 
 /// <summary>
-/// The requests that wait for an answer from one peer. The table is an array. A request id holds a place in it (low half), and how often
-/// that place was used before (high half). So an answer finds its request without a search, and a late answer finds none. One timer serves
-/// all deadlines, and is armed only while a request waits.
+/// The requests that wait for an answer from one peer. The table is an array. The low half of a request id is an index into it (a place),
+/// and the high half counts how often that place was used before. So an answer finds its request without a search, and a late answer finds
+/// none. One timer serves all deadlines, and is armed only while a request waits.
 /// </summary>
 internal sealed class CallTable : IDisposable
 {
@@ -18,15 +18,15 @@ internal sealed class CallTable : IDisposable
     private readonly TimeProvider _time;
     private readonly Action<PendingCall> _expired;
     private readonly ITimer _timer;
-    private readonly Stack<PendingCall> _idle = new();
+    private readonly Stack<PendingCall> _idleCalls = new();
     private PendingCall?[] _calls = new PendingCall?[16];
     private uint[] _uses = new uint[16];
-    private int[] _free = new int[16];
+    private int[] _freePlaces = new int[16];
     private int _freeCount;
-    private int _opened;
+    private int _opened; // the number of places that have ever been used
     private int _count;
     private long _asked;
-    private long _armedFor = long.MaxValue;
+    private long _armedFor = long.MaxValue; // the deadline for which the timer is set
     private bool _disposed;
 
     /// <param name="capacity">The number of requests that may wait.</param>
@@ -74,8 +74,8 @@ internal sealed class CallTable : IDisposable
                 return null;
             }
 
-            var place = _freeCount > 0 ? _free[--_freeCount] : Open();
-            var call = _idle.TryPop(out var idle) ? idle : new PendingCall(this);
+            var place = _freeCount > 0 ? _freePlaces[--_freeCount] : OpenPlace();
+            var call = _idleCalls.TryPop(out var idle) ? idle : new PendingCall(this);
             call.Id = ((ulong)_uses[place] << 32) | (uint)place;
             call.DeadlineTimestamp = deadline;
             call.StartTimestamp = _time.GetTimestamp();
@@ -157,9 +157,9 @@ internal sealed class CallTable : IDisposable
         call.Connection = null;
         lock (_gate)
         {
-            if (_idle.Count < _opened)
+            if (_idleCalls.Count < _opened)
             {
-                _idle.Push(call);
+                _idleCalls.Push(call);
             }
         }
     }
@@ -175,14 +175,14 @@ internal sealed class CallTable : IDisposable
         _timer.Dispose();
     }
 
-    private int Open()
+    private int OpenPlace()
     {
         if (_opened == _calls.Length)
         {
             var size = Math.Min(_capacity, _calls.Length * 2);
             Array.Resize(ref _calls, size);
             Array.Resize(ref _uses, size);
-            Array.Resize(ref _free, size);
+            Array.Resize(ref _freePlaces, size);
         }
 
         return _opened++;
@@ -193,7 +193,7 @@ internal sealed class CallTable : IDisposable
         var call = _calls[place]!;
         _calls[place] = null;
         _uses[place]++;
-        _free[_freeCount++] = place;
+        _freePlaces[_freeCount++] = place;
         _count--;
         return call;
     }
@@ -280,7 +280,10 @@ internal sealed class PendingCall(CallTable table) : IValueTaskSource<PeerReply>
     /// <summary>True if the request of a client needs the answer; false for requests that the nodes make on their own account.</summary>
     public bool IsForClients { get; set; }
 
-    /// <summary>True for a write that no client waits for. These may fill the bulk lane while the peer answers all else in time.</summary>
+    /// <summary>
+    /// True for a write that no client waits for. Such writes may fill the bulk lane and time out, while the peer answers all other
+    /// requests in time.
+    /// </summary>
     public bool IsBackground { get; set; }
 
     public ValueTask<PeerReply> Task => new(this, _core.Version);
@@ -297,7 +300,8 @@ internal sealed class PendingCall(CallTable table) : IValueTaskSource<PeerReply>
     /// <summary>Completes the call with a reply. Only the caller that took it out of the table may do so.</summary>
     public void Complete(PeerReply reply)
     {
-        // Not needed with a home: its context moves callers itself, and a caller without a context would end up on the thread pool.
+        // After a timeout or a failure, the caller resumes on another thread. A single-threaded context (HasHome) does that by itself, and
+        // there the flag would send a caller without a context to the thread pool.
         _core.RunContinuationsAsynchronously = !table.HasHome && reply is PeerReply.Lost or PeerReply.Unreachable;
         _core.SetResult(reply);
     }

@@ -7,9 +7,9 @@ using Toystore.Storage;
 namespace Toystore.Node.Peers;
 
 /// <summary>
-/// Refuses connections when this process is about to run out of file descriptors. The runtime ends a process that needs one more than it
-/// may have, so connections are refused while some are left. POSIX gives each new descriptor the lowest free number: the number of a new
-/// socket tells how many are open, whoever opened them.
+/// Refuses connections when this process is about to run out of file descriptors. The runtime ends a process that runs out of them, so
+/// connections are refused while a few descriptors are still free. POSIX gives each new descriptor the lowest free number: the number of a
+/// new socket tells how many are open, whoever opened them.
 /// </summary>
 /// <param name="spare">The number of descriptors to keep free.</param>
 /// <param name="time">The clock of the log's pauses.</param>
@@ -20,9 +20,9 @@ internal sealed class DescriptorRoom(int spare, TimeProvider time, ILogger logge
     private const int KeepAliveSeconds = 300;
     private const int KeepAliveProbes = 3;
 
-    private static readonly TimeSpan Silence = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan BetweenWarnings = TimeSpan.FromMinutes(1);
 
-    private long? _saidAt;
+    private long? _warnedAt;
 
     /// <summary>The number of connections that one address of an application's own server may have: half of all descriptors.</summary>
     public static int OfOneAddress => DescriptorLimit.Max / 2;
@@ -75,9 +75,9 @@ internal sealed class DescriptorRoom(int spare, TimeProvider time, ILogger logge
             return true;
         }
 
-        if (_saidAt is not { } at || time.GetElapsedTime(at) > Silence)
+        if (_warnedAt is not { } at || time.GetElapsedTime(at) > BetweenWarnings)
         {
-            _saidAt = time.GetTimestamp();
+            _warnedAt = time.GetTimestamp();
             logger.Crowded(connection.LocalEndPoint?.ToString() ?? "?", DescriptorLimit.Max - spare, DescriptorLimit.Max);
         }
 

@@ -28,7 +28,8 @@ internal readonly record struct OutgoingRequest(ulong Id, Epoch Epoch, Deadline 
 /// </summary>
 internal sealed class FrameSender(int queuedBytesMax, TimeProvider time)
 {
-    // A batch of this size does not wait for the end of the loop's round: the peer can work on it while the next one is made here.
+    // A batch of this size is sent without waiting for the end of the socket loop's iteration, so that the peer can work on it while this
+    // node builds the next batch.
     private const int EagerBytesMin = 2 << 10;
 
     private readonly Lock _gate = new(); // guards all fields below
@@ -40,7 +41,7 @@ internal sealed class FrameSender(int queuedBytesMax, TimeProvider time)
     private bool _isSending;
     private bool _closed;
     private Exception? _failure;
-    private PeerWire? _inRounds; // the connection, if a loop serves it
+    private PeerWire? _loopWire; // the connection, if a SocketLoop serves it
 
     /// <summary>
     /// The protocol version spoken with the peer, set before the first frame after the handshake. Messages are encoded in this version.
@@ -90,7 +91,7 @@ internal sealed class FrameSender(int queuedBytesMax, TimeProvider time)
             }
         }
 
-        if (request is PeerRequest.Many && sizeBound >= EagerBytesMin && _inRounds is { } wire)
+        if (request is PeerRequest.Many && sizeBound >= EagerBytesMin && _loopWire is { } wire)
         {
             FlushHere(wire);
         }
@@ -135,7 +136,7 @@ internal sealed class FrameSender(int queuedBytesMax, TimeProvider time)
     /// </summary>
     public void FlushHere(PeerWire to)
     {
-        if (!TryBegin(out var batch))
+        if (!TryBeginSending(out var batch))
         {
             return;
         }
@@ -161,7 +162,7 @@ internal sealed class FrameSender(int queuedBytesMax, TimeProvider time)
     /// <summary>Sends frames until the sender is closed. Throws if the connection fails.</summary>
     public Task RunAsync(PeerWire to)
     {
-        _inRounds = to.Loop is null ? null : to;
+        _loopWire = to.Loop is null ? null : to;
         return to.Loop is { } loop ? Detached.Start(() => SendAllAsync(to), loop) : SendAllAsync(to);
     }
 
@@ -172,7 +173,7 @@ internal sealed class FrameSender(int queuedBytesMax, TimeProvider time)
             while (true)
             {
                 await _work.WaitAsync();
-                if (TryBegin(out var batch))
+                if (TryBeginSending(out var batch))
                 {
                     await SendAsync(to, batch);
                 }
@@ -236,7 +237,7 @@ internal sealed class FrameSender(int queuedBytesMax, TimeProvider time)
         }
     }
 
-    private bool TryBegin(out ReadOnlyMemory<byte> batch)
+    private bool TryBeginSending(out ReadOnlyMemory<byte> batch)
     {
         lock (_gate)
         {

@@ -24,8 +24,8 @@ internal interface IPeers
     PeerEvidence Evidence(NodeId node) => default;
 
     /// <summary>
-    /// Reports that a node was heard from by another way than an answer. If there is no connection with the node, the next attempt need not
-    /// wait.
+    /// Reports a sign of life from a node other than an answer, such as gossip. If there is no connection with the node, the next attempt
+    /// need not wait.
     /// </summary>
     void HeardFrom(NodeId node) { }
 }
@@ -122,6 +122,6 @@ internal readonly record struct PeerHealth(PeerState State, TimeSpan Latency, in
 /// <param name="Unreachable">Calls that were not sent, because there was no connection. These failed at once, and cost no time.</param>
 internal readonly record struct PeerEvidence(long Asked, long Answered, long TimedOut, long Broken, long Unreachable)
 {
-    /// <summary>The number of calls that were not even tried, because membership holds the peer dead or it has left.</summary>
+    /// <summary>The number of calls that were not even tried, because the peer was declared dead or has left.</summary>
     public long Withheld { get; init; }
 }

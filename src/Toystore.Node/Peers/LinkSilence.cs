@@ -3,14 +3,14 @@ using Toystore.Tasks;
 
 namespace Toystore.Node.Peers;
 
-/// <summary>Tells a peer that is out of reach from one that is slow. Safe to call from any thread.</summary>
+/// <summary>Distinguishes an unreachable peer from a slow one. Safe to call from any thread.</summary>
 /// <remarks>
 /// A timeout proves neither: the peer may be busy, or this process may have been paused with the answer waiting in its socket. So a timeout
 /// only starts a watch. The peer is pinged until anything arrives from it, however late, and only time in which this process ran counts.
 /// </remarks>
 internal sealed class LinkSilence(PeerLink link)
 {
-    private const int Ticks = 5;
+    private const int SilentTicksMin = 5;
 
     private bool _isWatching;
     private long _silentSince = long.MinValue; // the start of the watch, once it has lasted long enough
@@ -30,14 +30,14 @@ internal sealed class LinkSilence(PeerLink link)
     private async Unawaited WatchAsync()
     {
         var time = link.Time;
-        var tick = link.Options.OutOfReachAfter / Ticks;
+        var tick = link.Options.OutOfReachAfter / SilentTicksMin;
         var began = time.GetTimestamp();
         var silentTicks = 0;
         while (
             !link.Stopping.IsCancellationRequested && link.Health is { State: not PeerState.Refusing } health && health.LastHeard < began
         )
         {
-            if (silentTicks >= Ticks)
+            if (silentTicks >= SilentTicksMin)
             {
                 Volatile.Write(ref _silentSince, began);
             }
@@ -50,6 +50,8 @@ internal sealed class LinkSilence(PeerLink link)
 
             var asleepAt = time.GetTimestamp();
             await Task.Delay(tick, time);
+
+            // A tick that took much too long does not count: this process was paused.
             silentTicks += time.GetElapsedTime(asleepAt) < 1.5 * tick ? 1 : 0;
         }
 

@@ -55,7 +55,7 @@ internal sealed class PeerConnection : IDisposable
     {
         return options.Tls is { Connects: true, AllowsPlain: true } ? PreferTlsAsync() : TryAsync(options);
 
-        // Both tries are one attempt to those who wait for the connection, so that no request is refused in between.
+        // Tries TLS, and then a plain connection. Waiting requests see both tries as one attempt, so that no request is refused in between.
         async Task<(PeerConnection?, PeerFailure?)> PreferTlsAsync()
         {
             var first = await TryAsync(options);
@@ -79,8 +79,8 @@ internal sealed class PeerConnection : IDisposable
     /// <summary>Sends and receives until the connection breaks, closes or is disposed; returns the reason.</summary>
     public async Task<string> RunAsync(Action<FrameHeader, PeerReply> answered)
     {
-        var sending = EndingAsync(Sender.RunAsync(_wire));
-        var receiving = EndingAsync(ReceiveAsync(answered));
+        var sending = ReasonOfEndAsync(Sender.RunAsync(_wire));
+        var receiving = ReasonOfEndAsync(ReceiveAsync(answered));
         var reason = await await Task.WhenAny(sending, receiving);
         Dispose();
         await sending;
@@ -164,7 +164,7 @@ internal sealed class PeerConnection : IDisposable
         return (null, failure);
     }
 
-    private static async Task<string> EndingAsync(Task loop)
+    private static async Task<string> ReasonOfEndAsync(Task loop)
     {
         try
         {
@@ -219,7 +219,7 @@ internal sealed class PeerConnection : IDisposable
         }
     }
 
-    // The hello is sent only to the node that it is meant for.
+    // Checks the certificate before it sends the hello, so that only the expected node receives the hello.
     private static async Task<(string? Problem, ushort Version)> ShakeHandsWithTlsAsync(
         TlsWire wire,
         Hello mine,

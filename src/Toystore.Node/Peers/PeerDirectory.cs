@@ -16,8 +16,8 @@ internal sealed record PeerDirectory(Epoch Epoch, ulong Fingerprint, IReadOnlyDi
     private static readonly HashSet<NodeId> Nobody = [];
 
     /// <summary>
-    /// Addresses of members in this node's options that differ from the topology. Both are tried by turns, because one of the two is out of
-    /// date.
+    /// Addresses of members in this node's options that differ from the topology. Attempts to connect alternate between the two addresses,
+    /// because either may be the outdated one.
     /// </summary>
     public IReadOnlyDictionary<NodeId, EndPoint> Elsewhere { get; init; } = Nowhere;
 

@@ -5,17 +5,19 @@ using Toystore.Node.Runtime;
 namespace Toystore.Node.Peers;
 
 /// <summary>
-/// One lane to a peer. Keeps a connection from the first use on, and reconnects when it breaks. Requests wait for the first attempt to
-/// connect. After a failed attempt requests fail at once, until an attempt in the background succeeds. A connection whose
-/// time is up (<see cref="PeerConnection.TimeToReplacement"/>) is replaced while requests go on.
+/// Keeps the connection of one lane (<see cref="PeerLane"/>) to a peer: connects at the first use, and reconnects when the connection
+/// breaks. Requests that arrive during the first attempt to connect are parked: they wait in a list. After a failed attempt requests fail
+/// at once, until an attempt in the background succeeds. A connection whose time is up (<see cref="PeerConnection.TimeToReplacement"/>) is
+/// replaced while requests go on.
 /// </summary>
 internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLink link)
 {
     // The pause after a peer was told to upgrade, because each attempt is a warning in its log.
-    private static readonly TimeSpan BetweenAdvices = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan PauseIfOutdated = TimeSpan.FromMinutes(1);
 
-    // The pause between looks at a connection that is being replaced. The first one lets callers finish that have just chosen it.
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(100);
+    // The pause between checks for unanswered requests on a connection that is being replaced. The first pause lets callers that have just
+    // picked the old connection finish sending.
+    private static readonly TimeSpan BetweenDrainChecks = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _gate = new(); // guards all fields below
     private readonly List<OutgoingRequest> _parked = [];
@@ -67,7 +69,7 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
     }
 
     /// <summary>
-    /// Connects at once if there is no connection, because the peer was heard from by another way. Requests wait for this attempt as for
+    /// Connects at once if there is no connection, because the peer has shown another sign of life. Requests wait for this attempt as for
     /// the first.
     /// </summary>
     public void Retry()
@@ -90,8 +92,8 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
     }
 
     /// <summary>
-    /// Keeps a request until the current attempt has ended. Returns false if too much waits, or if the attempt has just ended; then look
-    /// again.
+    /// Keeps a request until the current attempt has ended. Returns false if too many bytes are parked, or if the attempt has just ended;
+    /// in that case the caller checks <see cref="Connection"/> again.
     /// </summary>
     public bool TryPark(in OutgoingRequest request, out bool full)
     {
@@ -124,7 +126,7 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
                 {
                     Fail(failure!);
                     link.WatchSilence();
-                    pause = await PauseAsync(failure!.IsOutdated ? BetweenAdvices : pause);
+                    pause = await PauseAsync(failure!.IsOutdated ? PauseIfOutdated : pause);
                     continue;
                 }
 
@@ -163,12 +165,14 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
         }
     }
 
-    // Returns the connection that is to replace one that runs, once it is time. Null if that one ends first, or may last for ever.
+    // Waits until the running connection is due for replacement, and opens its successor. Returns null if the running connection ends
+    // first, or never needs replacing.
     private async Task<PeerConnection?> OpenNextAsync(PeerConnection connection, Task running)
     {
         try
         {
-            for (string? said = null; connection.TimeToReplacement is { } left && !await EndsWithinAsync(running, left); )
+            string? loggedProblem = null;
+            while (connection.TimeToReplacement is { } left && !await EndsWithinAsync(running, left))
             {
                 var (next, failure) = await OpenAsync(link.Stopping);
                 if (next is not null)
@@ -176,9 +180,10 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
                     return next;
                 }
 
-                if (failure!.Problem != said)
+                if (failure!.Problem != loggedProblem)
                 {
-                    link.NotReplaced(lane, said = failure.Problem);
+                    loggedProblem = failure.Problem;
+                    link.NotReplaced(lane, failure.Problem);
                 }
             }
         }
@@ -198,8 +203,9 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
         }
     }
 
-    // New requests take the next connection, and the old one is closed when the earlier requests have ended. Those of all lanes count,
-    // since a large answer to the data lane comes on the bulk lane. Messages keep their order, so new ones wait until then.
+    // New requests take the next connection, and the old one is closed when the earlier requests have ended. That includes the requests of
+    // the other lane, since a large answer to the data lane comes on the bulk lane. Published messages must keep their order, so on their
+    // lane new ones are parked until the old connection is closed.
     private async Task ReplaceAsync(PeerConnection old, Task<string> running, PeerConnection next)
     {
         if (lane == PeerLane.Messages)
@@ -214,7 +220,7 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
             Establish(next);
         }
 
-        for (long? since = null; !await EndsWithinAsync(running, BetweenLooks); )
+        for (long? since = null; !await EndsWithinAsync(running, BetweenDrainChecks); )
         {
             since ??= link.Time.GetTimestamp();
             if (!link.HasSentBefore(since.Value))
@@ -287,6 +293,7 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
             return (null, new PeerFailure(PeerState.Refusing, $"{peer} is not a member in epoch {directory.Epoch}."));
         }
 
+        // Every second attempt uses the address in this node's options, if that differs from the topology's.
         if ((++_attempts & 1) == 0 && directory.Elsewhere.TryGetValue(peer, out var elsewhere))
         {
             endpoint = elsewhere;
@@ -307,7 +314,7 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
 
     private void Establish(PeerConnection connection)
     {
-        // Requests that come meanwhile wait behind those that wait already, so that all are sent in their order.
+        // Requests that arrive meanwhile are parked behind the earlier ones, so that all are sent in their order.
         Volatile.Write(ref _establishing, connection);
         while (TakeParked(connection) is { Count: > 0 } parked)
         {

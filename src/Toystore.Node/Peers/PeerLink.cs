@@ -7,6 +7,10 @@ using Toystore.Node.Runtime;
 namespace Toystore.Node.Peers;
 
 /// <summary>The link to one peer: its lanes, the requests that wait for answers, and the evidence of how the peer does.</summary>
+/// <remarks>
+/// A lane is a connection for one kind of traffic. Large frames and background writes take the bulk lane, so that they do not delay the
+/// small requests on the data lane. A link for published messages has a single lane.
+/// </remarks>
 internal sealed class PeerLink : IAsyncDisposable
 {
     private readonly NodeId _peer;
@@ -20,11 +24,11 @@ internal sealed class PeerLink : IAsyncDisposable
     private readonly Lock _gate = new(); // guards the random numbers and the evidence
     private double _latencySeconds;
     private int _timeoutsInARow;
-    private int _backgroundTimeoutsInARow; // these make no suspect, or a full lane would make requests fall back
+    private int _backgroundTimeoutsInARow; // never make the peer suspect, or a full bulk lane would make requests fall back
     private long _lastAnswer;
-    private long _firstAsked; // for votes; stale once the peer has been heard after it
+    private long _votesAskedAt; // the time of the first request for votes since the peer was heard; stale once it is heard again
     private bool _hasBroken;
-    private bool _hasLostDisk; // by the last answer to a request for clients
+    private bool _hasLostDisk; // according to the last answer to a request for clients
     private long _answered;
     private long _timedOut;
     private long _broken;
@@ -80,7 +84,7 @@ internal sealed class PeerLink : IAsyncDisposable
             var connection = _data.Answering;
             var failure = _data.Failure;
             var lastHeard = LastHeard;
-            var firstAsked = Volatile.Read(ref _firstAsked);
+            var votesAskedAt = Volatile.Read(ref _votesAskedAt);
             var ignoresPings = _silence?.HasLasted(lastHeard) == true;
             lock (_gate)
             {
@@ -98,7 +102,7 @@ internal sealed class PeerLink : IAsyncDisposable
                 {
                     LastAnswer = _lastAnswer,
                     LastHeard = lastHeard,
-                    UnansweredSince = firstAsked > lastHeard ? firstAsked : null,
+                    UnansweredSince = votesAskedAt > lastHeard ? votesAskedAt : null,
                     IgnoresPings = ignoresPings,
                     HasLostDisk = _hasLostDisk,
                     IsOutdated = failure is { IsOutdated: true },
@@ -171,9 +175,9 @@ internal sealed class PeerLink : IAsyncDisposable
             return new(PeerReply.Overloaded.Instance);
         }
 
-        if (request is PeerRequest.Votes && Volatile.Read(ref _firstAsked) <= LastHeard)
+        if (request is PeerRequest.Votes && Volatile.Read(ref _votesAskedAt) <= LastHeard)
         {
-            Volatile.Write(ref _firstAsked, call.StartTimestamp);
+            Volatile.Write(ref _votesAskedAt, call.StartTimestamp);
         }
 
         var id = call.Id;
@@ -206,7 +210,7 @@ internal sealed class PeerLink : IAsyncDisposable
         return task;
     }
 
-    /// <summary>Connects at once where a lane pauses between attempts, because the peer was heard from by another way.</summary>
+    /// <summary>Connects at once where a lane pauses between attempts, because the peer has shown another sign of life.</summary>
     public void Retry()
     {
         _data.Retry();
@@ -283,18 +287,7 @@ internal sealed class PeerLink : IAsyncDisposable
     public void Answered(FrameHeader header, PeerReply reply)
     {
         // Step 8 of a PUT (plain-requests.md): the answer goes to the write that waits for it.
-        if (
-            reply
-                is PeerReply.Held
-                    or PeerReply.Read
-                    or PeerReply.Keys
-                    or PeerReply.Members
-                    or PeerReply.Register
-                    or PeerReply.Channels
-                    or PeerReply.Scripts
-            && _bulk.Connection is null
-            && reply.SizeBound > FrameFormat.BulkBytesMin
-        )
+        if (MayBeLarge(reply) && _bulk.Connection is null && reply.SizeBound > FrameFormat.BulkBytesMin)
         {
             _bulk.Start(); // so that the next large answer does not hold up the others
         }
@@ -333,7 +326,7 @@ internal sealed class PeerLink : IAsyncDisposable
         {
             _timeoutsInARow = 0;
             _backgroundTimeoutsInARow = 0;
-            _hasBroken &= lane == PeerLane.Bulk;
+            _hasBroken &= lane == PeerLane.Bulk; // cleared, unless it is the bulk lane that came up
             _hasLostDisk = false;
         }
 
@@ -373,7 +366,8 @@ internal sealed class PeerLink : IAsyncDisposable
     }
 
     /// <summary>
-    /// Completes the requests of a connection that is over. Those that were handed to the socket may have arrived; the others cannot have.
+    /// Completes the requests of a connection that is over. Requests that were handed to the socket may have arrived; the others cannot
+    /// have.
     /// </summary>
     public void EndAll(PeerConnection connection, string reason)
     {
@@ -450,6 +444,16 @@ internal sealed class PeerLink : IAsyncDisposable
             calls += isForClients ? 1 : 0;
         }
     }
+
+    private static bool MayBeLarge(PeerReply reply) =>
+        reply
+            is PeerReply.Held
+                or PeerReply.Read
+                or PeerReply.Keys
+                or PeerReply.Members
+                or PeerReply.Register
+                or PeerReply.Channels
+                or PeerReply.Scripts;
 
     private static PeerReply Refusal(Queued queued) =>
         queued switch

@@ -6,8 +6,8 @@ using Toystore.Node.Peers.Messages;
 namespace Toystore.Node.Peers;
 
 /// <summary>
-/// The other nodes, each over a link of its own, and another one for what clients publish. A link connects when its node is first called on
-/// it, and reconnects from then on.
+/// Calls the other nodes. Each node has up to two links: one for requests, and one for published messages and watches. A link connects at
+/// its first call, and reconnects from then on.
 /// </summary>
 /// <param name="options">The identity of this node, and the bounds of its connections.</param>
 /// <param name="directory">Returns the current directory; called for each connection.</param>

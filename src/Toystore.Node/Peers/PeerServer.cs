@@ -19,7 +19,7 @@ internal sealed class PeerServer(
     ILogger logger
 ) : IDisposable
 {
-    private const int RememberedMax = 256;
+    private const int RefusalsRememberedMax = 256;
 
     private readonly ConcurrentDictionary<(NodeId, ulong), PeerSession> _bulk = new();
     private readonly ConcurrentDictionary<(NodeId Node, string Problem), bool> _refusals = new();
@@ -124,7 +124,7 @@ internal sealed class PeerServer(
     /// </summary>
     public void Refused(NodeId node, string remote, string problem)
     {
-        if (_refusals.Count >= RememberedMax)
+        if (_refusals.Count >= RefusalsRememberedMax)
         {
             _refusals.Clear();
         }

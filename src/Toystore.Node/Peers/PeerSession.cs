@@ -10,8 +10,8 @@ using Toystore.Storage;
 namespace Toystore.Node.Peers;
 
 /// <summary>
-/// Serves one accepted connection. Handles all requests that have arrived in one go, in place. Answers that are ready at once leave
-/// together; the others follow when they are ready. An invalid frame ends this connection and nothing else.
+/// Serves one accepted connection. Starts all requests that have arrived together on the thread that read them. Answers that are ready at
+/// once leave together; the others follow when they are ready. An invalid frame ends this connection and nothing else.
 /// </summary>
 #pragma warning disable CA1001 // RunAsync, which is all of its life, disposes of what it owns
 internal sealed class PeerSession
@@ -27,12 +27,12 @@ internal sealed class PeerSession
     private readonly Lock _gate = new(); // guards the pool
     private readonly Stack<ServedCall> _pool = new();
     private PeerWire _wire; // replaced once, before the hello, if the peer begins with TLS
-    private int _receiver; // the thread that serves what has arrived, and sends all answers that are ready after that; 0 for none
+    private int _receivingThreadId; // the thread that is serving a batch of requests, and flushes the answers after it; 0 for none
     private Hello _peer;
     private PeerDirectory? _directory; // the directory that _isMember was looked up in
     private volatile bool _isMember;
     private Lateness _lateness; // used only by the receive loop
-    private int _served;
+    private int _served; // the number of requests whose handlers have not finished
     private long _servedBytes;
     private bool _isEnding;
 
@@ -109,7 +109,7 @@ internal sealed class PeerSession
         {
             _sender.FlushHere(_wire);
         }
-        else if (Volatile.Read(ref _receiver) != Environment.CurrentManagedThreadId)
+        else if (Volatile.Read(ref _receivingThreadId) != Environment.CurrentManagedThreadId)
         {
             _sender.Flush();
         }
@@ -126,7 +126,7 @@ internal sealed class PeerSession
         }
     }
 
-    /// <summary>Ends the connection if the peer was a member and is none in this directory, or if its version is too old for it.</summary>
+    /// <summary>Ends the connection if this directory drops the peer as a member, or needs a newer version than the peer speaks.</summary>
     public void Follow(PeerDirectory now)
     {
         if ((_isMember && !now.Members.ContainsKey(_peer.Node)) || _sender.Version < now.VersionMin)
@@ -216,7 +216,7 @@ internal sealed class PeerSession
         return problem is null;
     }
 
-    // Asked first, so that a stranger learns nothing about the cluster.
+    // Checked before the hello, so that a stranger learns nothing about the cluster.
     private string? TlsProblem() =>
         _wire is TlsWire secure ? secure.Problem(_server.Options.Cluster, _peer.Node)
         : _server.Options.Tls is { AllowsPlain: false }
@@ -279,7 +279,7 @@ internal sealed class PeerSession
             var arrived = _server.Time.GetTimestamp();
             var buffer = read.Buffer;
             string? problem;
-            _receiver = Environment.CurrentManagedThreadId;
+            _receivingThreadId = Environment.CurrentManagedThreadId;
             try
             {
                 using (GatheredWrites.Begin())
@@ -293,7 +293,7 @@ internal sealed class PeerSession
             }
             finally
             {
-                _receiver = 0;
+                _receivingThreadId = 0;
                 _sender.FlushHere(_wire);
             }
 
@@ -386,7 +386,7 @@ internal sealed class PeerSession
         RentCall().Await(header, bytes, answer);
     }
 
-    // Looked up once for each directory, because every request asks.
+    // Looked up once for each directory, because every request needs the result.
     private bool IsMember()
     {
         var now = _server.Directory();

@@ -23,7 +23,7 @@ internal static class PeerSpans
     ) =>
         Spans.Current is null || request.SpanName is not { } name
             ? link.CallAsync(epoch, request, deadline, cancellationToken)
-            : FollowAsync(name, link, epoch, request, deadline, cancellationToken);
+            : CallInSpanAsync(name, link, epoch, request, deadline, cancellationToken);
 
     /// <summary>Answers a request whose frame names the sender's span.</summary>
     /// <param name="handler">Answers the request.</param>
@@ -41,7 +41,7 @@ internal static class PeerSpans
     {
         using var span = call.Request.SpanName is { } name ? Spans.OfService(name, self, caller) : null;
         var reply = await handler.HandleAsync(call, cancellationToken);
-        Judge(span, reply);
+        MarkIfFailed(span, reply);
         return reply;
     }
 
@@ -71,7 +71,7 @@ internal static class PeerSpans
         return true;
     }
 
-    private static async ValueTask<PeerReply> FollowAsync(
+    private static async ValueTask<PeerReply> CallInSpanAsync(
         string name,
         PeerLink link,
         Epoch epoch,
@@ -82,11 +82,11 @@ internal static class PeerSpans
     {
         using var span = Spans.OfCall(name, link.Peer);
         var reply = await link.CallAsync(epoch, request, deadline, cancellationToken);
-        Judge(span, reply);
+        MarkIfFailed(span, reply);
         return reply;
     }
 
-    private static void Judge(Activity? span, PeerReply reply)
+    private static void MarkIfFailed(Activity? span, PeerReply reply)
     {
         var error = reply switch
         {

@@ -40,7 +40,7 @@ internal sealed record PeerTls(WatchedCertificate Certificate)
     private static List<(Asn1Tag Tag, string Text)> NamesIn(X509Certificate2 certificate)
     {
         var names = new List<(Asn1Tag, string)>();
-        if (certificate.Extensions["2.5.29.17"] is not { } extension)
+        if (certificate.Extensions["2.5.29.17"] is not { } extension) // subject alternative names
         {
             return names;
         }
@@ -50,7 +50,7 @@ internal sealed record PeerTls(WatchedCertificate Certificate)
             for (var reader = new AsnReader(extension.RawData, AsnEncodingRules.DER).ReadSequence(); reader.HasData; )
             {
                 var tag = reader.PeekTag();
-                if ((tag == DnsName || tag == UriName))
+                if (tag == DnsName || tag == UriName)
                 {
                     names.Add((tag, reader.ReadCharacterString(UniversalTagNumber.IA5String, tag)));
                 }

@@ -8,9 +8,9 @@ using Toystore.Node.Sockets;
 namespace Toystore.Node.Peers;
 
 /// <summary>
-/// Kestrel's sockets, without the connections that would take one of the last descriptors of the process (<see cref="DescriptorRoom"/>).
-/// The loop that accepts such a connection closes it at once. Kestrel's own limit checks a connection only when a thread gets to it, and a
-/// burst was seen to exceed that limit by hundreds.
+/// Wraps Kestrel's socket transport, to refuse connections that would take one of the last descriptors of the process
+/// (<see cref="DescriptorRoom"/>). The loop that accepts such a connection closes it at once. Kestrel's own limit checks a connection only
+/// when a thread gets to it, and a burst was seen to exceed that limit by hundreds.
 /// </summary>
 /// <param name="options">The options of the sockets.</param>
 /// <param name="spare">The number of descriptors to keep free.</param>

@@ -15,11 +15,11 @@ namespace Toystore.Node.Peers;
 /// </summary>
 /// <remarks>
 /// A live connection can neither change its certificate nor be checked against a new authority. So it breaks after 25 hours, or when one of
-/// its two certificates ends, and the side that has made it replaces it an hour earlier. For the same reason no session is resumed.
+/// its two certificates expires, and the side that connected replaces it an hour earlier. For the same reason no session is resumed.
 /// </remarks>
 internal sealed class TlsWire : PeerWire
 {
-    private static readonly TimeSpan LifeMin = TimeSpan.FromSeconds(3); // enough for a farewell, where a certificate has ended already
+    private static readonly TimeSpan LifeMin = TimeSpan.FromSeconds(3); // enough for a farewell, if a certificate has expired already
     private static readonly TimeSpan LifeMax = TimeSpan.FromHours(25);
     private static readonly TimeSpan ReplacedBeforeEnd = TimeSpan.FromHours(1);
     private static readonly TimeSpan BetweenReplacements = TimeSpan.FromMinutes(1);
@@ -28,10 +28,10 @@ internal sealed class TlsWire : PeerWire
     private readonly PeerTls _tls;
     private readonly TimeProvider _time;
     private readonly SslStream _stream;
-    private string? _distrust = "is missing"; // what is wrong with the other side's certificate
+    private string? _certificateProblem = "is missing"; // what is wrong with the other side's certificate
     private long _began;
     private TimeSpan _life;
-    private ITimer? _ending;
+    private ITimer? _abortTimer;
 
     /// <summary>Takes over a plain connection, of which no byte has been consumed or written.</summary>
     public TlsWire(PeerWire plain, PeerTls tls, TimeProvider time)
@@ -95,7 +95,7 @@ internal sealed class TlsWire : PeerWire
                 TargetHost = "",
                 ClientCertificateContext = own,
                 CertificateChainPolicy = trusted!.Policy(),
-                RemoteCertificateValidationCallback = (_, shown, chain, errors) => NoteDistrust(shown, trusted.Flaws(chain, errors)),
+                RemoteCertificateValidationCallback = (_, shown, chain, errors) => NoteFlaws(shown, trusted.Flaws(chain, errors)),
                 AllowTlsResume = false,
                 AllowRenegotiation = false,
             },
@@ -114,7 +114,7 @@ internal sealed class TlsWire : PeerWire
                 ServerCertificateContext = own,
                 ClientCertificateRequired = true,
                 CertificateChainPolicy = trusted!.Policy(),
-                RemoteCertificateValidationCallback = (_, shown, chain, errors) => NoteDistrust(shown, trusted.Flaws(chain, errors)),
+                RemoteCertificateValidationCallback = (_, shown, chain, errors) => NoteFlaws(shown, trusted.Flaws(chain, errors)),
                 AllowTlsResume = false,
                 AllowRenegotiation = false,
             },
@@ -123,9 +123,9 @@ internal sealed class TlsWire : PeerWire
         BeginLife(own.TargetCertificate);
     }
 
-    /// <summary>Returns the reason why the other side does not count as this node, in a sentence; null if it does.</summary>
+    /// <summary>Returns the reason why the other side is not accepted as <paramref name="node"/>, in a sentence; null if it is.</summary>
     public string? Problem(ClusterId cluster, NodeId node) =>
-        (_distrust ?? _tls.NameProblem((X509Certificate2)_stream.RemoteCertificate!, cluster, node)) is { } problem
+        (_certificateProblem ?? _tls.NameProblem((X509Certificate2)_stream.RemoteCertificate!, cluster, node)) is { } problem
             ? $"The certificate of {node} {problem}."
             : null;
 
@@ -139,15 +139,15 @@ internal sealed class TlsWire : PeerWire
     /// <inheritdoc/>
     public override void Dispose()
     {
-        _ending?.Dispose();
+        _abortTimer?.Dispose();
         _plain.Dispose();
         _stream.Dispose();
     }
 
-    // The name of the host does not count: a node is known by its id.
-    private bool NoteDistrust(X509Certificate? shown, X509ChainStatusFlags flaws)
+    // Accepts every certificate, and records its flaws for Problem. The host name is not checked: a node is known by its id.
+    private bool NoteFlaws(X509Certificate? shown, X509ChainStatusFlags flaws)
     {
-        _distrust =
+        _certificateProblem =
             shown is null ? "is missing"
             : flaws == X509ChainStatusFlags.NoError ? null
             : TrustedAuthorities.Describe(flaws, "the other node's --peer-ca", "serverAuth and clientAuth");
@@ -161,7 +161,7 @@ internal sealed class TlsWire : PeerWire
         var life = new[] { LifeMax, new DateTimeOffset(own.NotAfter) - now, new DateTimeOffset(theirs.NotAfter) - now }.Min();
         _began = _time.GetTimestamp();
         _life = life > LifeMin ? life : LifeMin;
-        _ending = _time.CreateTimer(static wire => ((TlsWire)wire!).Abort(), this, _life, Timeout.InfiniteTimeSpan);
+        _abortTimer = _time.CreateTimer(static wire => ((TlsWire)wire!).Abort(), this, _life, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>A plain connection as the stream that <see cref="SslStream"/> needs; asynchronous only.</summary>

@@ -20,8 +20,8 @@ internal sealed class WatchedCertificate
     private readonly ILogger _logger;
     private readonly Lock _lock = new(); // guards the three fields below
     private string _digest;
-    private (SslStreamCertificateContext Shown, TrustedAuthorities? Trusted) _read;
-    private long _looked;
+    private (SslStreamCertificateContext Shown, TrustedAuthorities? Trusted) _loaded;
+    private long _checkedAt;
 
     /// <param name="certificate">The path of a PEM file with the certificate, and the rest of its chain.</param>
     /// <param name="key">The path of its key; null if that is in the same file.</param>
@@ -39,8 +39,8 @@ internal sealed class WatchedCertificate
         _time = time;
         _logger = logger;
         _digest = Digest();
-        _read = Read();
-        _looked = time.GetTimestamp();
+        _loaded = Read();
+        _checkedAt = time.GetTimestamp();
     }
 
     /// <summary>True if an exception says that a file cannot be read, or does not hold what it should.</summary>
@@ -53,13 +53,13 @@ internal sealed class WatchedCertificate
     {
         lock (_lock)
         {
-            if (_time.GetElapsedTime(_looked) >= Interval)
+            if (_time.GetElapsedTime(_checkedAt) >= Interval)
             {
-                _looked = _time.GetTimestamp();
+                _checkedAt = _time.GetTimestamp();
                 Refresh();
             }
 
-            return _read;
+            return _loaded;
         }
     }
 
@@ -81,9 +81,9 @@ internal sealed class WatchedCertificate
             var digest = Digest();
             if (digest != _digest)
             {
-                _read = Read();
+                _loaded = Read();
                 _digest = digest;
-                _logger.CertificateChanged(string.Join(", ", Files), _read.Shown.TargetCertificate.NotAfter.ToUniversalTime());
+                _logger.CertificateChanged(string.Join(", ", Files), _loaded.Shown.TargetCertificate.NotAfter.ToUniversalTime());
             }
         }
         catch (Exception problem) when (IsOfFiles(problem))

@@ -31,7 +31,7 @@ internal abstract class AnswerSignal : WheelEntry, IValueTaskSource
     /// <summary>Forgets a signal that nobody waited for. Call it only while nobody else uses the object.</summary>
     protected void Reset() => _state = Quiet;
 
-    /// <summary>Signals from the timer: the waiter is resumed on another thread, since the timer has others to wake.</summary>
+    /// <summary>Signals from the timer: the waiter is resumed on another thread, since the timer has other entries to wake.</summary>
     protected void SignalElsewhere() => Signal(elsewhere: true);
 
     /// <summary>Signals that an answer has come.</summary>

@@ -99,7 +99,10 @@ internal sealed class ClusterClock : TimeProvider
         }
     }
 
-    /// <summary>Replaces the verdict, and returns the new one. No step is noted while <paramref name="decide"/> runs.</summary>
+    /// <summary>
+    /// Replaces the verdict on the system clock, and returns the new one. No step (a jump of the system clock) is noted while
+    /// <paramref name="decide"/> runs.
+    /// </summary>
     public ClockTrust Judge(Func<ClockTrust, ClockTrust> decide)
     {
         lock (_lock)

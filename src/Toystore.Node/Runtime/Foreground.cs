@@ -3,24 +3,25 @@ using Toystore.Core.Healing;
 namespace Toystore.Node.Runtime;
 
 /// <summary>
-/// Measures how long clients' requests take on this node, and how much background work that leaves room for
-/// (<see cref="BackgroundShare"/>). Background work reports how many bytes it moves, and is told its share. A window is judged when work is
-/// reported and the window has lasted long enough, so it costs nothing while there is nothing to do.
+/// Keeps background work from slowing clients down. Measures how long clients' requests take on this node, and derives the share of its
+/// full pace at which background work may run (<see cref="BackgroundShare"/>). Background work reports how many bytes it moves, and is told
+/// its share. The share is adjusted after each window of latencies, but only when work is reported, so this costs nothing while there is no
+/// background work.
 /// </summary>
 internal sealed class Foreground(TimeProvider time)
 {
     private const int RequestsWanted = 400; // enough that one or two slow requests do not decide the percentile
     private const double BusyBytesPerSecond = 4 << 10;
-    private static readonly TimeSpan WindowLeast = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan WindowMost = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WindowMin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan WindowMax = TimeSpan.FromSeconds(5);
 
     private long _lastWaited = time.GetTimestamp(); // the last time when a client waited for this node, as far as is known
     private readonly Lock _lock = new(); // guards all fields below
     private readonly BackgroundShare _share = new();
     private LatencyWindow? _window;
     private long _windowBegan = time.GetTimestamp();
-    private long _spent;
-    private TimeSpan _latest;
+    private long _spentBytes;
+    private TimeSpan _latestP99;
 
     /// <summary>The latencies of clients' requests.</summary>
     public LatencyCounts Latencies { get; } = new();
@@ -39,7 +40,7 @@ internal sealed class Foreground(TimeProvider time)
     public void Serve() => Volatile.Write(ref _lastWaited, time.GetTimestamp());
 
     /// <summary>True if no client has waited for this node for a second, so that background work disturbs nobody.</summary>
-    public bool IsAlone => time.GetElapsedTime(Volatile.Read(ref _lastWaited)) >= WindowLeast;
+    public bool IsAlone => time.GetElapsedTime(Volatile.Read(ref _lastWaited)) >= WindowMin;
 
     /// <summary>
     /// Records how many bytes background work moves now. Returns its share of its full pace, <see cref="BackgroundShare.Least"/> to 1.
@@ -49,7 +50,7 @@ internal sealed class Foreground(TimeProvider time)
         lock (_lock)
         {
             Judge();
-            _spent += bytes;
+            _spentBytes += bytes;
             return _share.Share;
         }
     }
@@ -62,7 +63,7 @@ internal sealed class Foreground(TimeProvider time)
     {
         lock (_lock)
         {
-            return (_share.Share, _latest, _share.Idle ?? TimeSpan.Zero);
+            return (_share.Share, _latestP99, _share.Idle ?? TimeSpan.Zero);
         }
     }
 
@@ -70,22 +71,22 @@ internal sealed class Foreground(TimeProvider time)
     {
         var now = time.GetTimestamp();
         var lasted = time.GetElapsedTime(_windowBegan, now);
-        if (lasted < WindowLeast)
+        if (lasted < WindowMin)
         {
             return;
         }
 
         var window = _window ??= new LatencyWindow(Latencies);
         var requests = window.Look();
-        if (requests is > 0 and < RequestsWanted && lasted < WindowMost)
+        if (requests is > 0 and < RequestsWanted && lasted < WindowMax)
         {
             return;
         }
 
-        _latest = window.AllButOneIn(100);
+        _latestP99 = window.AllButOneIn(100);
         window.Turn();
-        _share.Judge((int)Math.Min(int.MaxValue, requests), _latest, _spent / lasted.TotalSeconds > BusyBytesPerSecond);
+        _share.Judge((int)Math.Min(int.MaxValue, requests), _latestP99, _spentBytes / lasted.TotalSeconds > BusyBytesPerSecond);
         _windowBegan = now;
-        _spent = 0;
+        _spentBytes = 0;
     }
 }

@@ -3,7 +3,7 @@ using Toystore.Storage;
 
 namespace Toystore.Node.Runtime;
 
-/// <summary>The managed heap, as a cache sees it that borrows free memory.</summary>
+/// <summary>The managed heap, as seen by a cache that borrows free memory.</summary>
 internal interface IHeap
 {
     /// <summary>Returns the state of the heap.</summary>

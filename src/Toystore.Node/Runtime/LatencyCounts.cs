@@ -5,7 +5,7 @@ namespace Toystore.Node.Runtime;
 /// <summary>
 /// The latencies of clients' requests since the node started, counted in buckets of an eighth of a power of two microseconds. Each request
 /// increments one counter, without a lock. The counters are never reset, and may wrap around. To measure a span of time, take the
-/// difference (<see cref="LatencyWindow"/>); any number of readers may.
+/// difference (<see cref="LatencyWindow"/>); any number of readers may do so.
 /// </summary>
 /// <remarks>
 /// Up to 15 µs each microsecond has a bucket; from there on eight buckets share each octave, so that a bucket's top is at most an eighth

@@ -21,8 +21,8 @@ internal sealed class LatencyWindow(LatencyCounts counts)
     }
 
     /// <summary>
-    /// Returns the longest time that all but one in so many requests took, as of the last look: 100 is the 99th percentile, 2 the median.
-    /// Up to an eighth too high; zero if there were no requests.
+    /// Returns the latency that only one in <paramref name="many"/> requests exceeded, as of the last <see cref="Look"/>: 100 gives the
+    /// 99th percentile, 2 the median. Up to an eighth too high; zero if there were no requests.
     /// </summary>
     public TimeSpan AllButOneIn(int many)
     {

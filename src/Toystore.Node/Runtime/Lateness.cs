@@ -10,19 +10,19 @@ namespace Toystore.Node.Runtime;
 /// nothing delayed, and any excess over it is delay. The pace of two clocks differs a little, so the smallest difference may grow with the
 /// time since the last request: by a twentieth of it, and a second at most.
 /// <para>
-/// The clock of a suspended machine, or virtual machine, may go on where it was. From then on the difference is another one, and requests
-/// sent before cannot be told from requests sent after. So a connection whose difference has changed for good is of no use, and the next
-/// one begins anew. Requests that a network partition has held up arrive at once when it is over, and those sent after it are in time
-/// again. A value of 16 MiB may take seconds to arrive, and so may the requests behind it: the time from the first byte of a request to its
-/// last says nothing of clocks.
+/// The clock of a suspended machine, or virtual machine, may resume where it stopped. That shifts the difference, and requests sent before
+/// the suspension cannot be told from requests sent after it. So a connection whose difference has changed permanently is closed, and the
+/// next connection measures anew. Two other delays must not be taken for such a shift. Requests that a network partition has held up arrive
+/// together when it ends, and later requests are in time again. A value of 16 MiB may take seconds to arrive, and so may the requests
+/// behind it: the time from the first byte of a request to its last says nothing of clocks.
 /// </para>
 /// </remarks>
 internal struct Lateness
 {
     private const long DriftShare = 20;
-    private const long ChangeMicrosecondsMax = 1_000_000; // also the maximum drift, and the time for which all may be late
+    private const long ChangeMicrosecondsMax = 1_000_000; // also the maximum drift, and how long every request may be that late
 
-    private long _least;
+    private long _least; // the smallest difference between arrival and sending, in µs
     private long _lastArrival;
     private long? _lateSince;
     private long _receiving; // the µs that requests took to arrive since the last one that was in time

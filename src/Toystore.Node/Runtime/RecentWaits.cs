@@ -4,9 +4,9 @@ using Toystore.Storage;
 namespace Toystore.Node.Runtime;
 
 /// <summary>
-/// The long waits that have just ended at this node, by key. The code that waits notes them, and the slow log takes the longest one that
-/// lies within its request. So a request carries nothing through the layers, and a fast one pays only for reading the clock.
-/// Holds 4,096 waits, of which one key can have 16. Safe to use from any thread.
+/// Tells the slow log where a slow request spent its time, by keeping the long waits that have just ended at this node, by key. The code
+/// that waits notes them, and the slow log takes the longest one that lies within its request. So a request carries nothing through the
+/// layers, and a fast one pays only for reading the clock. Holds 4,096 waits, of which one key can have 16. Safe to use from any thread.
 /// </summary>
 internal sealed class RecentWaits(TimeProvider time)
 {

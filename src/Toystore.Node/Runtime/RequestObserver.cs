@@ -41,8 +41,9 @@ internal sealed class RequestObserver(NodeId self, NodeCounters counters, Foregr
 
         counters.CountRequests(operation.Writes, requests, haveFailed: error is { IsFailure: true });
 
-        // Listings are slow and refusals fast, whatever background work does to other requests.
-        if (operation != Operation.List && (error is null || (error != RequestError.Overloaded && error != RequestError.Invalid)))
+        // Listings and refusals do not steer background work: listings are slow and refusals are fast, whatever that work does.
+        var isRefusal = error is not null && (error == RequestError.Overloaded || error == RequestError.Invalid);
+        if (operation != Operation.List && !isRefusal)
         {
             foreground.Observe(began);
         }
@@ -53,7 +54,7 @@ internal sealed class RequestObserver(NodeId self, NodeCounters counters, Foregr
         }
     }
 
-    /// <summary>Gives a request that a batch has answered its span, if it is sampled. The span has no children.</summary>
+    /// <summary>Records the span of a request that was answered in a batch, if the request is sampled. The span has no children.</summary>
     public void Trace(string name, Key key, long began) =>
         Spans
             .Create(name, ActivityKind.Server)

@@ -3,8 +3,9 @@ using System.Diagnostics;
 namespace Toystore.Node.Runtime;
 
 /// <summary>
-/// The sampler's decisions about the next requests of one operation, made before these begin. A batch has no spans, so it has to know
-/// whether a request is sampled before it takes it. The request then uses up that same decision, whichever way it goes.
+/// The sampler's decisions about the next requests of one operation, made before these begin. A batch records no spans, so it must know
+/// whether a request is sampled before it accepts the request. The request then consumes that same decision, whether it runs in a batch or
+/// alone.
 /// </summary>
 /// <remarks>
 /// Asking a sampler costs about as much as a read in a batch. So a sampler that draws at random may decide about many requests at once:

@@ -2,11 +2,12 @@ namespace Toystore.Node.Runtime;
 
 /// <summary>
 /// Detects that the whole process stood still, because it or its virtual machine was suspended. Requests that clients had sent lay in
-/// sockets meanwhile. The clients may have written the same keys through other nodes since, and a late write would replace that.
+/// sockets meanwhile. The clients may have written the same keys through other nodes since, and a late write would overwrite those newer
+/// values.
 /// </summary>
 /// <remarks>
-/// Nothing tells how long the bytes of a client have been waiting. So after a standstill that was longer than a request waits, no write of
-/// a client begins for a moment, which is when these bytes are read. A client that is still there tries again.
+/// Nothing tells how long the bytes of a client have been waiting. So after a standstill longer than the request timeout, clients' writes
+/// are refused for a moment, during which the old bytes are read. A client that is still there tries again.
 /// </remarks>
 internal sealed class Standstill : IDisposable
 {
@@ -20,7 +21,7 @@ internal sealed class Standstill : IDisposable
     private readonly ITimer _timer;
     private long _lastTick;
     private long _lastWallTick; // a suspended virtual machine may find its monotonic clock where it was
-    private long _doubtUntil = long.MinValue;
+    private long _refusesUntil = long.MinValue;
 
     /// <param name="time">The clocks, of which one goes on while the process does not.</param>
     /// <param name="longest">The longest standstill that harms nobody: as long as a request waits.</param>
@@ -38,8 +39,8 @@ internal sealed class Standstill : IDisposable
     /// <param name="now">The current time, as <see cref="TimeProvider.GetTimestamp"/> gives it.</param>
     public bool IsJustOver(long now)
     {
-        Look(now, isTick: false);
-        return now < Volatile.Read(ref _doubtUntil);
+        Detect(now, isTick: false);
+        return now < Volatile.Read(ref _refusesUntil);
     }
 
     /// <inheritdoc/>
@@ -47,22 +48,22 @@ internal sealed class Standstill : IDisposable
 
     private void Ticked()
     {
-        Look(_time.GetTimestamp(), isTick: true);
+        Detect(_time.GetTimestamp(), isTick: true);
         _timer.Change(Tick, Timeout.InfiniteTimeSpan);
     }
 
-    private void Look(long now, bool isTick)
+    private void Detect(long now, bool isTick)
     {
         var wall = _time.GetUtcNow().Ticks;
-        var isOver =
+        var hasStoodStill =
             _time.GetElapsedTime(Volatile.Read(ref _lastTick), now) > _longest + Tick
             || TimeSpan.FromTicks(wall - Volatile.Read(ref _lastWallTick)) > _longest + Tick;
-        if (isOver)
+        if (hasStoodStill)
         {
-            Volatile.Write(ref _doubtUntil, Deadline.After(Aftermath, _time).Timestamp);
+            Volatile.Write(ref _refusesUntil, Deadline.After(Aftermath, _time).Timestamp);
         }
 
-        if (isOver || isTick)
+        if (hasStoodStill || isTick)
         {
             Volatile.Write(ref _lastTick, now);
             Volatile.Write(ref _lastWallTick, wall);

@@ -33,7 +33,7 @@ internal sealed class TimerWheel
     private readonly WheelEntry?[] _heads = new WheelEntry?[Buckets];
     private readonly TimeProvider _time;
     private readonly ITimer _timer; // never disposed of: it holds nothing unless it is armed
-    private readonly long _ticksPerTick;
+    private readonly long _timestampsPerTick;
     private long _tick;
     private long _armedFor = long.MaxValue;
     private int _count;
@@ -41,7 +41,7 @@ internal sealed class TimerWheel
     public TimerWheel(TimeProvider time)
     {
         _time = time;
-        _ticksPerTick = Math.Max(1, time.TimestampFrequency * TickMilliseconds / 1000);
+        _timestampsPerTick = Math.Max(1, time.TimestampFrequency * TickMilliseconds / 1000);
         _tick = Now();
         _timer = time.CreateTimer(static wheel => ((TimerWheel)wheel!).Turn(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
@@ -69,7 +69,7 @@ internal sealed class TimerWheel
                 _tick = Now();
             }
 
-            entry.DueTick = Math.Max(_tick + 1, (due.Timestamp / _ticksPerTick) + 1);
+            entry.DueTick = Math.Max(_tick + 1, (due.Timestamp / _timestampsPerTick) + 1);
             Link(entry);
             if (entry.DueTick < _armedFor)
             {
@@ -134,7 +134,7 @@ internal sealed class TimerWheel
         }
     }
 
-    // Entries that fall due together may cancel or reschedule one another.
+    // Returns false if the entry was cancelled or rescheduled after it was taken, as another entry that fell due with it may do.
     private bool TryWake(WheelEntry entry)
     {
         lock (_lock)
@@ -181,7 +181,7 @@ internal sealed class TimerWheel
     private void Arm(long tick)
     {
         _armedFor = tick;
-        var wait = Math.Max(0, (tick * _ticksPerTick) - _time.GetTimestamp());
+        var wait = Math.Max(0, (tick * _timestampsPerTick) - _time.GetTimestamp());
         var milliseconds = Math.Min(Math.Ceiling(wait * 1000.0 / _time.TimestampFrequency), int.MaxValue); // no timer waits much longer
         _timer.Change(TimeSpan.FromMilliseconds(milliseconds), Timeout.InfiniteTimeSpan);
     }
@@ -227,5 +227,5 @@ internal sealed class TimerWheel
         _count--;
     }
 
-    private long Now() => _time.GetTimestamp() / _ticksPerTick;
+    private long Now() => _time.GetTimestamp() / _timestampsPerTick;
 }

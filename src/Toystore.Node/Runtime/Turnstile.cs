@@ -1,7 +1,8 @@
 namespace Toystore.Node.Runtime;
 
 /// <summary>
-/// Lets a few callers in at a time, in the order in which they came. The callers bound their number. Safe to call from any thread.
+/// An asynchronous semaphore that admits callers in the order in which they came. Its queue has no bound, so the callers must limit how
+/// many of them wait. Safe to call from any thread.
 /// </summary>
 /// <param name="insideMax">The number of callers that may be inside.</param>
 /// <param name="wheel">The timers.</param>
@@ -26,17 +27,18 @@ internal sealed class Turnstile(int insideMax, TimerWheel wheel)
             _waiting.Enqueue(admitted = new TaskCompletionSource());
         }
 
+        // After a timeout, the caller gives up by completing its own task. If that fails, Leave has just admitted it.
         if (deadline is { } latest && !await Alarm.EndsBeforeAsync(admitted.Task, latest, wheel) && admitted.TrySetResult())
         {
             return false;
         }
 
         await admitted.Task;
-        await Task.Yield(); // out of the Leave that has let it in
+        await Task.Yield(); // so that the caller does not run inside the Leave that admitted it
         return true;
     }
 
-    /// <summary>Gives a place to the next caller. One that has given up has completed its own task, and is passed over.</summary>
+    /// <summary>Gives a place to the next caller. A caller that has given up has completed its own task, and is passed over.</summary>
     public void Leave()
     {
         TaskCompletionSource? next;

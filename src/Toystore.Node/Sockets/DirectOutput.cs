@@ -5,9 +5,9 @@ using System.Net.Sockets;
 namespace Toystore.Node.Sockets;
 
 /// <summary>
-/// The output of a <see cref="LoopConnection"/>. A flush hands its bytes straight to the socket, which nearly always takes them all. Only
-/// what has to wait goes through a pipe, and so does everything after it until the pipe is empty. Back pressure, cancellation and errors
-/// are therefore the pipe's.
+/// The output of a <see cref="LoopConnection"/>. A flush hands its bytes straight to the socket, which nearly always takes them all. Bytes
+/// that the socket does not take go through a pipe, and so do all later bytes until the pipe is empty. Back pressure, cancellation and
+/// errors are therefore the pipe's.
 /// </summary>
 /// <param name="socket">A socket that does not block.</param>
 /// <param name="queue">The pipe, whose reader sends to the same socket and calls <see cref="NoteSent"/>.</param>
@@ -115,7 +115,7 @@ internal sealed class DirectOutput(Socket socket, PipeWriter queue) : PipeWriter
     }
 
     // Returns true if the socket has taken all of the bytes. If it has failed, the reader of the pipe meets the error again, and closes the
-    // connection. A flush of nothing is left to the pipe, which knows whether the connection is over.
+    // connection. An empty flush is left to the pipe, which knows whether the connection is over.
     private bool TrySend(ReadOnlySpan<byte> bytes, out int sent, CancellationToken cancellationToken)
     {
         sent = 0;

@@ -17,13 +17,13 @@ internal sealed partial class Epoll
     private const int Delete = 2;
     private const int EdgeTriggered = 1 << 31;
 
-    // struct epoll_event is packed on Intel's processors only.
+    // The offset of the id in struct epoll_event, in integers. The struct is packed on x86 and x64 only.
     private static readonly int IdAt = RuntimeInformation.ProcessArchitecture is Architecture.X64 or Architecture.X86 ? 1 : 2;
 
     private readonly SafeFileHandle _epoll = new(Checked(epoll_create1(CloseOnExec)), ownsHandle: true);
-    private readonly SafeFileHandle _bell = new(Checked(eventfd(0, CloseOnExec)), ownsHandle: true);
+    private readonly SafeFileHandle _wakeEvent = new(Checked(eventfd(0, CloseOnExec)), ownsHandle: true);
 
-    public Epoll() => Watch(_bell, id: 0, Events.Readable);
+    public Epoll() => Watch(_wakeEvent, id: 0, Events.Readable);
 
     /// <summary>The things that can happen to a socket.</summary>
     [Flags]
@@ -53,12 +53,12 @@ internal sealed partial class Epoll
     /// <summary>Reports no more events of a socket that is still open.</summary>
     public void Forget(SafeHandle socket) => _ = epoll_ctl(_epoll, Delete, socket, []);
 
-    /// <summary>Fills a buffer with events, and returns their number, which may be 0. Waits so long at most; -1 for no limit.</summary>
+    /// <summary>Fills a buffer with events, and returns their number, which may be 0. A timeout of -1 means no limit.</summary>
     public int Wait(Span<int> events, int milliseconds) =>
         Math.Max(0, epoll_wait(_epoll, events, events.Length / EventLength, milliseconds));
 
     /// <summary>Ends the present wait, or the next one.</summary>
-    public void Wake() => _ = eventfd_write(_bell, 1);
+    public void Wake() => _ = eventfd_write(_wakeEvent, 1);
 
     private static int Checked(int result) =>
         result >= 0 ? result : throw new IOException($"Sockets cannot be watched: {Marshal.GetLastPInvokeErrorMessage()}");
@@ -76,5 +76,5 @@ internal sealed partial class Epoll
     private static partial int eventfd(uint first, int flags);
 
     [LibraryImport("libc")]
-    private static partial int eventfd_write(SafeHandle bell, ulong value);
+    private static partial int eventfd_write(SafeHandle wakeEvent, ulong value);
 }

@@ -24,7 +24,7 @@ internal sealed class LoopConnection : DefaultConnectionContext, IConnectionSock
     private readonly DirectOutput _output;
     private readonly CancellationTokenSource _closed = new(); // has no timer, and so needs no disposal
     private readonly Task _running;
-    private Exception? _reason; // for which this side has closed the socket
+    private Exception? _closeReason; // why this side has closed the socket; null while it has not
 
     /// <summary>Takes over a connected socket that has never been used asynchronously: .NET would go on watching it as well.</summary>
     public LoopConnection(Socket socket, SocketLoop loop)
@@ -72,7 +72,7 @@ internal sealed class LoopConnection : DefaultConnectionContext, IConnectionSock
 
     private void Close(Exception reason, bool isReset)
     {
-        if (Interlocked.CompareExchange(ref _reason, reason, null) is not null)
+        if (Interlocked.CompareExchange(ref _closeReason, reason, null) is not null)
         {
             return;
         }
@@ -100,13 +100,13 @@ internal sealed class LoopConnection : DefaultConnectionContext, IConnectionSock
         }
         finally
         {
-            await _received.Writer.CompleteAsync(_reason ?? end);
-            await Task.Yield();
+            await _received.Writer.CompleteAsync(_closeReason ?? end);
+            await Task.Yield(); // so that the callbacks of ConnectionClosed run outside the step that read the socket
             _closed.Cancel();
         }
     }
 
-    // Returns false at the end. A read that leaves room has emptied the socket, so no second one has to find that out.
+    // Returns false at the end of the stream. A read that does not fill the buffer has emptied the socket, so no second read is needed.
     private bool TryReceive()
     {
         var room = _received.Writer.GetSpan(BufferBytes / 4);
@@ -117,21 +117,27 @@ internal sealed class LoopConnection : DefaultConnectionContext, IConnectionSock
             _loop.ReadAgain(_watched);
         }
 
-        return WouldBlock(error) || length > 0;
+        return WouldBlockOrThrow(error) || length > 0;
     }
 
     private async Task SendAsync()
     {
         try
         {
-            while (await _toSend.Reader.ReadAsync() is { IsCanceled: false } read and not { IsCompleted: true, Buffer.IsEmpty: true })
+            while (true)
             {
+                var read = await _toSend.Reader.ReadAsync();
+                if (read.IsCanceled || (read.IsCompleted && read.Buffer.IsEmpty))
+                {
+                    break;
+                }
+
                 foreach (var segment in read.Buffer)
                 {
                     for (var rest = segment; !rest.IsEmpty; )
                     {
                         rest = rest[Socket.Send(rest.Span, SocketFlags.None, out var error)..];
-                        if (WouldBlock(error))
+                        if (WouldBlockOrThrow(error))
                         {
                             await _watched.Writable;
                         }
@@ -155,6 +161,11 @@ internal sealed class LoopConnection : DefaultConnectionContext, IConnectionSock
         }
     }
 
-    private static bool WouldBlock(SocketError error) =>
-        error is SocketError.Success or SocketError.WouldBlock ? error == SocketError.WouldBlock : throw new SocketException((int)error);
+    private static bool WouldBlockOrThrow(SocketError error) =>
+        error switch
+        {
+            SocketError.Success => false,
+            SocketError.WouldBlock => true,
+            _ => throw new SocketException((int)error),
+        };
 }

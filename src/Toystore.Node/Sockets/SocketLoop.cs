@@ -8,20 +8,21 @@ namespace Toystore.Node.Sockets;
 
 /// <summary>
 /// A thread that serves sockets in iterations. An iteration reads all sockets that are ready, and only then writes to the log and to the
-/// peers, so requests that arrive together share these calls of the system, on whatever connections they came
+/// peers, so requests that arrive together share those system calls, even if they came on different connections
 /// (docs/decisions/0017-sockets-are-served-in-rounds.md).
 /// </summary>
 /// <remarks>
-/// As a <see cref="SynchronizationContext"/> the loop brings code back to its thread, but does not promise that nothing else runs at the
-/// same time: a thread that is held up, by a disk that hangs for example, is replaced.
+/// A step is one queued callback, such as the reader of a socket that has become ready. An iteration runs steps, and then the actions that
+/// those steps have deferred to its end. As a <see cref="SynchronizationContext"/> the loop brings code back to its thread, but does not
+/// promise that nothing else runs at the same time: a thread that is held up, by a disk that hangs for example, is replaced.
 /// </remarks>
 internal sealed class SocketLoop : SynchronizationContext, IDisposable
 {
-    /// <summary>The time after which a thread that does not go on is replaced; twice that at most.</summary>
+    /// <summary>The interval of the watchdog. A thread that makes no progress is replaced after one to two intervals.</summary>
     public static readonly TimeSpan WaitTimeout = TimeSpan.FromMilliseconds(100);
 
     private const int EventsMax = 64;
-    private const int StepsMax = 1024; // between two looks at the sockets
+    private const int StepsMax = 1024; // between two polls of the sockets
     private const int ActionsOfIterationMax = 128; // the objects of more jobs would not stay in the processor's cache until they run
     private const int ThreadsMax = 16;
 
@@ -29,7 +30,7 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
     private static Queue<Action>? _afterIteration; // null unless the thread is taking steps
 
     [ThreadStatic]
-    private static Queue<Action>? _ending; // null unless the thread runs the actions after an iteration
+    private static Queue<Action>? _endingActions; // null unless the thread runs the actions after an iteration
 
     [ThreadStatic]
     private static Queue<Action>? _afterNextIteration; // null unless the thread goes on serving its loop
@@ -37,19 +38,24 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
     private readonly Epoll _epoll = new();
     private readonly ConcurrentDictionary<long, WatchedSocket> _sockets = new();
     private readonly ConcurrentQueue<Step> _steps = new(); // a few for each socket, and for each request that is under way
-    private readonly ConcurrentQueue<WatchedSocket> _unfinished = new(); // each socket once at most
+    private readonly ConcurrentQueue<WatchedSocket> _unfinished = new(); // may have more to read; each socket once at most
     private readonly ITimer _watchdog;
-    private volatile Thread? _thread; // null at the end
+    private volatile Thread? _thread; // null once the loop is disposed
     private long _lastId;
     private int _threads;
-    private int _progress;
+    private int _progress; // grows as the thread works; an even number while it waits for sockets, an odd one while it is busy
     private int _progressSeen = -1;
     private bool _isAsleep;
 
     public SocketLoop(TimeProvider time)
     {
         StartThread();
-        _watchdog = time.CreateTimer(static loop => ((SocketLoop)loop!).Check(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _watchdog = time.CreateTimer(
+            static loop => ((SocketLoop)loop!).ReplaceThreadIfStuck(),
+            this,
+            Timeout.InfiniteTimeSpan,
+            Timeout.InfiniteTimeSpan
+        );
         _watchdog.Change(WaitTimeout, Timeout.InfiniteTimeSpan);
     }
 
@@ -66,10 +72,11 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
     }
 
     /// <summary>True while the current thread is in an iteration or is ending one, so that <see cref="Last"/> may be awaited.</summary>
-    public static bool IsAtWork => (_afterIteration ?? _ending) is not null;
+    public static bool IsAtWork => (_afterIteration ?? _endingActions) is not null;
 
     /// <summary>
-    /// The end of the current thread's iteration, after the actions that it has been given so far, even if it is running these.
+    /// An awaitable that resumes at the end of the current thread's iteration, after all actions deferred so far. Unlike
+    /// <see cref="EndOfIteration"/>, it also waits if the thread is already running those actions.
     /// </summary>
     public static IterationEnd Last => new(always: true);
 
@@ -82,7 +89,10 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
         return _afterNextIteration is not null;
     }
 
-    /// <summary>The end of the current thread's iteration, after the actions that were to run then; at once outside an iteration.</summary>
+    /// <summary>
+    /// An awaitable that resumes at the end of the current thread's iteration, after the actions deferred so far. Outside an iteration it
+    /// completes at once.
+    /// </summary>
     public static IterationEnd EndOfIteration => default;
 
     /// <summary>Watches a socket that does not block, until <see cref="Forget"/>.</summary>
@@ -112,13 +122,17 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
         }
     }
 
-    /// <summary>Has a socket that may hold more bytes read again in the next iteration. For a step of the loop only.</summary>
+    /// <summary>
+    /// Schedules another read in the next iteration, for a socket that may hold more bytes. Call it only from a step of the loop.
+    /// </summary>
     public void ReadAgain(WatchedSocket watched) => _unfinished.Enqueue(watched);
 
     /// <inheritdoc/>
     public override void Post(SendOrPostCallback d, object? state) => Add(new Step(d, state, this));
 
-    /// <summary>Runs an action on the loop's thread, but not in its context: what the action awaits goes on anywhere.</summary>
+    /// <summary>
+    /// Runs an action on the loop's thread, but not in its context: after an await, the action may continue on any thread.
+    /// </summary>
     public void Run(Action action) => Add(new Step(static action => ((Action)action!)(), action, null));
 
     /// <summary>Ends the loop. Its sockets have to be closed before.</summary>
@@ -144,10 +158,11 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
         (_thread = new Thread(Work) { IsBackground = true, Name = "toystore-loop" }).UnsafeStart();
     }
 
-    private void Check()
+    private void ReplaceThreadIfStuck()
     {
         var progress = Volatile.Read(ref _progress);
-        if (progress == _progressSeen && progress % 2 != 0 && _threads < ThreadsMax && _thread is not null)
+        var isStuck = progress == _progressSeen && progress % 2 != 0;
+        if (isStuck && _threads < ThreadsMax && _thread is not null)
         {
             StartThread();
         }
@@ -163,14 +178,13 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
         var afterNext = _afterNextIteration = [];
         while (Thread.CurrentThread == _thread)
         {
-            Volatile.Write(ref _progress, (_progress | 1) + 1); // even while it waits for sockets
+            Volatile.Write(ref _progress, (_progress | 1) + 1); // the next even number: waiting
             Interlocked.Exchange(ref _isAsleep, true);
-            var count = _epoll.Wait(
-                events,
+            var waitMilliseconds =
                 !_steps.IsEmpty || !_unfinished.IsEmpty ? 0
-                    : afterNext.Count > 0 ? 1
-                    : Timeout.Infinite
-            );
+                : afterNext.Count > 0 ? 1
+                : Timeout.Infinite;
+            var count = _epoll.Wait(events, waitMilliseconds);
             Volatile.Write(ref _isAsleep, false);
             Volatile.Write(ref _progress, _progress | 1);
             for (var index = 0; index < count; index++)
@@ -194,7 +208,7 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
         TakeSteps(afterIteration, afterNext, left: 0);
 
         Interlocked.Decrement(ref _threads);
-        _epoll.Wake(); // the next thread may sleep, and this one has said that nobody does
+        _epoll.Wake(); // the replacement thread may be asleep although this thread has cleared _isAsleep, so Add would not wake it
     }
 
     private void TakeSteps(Queue<Action> afterIteration, Queue<Action> afterNext, int left)
@@ -219,7 +233,7 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
 
             SetSynchronizationContext(this);
             _afterIteration = null;
-            _ending = afterIteration;
+            _endingActions = afterIteration;
             while (afterIteration.TryDequeue(out var action))
             {
                 action();
@@ -227,7 +241,7 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
                 Interlocked.Add(ref _progress, 2);
             }
 
-            _ending = null;
+            _endingActions = null;
             SetSynchronizationContext(null);
         } while (left > 0 && !_steps.IsEmpty);
     }
@@ -240,7 +254,7 @@ internal sealed class SocketLoop : SynchronizationContext, IDisposable
 
         public IterationEnd GetAwaiter() => this;
 
-        public void OnCompleted(Action continuation) => (_afterIteration ?? _ending)!.Enqueue(continuation);
+        public void OnCompleted(Action continuation) => (_afterIteration ?? _endingActions)!.Enqueue(continuation);
 
         public void GetResult() { }
     }

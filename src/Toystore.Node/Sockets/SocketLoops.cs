@@ -6,18 +6,19 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 namespace Toystore.Node.Sockets;
 
 /// <summary>
-/// The loops of a process, which take its connections in turn: a transport for Kestrel, and a way to connect. Linux only.
+/// The socket loops of a process. Connections are assigned to them round-robin, both those that Kestrel accepts and those that this node
+/// makes. Linux only.
 /// </summary>
 internal sealed class SocketLoops(int count, TimeProvider time) : IConnectionListenerFactory, IDisposable
 {
     private const int Backlog = 512;
 
     private readonly SocketLoop[] _loops = [.. Enumerable.Range(0, count).Select(_ => new SocketLoop(time))];
-    private uint _taken;
+    private uint _connectionsServed;
 
     /// <summary>
-    /// The port whose connections only half of the loops take: that of Redis clients. Their requests are the cheaper the more of them share
-    /// an iteration, and the other processors are left to the disk, the peers and the kernel. Null for none.
+    /// The port whose connections only half of the loops take: that of Redis clients. The more of their requests share an iteration, the
+    /// less each one costs, and the other processors are left to the disk, the peers and the kernel. Null for none.
     /// </summary>
     public int? GatheringPort { get; init; }
 
@@ -69,7 +70,7 @@ internal sealed class SocketLoops(int count, TimeProvider time) : IConnectionLis
         {
             var gathers = socket.LocalEndPoint is IPEndPoint local && local.Port == GatheringPort;
             var loops = gathers ? (_loops.Length + 1) / 2 : _loops.Length;
-            return new LoopConnection(socket, _loops[Interlocked.Increment(ref _taken) % loops]);
+            return new LoopConnection(socket, _loops[Interlocked.Increment(ref _connectionsServed) % loops]);
         }
         catch
         {

@@ -44,7 +44,7 @@ internal sealed class WatchedSocket(Socket socket, long id, SocketLoop loop)
 }
 
 /// <summary>
-/// A signal that one method awaits, and that is remembered once if nobody waits. The waiter always goes on as a new step of the loop, so a
+/// A signal that one method awaits, and that is remembered once if nobody waits. The waiter always resumes as a new step of the loop, so a
 /// busy socket lets the others take their turns.
 /// </summary>
 internal sealed class Readiness(SocketLoop loop) : INotifyCompletion
@@ -65,7 +65,7 @@ internal sealed class Readiness(SocketLoop loop) : INotifyCompletion
     /// <summary>Returns this signal, for the compiler.</summary>
     public Readiness GetAwaiter() => this;
 
-    /// <summary>False, for the compiler.</summary>
+    /// <summary>Always false, so that every await yields to the loop.</summary>
     public bool IsCompleted { get; }
 
     /// <summary>Resets the signal: the waiter is about to look at the socket.</summary>

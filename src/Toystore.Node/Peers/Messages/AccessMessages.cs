@@ -7,7 +7,7 @@ namespace Toystore.Node.Peers.Messages;
 internal abstract partial record PeerRequest
 {
     /// <summary>
-    /// Asks whom a node lets in, and for the newest <paramref name="Entries"/> of its audit log. Answered by
+    /// Asks how a node authenticates clients, and for the newest <paramref name="Entries"/> of its audit log. Answered by
     /// <see cref="PeerReply.Access"/>.
     /// </summary>
     /// <param name="Entries">The largest number of entries; 0 for none.</param>
@@ -15,7 +15,7 @@ internal abstract partial record PeerRequest
     /// <param name="User">The user whose entries are wanted; empty for all.</param>
     public sealed record AskAccess(int Entries, TimeSpan Last, string User) : PeerRequest
     {
-        /// <summary>The question for no entries.</summary>
+        /// <summary>The request for the access settings alone, without audit entries.</summary>
         public static readonly AskAccess Standing = new(0, default, "");
 
         internal override FrameType Type => FrameType.AskAccess;

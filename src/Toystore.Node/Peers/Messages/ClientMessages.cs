@@ -26,9 +26,9 @@ internal abstract partial record PeerRequest
     }
 
     /// <summary>
-    /// Asks how many listen to each of these channels at the receiver; without <paramref name="Names"/>, to each that matches the pattern.
-    /// With names, any pattern asks to count those too who listen by a pattern; 0.7.0 does not. Answered by
-    /// <see cref="PeerReply.Channels"/>.
+    /// Asks for the number of subscribers at the receiver: of each channel in <paramref name="Names"/> or, if there are no names, of each
+    /// channel that matches the pattern. If both names and a pattern are given, pattern subscribers are counted too, except by 0.7.0.
+    /// Answered by <see cref="PeerReply.Channels"/>.
     /// </summary>
     public sealed record AskChannels(ChannelKind Kind, ReadOnlyMemory<byte> Pattern, IReadOnlyList<ReadOnlyMemory<byte>> Names)
         : PeerRequest

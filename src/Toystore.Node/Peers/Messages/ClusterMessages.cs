@@ -8,7 +8,7 @@ namespace Toystore.Node.Peers.Messages;
 internal abstract partial record PeerRequest
 {
     /// <summary>
-    /// Tells whom the sender knows, and asks for the same. Bytes that only membership understands. Answered by
+    /// Sends the sender's member table, and asks for the receiver's. Only membership understands the bytes. Answered by
     /// <see cref="PeerReply.Members"/>.
     /// </summary>
     public sealed record ExchangeMembers(ReadOnlyMemory<byte> Message) : Opaque(Message)
@@ -84,8 +84,8 @@ internal abstract partial record PeerReply
     }
 
     /// <summary>
-    /// The newest topology that a node has (0 of lineage 0: none), and which disk; 0 if it does not know that yet.
-    /// <paramref name="Options"/>: the fingerprint of what its options would found.
+    /// The newest topology that a node has (0 of lineage 0: none), and the id of its disk (0 if it does not know that yet).
+    /// <paramref name="Options"/>: the fingerprint of the topology that its options would found.
     /// </summary>
     public sealed record Topology(Epoch Newest, DiskId Disk, ulong Options) : PeerReply
     {
@@ -104,8 +104,8 @@ internal abstract partial record PeerReply
     }
 
     /// <summary>
-    /// The node is a member; or, if there is a <paramref name="Problem"/>, not yet. <paramref name="IsRefused"/>: the topology is against
-    /// it, and trying again helps only if somebody changes something.
+    /// The answer to a request to join. The node is now a member, unless there is a <paramref name="Problem"/>.
+    /// <paramref name="IsRefused"/>: the topology does not allow the node in, and trying again helps only if somebody changes something.
     /// </summary>
     public sealed record Entered(string? Problem, bool IsRefused) : PeerReply
     {

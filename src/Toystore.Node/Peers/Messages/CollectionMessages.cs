@@ -68,7 +68,7 @@ internal abstract partial record PeerRequest
     }
 
     /// <summary>
-    /// Has commands on the keys of a slot run for clients of the sender. Answered by <see cref="PeerReply.Ran"/>, or by
+    /// Asks the receiver to run commands on the keys of a slot, for the sender's clients. Answered by <see cref="PeerReply.Ran"/>, or by
     /// <see cref="PeerReply.Refused"/> if the receiver's store takes no writes.
     /// </summary>
     public sealed record RunJobs(Slot Slot, ReadOnlyMemory<byte> Jobs) : PeerRequest
@@ -104,7 +104,7 @@ internal abstract partial record PeerRequest
 /// <content>The reply about collections.</content>
 internal abstract partial record PeerReply
 {
-    /// <summary>The replies of the first jobs of a <see cref="PeerRequest.RunJobs"/>. Those after them have not run.</summary>
+    /// <summary>The replies of the first jobs of a <see cref="PeerRequest.RunJobs"/>. The remaining jobs have not run.</summary>
     public sealed record Ran(ReadOnlyMemory<byte> Replies) : PeerReply
     {
         /// <summary>The time that the leader has spent on the jobs; null if it was short.</summary>

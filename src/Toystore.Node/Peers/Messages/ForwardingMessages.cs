@@ -8,7 +8,7 @@ namespace Toystore.Node.Peers.Messages;
 /// <content>The requests that have another node coordinate a client's read or write.</content>
 internal abstract partial record PeerRequest
 {
-    /// <summary>Has a read coordinated for a client of the sender. Answered by <see cref="PeerReply.Read"/>.</summary>
+    /// <summary>Asks the receiver to coordinate a read for a client of the sender. Answered by <see cref="PeerReply.Read"/>.</summary>
     public sealed record CoordinateRead(Key Key, ReadOptions Options) : PeerRequest
     {
         internal override FrameType Type => FrameType.CoordinateRead;
@@ -27,7 +27,8 @@ internal abstract partial record PeerRequest
     }
 
     /// <summary>
-    /// Has a write coordinated, or a delete if there is no value, for a client of the sender. Answered by <see cref="PeerReply.Written"/>.
+    /// Asks the receiver to coordinate a write, or a delete if there is no value, for a client of the sender. Answered by
+    /// <see cref="PeerReply.Written"/>.
     /// </summary>
     public sealed record CoordinateWrite(Key Key, Value? Value, WriteOptions Options) : PeerRequest
     {

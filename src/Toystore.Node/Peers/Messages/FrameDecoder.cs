@@ -7,8 +7,8 @@ using Toystore.Core.Placement;
 namespace Toystore.Node.Peers.Messages;
 
 /// <summary>
-/// Takes messages out of frames. Takes whatever arrives: never throws for it, and allocates at most a small multiple of the
-/// bytes that are really there.
+/// Decodes frames and the messages in them. The input may be hostile: the decoder never throws for it, and allocates at most a small
+/// multiple of the bytes that are really there.
 /// </summary>
 internal static class FrameDecoder
 {
@@ -84,8 +84,8 @@ internal static class FrameDecoder
             IgnorableFlags = (byte)(head[5] & FrameFormat.FlagsIgnorable),
             Sent = isDated ? BinaryPrimitives.ReadUInt64LittleEndian(head[FrameFormat.HeaderBytes..]) : null,
         };
-        var before = isDated ? FrameFormat.MomentBytes : 0;
-        payload = frame.Slice(FrameFormat.HeaderBytes + before, whole - FrameFormat.OverheadBytes - before);
+        var momentBytes = isDated ? FrameFormat.MomentBytes : 0;
+        payload = frame.Slice(FrameFormat.HeaderBytes + momentBytes, whole - FrameFormat.OverheadBytes - momentBytes);
         buffer = buffer.Slice(whole);
         return true;
     }

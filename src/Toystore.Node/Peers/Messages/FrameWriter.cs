@@ -21,7 +21,7 @@ internal sealed class FrameWriter : IBufferWriter<byte>
 
     private byte[] _buffer = [];
     private int _length;
-    private int _frame;
+    private int _frameStart;
 
     /// <summary>The number of bytes written so far.</summary>
     public int Length => _length;
@@ -64,12 +64,12 @@ internal sealed class FrameWriter : IBufferWriter<byte>
         if (ReferenceEquals(reply, PeerReply.Unreachable.LostDisk))
         {
             Begin(FrameType.Overloaded, requestId, epoch, microsecondsLeft: 0);
-            _buffer[_frame + 5] = FrameFormat.FlagLostDisk;
+            _buffer[_frameStart + 5] = FrameFormat.FlagLostDisk;
         }
         else
         {
             Begin(reply.Type, requestId, epoch, microsecondsLeft: 0);
-            _buffer[_frame + 5] = reply.IsUnverified ? FrameFormat.FlagUnverified : default;
+            _buffer[_frameStart + 5] = reply.IsUnverified ? FrameFormat.FlagUnverified : default;
             reply.Write(this);
         }
 
@@ -101,13 +101,13 @@ internal sealed class FrameWriter : IBufferWriter<byte>
     }
 
     /// <summary>Removes the frame that was started and not ended, if there is one.</summary>
-    public void Abandon() => _length = _frame;
+    public void Abandon() => _length = _frameStart;
 
     /// <summary>Discards everything written so far. A buffer that has grown large goes back to the pool.</summary>
     public void Clear()
     {
         _length = 0;
-        _frame = 0;
+        _frameStart = 0;
         if (_buffer.Length > KeptBytesMax)
         {
             Release();
@@ -203,7 +203,7 @@ internal sealed class FrameWriter : IBufferWriter<byte>
 
     private void Begin(FrameType type, ulong requestId, Epoch epoch, uint microsecondsLeft)
     {
-        _frame = _length;
+        _frameStart = _length;
         var head = Next(FrameFormat.HeaderBytes);
         head[4] = (byte)type;
         head[5] = 0;
@@ -215,13 +215,13 @@ internal sealed class FrameWriter : IBufferWriter<byte>
 
     private void Sent(ulong moment)
     {
-        _buffer[_frame + 5] |= FrameFormat.FlagDated;
+        _buffer[_frameStart + 5] |= FrameFormat.FlagDated;
         U64(moment);
     }
 
     private void Trace(Activity span)
     {
-        _buffer[_frame + 5] |= FrameFormat.FlagTraced;
+        _buffer[_frameStart + 5] |= FrameFormat.FlagTraced;
         var name = Next(FrameFormat.TraceBytes);
         span.TraceId.CopyTo(name[..16]);
         span.SpanId.CopyTo(name[16..24]);
@@ -231,10 +231,10 @@ internal sealed class FrameWriter : IBufferWriter<byte>
     // Fills in the length of the frame, and adds the checksum.
     private void End()
     {
-        var length = _length - _frame + FrameFormat.ChecksumBytes - FrameFormat.LengthBytes;
-        BinaryPrimitives.WriteUInt32LittleEndian(_buffer.AsSpan(_frame), (uint)length);
-        U32(Crc32C.Of(_buffer.AsSpan(_frame, _length - _frame)));
-        _frame = _length;
+        var length = _length - _frameStart + FrameFormat.ChecksumBytes - FrameFormat.LengthBytes;
+        BinaryPrimitives.WriteUInt32LittleEndian(_buffer.AsSpan(_frameStart), (uint)length);
+        U32(Crc32C.Of(_buffer.AsSpan(_frameStart, _length - _frameStart)));
+        _frameStart = _length;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -16,8 +16,8 @@ internal abstract partial record PeerRequest
     public sealed record ScanKeys(ReadOnlyMemory<byte> Prefix, Slot First, Key? After, int Limit) : PeerRequest
     {
         /// <summary>
-        /// The lowest hash of a key in the first slot, where there is no key to go on after. Its lowest bit says that keys are not wanted
-        /// that show no value.
+        /// The key hash at which the scan of the first slot starts if <see cref="After"/> is null. Its lowest bit is a flag: if it is set,
+        /// keys without a visible value are left out.
         /// </summary>
         public KeyHash From { get; init; }
 
@@ -52,8 +52,8 @@ internal abstract partial record PeerRequest
 
     /// <summary>
     /// Asks for the keys with a prefix that the receiver holds and that show a value, in order of their bytes, from <paramref name="From"/>
-    /// on. Of those that are the same up to the first delimiter after the prefix, only the first one is wanted. Answered by <see
-    /// cref="PeerReply.Keys"/>.
+    /// on. Of keys that are the same up to the first delimiter after the prefix, only the first one is wanted. Answered by
+    /// <see cref="PeerReply.Keys"/>.
     /// </summary>
     public sealed record ScanNames(ReadOnlyMemory<byte> Prefix, ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Delimiter, int Limit)
         : PeerRequest
@@ -80,8 +80,8 @@ internal abstract partial record PeerRequest
 internal abstract partial record PeerReply
 {
     /// <summary>
-    /// Keys in the order that was asked for, each with its container without the values' bytes. Everything up to <paramref name="Covered"/>
-    /// is there, or everything, if that is null.
+    /// Keys in the order that was asked for, each with its container without the values' bytes. The page is complete up to
+    /// <paramref name="Covered"/>; null means that the scan has reached the end.
     /// </summary>
     public sealed record Keys(IReadOnlyList<HeldKey> Page, ScanPosition? Covered) : PeerReply
     {
@@ -140,7 +140,9 @@ internal abstract partial record PeerReply
     }
 }
 
-/// <summary>A key and what is known of it, without the values' bytes.</summary>
+/// <summary>
+/// A key and its container, without the values' bytes. <paramref name="Unknowing"/>: the owner's disk may have lost some of it.
+/// </summary>
 internal readonly record struct HeldKey(Key Key, Container Container, bool Unknowing);
 
 /// <summary>The end of the part of a slot that a scan has covered: the last key that it looked at.</summary>

@@ -34,9 +34,9 @@ internal static class MemberCodec
         var id = new NodeId(from.U64());
         var weight = from.U16();
         var zone = from.Text();
-        var peer = Place(ref from);
-        var http = Place(ref from);
-        var redis = Place(ref from);
+        var peer = ReadEndpoint(ref from);
+        var http = ReadEndpoint(ref from);
+        var redis = ReadEndpoint(ref from);
         var region = from.IsAtEnd ? null : from.Text();
         return from.HasFailed || id == default || peer is not { } there
             ? null
@@ -50,7 +50,7 @@ internal static class MemberCodec
             };
     }
 
-    private static Endpoint? Place(ref ByteReader from)
+    private static Endpoint? ReadEndpoint(ref ByteReader from)
     {
         if (from.Text() is not { Length: > 0 } text)
         {

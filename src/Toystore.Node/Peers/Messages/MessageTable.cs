@@ -125,7 +125,9 @@ internal static class MessageTable
     public sealed record Row<T>(FrameType Type, Reading<T> Read)
         where T : class
     {
-        /// <summary>True if the message keeps slices of its payload, so that this has to stay.</summary>
+        /// <summary>
+        /// True if the message keeps slices of its payload, so that the payload must be copied out of the receive buffer.
+        /// </summary>
         public bool KeepsBytes { get; init; }
     }
 }

@@ -8,8 +8,8 @@ using Toystore.Storage;
 namespace Toystore.Node.Peers.Messages;
 
 /// <summary>
-/// The answer to a <see cref="PeerRequest"/>. Each says how it travels, as requests do; what is made at the sender and never sent goes as
-/// <see cref="Failed"/>.
+/// The answer to a <see cref="PeerRequest"/>. Each reply defines its own encoding, as requests do. Replies that normally arise only at the
+/// caller, such as <see cref="Lost"/>, are encoded as <see cref="Failed"/>.
 /// </summary>
 internal abstract partial record PeerReply
 {

@@ -4,8 +4,8 @@ using Toystore.Core.Bytes;
 namespace Toystore.Node.Peers.Messages;
 
 /// <summary>
-/// A question or an order of one node to another. Each message says how it travels: the type of its frame, its payload, and how to read
-/// that (<c>Parse</c>), which <see cref="MessageTable"/> lists.
+/// A question or an order of one node to another. Each message defines its own encoding: the type of its frame, <c>Write</c> for its
+/// payload, and <c>Parse</c>, which <see cref="MessageTable"/> lists.
 /// </summary>
 internal abstract partial record PeerRequest
 {
@@ -15,14 +15,17 @@ internal abstract partial record PeerRequest
     internal abstract FrameType Type { get; }
 
     /// <summary>
-    /// An upper bound for what the payload has in bytes beyond the first 16, some dozens too high at most where there is little text.
+    /// An upper bound for the size of the payload in bytes, not counting the first 16. Unless the payload has much text, the bound is at
+    /// most a few dozen bytes too high.
     /// </summary>
     internal virtual long PayloadBound => 0;
 
     /// <summary>An upper bound for the frame of the request, in bytes.</summary>
     internal long SizeBound => FrameFormat.OverheadBytes + FrameFormat.MomentBytes + 16 + PayloadBound;
 
-    /// <summary>The name of the span that follows it for a client; null for what nodes ask on their own account.</summary>
+    /// <summary>
+    /// The name of its tracing span if the request serves a client; null for requests that nodes make on their own account.
+    /// </summary>
     internal virtual string? SpanName => null;
 
     /// <summary>Writes the payload.</summary>
@@ -88,24 +91,7 @@ internal abstract partial record PeerRequest
             for (var index = 0; index < each.Length; index++)
             {
                 var type = (FrameType)from.U8();
-                if (
-                    type
-                        is not (
-                            FrameType.ReadValue
-                            or FrameType.HoldKey
-                            or FrameType.ReadContainer
-                            or FrameType.ReadDigest
-                            or FrameType.ReadLast
-                            or FrameType.ReadLastInOrder
-                            or FrameType.StorePlainInOrder
-                            or FrameType.Withdraw
-                            or FrameType.Store
-                            or FrameType.StorePlain
-                            or FrameType.StoreTogether
-                            or FrameType.CoordinateWrite
-                        )
-                    || MessageTable.Request(type)!.Read(ref from) is not { } request
-                )
+                if (!MayBeBatched(type) || MessageTable.Request(type)!.Read(ref from) is not { } request)
                 {
                     return null;
                 }
@@ -115,10 +101,25 @@ internal abstract partial record PeerRequest
 
             return each.Length > 0 ? new Many(each) : null;
         }
+
+        private static bool MayBeBatched(FrameType type) =>
+            type
+                is FrameType.ReadValue
+                    or FrameType.HoldKey
+                    or FrameType.ReadContainer
+                    or FrameType.ReadDigest
+                    or FrameType.ReadLast
+                    or FrameType.ReadLastInOrder
+                    or FrameType.StorePlainInOrder
+                    or FrameType.Withdraw
+                    or FrameType.Store
+                    or FrameType.StorePlain
+                    or FrameType.StoreTogether
+                    or FrameType.CoordinateWrite;
     }
 
     /// <summary>
-    /// Asks whether a node is there. Answered by <see cref="PeerReply.Here"/>, by nothing but the membership of the node that was meant.
+    /// Asks whether a node is there. Answered by <see cref="PeerReply.Here"/>.
     /// </summary>
     public sealed record Probe : PeerRequest
     {

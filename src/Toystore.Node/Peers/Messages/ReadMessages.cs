@@ -42,12 +42,15 @@ internal abstract partial record PeerRequest
     }
 
     /// <summary>
-    /// Asks which write of a key is the last that an owner holds. Answered by <see cref="PeerReply.LastWrite"/>, or by
+    /// Asks for the dot of the last write of a key that an owner has. Answered by <see cref="PeerReply.LastWrite"/>, or by
     /// <see cref="PeerReply.Held"/> from a release that does not have this request.
     /// </summary>
     public sealed record ReadLast(Key Key) : OfKey(Key)
     {
-        /// <summary>The name of the notice that the question leaves, unless the key is held; 0 for none.</summary>
+        /// <summary>
+        /// The id of the notice that the request leaves at the owner, unless a round holds the key; 0 for none. A notice announces a plain
+        /// write, so that a leader's round waits for that write before it reads the key (docs/protocols/holds.md).
+        /// </summary>
         public ulong Notice { get; init; }
 
         internal override FrameType Type => Notice == 0 ? FrameType.ReadLast : FrameType.ReadLastInOrder;
@@ -66,7 +69,8 @@ internal abstract partial record PeerRequest
     }
 
     /// <summary>
-    /// Asks what a member keeps of a key for others. Answered by <see cref="PeerReply.Held"/>, which says nothing if it holds nothing.
+    /// Asks a stand-in for the hints that it keeps of a key for the owners. Answered by <see cref="PeerReply.Held"/>, which says nothing if
+    /// it holds nothing.
     /// </summary>
     public sealed record ReadKept(Key Key) : OfKey(Key)
     {
@@ -78,8 +82,9 @@ internal abstract partial record PeerRequest
     }
 
     /// <summary>
-    /// Has an owner hold a key for a round, and then read it (docs/protocols/holds.md). Answered as <see cref="ReadDigest"/> is, or, if it
-    /// <paramref name="Fetches"/>, as a <see cref="ReadContainer"/> among <see cref="Many"/>.
+    /// Asks an owner to hold a key for a leader's round, and then to read it. While a key is held, plain requests for it go through the
+    /// leader (docs/protocols/holds.md). Answered as <see cref="ReadDigest"/> is, or, if it <paramref name="Fetches"/>, as a
+    /// <see cref="ReadContainer"/> among <see cref="Many"/>.
     /// </summary>
     public sealed record HoldKey(Key Key, HoldName Hold, bool Fetches) : OfKey(Key)
     {
@@ -116,7 +121,7 @@ internal abstract partial record PeerReply
     /// <summary>An answer about an owner's copy of a key.</summary>
     internal abstract record OfCopy : PeerReply
     {
-        /// <summary>The key's state among the owner's holds while the copy was read.</summary>
+        /// <summary>The hold state of the key at the owner while the copy was read: whether a leader's round had reserved it.</summary>
         public HoldState Hold { get; init; }
 
         private protected void WriteWithHold(FrameWriter to, bool flag) => to.U8((byte)((flag ? 1 : 0) | ((int)Hold << 1)));
@@ -149,7 +154,7 @@ internal abstract partial record PeerReply
         }
     }
 
-    /// <summary>The digest of what an owner holds.</summary>
+    /// <summary>The digest of an owner's copy of a key. <paramref name="Unknowing"/>: its disk may have lost some of it.</summary>
     public sealed record HeldDigest(ulong Digest, bool Unknowing) : OfCopy
     {
         internal override FrameType Type => FrameType.HeldDigest;
@@ -202,7 +207,10 @@ internal abstract partial record PeerReply
         /// <summary>The digest of the copy, if the question had a notice; otherwise 0.</summary>
         public ulong Digest { get; init; }
 
-        /// <summary>The owner's mark, which the new dot has to exceed, if the question had a notice; otherwise 0.</summary>
+        /// <summary>
+        /// The owner's mark (the clock reading up to which it refuses new writes), which the new dot has to exceed, if the question had a
+        /// notice; otherwise 0.
+        /// </summary>
         public HybridTime Mark { get; init; }
 
         internal override FrameType Type => Digest == 0 && Mark == default ? FrameType.LastWrite : FrameType.LastWriteInOrder;

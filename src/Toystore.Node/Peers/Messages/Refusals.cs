@@ -108,6 +108,8 @@ internal static class Refusals
     /// <summary>Returns the refusal that a peer means by a text; null if it is none of these.</summary>
     public static WriteOutcome.NotDone? Find(string detail) => Array.Find(All, refusal => refusal.Detail == detail);
 
-    /// <summary>Returns a transient refusal. Only those of this class are still transient when another node receives them.</summary>
+    /// <summary>
+    /// Returns a transient refusal. Only the refusals that this class lists are still transient when another node receives them.
+    /// </summary>
     public static WriteOutcome.NotDone Transient(string detail) => new(NotDoneReason.Unavailable, detail) { IsTransient = true };
 }

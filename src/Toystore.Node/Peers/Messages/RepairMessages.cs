@@ -16,8 +16,8 @@ internal abstract partial record PeerRequest
     }
 
     /// <summary>
-    /// Asks how a node's repairs go, of one slot if one is named. <paramref name="Begins"/>: and compares with all the others now. Answered
-    /// by <see cref="PeerReply.Repair"/>, at once.
+    /// Asks for the state of a node's repairs, of one slot if one is named. <paramref name="Begins"/>: the node also starts to compare its
+    /// copies with all other nodes now. Answered by <see cref="PeerReply.Repair"/>, at once.
     /// </summary>
     public sealed record Repair(bool Begins, Slot? Slot) : PeerRequest
     {

@@ -3,12 +3,12 @@ namespace Toystore.Node.Peers.Messages;
 /// <summary>The things that a member asks another to do with the sources of scripts.</summary>
 internal enum ScriptAction : byte
 {
-    /// <summary>Keep one.</summary>
+    /// <summary>Keep one script.</summary>
     Load,
 
-    /// <summary>Forget all.</summary>
+    /// <summary>Forget all scripts.</summary>
     Flush,
 
-    /// <summary>Return those that were used last.</summary>
+    /// <summary>Return the most recently used scripts.</summary>
     List,
 }

@@ -21,7 +21,7 @@ internal enum VoteKind : byte
     /// <summary>Stop leading the slot, once its round has ended.</summary>
     Yield,
 
-    /// <summary>Lend the hub a ballot that is higher than the one in the question.</summary>
+    /// <summary>Lend the hub, which runs operations on several slots, a ballot that is higher than the one in the question.</summary>
     Lend,
 
     /// <summary>Show the latest vote to an owner that is being refilled.</summary>
@@ -113,7 +113,7 @@ internal sealed record SlotAnswer(VoteVerdict Verdict)
 {
     private static readonly SlotAnswer[] Bare = [.. Enum.GetValues<VoteVerdict>().Select(static verdict => new SlotAnswer(verdict))];
 
-    /// <summary>The owner's latest vote; with a loan, the one that is still to be recovered.</summary>
+    /// <summary>The owner's latest vote; if a ballot is lent to the hub, the vote that is still to be recovered.</summary>
     public SlotVote Vote { get; init; }
 
     /// <summary>The node that leads the slot, if that is the verdict.</summary>

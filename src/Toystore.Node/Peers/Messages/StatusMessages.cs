@@ -15,7 +15,7 @@ internal abstract partial record PeerRequest
     }
 
     /// <summary>
-    /// Asks what a node remembers of the <paramref name="Last"/> so much time. Answered by <see cref="PeerReply.History"/>.
+    /// Asks for a node's samples and events that are no older than <paramref name="Last"/>. Answered by <see cref="PeerReply.History"/>.
     /// </summary>
     public sealed record AskHistory(TimeSpan Last) : PeerRequest
     {

@@ -9,35 +9,42 @@ namespace Toystore.Node.Peers.Messages;
 internal abstract partial record PeerRequest
 {
     /// <summary>
-    /// Has a container merged into what the receiver holds. Answered by <see cref="PeerReply.Stored"/> or <see cref="PeerReply.Refused"/>.
+    /// Asks the receiver to merge a container into its copy. Answered by <see cref="PeerReply.Stored"/> or <see cref="PeerReply.Refused"/>.
     /// <paramref name="TellHigher"/>: say which higher dot the container does not cover (last-write-wins). <paramref name="Completes"/>:
-    /// the container was merged from so many owners that an owner who did not know the key knows it again.
+    /// the container was merged from enough owners that a receiver whose disk may have lost the key can trust its copy again.
     /// </summary>
     public sealed record Store(Key Key, Container Container, Durability Durability, bool TellHigher, bool Completes) : PeerRequest
     {
-        /// <summary>The owner for whom a member that is no owner keeps it; none where it is for the receiver's own copy.</summary>
+        /// <summary>The owner for which the receiver keeps the container as a hint; none if it is for the receiver's own copy.</summary>
         public NodeId For { get; init; }
 
-        /// <summary>True if it is kept in the place of that owner, and so counts towards W.</summary>
+        /// <summary>True if the receiver stands in for that owner, and so counts towards W.</summary>
         public bool Counts { get; init; }
 
         /// <summary>The dot of the new write; none if the request only copies existing versions.</summary>
         public Dot Newest { get; init; }
 
-        /// <summary>The receiver's stamp, as its sender knew it before it read what is sent; 0 if it did not.</summary>
+        /// <summary>
+        /// The receiver's stamp as the sender knew it before it read the container; 0 if unknown. A member changes its stamp when copies in
+        /// flight may be too old to accept unchecked.
+        /// </summary>
         public ulong Stamp { get; init; }
 
         /// <summary>
-        /// True if it comes from the store of a former member, for which nobody vouches: a receiver that has not heard a mark cannot judge
-        /// it, and answers later.
+        /// True if the container comes from the store of a former member, and so may be outdated. A receiver that has not heard a mark yet
+        /// cannot judge that, and answers later.
         /// </summary>
         public bool IsOffer { get; init; }
 
-        /// <summary>True if it may only come next: refused where somebody has written a value that the container has not seen.</summary>
+        /// <summary>
+        /// True if the write must directly follow the versions that it has seen: it is refused if somebody has written a value that the
+        /// container has not seen.
+        /// </summary>
         public bool IsNext { get; init; }
 
         /// <summary>
-        /// The name of the notice that the write ends, if the receiver has it. Unless it is 0, the answer says whether the copy counts.
+        /// The id of the notice (<see cref="ReadLast.Notice"/>) that the write ends, if the receiver has it. Unless it is 0, the answer
+        /// says whether the copy counts.
         /// </summary>
         public ulong Notice { get; init; }
 
@@ -179,8 +186,8 @@ internal abstract partial record PeerRequest
     }
 
     /// <summary>
-    /// Asks when hints may be sent, of so many bytes together. The sender's clients leave background work <paramref name="Share"/> 64ths of
-    /// its pace (64: all). Answered by <see cref="PeerReply.Room"/>.
+    /// Asks when the sender may deliver a number of hints with a total size. <paramref name="Share"/>: the share of its full pace at which
+    /// the sender's background work may run, in 64ths. Answered by <see cref="PeerReply.Room"/>.
     /// </summary>
     public sealed record AskRoom(int Hints, long Bytes, byte Share) : PeerRequest
     {
@@ -263,7 +270,8 @@ internal abstract partial record PeerReply
     }
 
     /// <summary>
-    /// The write is not stored: its dot is not above <paramref name="Mark"/>. Its coordinator adopts that, and mints another dot.
+    /// The write is not stored: its dot is not above <paramref name="Mark"/>. Its coordinator advances its clock to the mark, and mints
+    /// another dot.
     /// </summary>
     public sealed record TooLow(HybridTime Mark) : PeerReply
     {
@@ -277,8 +285,8 @@ internal abstract partial record PeerReply
     }
 
     /// <summary>
-    /// The copy is not stored: it brings something old, and was not read since the receiver was last asked to report. The sender takes the
-    /// receiver's <paramref name="Stamp"/>, reads again, and sends what it holds then.
+    /// The copy is not stored: it contains an old version, and the sender read it before the receiver last changed its stamp. The sender
+    /// takes the receiver's <paramref name="Stamp"/>, reads again, and sends what it holds then.
     /// </summary>
     public sealed record Stale(ulong Stamp) : PeerReply
     {
@@ -292,7 +300,7 @@ internal abstract partial record PeerReply
     }
 
     /// <summary>
-    /// The hints may be sent after <paramref name="Wait"/>; or, if that is not <paramref name="Granted"/>, may be asked for again then.
+    /// If <paramref name="Granted"/>, the hints may be sent after <paramref name="Wait"/>. Otherwise the sender asks again after that time.
     /// </summary>
     public sealed record Room(bool Granted, TimeSpan Wait) : PeerReply
     {

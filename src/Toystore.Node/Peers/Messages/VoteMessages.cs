@@ -15,7 +15,7 @@ internal abstract partial record PeerRequest
     /// <param name="Each">The slots.</param>
     public sealed record Votes(VoteKind Kind, NodeId Leader, SlotQuestion[] Each) : PeerRequest
     {
-        private const int NamesHolds = (int)VoteOptions.All + 1; // a bit beside a question's options
+        private const int NamesHolds = (int)VoteOptions.All + 1; // a flag in the byte of a question's options: a list of holds follows
 
         /// <summary>The durability of votes and records.</summary>
         public Durability Durability { get; init; }
@@ -136,6 +136,7 @@ internal abstract partial record PeerRequest
                 };
         }
 
+        // Returns the previous row's array if the rounds are the same, and copies it at the first difference.
         private static ulong[] ReadHolds(ref ByteReader from, ulong[] last)
         {
             var count = from.Count(bytesEach: 8);
@@ -198,7 +199,7 @@ internal abstract partial record PeerReply
     /// <summary>The answers to a <see cref="PeerRequest.Votes"/>, in the order of its slots.</summary>
     /// <param name="Each">The answer for each slot.</param>
     /// <param name="Highest">The highest number of a ballot that the node has heard of.</param>
-    /// <param name="Mark">The node's mark.</param>
+    /// <param name="Mark">The node's mark: the clock reading up to which it refuses new writes.</param>
     public sealed record Votes(SlotAnswer[] Each, ulong Highest, HybridTime Mark) : PeerReply
     {
         internal override FrameType Type => FrameType.TellVotes;
