@@ -12,7 +12,7 @@ namespace Toystore.Node.Cluster;
 /// </summary>
 internal sealed class ClusterSnapshot
 {
-    private readonly ulong[] _owned; // 2 KiB, which stay in the processor's cache as the ring does not
+    private readonly ulong[] _owned; // one bit per slot: 2 KiB, which stay in the processor's cache, unlike the ring
     private readonly ClusterSnapshot? _local; // these three are set only in the voters' view of a cluster with regions
     private readonly ClusterSnapshot? _fallback;
     private readonly ClusterSnapshot? _whole;
@@ -92,7 +92,10 @@ internal sealed class ClusterSnapshot
     /// <summary>Returns the view in which a key is served: <see cref="Local"/> or <see cref="Voters"/>.</summary>
     public ClusterSnapshot For(Key key) => IsLocal(key.Span) ? Local : Voters;
 
-    /// <summary>Returns the view in which this node coordinates a request of another node, which counts that node's group.</summary>
+    /// <summary>
+    /// Returns the view in which this node coordinates a request for another node: the quorum is counted among the owners that the other
+    /// node would use.
+    /// </summary>
     public ClusterSnapshot ForClientOf(NodeId node, Key key, bool fallsBack) =>
         Region is null ? this : For(key, fallsBack, Topology.RegionOf(node));
 
@@ -134,11 +137,13 @@ internal sealed class ClusterSnapshot
 
     /// <summary>
     /// Returns the epoch that every request about a slot carries: that of the topology in which the slot last changed
-    /// (docs/protocols/moves.md, rule 4), or of the one that raised the level if that is later.
+    /// (docs/protocols/moves.md, rule 4), or that of the topology which raised the cluster's level, if it is later.
     /// </summary>
     public Epoch EpochOf(Slot slot) => NoEarlierThanLevel(Epoch with { Number = Topology.SinceOf(slot) });
 
-    /// <summary>Returns an epoch no earlier than a given one, which makes its receiver learn the cluster's level first.</summary>
+    /// <summary>
+    /// Raises an epoch to the one that set the cluster's level, so that the receiver of a request learns that level first.
+    /// </summary>
     public Epoch NoEarlierThanLevel(Epoch epoch) => new(Epoch.Lineage, Math.Max(epoch.Number, Topology.Level.Since));
 
     /// <summary>True while the cluster is at an old level. The node then serves nothing (docs/protocols/levels.md).</summary>

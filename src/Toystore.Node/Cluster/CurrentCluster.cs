@@ -41,7 +41,7 @@ internal sealed class CurrentCluster(ClusterSnapshot first)
     public Task? SettlingOf(Slot slot) =>
         _unsettled is { } unsettled && _now.Topology.SinceOf(slot) > unsettled.After ? unsettled.Over.Task : null;
 
-    /// <summary>The task that completes when all changed slots are settled; null if they are, which is the rule.</summary>
+    /// <summary>The task that completes when all changed slots are settled; null if they are already, as is usual.</summary>
     public Task? Settling => _unsettled?.Over.Task;
 
     /// <summary>
@@ -118,15 +118,16 @@ internal sealed class CurrentCluster(ClusterSnapshot first)
                 return now;
             }
 
-            if (!await Alarm.EndsBeforeAsync(HereAsync(next), deadline, wheel))
+            if (!await Alarm.EndsBeforeAsync(InCallerContextAsync(next), deadline, wheel))
             {
                 return null;
             }
         }
     }
 
-    // An await resumes in the context of its caller. A task that is only combined with others continues wherever it completes.
-    private static async Task HereAsync(Task task) => await task;
+    // Wraps a task so that it completes in the caller's synchronization context. Without the await, a task that is only combined with
+    // others would continue on whichever thread completes it.
+    private static async Task InCallerContextAsync(Task task) => await task;
 
     /// <summary>The slots that changed after a topology, and the task that completes when they can be read.</summary>
     private sealed record Unsettled(ulong After, TaskCompletionSource Over);

@@ -17,15 +17,15 @@ internal sealed record TopologyNote(Epoch Epoch, NodeId By, DateTimeOffset At, s
     public const int WhatBytesMax = 400;
 
     /// <summary>
-    /// True if the decree only carried on an earlier decision: slots moved a step. Of several such entries in a row the history keeps the
-    /// last one, so that hundreds of them do not push out the decisions of operators.
+    /// True if the decree only carried on an earlier decision: slots moved a step. The history keeps only the last of several such entries
+    /// in a row, so that hundreds of them do not push out the decisions of operators.
     /// </summary>
     public bool IsProgress { get; init; }
 }
 
 /// <summary>
-/// The value of a decree: the topology, and the history of the last hundred decrees. A node that learns one decree has the history of all,
-/// including those that it never received.
+/// The value of a <em>decree</em>, which is one decision of the acceptors on the next topology. It contains the topology, and the history
+/// of the last hundred decrees. A node that learns one decree has the history of all, including those that it never received.
 /// </summary>
 /// <remarks>
 /// Layout, little-endian: u8 version 1; u64 options; u8 number of notes; the notes, oldest first, each u64 lineage, u64 number, u64 node,
@@ -127,7 +127,7 @@ internal sealed record Edition(Topology Topology, ulong Options, IReadOnlyList<T
         new(
             level == ClusterLevel.First ? topology : topology.FoundedAt(level),
             topology.Fingerprint,
-            [new TopologyNote(topology.Epoch, by, at, Cut(what))]
+            [new TopologyNote(topology.Epoch, by, at, Truncate(what))]
         );
 
     /// <summary>
@@ -141,18 +141,18 @@ internal sealed record Edition(Topology Topology, ulong Options, IReadOnlyList<T
         return new Edition(
             topology.Epoch == epoch ? topology : topology.At(epoch),
             Options,
-            [.. kept, new TopologyNote(epoch, by, at, Cut(what)) { IsProgress = isProgress }]
+            [.. kept, new TopologyNote(epoch, by, at, Truncate(what)) { IsProgress = isProgress }]
         );
     }
 
     /// <summary>True if the history has an entry of this node with this text.</summary>
     public bool Tells(NodeId by, string what)
     {
-        var wanted = Cut(what);
+        var wanted = Truncate(what);
         return Notes.Any(note => note.By == by && note.What == wanted);
     }
 
-    private static string Cut(string what)
+    private static string Truncate(string what)
     {
         while (Encoding.UTF8.GetByteCount(what) > TopologyNote.WhatBytesMax)
         {

@@ -2,7 +2,9 @@ using Toystore.Commands;
 
 namespace Toystore.Node.Jobs;
 
-/// <summary>A Redis client, as far as it matters to the path of its requests. Its jobs for one slot keep their order.</summary>
+/// <summary>
+/// The state of a Redis client that affects how its requests are routed. The client's jobs for one slot keep their order.
+/// </summary>
 internal class ClientState
 {
     /// <summary>The number of owners that must answer a read; null for the cluster's setting.</summary>

@@ -15,8 +15,8 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     public bool IsTransaction { get; init; }
 
     /// <summary>
-    /// True for a read that has to know all that <c>WATCH</c> has seen, and so is atomic. After a stale reply <c>EXEC</c> would find the
-    /// watched version, and store what the client has made of an older one.
+    /// True for a read that must be at least as fresh as what <c>WATCH</c> saw, and so is atomic. After a stale reply, <c>EXEC</c> would
+    /// still find the watched version, and store a result that the client computed from an older version.
     /// </summary>
     public bool IsStrict { get; init; }
 
@@ -66,14 +66,15 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
     /// <summary>True if the job may change keys, and has no command that only reads.</summary>
     public bool OnlyWrites => Summed is { IsWrite: true, HasRead: false };
 
-    /// <summary>True if the job needs strict quorums, and the one owner that all such jobs go to.</summary>
+    /// <summary>True if the job needs strict quorums, and must run at its slot's leader.</summary>
     public bool IsAtomic => Summed.IsAtomic;
 
     /// <summary>True if the job runs only under a ballot, even if it has no <see cref="Order"/>.</summary>
     public bool NeedsBallot => IsAtomic && (IsWrite || IsScriptOrTransaction);
 
     /// <summary>
-    /// True if the job is voted on where that is possible, also just to be stored whole or to read its keys at one moment.
+    /// True if the owners should vote on the job when they can, even if only so that its writes are stored together, or its keys are read
+    /// at one moment.
     /// </summary>
     public bool WantsVote => IsOrdered || NeedsBallot || (IsTransaction ? Summed.HasSeveralKeys : IsScriptOrTransaction);
 
@@ -136,7 +137,7 @@ internal sealed record Job(IReadOnlyList<WordList> Commands)
         }
     }
 
-    /// <summary>Returns a job that has an empty proposal chosen in its slot, so that no earlier vote stays open.</summary>
+    /// <summary>Returns a job that makes its slot's owners choose an empty proposal, so that no earlier vote stays undecided.</summary>
     public static Job Recovery() => new([]) { IsTransaction = true, IsStrict = true };
 
     /// <summary>Returns the command that a request of a job asks for.</summary>

@@ -12,7 +12,7 @@ internal sealed record JobBatch(Job[] Jobs, bool IsToFallback)
     public const int SlotsMax = 256;
 
     /// <summary>
-    /// True if jobs of many slots share one proposal and one receipt (docs/protocols/rounds.md). The leader skips those that would wait.
+    /// True if jobs of many slots share one proposal and one receipt (docs/protocols/rounds.md). The leader skips the jobs that would wait.
     /// </summary>
     public bool IsShared { get; init; }
 
@@ -22,7 +22,9 @@ internal sealed record JobBatch(Job[] Jobs, bool IsToFallback)
     /// <inheritdoc cref="Requests.LeaderChoice.IsInRegion"/>
     public bool IsInRegion { get; init; }
 
-    /// <summary>True if no owner with room was found, so that a full one runs the jobs, as far as they only remove.</summary>
+    /// <summary>
+    /// True if no owner with free space was found, so that an owner with a full disk runs the jobs that only remove data.
+    /// </summary>
     public bool IsLastResort { get; init; }
 
     /// <summary>True if the jobs that <see cref="Job.MayBeStale"/> are to be answered even without a quorum.</summary>

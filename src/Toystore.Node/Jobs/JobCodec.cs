@@ -13,7 +13,7 @@ namespace Toystore.Node.Jobs;
 /// </summary>
 internal static class JobCodec
 {
-    /// <summary>The length from which on jobs or replies do not fit into a frame, in bytes.</summary>
+    /// <summary>The size limit for the jobs or replies in one frame, in bytes.</summary>
     public const int BytesMax = 100 << 20;
 
     private const int BytesBesideWords = 64; // of a usual batch
@@ -41,7 +41,7 @@ internal static class JobCodec
     /// </summary>
     public static readonly PeerReply.Failed Unreadable = new("the jobs cannot be read by this release");
 
-    // The causes that the first word of an error stands for, unless its sentence says more.
+    // The causes that are recognized by an error's first word, unless the rest of its text is more specific.
     private static readonly ErrorCause[] CausesOfWords =
     [
         ErrorCause.Unavailable,
@@ -74,7 +74,7 @@ internal static class JobCodec
         Alone,
     }
 
-    /// <summary>Encodes jobs. <paramref name="digests"/>: those that take the place of scripts (<see cref="ScriptDigests"/>).</summary>
+    /// <summary>Encodes jobs. <paramref name="digests"/>: sent instead of script sources (<see cref="ScriptDigests"/>).</summary>
     public static ReadOnlyMemory<byte> Encode(JobBatch batch, Dictionary<WordList, string>? digests = null)
     {
         var saved = digests?.Sum(static each => each.Key[1].Length - each.Value.Length) ?? 0;
@@ -104,7 +104,7 @@ internal static class JobCodec
         return bytes.WrittenMemory;
     }
 
-    /// <summary>Decodes jobs, as slices of the bytes; null if these are unsound, or name an unknown command or script.</summary>
+    /// <summary>Decodes jobs, as slices of the bytes; null if the bytes are malformed, or name an unknown command or script.</summary>
     public static JobBatch? DecodeJobs(ReadOnlyMemory<byte> bytes, ScriptDigests? scripts = null)
     {
         var from = new ByteReader(bytes);
@@ -135,7 +135,7 @@ internal static class JobCodec
             : null;
     }
 
-    /// <summary>Encodes replies. An error stands for one that is too large by itself; a round gives no others.</summary>
+    /// <summary>Encodes replies. A reply that is too large by itself becomes an error; a round limits the total of the rest.</summary>
     public static ReadOnlyMemory<byte> Encode(IReadOnlyList<Reply> replies)
     {
         var size = SizeBound(replies, each: 0);
@@ -156,7 +156,7 @@ internal static class JobCodec
         return bytes.WrittenMemory;
     }
 
-    /// <summary>Decodes replies, whose strings are slices of the bytes; null if these are unsound.</summary>
+    /// <summary>Decodes replies, whose strings are slices of the bytes; null if the bytes are malformed.</summary>
     public static Reply[]? DecodeReplies(ReadOnlyMemory<byte> bytes)
     {
         var from = new ByteReader(bytes);
@@ -303,13 +303,15 @@ internal static class JobCodec
             from.Require(words.Length > 0 && (scripts?.TryResolve(words) ?? true) && commands[index].Command?.Takes(words.Length) == true);
         }
 
-        var watched = from.Count(bytesEach: 11) is > 0 and var watches ? new (Key, long)[watches] : [];
+        var watchedCount = from.Count(bytesEach: 11);
+        var watched = watchedCount > 0 ? new (Key, long)[watchedCount] : [];
         for (var index = 0; index < watched.Length; index++)
         {
             watched[index] = (from.Key(), (long)from.U64());
         }
 
-        var foreign = from.Count(bytesEach: 4) is > 0 and var copies ? new (Key, Reply)[copies] : [];
+        var foreignCount = from.Count(bytesEach: 4);
+        var foreign = foreignCount > 0 ? new (Key, Reply)[foreignCount] : [];
         for (var index = 0; index < foreign.Length; index++)
         {
             foreign[index] = (from.Key(), ReadReply(ref from, depth: 0));
@@ -434,7 +436,7 @@ internal static class JobCodec
             Tag.Verbatim => new Reply.Verbatim(Encoding.UTF8.GetString(ReadBytes(ref from).Span)),
             Tag.Again => Reply.SendAgain.Instance,
             Tag.Alone => Reply.SendAlone.Instance,
-            var tag => Joined(tag, ReadReplies(ref from, depth)) ?? Fail(ref from),
+            var tag => CompositeOf(tag, ReadReplies(ref from, depth)) ?? Fail(ref from),
         };
 
     // Errors travel as text, so their causes are parsed here. An error inside an array is a result, and has no cause.
@@ -450,7 +452,8 @@ internal static class JobCodec
 
     private static ErrorCause? CauseOf(Reply.Error error)
     {
-        // An error that a script has raised ends with the script's digest and line. One that it has returned looks like any other.
+        // An error that a script has raised ends with the script's digest and line. An error that a script has returned looks like any
+        // other error.
         if (error.Text.Contains(" script: ", StringComparison.Ordinal))
         {
             return null;
@@ -471,7 +474,7 @@ internal static class JobCodec
     private static bool IsAboutMemory(string detail) =>
         detail.StartsWith("A collection ", StringComparison.Ordinal) || detail.StartsWith("A transaction ", StringComparison.Ordinal);
 
-    private static Reply? Joined(Tag tag, Reply[] items) =>
+    private static Reply? CompositeOf(Tag tag, Reply[] items) =>
         tag switch
         {
             Tag.Array => new Reply.Array(items),

@@ -1,8 +1,8 @@
 namespace Toystore.Node.Jobs;
 
 /// <summary>
-/// The part that a job takes in the one order of commands. Its sender decides, and sends the decision along. So the sender and the leader
-/// agree on what a receipt covers, even while the cluster's settings change.
+/// The extent to which a job is ordered with all other commands. Its sender decides, and sends the decision along. So the sender and the
+/// leader agree on what a receipt covers, even while the cluster's settings change.
 /// </summary>
 internal enum JobOrder : byte
 {

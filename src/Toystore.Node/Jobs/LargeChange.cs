@@ -7,7 +7,7 @@ namespace Toystore.Node.Jobs;
 /// the commit may take far longer than the sender waits. So the leader undoes the job and replies <see cref="NeedsTime"/>, and the sender
 /// sends it again by itself, with <see cref="Timeout"/>.
 /// </summary>
-/// <remarks>A long timeout for every job would let a leader that has hung run old jobs whose clients have long gone on.</remarks>
+/// <remarks>A long timeout for every job would let a leader that wakes from a hang run old jobs whose clients gave up long ago.</remarks>
 internal static class LargeChange
 {
     private const int RecordsMin = 5000;
@@ -28,7 +28,7 @@ internal static class LargeChange
     {
         var records = RecordsOf(keys, firstChange);
 
-        // A request that brings its elements along has got time for its length.
+        // A request that lists the changed elements itself is exempt: its timeout has already grown with its length.
         return records >= RecordsMin && records > 2L * job.Commands.Sum(static request => request.Count) && !HasTime(deadline, time);
     }
 

@@ -19,13 +19,15 @@ internal sealed record Receipt(Key Key, long Number)
     /// <summary>The slot of the record.</summary>
     public Slot Slot => Slot.Of(Key);
 
-    /// <summary>True if a sender could have made it.</summary>
+    /// <summary>True if the key and the number are valid for a receipt.</summary>
     public bool IsSound => IsKey(Key) && Number > 0 && Number < NumberOf(DateTimeOffset.MaxValue - (3 * ValidFor));
 
     /// <summary>The expiry of the record: long after any leader has ceased to take the batch, whatever the skew of their clocks.</summary>
     public DateTimeOffset ExpiresAt => SentAt + (2 * ValidFor);
 
-    /// <summary>The only reply to a batch that <see cref="IsTooOld"/>. No job has it, since none may use the key.</summary>
+    /// <summary>
+    /// The only reply to a batch that <see cref="IsTooOld"/>. No job can produce this reply, since none may use the receipt's key.
+    /// </summary>
     public Reply TooOld => new Reply.Needs([Key]);
 
     private DateTimeOffset SentAt => DateTimeOffset.UnixEpoch.AddTicks(Number * TimeSpan.TicksPerMicrosecond);
@@ -45,7 +47,9 @@ internal sealed record Receipt(Key Key, long Number)
     /// <summary>Returns the number that stands for a moment.</summary>
     public static long NumberOf(DateTimeOffset moment) => (moment - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 
-    /// <summary>Returns the job that asks for the receipt of its batch. The leader makes the batch void unless it has run.</summary>
+    /// <summary>
+    /// Returns the job that asks for the receipt of its batch. If the batch has not run yet, the leader ensures that it never will.
+    /// </summary>
     public static Job ToAsk() => new([Words.Of(NodeCommands.Receipt).Kept()]) { IsStrict = true };
 
     /// <summary>True if the record that would stop the batch may have expired.</summary>

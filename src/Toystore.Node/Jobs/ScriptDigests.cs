@@ -7,7 +7,7 @@ using Toystore.Node.Publishing;
 namespace Toystore.Node.Jobs;
 
 /// <summary>
-/// Lets a script travel to its leader by digest, once that has been sent the source (docs/protocols/rounds.md). Safe to call from any
+/// Lets a script travel to its leader by digest, once the leader has been sent the source (docs/protocols/rounds.md). Safe to call from any
 /// thread.
 /// </summary>
 /// <remarks>
@@ -54,7 +54,7 @@ internal sealed class ScriptDigests
 
     /// <summary>
     /// Takes the words of a request that has arrived: keeps its source, or puts the source in place of its digest. Returns false if this
-    /// node lacks that.
+    /// node lacks the source of a digest.
     /// </summary>
     public bool TryResolve(ReadOnlyMemory<byte>[] words)
     {

@@ -2,7 +2,7 @@ using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Requests;
 
-/// <summary>The words for a forwarded request that has got no answer.</summary>
+/// <summary>Describes why a forwarded request got no answer.</summary>
 internal static class FailedCalls
 {
     /// <summary>Returns the reason, to follow the node's name.</summary>

@@ -5,7 +5,10 @@ using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Requests;
 
-/// <summary>This node as a leader, as far as <see cref="Router"/> needs it. Its rounds use this layer, so it is in a later one.</summary>
+/// <summary>
+/// The operations of this node as a leader that <see cref="Router"/> needs. The implementation is in a higher layer, because its rounds use
+/// this one.
+/// </summary>
 internal interface ILeader
 {
     /// <summary>Runs a conditional write or an update, or names the node that has to.</summary>

@@ -25,7 +25,8 @@ internal sealed class ReadRouter(
 )
 {
     /// <summary>
-    /// The part of its timeout for which a read waits for a quorum if it may do without one. Silent owners would take all of it.
+    /// The fraction of its timeout that a read waits for a quorum, if it accepts a stale answer. The rest is kept for the stale read, since
+    /// silent owners would use up the whole timeout.
     /// </summary>
     public const double QuorumShare = 0.75;
 
@@ -41,7 +42,7 @@ internal sealed class ReadRouter(
     }
 
     /// <summary>
-    /// Reads here if this node is an owner, also of a slot that is only moving to it or away from it. Otherwise forwards.
+    /// Coordinates the read here if this node owns the slot in any stage of a move. Otherwise forwards the read to an owner.
     /// </summary>
     public ValueTask<ReadOutcome> ReadAsync(
         ClusterSnapshot snapshot,

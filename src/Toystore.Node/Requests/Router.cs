@@ -27,7 +27,8 @@ internal sealed class Router(
     KeyLister lister
 ) : IToystore
 {
-    // Further conditional writes of a slot queue at its leader, so that one slot cannot fill the WorkWindow.
+    // The most conditional writes of one slot that take a place in the WorkWindow. Any beyond this number bypass the window and queue at
+    // the slot's leader, so that one slot cannot fill the window.
     private const int PlacesOfSlotMax = 4;
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
@@ -38,7 +39,7 @@ internal sealed class Router(
     private static readonly ListOptions DefaultList = new();
     private readonly int[] _windowedWrites = new int[Slot.Count]; // the conditional writes under way, by slot
     private int _underway;
-    private int _localUnderway; // apart, so that requests which wait for distant voters cannot use up the limit
+    private int _localUnderway; // requests for region-local keys; those that wait for distant voters cannot use up their limit
 
     /// <inheritdoc/>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
@@ -70,13 +71,25 @@ internal sealed class Router(
             var timeout = options.Timeout ?? limits.TimeoutOf(replica.Large.BytesOf(key));
             var acceptsStale = reach.AcceptsStale(options);
             var deadline = Deadline.After(acceptsStale ? timeout * ReadRouter.QuorumShare : timeout, time);
-            var outcome =
-                serving.Doubt is { } doubt
-                    ? new ReadOutcome.Unavailable(options.R ?? current.Now.Topology.Quorums.Reads, 0, doubt) { IsTransient = true }
-                : acceptsStale && reach.SkipsVoters(snapshot, Slot.Of(key))
-                    ? await readRouter.ReadThroughVoterAsync(snapshot, key, options, deadline, cancellationToken)
-                : options.IsOrdered ? await readRouter.ReadInOrderAsync(snapshot, key, options, deadline, cancellationToken)
-                : await readRouter.ReadAsync(snapshot, key, options, deadline, cancellationToken);
+            ReadOutcome outcome;
+            if (serving.Doubt is { } whyNotServing)
+            {
+                var needed = options.R ?? current.Now.Topology.Quorums.Reads;
+                outcome = new ReadOutcome.Unavailable(needed, 0, whyNotServing) { IsTransient = true };
+            }
+            else if (acceptsStale && reach.SkipsVoters(snapshot, Slot.Of(key)))
+            {
+                outcome = await readRouter.ReadThroughVoterAsync(snapshot, key, options, deadline, cancellationToken);
+            }
+            else if (options.IsOrdered)
+            {
+                outcome = await readRouter.ReadInOrderAsync(snapshot, key, options, deadline, cancellationToken);
+            }
+            else
+            {
+                outcome = await readRouter.ReadAsync(snapshot, key, options, deadline, cancellationToken);
+            }
+
             if (serving.Doubt is null && reach.MayFallBack(key, outcome))
             {
                 var end = Deadline.After(timeout - time.GetElapsedTime(began), time);
@@ -87,9 +100,9 @@ internal sealed class Router(
             cancellationToken.ThrowIfCancellationRequested();
             return request.End(isLocal ? outcome with { IsLocal = new(true) } : outcome);
         }
-        catch (Exception mistake)
+        catch (Exception exception)
         {
-            request.End(mistake);
+            request.End(exception);
             throw;
         }
         finally
@@ -143,8 +156,8 @@ internal sealed class Router(
 
         try
         {
-            var outcome = serving.Doubt is { } doubt
-                ? new ListOutcome.Unavailable(doubt) { IsTransient = true }
+            var outcome = serving.Doubt is { } whyNotServing
+                ? new ListOutcome.Unavailable(whyNotServing) { IsTransient = true }
                 : await lister.ListAsync(
                     current.Now,
                     options,
@@ -154,9 +167,9 @@ internal sealed class Router(
                 );
             return request.End(outcome);
         }
-        catch (Exception mistake)
+        catch (Exception exception)
         {
-            request.End(mistake);
+            request.End(exception);
             throw;
         }
         finally
@@ -206,13 +219,13 @@ internal sealed class Router(
             );
         }
 
-        // A caller that names a timeout wants its answer by then.
-        var windowed = options is { DependsOnValue: true, Timeout: null } && !isLocal ? Slot.Of(key) : default(Slot?);
+        // A write with an explicit timeout bypasses the window, because the wait for a place would come on top of that timeout.
+        var windowedSlot = options is { DependsOnValue: true, Timeout: null } && !isLocal ? Slot.Of(key) : default(Slot?);
         var place = default(WorkWindow.Place);
         var hasSucceeded = false;
         try
         {
-            if (windowed is { } slot && Interlocked.Increment(ref _windowedWrites[slot.Index]) <= PlacesOfSlotMax)
+            if (windowedSlot is { } slot && Interlocked.Increment(ref _windowedWrites[slot.Index]) <= PlacesOfSlotMax)
             {
                 place = await window.EnterAsync(WorkWindow.LaneOf(current.Now, slot));
                 if (!place.IsGranted)
@@ -222,8 +235,8 @@ internal sealed class Router(
             }
 
             var deadline = Deadline.After(options.Timeout ?? limits.TimeoutOf(bytes), time);
-            var attempt = serving.Doubt is { } doubt
-                ? Refusals.Transient(doubt)
+            var attempt = serving.Doubt is { } whyNotServing
+                ? Refusals.Transient(whyNotServing)
                 : await writeRouter.RouteWriteAsync(new RoutedWrite(current.Now.For(key), Slot.Of(key), key, value, options, deadline));
             while (attempt.StartsAgain)
             {
@@ -236,14 +249,14 @@ internal sealed class Router(
             hasSucceeded = attempt.Outcome is not (WriteOutcome.NotDone or WriteOutcome.Unknown);
             return request.End(attempt.Outcome);
         }
-        catch (Exception mistake)
+        catch (Exception exception)
         {
-            request.End(mistake);
+            request.End(exception);
             throw;
         }
         finally
         {
-            if (windowed is { } slot)
+            if (windowedSlot is { } slot)
             {
                 Interlocked.Decrement(ref _windowedWrites[slot.Index]);
             }
@@ -253,7 +266,10 @@ internal sealed class Router(
         }
     }
 
-    /// <summary>Counts a request as under way until <see cref="Leave"/>. False if too many are.</summary>
+    /// <summary>
+    /// Counts a request as under way until <see cref="Leave"/>. Returns false at the limit. <paramref name="isLocal"/>: true for a key that
+    /// is local to this node's region.
+    /// </summary>
     public bool TryEnter(bool isLocal = false)
     {
         if (Interlocked.Increment(ref CounterOf(isLocal)) <= limits.RequestsMax)

@@ -25,7 +25,7 @@ internal sealed partial class WriteRouter
         return await ForwardWriteAsync(write, refused);
     }
 
-    // A Redis client's write of a held key becomes a job instead, which its caller runs.
+    // Sends a write to the leader, because a round holds its key. Redis writes do not come here: their caller runs them as jobs.
     private async ValueTask<WriteAttempt> WriteHeldAsync(RoutedWrite write)
     {
         write = write with { Snapshot = current.Now };
@@ -48,7 +48,7 @@ internal sealed partial class WriteRouter
             return deadline.HasPassed(time) ? attempt : WriteAttempt.StartAgain;
         }
 
-        // The leader may have used up the time on finding that the owners are away.
+        // Fall back. The default timeout starts anew, since the leader may have spent it on finding that the owners are away.
         counters.CountFallback();
         if (options.Timeout is null)
         {

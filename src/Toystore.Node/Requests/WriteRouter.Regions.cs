@@ -19,7 +19,8 @@ internal sealed partial class WriteRouter
     private async ValueTask<WriteAttempt> WriteThroughVoterOrInRegionAsync(RoutedWrite write)
     {
         var (snapshot, slot, _, _, options, _) = write;
-        foreach (var voter in options.Order == WriteOrder.None ? [] : reach.RelayVoters(snapshot, slot))
+        var voters = options.Order == WriteOrder.None ? [] : reach.RelayVoters(snapshot, slot);
+        foreach (var voter in voters)
         {
             var strict = options with { Sloppy = false, Order = WriteOrder.Required };
             var (attempt, _) = await AskToWriteAsync(voter, write with { Options = strict });
@@ -38,7 +39,7 @@ internal sealed partial class WriteRouter
         return AsSloppy(await WriteAtOwnerAsync(write with { Snapshot = write.Snapshot.Fallback }));
     }
 
-    // The atomic operation may have used up its time on finding that the owners are away.
+    // Starts a new timeout, since the atomic operation may have spent the first one on finding that the owners are away.
     private async ValueTask<WriteAttempt> AddToShareAsync(ClusterSnapshot snapshot, Slot slot, Key key, WriteOptions options)
     {
         var deadline = Deadline.After(options.Timeout ?? limits.Timeout, time);

@@ -32,7 +32,7 @@ internal sealed partial class WriteRouter(
     /// <summary>This node as a leader. To be set before the first request.</summary>
     public ILeader Leader { get; set; } = null!;
 
-    /// <summary>Has a write carried out, by the leader of its slot if it depends on the value.</summary>
+    /// <summary>Routes a write to an owner, or to the slot's leader if the write depends on the current value.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<WriteAttempt> RouteWriteAsync(RoutedWrite write)
     {
@@ -56,7 +56,7 @@ internal sealed partial class WriteRouter(
             var lacksMajority =
                 atomic.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } refused
                 && (!refused.IsTransient || reach.LacksMajority(snapshot, slot));
-            return lacksMajority && MayCount(snapshot, key, options) ? await AddToShareAsync(snapshot, slot, key, options) : atomic;
+            return lacksMajority && MayAddToShare(snapshot, key, options) ? await AddToShareAsync(snapshot, slot, key, options) : atomic;
         }
 
         if (reach.SkipsVoters(snapshot, slot) && MayWriteInRegion(snapshot, slot, options))
@@ -96,7 +96,8 @@ internal sealed partial class WriteRouter(
         return await ForwardInOrderAsync(write, refused);
     }
 
-    private static bool MayCount(ClusterSnapshot snapshot, Key key, WriteOptions options) =>
+    // True for an increment of a counter that merges. Without a majority, it can be added to this node's own share of the counter.
+    private static bool MayAddToShare(ClusterSnapshot snapshot, Key key, WriteOptions options) =>
         options is { Update: Update.Add or Update.AddFraction, Precondition: null, Sloppy: not false }
         && snapshot.Topology.Policies.For(key) == ConflictPolicy.Counters;
 
@@ -226,7 +227,7 @@ internal sealed partial class WriteRouter(
                 return OutcomeOf(reply, leader, options.W ?? snapshot.Ring.QuorumsOf(slot).Writes);
             }
 
-            // The owners have left the slot to each other, until their next survey.
+            // Every owner has resigned in favour of the others. That ends with their next survey, so wait and start again.
             if (choice.IsLastResort && IsResignation(reply) && deadline.Remaining(time) > 2 * UntilNextLeader)
             {
                 await Task.Delay(UntilNextLeader, time);

@@ -11,18 +11,18 @@ using Toystore.Storage;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// Counts the keys of the cluster without listing them. Owners report the number of keys of each slot and the root of its tree. If R owners
-/// have the same root, they hold the same, and the count is exact. If not, writes are on their way: these slots are asked for again, and if
-/// that does not help, the count is wrong by no more than these writes. A tree does not tell local keys from global ones, so with
-/// local keys the voters and this node's region have to agree in the same way (regions.md, rule 15).
+/// Counts the keys of the cluster without listing them. Owners report the number of keys of each slot and the root of its Merkle tree. If R
+/// owners have the same root, they hold the same keys, and the count is exact. If not, writes are on their way: these slots are asked for
+/// again, and if that does not help, the count is wrong by no more than these writes. A tree does not tell local keys from global ones, so
+/// with local keys the voters and this node's region have to agree in the same way (regions.md, rule 15).
 /// </summary>
 internal sealed class KeyCounter(CurrentCluster current, IStore store, IPeers peers, TimeProvider time, KnownSlots known)
 {
     /// <summary>The time to wait for members that do not answer, if the others are enough.</summary>
     public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(1);
 
-    private const int LooksMax = 5;
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(5);
+    private const int PollsMax = 5;
+    private static readonly TimeSpan BetweenPolls = TimeSpan.FromMilliseconds(5);
 
     /// <summary>Counts this node's keys in some slots, as the answer to another node.</summary>
     public RoundsAnswer.Counted Count(RoundsRequest.CountKeys request)
@@ -63,7 +63,7 @@ internal sealed class KeyCounter(CurrentCluster current, IStore store, IPeers pe
             deadline = timeout;
         }
 
-        for (var look = 1; ; look++)
+        for (var poll = 1; ; poll++)
         {
             var cluster = current.Now;
             var views = cluster.ViewsOf(prefix: default);
@@ -78,7 +78,7 @@ internal sealed class KeyCounter(CurrentCluster current, IStore store, IPeers pe
 
             // Polling another region takes so long that the deadline could cut off the next poll.
             var isShortOfTime = cluster.Region is not null && deadline.Remaining(time) < 2 * time.GetElapsedTime(began);
-            var isLast = look == LooksMax || deadline.HasPassed(time) || isShortOfTime;
+            var isLast = poll == PollsMax || deadline.HasPassed(time) || isShortOfTime;
             var left = new SlotSet();
             foreach (var slot in open.Slots())
             {
@@ -103,7 +103,7 @@ internal sealed class KeyCounter(CurrentCluster current, IStore store, IPeers pe
             }
 
             open = left;
-            await Task.Delay(BetweenLooks * look, time, cancellationToken);
+            await Task.Delay(BetweenPolls * poll, time, cancellationToken);
         }
     }
 
@@ -123,7 +123,7 @@ internal sealed class KeyCounter(CurrentCluster current, IStore store, IPeers pe
             var (keys, agreeing, answering) = MostAgreed(view.Ring.Owners(slot), answers, slot);
             isAgreed &= agreeing >= needed && (highest is null || highest.Value.Root == keys.Root);
             isAnswered &= answering >= needed;
-            if (!(highest?.Keys >= keys.Keys))
+            if (highest is null || highest.Value.Keys < keys.Keys)
             {
                 highest = keys;
             }
@@ -134,7 +134,8 @@ internal sealed class KeyCounter(CurrentCluster current, IStore store, IPeers pe
 
     private static void Add(DatabaseCount[] total, SlotCount slot)
     {
-        foreach (var count in slot.Databases ?? (slot.Keys == 0 ? [] : [new DatabaseCount(0, slot.Keys, 0, 0)]))
+        var counts = slot.Databases ?? (slot.Keys == 0 ? [] : [new DatabaseCount(0, slot.Keys, 0, 0)]);
+        foreach (var count in counts)
         {
             total[count.Database] = total[count.Database].Plus(count);
         }
@@ -175,18 +176,18 @@ internal sealed class KeyCounter(CurrentCluster current, IStore store, IPeers pe
         Slot slot
     )
     {
-        var said = new SlotCount[owners.Length];
+        var reported = new SlotCount[owners.Length];
         var heard = 0;
         foreach (var owner in owners)
         {
-            heard += answers.TryGetValue(owner, out var answer) && answer.TryGet(slot, out said[heard]) ? 1 : 0;
+            heard += answers.TryGetValue(owner, out var answer) && answer.TryGet(slot, out reported[heard]) ? 1 : 0;
         }
 
         var best = (Keys: default(SlotCount), Agreeing: 0);
-        foreach (var one in said.AsSpan(0, heard))
+        foreach (var one in reported.AsSpan(0, heard))
         {
             var same = 0;
-            foreach (var other in said.AsSpan(0, heard))
+            foreach (var other in reported.AsSpan(0, heard))
             {
                 same += other.Root == one.Root ? 1 : 0;
             }
@@ -207,12 +208,12 @@ internal sealed class KeyCounter(CurrentCluster current, IStore store, IPeers pe
         private readonly IReadOnlyList<SlotCount> _counts;
         private readonly SlotSet _slots;
 
-        public Answer(RoundsAnswer.Counted said)
+        public Answer(RoundsAnswer.Counted reported)
         {
-            _slots = said.Slots;
-            _counts = said.Counts;
+            _slots = reported.Slots;
+            _counts = reported.Counts;
             var next = 0;
-            foreach (var slot in said.Holding.Slots())
+            foreach (var slot in reported.Holding.Slots())
             {
                 _places[slot.Index] = ++next;
             }

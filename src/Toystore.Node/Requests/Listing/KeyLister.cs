@@ -220,7 +220,7 @@ internal sealed class KeyLister(
                 );
             }
 
-            var answered = Answering(cluster, pages, slot);
+            var answered = CountAnswering(cluster, pages, slot);
             if (answered < needed)
             {
                 return new ListOutcome.Unavailable(
@@ -253,9 +253,9 @@ internal sealed class KeyLister(
             var reads = Array.ConvertAll(some, named =>
             {
                 var view = cluster.For(named.Held.Key);
-                var enough = Enough(view, pages, Slot.Of(named.Held.Key), options.R);
+                var enough = OwnersToConfirm(view, pages, Slot.Of(named.Held.Key), options.R);
                 return (named.Held.Unknowing || named.Owners < enough) && MayShow(named.Held)
-                    ? IsThereAsync(
+                    ? ExistsAsync(
                             view,
                             pages,
                             named.Held.Key,
@@ -271,7 +271,7 @@ internal sealed class KeyLister(
                 var held = some[i].Held;
                 if (hidden is { } first && !path.Joins(first, held.Key))
                 {
-                    return (visible, first); // the owners have held back what follows it in its group
+                    return (visible, first); // the owners have not sent the rest of its group, so the next page continues there
                 }
 
                 if (visible.Count > 0 && path.Joins(visible[^1].Key, held.Key))
@@ -310,15 +310,15 @@ internal sealed class KeyLister(
     // Returns the number of owners that must list a key for it to count as existing. A key with fewer is read with this number as R. It is
     // normally R, but all owners that answered if R + W <= N, because R of them may have missed a delete. The same goes while
     // one of them is unverified.
-    private int Enough(ClusterSnapshot cluster, Dictionary<NodeId, PeerReply.Keys> pages, Slot slot, int? r)
+    private int OwnersToConfirm(ClusterSnapshot cluster, Dictionary<NodeId, PeerReply.Keys> pages, Slot slot, int? r)
     {
         var quorums = cluster.Ring.QuorumsOf(slot);
         quorums = quorums with { Reads = r ?? quorums.Reads };
         var areVerified = !diskCheck.IsUnverified && !pages.Values.Any(static page => page.IsUnverified);
-        return quorums.Overlap && areVerified ? quorums.Reads : Answering(cluster, pages, slot);
+        return quorums.Overlap && areVerified ? quorums.Reads : CountAnswering(cluster, pages, slot);
     }
 
-    private static int Answering(ClusterSnapshot cluster, Dictionary<NodeId, PeerReply.Keys> pages, Slot slot)
+    private static int CountAnswering(ClusterSnapshot cluster, Dictionary<NodeId, PeerReply.Keys> pages, Slot slot)
     {
         var answering = 0;
         foreach (var owner in cluster.Ring.Owners(slot))
@@ -366,7 +366,7 @@ internal sealed class KeyLister(
 
     // Checks with a quorum read whether a key exists. The read asks the other owners and also repairs a garbled record. An owner that has
     // not answered the listing is the last to be sent the read: it may take all the time. Null if the read cannot tell either.
-    private async ValueTask<bool?> IsThereAsync(
+    private async ValueTask<bool?> ExistsAsync(
         ClusterSnapshot cluster,
         Dictionary<NodeId, PeerReply.Keys> pages,
         Key key,

@@ -46,7 +46,7 @@ internal sealed class KeyScanner(CurrentCluster current, IStore store, Replica r
         CancellationToken cancellationToken
     )
     {
-        if (!KnowsWhatItAnswers(cluster.Whole, (request as PeerRequest.ScanKeys)?.First ?? default))
+        if (!KnowsReadableSlots(cluster.Whole, (request as PeerRequest.ScanKeys)?.First ?? default))
         {
             return new PeerReply.Failed("it may have lost some of its keys, and other owners have not refilled it yet");
         }
@@ -98,7 +98,7 @@ internal sealed class KeyScanner(CurrentCluster current, IStore store, Replica r
                 page.See,
                 cancellationToken
             );
-            HaveRepaired(page);
+            RequestRepairs(page);
             if (page.IsFull)
             {
                 return PeerReply.Keys.UpTo(page.Found, page.Found[^1].Key);
@@ -158,7 +158,7 @@ internal sealed class KeyScanner(CurrentCluster current, IStore store, Replica r
         foreach (var some in wanted.Chunk(NamesAtOnce))
         {
             await store.ShowKeysAsync(some.TakeWhile(_ => !page.IsFull), page.See, cancellationToken);
-            HaveRepaired(page);
+            RequestRepairs(page);
             if (page.IsFull)
             {
                 return PeerReply.Keys.UpTo(page.Found, page.Found[^1].Key);
@@ -193,7 +193,7 @@ internal sealed class KeyScanner(CurrentCluster current, IStore store, Replica r
             }
 
             await store.ShowKeysAsync(names.TakeWhile(_ => !page.IsFull).Where(name => !IsShown(name)), page.See, cancellationToken);
-            HaveRepaired(page);
+            RequestRepairs(page);
             if (page.IsFull)
             {
                 return PeerReply.Keys.UpTo(page.Found, page.Found[^1].Key);
@@ -223,14 +223,15 @@ internal sealed class KeyScanner(CurrentCluster current, IStore store, Replica r
         bool IsShown(Key name) => page.Found.Count > 0 && groups.Joins(page.Found[^1].Key, name);
     }
 
-    private void HaveRepaired(Page page)
+    private void RequestRepairs(Page page)
     {
         page.Garbled.ForEach(record => replica.Decode(record)); // requests their repair
         page.Garbled.Clear();
     }
 
-    // A slot that is still moving to this node is unknown, and nobody relies on this node for it yet.
-    private bool KnowsWhatItAnswers(ClusterSnapshot cluster, Slot first)
+    // True if this node has lost no data of the slots, from `first` on, whose reads it answers. A slot that is still moving to this node
+    // does not count, since nobody relies on this node for it yet.
+    private bool KnowsReadableSlots(ClusterSnapshot cluster, Slot first)
     {
         if (replica.Known is not { } known || known.KnowsFrom(first))
         {
@@ -263,7 +264,8 @@ internal sealed class KeyScanner(CurrentCluster current, IStore store, Replica r
 
         public void See(in StorePlace place, ReadOnlySpan<byte> name, ReadOnlySpan<byte> bytes)
         {
-            // The records of elements are listed only for an owner that asks for them by their mark, to find its damaged ones.
+            // The records of elements are listed only if the prefix asks for them, as that of an owner that looks for its damaged records
+            // does.
             if (
                 !IsFull
                 && name.StartsWith(Prefix.Span)

@@ -3,7 +3,7 @@ using Toystore.Core.Placement;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// The slots in which this node's copies are far behind, typically because it has been away. It leaves them to their other owners
+/// The slots in which this node's copies are far behind, typically because it has been away. It lets their other owners lead them
 /// meanwhile: as their leader it would have to repair each collection before the next command. Safe to call from any thread.
 /// </summary>
 internal sealed class CatchUp(TimeProvider time)

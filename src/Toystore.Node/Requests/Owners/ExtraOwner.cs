@@ -6,14 +6,15 @@ using Toystore.Tasks;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// The wait for one owner beyond a quorum that includes an unverified one (docs/protocols/restarts.md, rules 2 and 4). If one disk has
-/// lost a write, the others are then still a quorum.
+/// Makes a request wait for one more owner if its quorum includes an <em>unverified</em> owner: one that has restarted, and has yet to
+/// compare its disk with the others (docs/protocols/restarts.md, rules 2 and 4). If one disk has lost a write, the other answers are then
+/// still a quorum.
 /// </summary>
 internal sealed class ExtraOwner(CurrentCluster current, LeaderCalls leaders, TimeProvider time)
 {
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(1); // as for a silent leader
 
-    /// <summary>Returns the end of the wait, for a step that has so much time left.</summary>
+    /// <summary>Returns the end of the wait, given the time that the step has left.</summary>
     public Deadline Due(TimeSpan left) => Deadline.After(left / 2 < WaitMax ? left / 2 : WaitMax, time);
 
     /// <summary>Returns the positions of the owners that have not answered, and are likely to.</summary>
@@ -31,7 +32,9 @@ internal sealed class ExtraOwner(CurrentCluster current, LeaderCalls leaders, Ti
         return candidates;
     }
 
-    /// <summary>Notes that an owner has let the wait pass. If nothing else has come from it, the next steps do not wait again.</summary>
+    /// <summary>
+    /// Notes that an owner has not answered within the wait. If nothing else has come from it, the next steps do not wait again.
+    /// </summary>
     public void GiveUp(NodeId owner)
     {
         if (owner != current.Now.Self)

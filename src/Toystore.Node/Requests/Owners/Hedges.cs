@@ -3,7 +3,8 @@ using Toystore.Node.Cluster;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// One <see cref="Hedging"/> for each group of owners. Distant voters must not slow that of a region (regions.md, rule 4).
+/// One <see cref="Hedging"/> for each group of owners. The latency of distant voters must not delay the hedges within a region (regions.md,
+/// rule 4).
 /// </summary>
 internal sealed class Hedges(TimeProvider time)
 {

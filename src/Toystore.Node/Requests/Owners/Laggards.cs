@@ -5,15 +5,15 @@ namespace Toystore.Node.Requests;
 
 /// <summary>
 /// Owners that lack data, as far as this node knows: it keeps hints for them, or they recently reported lost data. A read from such an
-/// owner finds that the owners differ, asks again and writes back. So these owners are asked last, and get what they lack without clients
-/// waiting for it.
+/// owner finds that the owners differ, asks again and writes back. So these owners are asked last, and catch up without making clients
+/// wait.
 /// </summary>
 internal sealed class Laggards(HintStore hintStore, TimeProvider time)
 {
     private static readonly TimeSpan Lately = TimeSpan.FromSeconds(5);
 
     private readonly Lock _lock = new(); // guards changes; readers take no lock
-    private (NodeId Owner, long At)[] _unknowing = [];
+    private (NodeId Owner, long At)[] _lossReports = [];
 
     /// <summary>Notes that an owner has reported that it may have lost data.</summary>
     public void SaidUnknowing(NodeId owner)
@@ -23,9 +23,9 @@ internal sealed class Laggards(HintStore hintStore, TimeProvider time)
             if (!IsNoted(owner, Lately / 2))
             {
                 Volatile.Write(
-                    ref _unknowing,
+                    ref _lossReports,
                     [
-                        .. _unknowing.Where(each => each.Owner != owner && time.GetElapsedTime(each.At) < Lately),
+                        .. _lossReports.Where(each => each.Owner != owner && time.GetElapsedTime(each.At) < Lately),
                         (owner, time.GetTimestamp()),
                     ]
                 );
@@ -38,7 +38,7 @@ internal sealed class Laggards(HintStore hintStore, TimeProvider time)
 
     private bool IsNoted(NodeId owner, TimeSpan within)
     {
-        foreach (var (noted, at) in Volatile.Read(ref _unknowing))
+        foreach (var (noted, at) in Volatile.Read(ref _lossReports))
         {
             if (noted == owner)
             {

@@ -16,7 +16,7 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
     private static readonly TimeSpan RelayedPingTimeout = TimeSpan.FromSeconds(1.5); // a relay answers for a silent node before that
 
     private readonly ConcurrentDictionary<NodeId, LeaderWatch> _watches = new();
-    private NodeId[]? _hubs; // by slot; the node that was last said to have borrowed it
+    private NodeId[]? _hubs; // by slot; the hub that was last reported to lead it in place of its usual leader
 
     /// <summary>The routes that bypass this node's broken links; null unless it needs them for some slot's quorum.</summary>
     public Detours? Detours
@@ -42,7 +42,10 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
     public List<NodeId> Others() =>
         [.. cluster.Now.Topology.Members.ToArray().Select(static member => member.Id).Where(id => id != cluster.Now.Self)];
 
-    /// <summary>Returns the hub that was last said to have borrowed a slot; <c>default</c> if there is none.</summary>
+    /// <summary>
+    /// Returns the hub that was last reported to have borrowed a slot, which means that it leads the slot for the time being;
+    /// <c>default</c> if there is none.
+    /// </summary>
     public NodeId HubOf(Slot slot) => _hubs?[slot.Index] ?? default;
 
     /// <summary>Notes the hub that has borrowed a slot; <c>default</c> if none has.</summary>
@@ -99,7 +102,7 @@ internal sealed class LeaderCalls(CurrentCluster cluster, IPeers peers, TimeProv
     /// <summary>Returns true if a node answers through a relay.</summary>
     public async Task<bool> PingThroughAsync(NodeId relay, NodeId node)
     {
-        // Only requests for leaders are relayed, so this asks the node to yield no slots.
+        // Only requests for leaders are relayed, so the ping is a request to yield an empty list of slots.
         var ping = new PeerRequest.Votes(VoteKind.Yield, cluster.Now.Self, []);
         var way = new LeaderChoice { Node = node, Via = relay };
         return await CallAsync(way, cluster.Now.Epoch, ping, Deadline.After(RelayedPingTimeout, time), givesUp: false) is PeerReply.Votes;

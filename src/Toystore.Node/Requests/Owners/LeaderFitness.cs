@@ -16,7 +16,7 @@ namespace Toystore.Node.Requests;
 /// to that node. Safe to call from any thread.
 /// </summary>
 /// <remarks>
-/// Senders remember no refusal. That costs them a round trip for each batch, but they always agree on who leads.
+/// Senders do not remember refusals. That costs them a round trip for each batch, but they always agree on who leads.
 /// </remarks>
 internal sealed class LeaderFitness(IStore store, LeaderCalls leaders, CurrentCluster cluster, ClusterClock time)
 {

@@ -7,7 +7,7 @@ using Toystore.Storage;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// Walks to the node that runs a Redis job or a conditional write. The caller asks the node of <see cref="Choice"/>: itself, or another one
+/// Finds the node that runs a Redis job or a conditional write. The caller asks the node of <see cref="Choice"/>: itself, or another one
 /// with <see cref="CallAsync"/>. Unless the request <see cref="IsOvertakenAsync"/>, it passes the reply to <see cref="GoesOnAfter"/>, until
 /// a node has taken the request or none is left.
 /// </summary>
@@ -35,8 +35,8 @@ internal struct LeaderSearch
     private NodeId _relay; // the node that can reach the chosen one, if this node turns out not to
     private int _redirects;
     private WriteOutcome.NotDone _refusal = NoOwner;
-    private NodeId[] _withoutMajority = []; // the owners that could not have the request voted on
-    private NodeId[] _unable = []; // the owners that have evidence for that, or that have refused for their disks or a stop
+    private NodeId[] _withoutMajority = []; // the owners that found no majority to vote on the request
+    private NodeId[] _unable = []; // the owners that have evidence of a lost majority, have a bad disk, or are stopping
 
     /// <summary>Begins a search. <paramref name="slot"/>: null for jobs that use several slots.</summary>
     public LeaderSearch(LeaderSearchServices services, ClusterSnapshot cluster, Slot? slot, OperationKind kind, Deadline deadline)
@@ -158,8 +158,9 @@ internal struct LeaderSearch
     private readonly bool ShowsNoMajority(Redirect to) =>
         to.Role == LeaderRole.Fallback || (to.Role == LeaderRole.Owner && _withoutMajority.Contains(to.Leader));
 
-    // The hub speaks for all owners, since only it can recover a transaction across slots. So does this node: the owners that
-    // it has missed would not answer a job either, whose outcome would then be unknown.
+    // Skips a node that found no majority. If that node is the hub, all owners are skipped, since only the hub can recover a transaction
+    // across slots. The same goes for this node: the owners that it could not reach would not answer a job either, and the outcome of the
+    // job would then be unknown.
     private void SkipWithoutMajority(bool hasEvidence)
     {
         var asked = Choice;
@@ -227,8 +228,8 @@ internal struct LeaderSearch
         Choice = _deadline.HasPassed(_services.Time) ? default : ChoiceOf(to);
     }
 
-    // The node that a redirect names as the way may be the leader itself, or be behind a cut link too. The node that has sent it has just
-    // heard from that one.
+    // Returns the relay through which to reach the leader of a redirect. The relay that the redirect names may be the leader itself, or be
+    // behind a cut link too. The sender of the redirect is then the relay, since it has just heard from the named one.
     private readonly NodeId RelayOf(Redirect to)
     {
         var asked = Choice.Via == default ? Choice.Node!.Value : Choice.Via;
@@ -267,7 +268,7 @@ internal struct LeaderSearch
         return choice.Node is { } node && _services.Leaders.RelayTo(node) is { } relay ? choice with { Via = relay } : choice;
     }
 
-    // Every owner that might have the request voted on is asked before any fallback.
+    // Every owner that might find a majority for the request is asked before any fallback.
     private readonly LeaderChoice ChooseInSlot(Slot slot)
     {
         var stateOf = _stateOf;

@@ -14,8 +14,9 @@ namespace Toystore.Node.Requests;
 /// </summary>
 /// <remarks>
 /// Anything that arrives from the node proves that it is alive. If nothing does, it is pinged, and after a second it is <em>silent</em>:
-/// new requests go to the next owner, and so do the waiting calls that can be repeated. The others would only get an unknown outcome, so
-/// they wait as long as a failover within two seconds allows. Time in which this process did not run hardly counts.
+/// new requests go to the next owner, and so do the waiting calls that can be repeated. Ending the other calls would leave their outcome
+/// unknown, so they wait until the node counts as <em>hung</em>, which still allows a failover within two seconds. Time in which this
+/// process did not run hardly counts.
 /// </remarks>
 /// <param name="node">The node.</param>
 /// <param name="cluster">The topology.</param>
@@ -40,7 +41,7 @@ internal sealed class LeaderWatch(NodeId node, CurrentCluster cluster, IPeers pe
     private bool _isPinging;
     private long _pingedAt;
     private bool _hasAnswered; // since the last tick
-    private bool _hasAsked; // since the last tick
+    private bool _hasSentRequest; // since the last tick
     private volatile bool _isSilent;
     private volatile bool _isAlerted; // true if the last call is the ping of another member, which alerts the others itself
 
@@ -52,7 +53,7 @@ internal sealed class LeaderWatch(NodeId node, CurrentCluster cluster, IPeers pe
         Volatile.Read(ref _isPinging) && time.GetElapsedTime(Volatile.Read(ref _pingedAt)) > UntilPing + (2 * peers.Health(node).Latency);
 
     /// <summary>Notes that a request has arrived from the node.</summary>
-    public void NoteRequest() => Volatile.Write(ref _hasAsked, true);
+    public void NoteRequest() => Volatile.Write(ref _hasSentRequest, true);
 
     /// <summary>
     /// Notes that the node has not answered a quick question. It counts as busy rather than silent if it has just answered something else.
@@ -118,7 +119,7 @@ internal sealed class LeaderWatch(NodeId node, CurrentCluster cluster, IPeers pe
         var quiet = TimeSpan.Zero; // since the last answer or request
         var hasAlerted = false;
         Volatile.Write(ref _hasAnswered, false);
-        Volatile.Write(ref _hasAsked, false);
+        Volatile.Write(ref _hasSentRequest, false);
         do
         {
             var began = time.GetTimestamp();
@@ -127,10 +128,10 @@ internal sealed class LeaderWatch(NodeId node, CurrentCluster cluster, IPeers pe
             // A late tick means that this process was paused, and the answers may be waiting in its sockets.
             var passed = TimeSpan.FromTicks(Math.Clamp(time.GetElapsedTime(began).Ticks, Tick.Ticks, 2 * Tick.Ticks));
             var hasAnswered = Interlocked.Exchange(ref _hasAnswered, false) || peers.Health(node).LastHeard > began;
-            var hasAsked = Interlocked.Exchange(ref _hasAsked, false);
+            var hasSentRequest = Interlocked.Exchange(ref _hasSentRequest, false);
             hasAlerted &= !hasAnswered;
             unanswered = hasAnswered ? TimeSpan.Zero : unanswered + passed;
-            quiet = hasAnswered || hasAsked ? TimeSpan.Zero : quiet + passed;
+            quiet = hasAnswered || hasSentRequest ? TimeSpan.Zero : quiet + passed;
             if (unanswered >= UntilPing)
             {
                 Ping();

@@ -47,7 +47,7 @@ internal static class Leadership
     }
 
     /// <summary>
-    /// Chooses the <em>hub</em>, which runs the jobs that use several slots: the member of the first rank that is up. If all have refused,
+    /// Chooses the <em>hub</em>, which runs the jobs that use several slots: the best-ranked member that is up. If all have refused,
     /// the one with the best disk is the last resort.
     /// </summary>
     public static LeaderChoice ChooseHub(ClusterSnapshot cluster, Func<NodeId, CandidateState> stateOf)

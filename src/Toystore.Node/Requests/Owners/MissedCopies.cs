@@ -17,8 +17,8 @@ namespace Toystore.Node.Requests;
 /// </summary>
 /// <remarks>
 /// A hint costs more than the write at all owners together. So after <paramref name="promptMax"/> writes in a period, small ones are
-/// buffered for a period (<see cref="BufferedHints"/>). The floors treat a buffered write as a message in flight: it is refused once a mark
-/// has passed it.
+/// buffered for a period (<see cref="BufferedHints"/>). The floors treat a buffered write as a message in flight: it is refused once its
+/// dot is below the receiver's <em>mark</em>, the clock reading up to which a member refuses new writes.
 /// </remarks>
 internal sealed class MissedCopies(
     CurrentCluster current,
@@ -32,7 +32,7 @@ internal sealed class MissedCopies(
 {
     private const int UnderwayMax = 1024;
     private const long BytesMax = 32L << 20;
-    private const long WaitingBytesMax = 16L << 20; // as many again may be on their way to the disk
+    private const long BufferedBytesMax = 16L << 20; // as many again may be on their way to the disk
     private const int KeptAtOnce = 128;
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(500);
 
@@ -42,7 +42,7 @@ internal sealed class MissedCopies(
     private long _bytes;
     private Deadline _period;
     private int _missed; // in that period
-    private BufferedHints? _waiting; // null unless KeepWaitingAsync runs
+    private BufferedHints? _buffered; // null unless FlushBufferedAsync runs
 
     /// <summary>The number of hints being written, and the size of the buffered ones.</summary>
     public QueueReading[] Queues
@@ -54,14 +54,14 @@ internal sealed class MissedCopies(
                 return
                 [
                     new("shares being kept for owners", _underway, UnderwayMax),
-                    new("bytes of shares that wait", _waiting?.Bytes ?? 0, WaitingBytesMax),
+                    new("bytes of shares that wait", _buffered?.Bytes ?? 0, BufferedBytesMax),
                 ];
             }
         }
     }
 
     /// <summary>True if any buffered write has not been stored as a hint yet.</summary>
-    public bool AnyWait => Volatile.Read(ref _waiting) is not null;
+    public bool AnyWait => Volatile.Read(ref _buffered) is not null;
 
     /// <summary>Returns the records of any request to store, each as a request of its own.</summary>
     public static PeerRequest.Store[] StoresOf(PeerRequest request) =>
@@ -84,8 +84,14 @@ internal sealed class MissedCopies(
         bool hasRoom;
         lock (_lock)
         {
-            (_period, _missed) = _period.HasPassed(time) ? (Deadline.After(Period, time), 1) : (_period, _missed + 1);
-            if (_missed > promptMax && bytes <= RecordFormat.SmallBytesMax && TryWait(request, owner))
+            if (_period.HasPassed(time))
+            {
+                _period = Deadline.After(Period, time);
+                _missed = 0;
+            }
+
+            _missed++;
+            if (_missed > promptMax && bytes <= RecordFormat.SmallBytesMax && TryBuffer(request, owner))
             {
                 return;
             }
@@ -113,18 +119,18 @@ internal sealed class MissedCopies(
         cluster.IsMember(owner) && cluster.Whole.Ring.IsOwner(Slot.Of(key), owner);
 
     // Called with the lock held.
-    private bool TryWait(PeerRequest.Store request, NodeId owner)
+    private bool TryBuffer(PeerRequest.Store request, NodeId owner)
     {
-        if (_waiting is null)
+        if (_buffered is null)
         {
-            _waiting = new BufferedHints();
-            _ = KeepWaitingAsync();
+            _buffered = new BufferedHints();
+            _ = FlushBufferedAsync();
         }
 
-        return _waiting.Bytes + (2 * RecordFormat.SmallBytesMax) <= WaitingBytesMax && _waiting.TryAdd(request, owner);
+        return _buffered.Bytes + (2 * RecordFormat.SmallBytesMax) <= BufferedBytesMax && _buffered.TryAdd(request, owner);
     }
 
-    private async Task KeepWaitingAsync()
+    private async Task FlushBufferedAsync()
     {
         await Task.Yield(); // out of the lock
         var pause = Task.Delay(Period, time);
@@ -132,34 +138,34 @@ internal sealed class MissedCopies(
         {
             await pause;
             pause = Task.Delay(Period, time);
-            foreach (var some in TakeWaiting().InOrder().Chunk(KeptAtOnce))
+            foreach (var some in TakeBuffered().InOrder().Chunk(KeptAtOnce))
             {
                 await Task.WhenAny(KeepTogetherAsync(some)); // an exception stays unobserved, and costs no other write its hint
                 await Task.Yield(); // to the requests that share the thread
             }
-        } while (!TryEndWaiting());
+        } while (!TryEndBuffering());
     }
 
-    private BufferedHints TakeWaiting()
+    private BufferedHints TakeBuffered()
     {
         lock (_lock)
         {
-            var taken = _waiting!;
-            _waiting = new BufferedHints();
+            var taken = _buffered!;
+            _buffered = new BufferedHints();
             return taken;
         }
     }
 
-    private bool TryEndWaiting()
+    private bool TryEndBuffering()
     {
         lock (_lock)
         {
-            if (_waiting!.Bytes == 0)
+            if (_buffered!.Bytes == 0)
             {
-                _waiting = null;
+                _buffered = null;
             }
 
-            return _waiting is null;
+            return _buffered is null;
         }
     }
 

@@ -13,7 +13,7 @@ namespace Toystore.Node.Requests;
 /// </summary>
 /// <remarks>
 /// The meaning of <see cref="Up"/> depends on what a wrong answer costs. A guess is enough to take a faster path. A fallback or a stale
-/// read gives up the one order, so it needs evidence, and a timeout is none.
+/// read gives up the single order of all commands, so it needs evidence that owners are down. A timeout is no such evidence.
 /// <code>
 /// A request                   Up           Decided by
 /// joins a batch               Connected    OfBatch
@@ -138,7 +138,7 @@ internal sealed class Reach(CurrentCluster current, IPeers peers, LeaderCalls le
     public static bool CanVote(ClusterSnapshot cluster, Slot slot, OwnerSet owners) =>
         OwnersNeeded.Votes(cluster, slot).Missing(owners) == 0 && OwnersNeeded.Promises(cluster, slot).Missing(owners) == 0;
 
-    /// <summary>True if the members would still have a slot voted on without some of them.</summary>
+    /// <summary>True if a slot's owners would still have a quorum for voting without the given members.</summary>
     public static bool CanVoteWithout(ClusterSnapshot cluster, Slot slot, List<NodeId> missing)
     {
         var others = default(OwnerSet);
@@ -276,9 +276,9 @@ internal sealed class Reach(CurrentCluster current, IPeers peers, LeaderCalls le
     /// <summary>The reach of one batch of plain requests, which looks at each link only once. Not thread-safe.</summary>
     internal sealed class OfBatch(IPeers peers)
     {
-        private readonly List<(NodeId Node, Standing Standing)> _known = [];
+        private readonly List<(NodeId Node, LinkState LinkState)> _known = [];
 
-        private enum Standing : byte
+        private enum LinkState : byte
         {
             Connected,
             Away, // it gets hints
@@ -308,12 +308,12 @@ internal sealed class Reach(CurrentCluster current, IPeers peers, LeaderCalls le
             var owners = cluster.Ring.AllOwners(slot);
             for (var position = 0; position < owners.Length; position++)
             {
-                var standing =
-                    owners[position] == cluster.Self ? Standing.Connected
-                    : cluster.IsMember(owners[position]) ? StandingOf(owners[position])
-                    : Standing.Undecided;
-                isAnyUndecided |= standing == Standing.Undecided;
-                if (standing == Standing.Connected)
+                var linkState =
+                    owners[position] == cluster.Self ? LinkState.Connected
+                    : cluster.IsMember(owners[position]) ? LinkStateOf(owners[position])
+                    : LinkState.Undecided;
+                isAnyUndecided |= linkState == LinkState.Undecided;
+                if (linkState == LinkState.Connected)
                 {
                     connected.Add(position);
                 }
@@ -322,23 +322,23 @@ internal sealed class Reach(CurrentCluster current, IPeers peers, LeaderCalls le
             return connected;
         }
 
-        private Standing StandingOf(NodeId node)
+        private LinkState LinkStateOf(NodeId node)
         {
             foreach (var known in _known)
             {
                 if (known.Node == node)
                 {
-                    return known.Standing;
+                    return known.LinkState;
                 }
             }
 
             var peer = peers.Health(node);
-            var standing =
-                peer.Is(Up.Connected) ? Standing.Connected
-                : peer is { State: PeerState.Refusing } or { State: PeerState.Suspect, IsConnected: true } ? Standing.Away
-                : Standing.Undecided;
-            _known.Add((node, standing));
-            return standing;
+            var linkState =
+                peer.Is(Up.Connected) ? LinkState.Connected
+                : peer is { State: PeerState.Refusing } or { State: PeerState.Suspect, IsConnected: true } ? LinkState.Away
+                : LinkState.Undecided;
+            _known.Add((node, linkState));
+            return linkState;
         }
     }
 }

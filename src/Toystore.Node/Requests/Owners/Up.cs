@@ -2,7 +2,7 @@ using Toystore.Node.Peers;
 
 namespace Toystore.Node.Requests;
 
-/// <summary>The meanings of "a peer is up", from the one that takes least to rule a peer out to the one that takes most.</summary>
+/// <summary>The meanings of "a peer is up", from the strictest to the most lenient.</summary>
 internal enum Up : byte
 {
     /// <summary>The peer has a connection, and answers. A batch takes no chances, since it would hold up all its requests.</summary>

@@ -176,7 +176,8 @@ internal sealed class WorkWindow(TimeSpan timeout, TimeProvider time)
     private bool HasStalledWaiter(Lane lane, long now) =>
         lane.Waiting.TryPeek(out var first) && time.GetElapsedTime(Math.Max(first.Since, lane.SucceededAt), now) > 2 * timeout;
 
-    // A whole window of replies halves the size, adds a quarter, or doubles it. One step of a vote may take half of the timeout.
+    // Over a whole window of replies, slow ones halve the size, moderate ones add a quarter, and quick ones double it. A reply is slow
+    // after a quarter of the timeout, since one step of a vote may take only half of it.
     private void Resize(TimeSpan took, Place place, bool hasSucceeded)
     {
         var places = place.Count;

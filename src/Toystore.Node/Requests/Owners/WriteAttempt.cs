@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Toystore.Node.Requests;
 
-/// <summary>The end of one attempt at a write: its outcome, or <see cref="StartAgain"/>, which no client ever sees.</summary>
+/// <summary>The result of one attempt at a write: its outcome, or <see cref="StartAgain"/>, which no client ever sees.</summary>
 internal readonly record struct WriteAttempt
 {
     private WriteAttempt(WriteOutcome outcome) => Outcome = outcome;

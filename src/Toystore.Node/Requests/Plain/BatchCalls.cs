@@ -147,8 +147,8 @@ internal sealed class BatchCalls(BatchCallsServices services, ClusterSnapshot cl
         return -1;
     }
 
-    // Returns the requests to the same node that share a message with the first one, and the epoch that they need.
-    private PeerRequest[] Together(int first, out Epoch epoch)
+    // Returns the requests to the same node that share a message with the first one, and the epoch that they need. Marks them as sent.
+    private PeerRequest[] TakeMessage(int first, out Epoch epoch)
     {
         var calls = CollectionsMarshal.AsSpan(_calls)[first..];
         var to = calls[0].To;
@@ -218,7 +218,7 @@ internal sealed class BatchCalls(BatchCallsServices services, ClusterSnapshot cl
 
     private async Unawaited SendAsync(int first, Deadline deadline)
     {
-        var requests = Together(first, out var epoch);
+        var requests = TakeMessage(first, out var epoch);
         var sent = services.Time.GetTimestamp();
         var message = requests is [var only] ? only : new PeerRequest.Many(requests);
         var reply = cluster.IsMember(this[first].To)

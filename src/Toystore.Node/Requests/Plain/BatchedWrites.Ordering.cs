@@ -14,7 +14,7 @@ internal sealed partial class BatchedWrites
 
     private OwnNotices? _notices; // null if the store, or a write that goes on alone, may still use the last ones
     private ulong _lastNotice;
-    private HybridTime _adopted; // the highest mark that owners have answered with
+    private HybridTime _adoptedMark; // the highest mark that owners have answered with
     private long _began;
     private bool _isPrompt;
 
@@ -30,11 +30,11 @@ internal sealed partial class BatchedWrites
                 return false;
             }
 
-            // A dot that the other owner refuses as too low could not be minted again.
-            if (answer.Mark > _adopted)
+            // Raise the clock to the other owner's mark, below which it refuses writes. An ordered write gets no second dot.
+            if (answer.Mark > _adoptedMark)
             {
-                _adopted = answer.Mark;
-                _services.Replica.Adopt(_adopted);
+                _adoptedMark = answer.Mark;
+                _services.Replica.Adopt(_adoptedMark);
             }
         }
 

@@ -16,6 +16,10 @@ namespace Toystore.Node.Requests;
 /// The writes of a <see cref="RequestBatch"/>. They are stored here together, and replicated with one message to each other owner. A write
 /// that too few owners store is retried on its own.
 /// </summary>
+/// <remarks>
+/// A <em>question</em> is the request with which the batch first asks another owner for its last write or digest of a key. A
+/// <em>notice</em> makes rounds wait for a write that is under way (<see cref="PlainOrder"/>).
+/// </remarks>
 internal sealed partial class BatchedWrites
 {
     private static readonly WriteOutcome.Unknown LateHere = new(1, 0, "The disk of the only owner failed, or did not write it in time.");
@@ -30,7 +34,7 @@ internal sealed partial class BatchedWrites
     private WriteGroup? _spare; // an earlier one that nobody uses any more; set on any thread
     private Task? _storing; // null if the store has answered
     private Replication? _replication;
-    private long _storesSince;
+    private long _storeBeganAt;
 
     public BatchedWrites(BatchedWritesServices services, WriteDurability durability)
     {
@@ -50,7 +54,7 @@ internal sealed partial class BatchedWrites
     /// <summary>True if other nodes own some of the keys, too.</summary>
     public bool HaveOtherOwners { get; private set; }
 
-    /// <summary>The end of a write, by the order in which they were added. One that starts again does so outside the batch.</summary>
+    /// <summary>The result of a write, by the order of adding. A write that starts again does so outside the batch.</summary>
     public WriteAttempt this[int index] => CollectionsMarshal.AsSpan(_writes)[index].Outcome ?? WriteAttempt.StartAgain;
 
     /// <summary>
@@ -123,16 +127,17 @@ internal sealed partial class BatchedWrites
         await calls.UntilAsync(Deadline.After(deadline.Remaining(_services.Time) / 4, _services.Time), _areDone);
         Conclude();
         SendToFollowers(cluster);
-        var going = GoOn(cluster, deadline);
-        if (!(going is null && _storing?.IsCompleted != false))
+        var retries = StartRetries(cluster, deadline);
+        var areNoticesInUse = retries is not null || _storing is { IsCompleted: false };
+        if (areNoticesInUse)
         {
             _notices = null;
         }
 
-        var group = going is null && _storing is null ? _group : null;
+        var group = retries is null && _storing is null ? _group : null;
         _group = null;
         _ = BringMissedAsync(replication, group, deadline);
-        foreach (var (write, attempt) in going ?? [])
+        foreach (var (write, attempt) in retries ?? [])
         {
             // A write that no owner stored can be retried at another coordinator.
             var ended = (await attempt).Outcome;
@@ -144,16 +149,16 @@ internal sealed partial class BatchedWrites
 
     private void NoteDiskWait()
     {
-        if (_services.Waits is not { } waits || !waits.IsLong(_storesSince, out var seconds))
+        if (_services.Waits is not { } waits || !waits.IsLong(_storeBeganAt, out var seconds))
         {
             return;
         }
 
         foreach (ref readonly var write in CollectionsMarshal.AsSpan(_writes))
         {
-            if (write.Joined >= 0)
+            if (write.IndexInGroup >= 0)
             {
-                waits.Note(write.Key, _storesSince, new TimeSpent(Disk: seconds));
+                waits.Note(write.Key, _storeBeganAt, new TimeSpent(Disk: seconds));
             }
         }
     }
@@ -173,7 +178,7 @@ internal sealed partial class BatchedWrites
         SendToFollowers(cluster);
     }
 
-    // Hands the store all writes that can begin without waiting. Until then the group holds the turns of their keys.
+    // Hands the store all writes that can begin without waiting. Until then the group holds the locks of their keys.
     private ValueTask Store(ClusterSnapshot cluster, BatchCalls? questions)
     {
         if (_writes.Count == 0)
@@ -183,7 +188,7 @@ internal sealed partial class BatchedWrites
 
         _group ??= Interlocked.Exchange(ref _spare, null) ?? _services.Replica.NewGroup(_durability.ToStore());
         _group.Expect(Count, cluster);
-        _storesSince = _services.Time.GetTimestamp();
+        _storeBeganAt = _services.Time.GetTimestamp();
         var keys = new Prefetching(_services.Store);
         foreach (ref readonly var write in CollectionsMarshal.AsSpan(_writes))
         {
@@ -194,13 +199,13 @@ internal sealed partial class BatchedWrites
         foreach (ref var write in CollectionsMarshal.AsSpan(_writes))
         {
             if (
-                KnowsEarlier(ref write, questions)
+                SupersedesEarlier(ref write, questions)
                 && (write.Notice == 0 ? _group.TryJoin(write.Place, write.Plain) : TryJoinInOrder(ref write, questions))
             )
             {
-                write.Joined = _group.Count - 1;
+                write.IndexInGroup = _group.Count - 1;
                 write.Context = write.Plain.Details is { } details
-                    ? cluster.TokenOf(write.Slot, _group.SeenByWriter(write.Joined, details))
+                    ? cluster.TokenOf(write.Slot, _group.SeenByWriter(write.IndexInGroup, details))
                     : null;
             }
         }
@@ -210,7 +215,7 @@ internal sealed partial class BatchedWrites
 
     // True if the write will supersede every write acknowledged before it began. Normally its dot goes above another owner's last write.
     // Under the Replace policy it covers this node's copy, which must be whole and match the other owner's.
-    private bool KnowsEarlier(ref BatchedWrite write, BatchCalls? questions)
+    private bool SupersedesEarlier(ref BatchedWrite write, BatchCalls? questions)
     {
         if (write.Replaces && HaveOtherOwners)
         {
@@ -235,13 +240,14 @@ internal sealed partial class BatchedWrites
         foreach (ref var write in CollectionsMarshal.AsSpan(_writes))
         {
             write.Outcome =
-                write.Joined < 0 ? null
-                : _group is null ? write.Told(LateHere)
-                : _group[write.Joined] switch
+                write.IndexInGroup < 0 ? null
+                : _group is null ? write.WithContext(LateHere)
+                : _group[write.IndexInGroup] switch
                 {
-                    StoreWrite.Done when write.Notice != 0 && _notices![write.OwnNotice] == CopyCounts.No => write.Told(UnorderedHere),
-                    StoreWrite.Done => write.Told(_doneHere),
-                    StoreWrite.Failed => write.Told(LateHere),
+                    StoreWrite.Done when write.Notice != 0 && _notices![write.OwnNotice] == CopyCounts.No =>
+                        write.WithContext(UnorderedHere),
+                    StoreWrite.Done => write.WithContext(_doneHere),
+                    StoreWrite.Failed => write.WithContext(LateHere),
                     _ => null, // it left nothing behind
                 };
         }
@@ -251,7 +257,7 @@ internal sealed partial class BatchedWrites
     {
         foreach (ref var write in CollectionsMarshal.AsSpan(_writes))
         {
-            if (write.Joined < 0 || !_group!.TryChanged(write.Joined, out var container))
+            if (write.IndexInGroup < 0 || !_group!.TryChanged(write.IndexInGroup, out var container))
             {
                 continue; // it left nothing behind
             }
@@ -276,7 +282,7 @@ internal sealed partial class BatchedWrites
 
     private bool IsDone(in BatchedWrite write)
     {
-        StoreWrite? own = _storing?.IsCompleted == false ? null : _group![write.Joined];
+        StoreWrite? own = _storing?.IsCompleted == false ? null : _group![write.IndexInGroup];
         return _replication!.Fold(write.Sent!.Value, own).State == WriteState.Done && HasWitnesses(write, own);
     }
 
@@ -288,7 +294,7 @@ internal sealed partial class BatchedWrites
         {
             if (write.Sent is { } sent && IsDone(write))
             {
-                write.Outcome = write.Told(done ??= new WriteOutcome.Done(default, sent.Needed.Most, _durability));
+                write.Outcome = write.WithContext(done ??= new WriteOutcome.Done(default, sent.Needed.Most, _durability));
                 _replication!.NoteDone(sent);
             }
         }
@@ -304,7 +310,7 @@ internal sealed partial class BatchedWrites
 
         foreach (ref readonly var write in CollectionsMarshal.AsSpan(_writes))
         {
-            if (write is { Joined: >= 0, Outcome: not null } && _group.TryChanged(write.Joined, out var container))
+            if (write is { IndexInGroup: >= 0, Outcome: not null } && _group.TryChanged(write.IndexInGroup, out var container))
             {
                 _services.Followers.Send(
                     cluster,
@@ -316,26 +322,26 @@ internal sealed partial class BatchedWrites
     }
 
     // Retries the writes that too few owners have stored. Returns null if there are none.
-    private List<(int Write, Task<WriteAttempt> Attempt)>? GoOn(ClusterSnapshot cluster, Deadline deadline)
+    private List<(int Write, Task<WriteAttempt> Attempt)>? StartRetries(ClusterSnapshot cluster, Deadline deadline)
     {
-        List<(int, Task<WriteAttempt>)>? going = null;
+        List<(int, Task<WriteAttempt>)>? retries = null;
         for (var index = 0; index < _writes.Count; index++)
         {
             ref readonly var write = ref CollectionsMarshal.AsSpan(_writes)[index];
             if (write is { Sent: { } sent, Outcome: null })
             {
-                var before = new FirstTry(_group!.Taken(write.Joined, _storing), _replication!.AnswersTo(sent))
+                var before = new FirstTry(_group!.Taken(write.IndexInGroup, _storing), _replication!.AnswersTo(sent))
                 {
                     Ordered = write.Notice == 0 ? null : ToOrdered(cluster, write),
                 };
                 var change = write.ToClientWrite(before.Local.Result.LastWrite!.Value);
-                (going ??= []).Add(
+                (retries ??= []).Add(
                     (index, _services.Spreader.GoOnWithPlainAsync(cluster, write.Key, change, OptionsOf(write), before, deadline).AsTask())
                 );
             }
         }
 
-        return going;
+        return retries;
     }
 
     private WriteOptions OptionsOf(in BatchedWrite write) =>
@@ -365,7 +371,7 @@ internal sealed partial class BatchedWrites
         public WriteOrder Order;
         public ulong Notice; // 0 if the write ignores holds
         public int OwnNotice; // its number among this node's notices
-        public int Joined = -1; // its number in the group
+        public int IndexInGroup = -1; // -1 if it has not joined the group
         public Replicated? Sent; // null if nothing has been stored
         public ContextToken? Context; // for the answer; null if the client wants none
         public WriteOutcome? Outcome;
@@ -374,9 +380,10 @@ internal sealed partial class BatchedWrites
 
         public readonly Slot Slot => Place.Slot;
 
-        public readonly WriteOutcome.Done Told(WriteOutcome.Done done) => Context is { } context ? done with { Context = context } : done;
+        public readonly WriteOutcome.Done WithContext(WriteOutcome.Done done) =>
+            Context is { } context ? done with { Context = context } : done;
 
-        public readonly WriteOutcome.Unknown Told(WriteOutcome.Unknown unknown) =>
+        public readonly WriteOutcome.Unknown WithContext(WriteOutcome.Unknown unknown) =>
             Replaces && Context is not null ? unknown with { Context = Context } : unknown;
 
         // `value`: a copy of the value that outlives the batch.

@@ -16,10 +16,14 @@ internal sealed partial class Commit
 
     private async Task<WriteAttempt> RetryAsync(Replication replication, Entry entry)
     {
-        // A disk that is nearly full takes some single records and refuses others. Anti-entropy brings the rest of a set only if an
-        // owner has all of it.
+        // A disk that is nearly full takes some single records and refuses others. Anti-entropy brings the rest of a set only if an owner
+        // has all of it. So a set of several records first waits for this node's disk, and is retried only if some owner has stored it.
         var isOneRecord = entry.Set.Places.Length == 1;
-        _ = isOneRecord || await Alarm.EndsBeforeAsync(entry.Own, entry.Set.Deadline, services.Wheel);
+        if (!isOneRecord)
+        {
+            await Alarm.EndsBeforeAsync(entry.Own, entry.Set.Deadline, services.Wheel);
+        }
+
         var quorum = replication.Fold(entry.Sent, entry.OwnOutcome);
         var answers = replication.AnswersTo(entry.Sent);
         if (Array.Exists(answers, static answer => answer is PeerReply.Refused { Reason: StoreWrite.Full }))
@@ -27,9 +31,13 @@ internal sealed partial class Commit
             services.StoreRefusals.NoteFullDisks();
         }
 
-        return isOneRecord || quorum.Stored > 0 ? await WriteEachAsync(entry, answers)
-            : quorum.State == WriteState.NotDone && entry.OwnOutcome is { } own
-                ? services.StoreRefusals.Refused(LocalWrite.Refused(CopyRefusal.NotWritable, own), own)
+        if (isOneRecord || quorum.Stored > 0)
+        {
+            return await WriteEachAsync(entry, answers);
+        }
+
+        return quorum.State == WriteState.NotDone && entry.OwnOutcome is { } own
+            ? services.StoreRefusals.Refused(LocalWrite.Refused(CopyRefusal.NotWritable, own), own)
             : new WriteOutcome.Unknown(
                 entry.Needed.Most,
                 0,

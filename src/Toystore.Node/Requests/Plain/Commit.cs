@@ -69,7 +69,7 @@ internal sealed partial class Commit(CommitServices services, ClusterSnapshot cl
                 return false;
             }
 
-            // The last write has the permit, so that it is taken only when nothing can refuse the set any more.
+            // Only the last write carries the permit to begin, so that the permit is taken only when nothing can refuse the set any more.
             var permit = new WritePermit(services.Time, set.BeginBy);
             for (var index = 0; index < set.Writes.Length; index++)
             {

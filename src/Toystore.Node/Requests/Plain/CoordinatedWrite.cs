@@ -18,8 +18,8 @@ internal readonly record struct CoordinatedWrite(
 )
 {
     /// <summary>
-    /// True for a last write if too few owners could be asked beforehand. One of them may then hold a higher dot of an acknowledged
-    /// write, and has to say so when it stores this one.
+    /// True for a last-write-wins write if too few owners could be asked beforehand. One of them may then hold a higher dot of an
+    /// acknowledged write, and has to say so when it stores this one.
     /// </summary>
     public bool OwnerMayHaveHigherDot { get; init; }
 

@@ -7,7 +7,10 @@ using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Requests;
 
-/// <summary>Reads and resets counters that merge (<see cref="ConflictPolicy.Counters"/>).</summary>
+/// <summary>
+/// Reads and resets counters that merge (<see cref="ConflictPolicy.Counters"/>). Such a counter is a sum of <em>shares</em>, to which nodes
+/// add without a majority.
+/// </summary>
 internal sealed class CounterWrites(
     Replica replica,
     TopologyLearner learner,
@@ -32,7 +35,7 @@ internal sealed class CounterWrites(
             : write;
 
     /// <summary>
-    /// Carries out a last write of a counter. It replaces only what it has read, since it has to note each share that it takes.
+    /// Carries out a last-write-wins write of a counter. It replaces only what it has read, since it has to note each share that it takes.
     /// </summary>
     public async ValueTask<WriteAttempt> ResetAsync(CoordinatedWrite request, VersionVector seen)
     {

@@ -12,8 +12,8 @@ namespace Toystore.Node.Requests;
 
 /// <summary>
 /// Strict reads of many small records, with one message to each owner. The record is this node's copy, or that of one owner if this node is
-/// none. The rest of the quorum is asked for its digests. A read with a digest that differs or is late has no result, and is left to
-/// <see cref="QuorumReader"/>. For one use, and not thread-safe.
+/// not an owner. The rest of the quorum is asked for its digests. A read with a digest that differs or is late has no result, and is left
+/// to <see cref="QuorumReader"/>. For one use, and not thread-safe.
 /// </summary>
 internal sealed class DigestReads(DigestReadsServices services, ClusterSnapshot cluster)
 {

@@ -10,12 +10,13 @@ namespace Toystore.Node.Requests;
 /// has its own batch.
 /// </summary>
 /// <remarks>
-/// A batch ends as a whole, so each <see cref="Kind"/> has its own: no read waits for the disk, and no write of this node for another
-/// coordinator, which may hang. And a full disk takes only a batch that has nothing but deletes. Local keys have batches of their
-/// own, too (regions.md, rule 4).
+/// A batch ends as a whole, so each <see cref="Kind"/> has its own: no read waits for the disk, and no write that this node coordinates
+/// waits for another coordinator, which may hang. And a full disk takes only a batch that has nothing but deletes. Local keys have batches
+/// of their own, too (regions.md, rule 4).
 /// <para>
 /// A batch that waits for the disk or for other nodes costs about as much as fifteen requests. So while eight or more requests of its kind
-/// are under way, a batch stays open until it has as many, for two milliseconds at most. A few clients never wait for each other.
+/// are under way, a batch stays open until it has as many requests as are under way, for two milliseconds at most. A few clients never wait
+/// for each other.
 /// </para>
 /// </remarks>
 /// <param name="batchAfter">Creates a batch, reusing the given spare one if it can; returns null if the node accepts no batches.</param>
@@ -72,37 +73,37 @@ internal sealed class OpenBatches(Func<RequestBatch?, RequestBatch?> batchAfter,
     private sealed class Lanes
     {
         private readonly Lane[] _byKind = [.. Enumerable.Range(0, 2 * Enum.GetValues<Kind>().Length).Select(static _ => new Lane())];
-        private readonly Action _endRound;
-        private bool _isDue; // true while the loop is to call EndRound
+        private readonly Action _endIteration;
+        private bool _isDue; // true while the loop is to call EndIteration
 
-        public Lanes() => _endRound = EndRound;
+        public Lanes() => _endIteration = EndIteration;
 
         public Lane this[Kind kind, bool isLocal] => _byKind[(2 * (int)kind) + (isLocal ? 0 : 1)];
 
         /// <summary>Schedules the open batches to end with the current loop iteration. Returns false if the thread is not in one.</summary>
-        public bool TryEndWithRound()
+        public bool TryEndWithIteration()
         {
             if (!SocketLoop.IsInIteration)
             {
                 return false;
             }
 
-            _isDue = _isDue || SocketLoop.TryRunAfterIteration(_endRound);
+            _isDue = _isDue || SocketLoop.TryRunAfterIteration(_endIteration);
             return _isDue;
         }
 
-        private bool TryEndWithNextRound()
+        private bool TryEndWithNextIteration()
         {
-            _isDue = _isDue || SocketLoop.TryRunAfterNextIteration(_endRound);
+            _isDue = _isDue || SocketLoop.TryRunAfterNextIteration(_endIteration);
             return _isDue;
         }
 
-        private void EndRound()
+        private void EndIteration()
         {
             _isDue = false;
             foreach (var lane in _byKind)
             {
-                if (lane.Open is { } open && !(open.MayLinger() && TryEndWithNextRound()))
+                if (lane.Open is { } open && !(open.MayLinger() && TryEndWithNextIteration()))
                 {
                     open.Close();
                 }
@@ -206,7 +207,7 @@ internal sealed class OpenBatches(Func<RequestBatch?, RequestBatch?> batchAfter,
         {
             if (_ended is null && IsOpen)
             {
-                if ((_kind is not (Kind.Reads or Kind.SingleReads) || requests.NeedsOthers) && _lanes!.TryEndWithRound())
+                if ((_kind is not (Kind.Reads or Kind.SingleReads) || requests.NeedsOthers) && _lanes!.TryEndWithIteration())
                 {
                     _ended = new TaskCompletionSource();
                 }

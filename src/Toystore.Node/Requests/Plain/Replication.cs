@@ -61,7 +61,10 @@ internal sealed class Replication(WriteSpreader spreader, BatchCallsServices bat
         return quorum;
     }
 
-    /// <summary>True if enough copies of a plain write count. <paramref name="own"/>: the verdict on this node's copy.</summary>
+    /// <summary>
+    /// True if so many copies of a plain write count that no round can miss it (<see cref="PlainOrder"/>). <paramref name="own"/>: the
+    /// verdict on this node's copy.
+    /// </summary>
     public bool HasWitnesses(in Replicated write, CopyCounts own, bool isPrompt)
     {
         var quorums = cluster.Ring.QuorumsOf(write.Slot);
@@ -123,7 +126,8 @@ internal sealed class Replication(WriteSpreader spreader, BatchCallsServices bat
         foreach (var number in _missed)
         {
             var call = Calls[number];
-            foreach (var store in cluster.IsMember(call.To) ? MissedCopies.StoresOf(call.Request) : [])
+            var stores = cluster.IsMember(call.To) ? MissedCopies.StoresOf(call.Request) : [];
+            foreach (var store in stores)
             {
                 spreader.BringMissed(cluster, call.To, store, call.Reply, deadline);
             }
@@ -146,5 +150,5 @@ internal sealed class Replication(WriteSpreader spreader, BatchCallsServices bat
 /// <summary>A write in a <see cref="Replication"/>.</summary>
 /// <param name="Slot">The slot of its records.</param>
 /// <param name="Needed">The owners that have to store it.</param>
-/// <param name="FirstCall">The number of its first call. The calls to the other owners follow in the order of these.</param>
+/// <param name="FirstCall">The number of its first call. The calls to the other owners follow in the owners' order.</param>
 internal readonly record struct Replicated(Slot Slot, OwnersNeeded Needed, int FirstCall);

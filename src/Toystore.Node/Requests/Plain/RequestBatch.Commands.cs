@@ -27,7 +27,7 @@ internal sealed partial class RequestBatch
         isFound = false;
         if (!request.TryKey(1, out var key) || !Takes(key, out var slot) || !_cluster!.UsesHolds || !_cluster.Owns(slot))
         {
-            return Leave<Reply?>(null);
+            return Decline<Reply?>(null);
         }
 
         // The clock is read before the record, so that no key expires after a write that has extended its life.
@@ -44,7 +44,7 @@ internal sealed partial class RequestBatch
             || !MayAsk(needed, slot, key, wantsDigest: true, out var question)
         )
         {
-            return Leave<Reply?>(null);
+            return Decline<Reply?>(null);
         }
 
         _reads.Add(new PlainRead(question, record.Digest));

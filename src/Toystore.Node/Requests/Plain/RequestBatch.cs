@@ -38,16 +38,16 @@ internal sealed partial class RequestBatch(RequestBatchServices services, WriteD
     private readonly List<PlainRead> _reads = [];
     private readonly List<WritePlace> _places = []; // for each write
     private readonly BatchedWrites _writes = new(services.BatchedWritesServices, durability ?? services.Limits.Durability);
-    private BatchCalls? _questions; // null if no other owner has to be asked first
+    private BatchCalls? _questions; // requests for other owners' digests, values or last writes; null if there are none
     private BatchCalls? _forwarded; // writes to keys of which this node has no copy
     private readonly Reach.OfBatch _reach = new(services.Peers);
     private ClusterSnapshot? _cluster; // null before the first request
-    private WriteAttempt _endOfAll; // of all writes, if the batch was too late to begin
+    private WriteAttempt _attemptOfAll; // the result of every write, if the batch was too late to begin
     private UnixTime _now;
     private bool _usesHolds;
     private long _forwardedBytes;
     private int _readsToSkip;
-    private int _questionsBefore; // in the last batch
+    private int _lastQuestionCount; // in the last batch
 
     /// <summary>True if the requests have been routed here, by this node or another, and are not sent on.</summary>
     public bool IsRouted { get; init; }
@@ -79,12 +79,12 @@ internal sealed partial class RequestBatch(RequestBatchServices services, WriteD
         value = default;
         if (!Takes(key, out var slot))
         {
-            return Leave(BatchRead.NotTaken);
+            return Decline(BatchRead.NotTaken);
         }
 
         if (!_cluster!.Owns(slot))
         {
-            return TryAskForValue(key, slot) ? BatchRead.Awaited : Leave(BatchRead.NotTaken);
+            return TryAskForValue(key, slot) ? BatchRead.Awaited : Decline(BatchRead.NotTaken);
         }
 
         var needed = _cluster.Ring.QuorumsOf(slot).Reads;
@@ -97,7 +97,7 @@ internal sealed partial class RequestBatch(RequestBatchServices services, WriteD
             || !MayAsk(needed, slot, needed < 2 ? key : Key.From(key.Span.ToArray()), wantsDigest: true, out var question)
         )
         {
-            return Leave(BatchRead.NotTaken);
+            return Decline(BatchRead.NotTaken);
         }
 
         _reads.Add(new PlainRead(question, digest));
@@ -120,25 +120,25 @@ internal sealed partial class RequestBatch(RequestBatchServices services, WriteD
     {
         if (value.Length > Math.Min(ValueBytesMax, services.Limits.ValueBytesMax) || !Takes(key, out var slot))
         {
-            return Leave(false);
+            return Decline(false);
         }
 
         // The write of a counter has to read its shares first.
         var policy = _cluster!.Topology.Policies.For(key);
         if (policy == ConflictPolicy.Counters)
         {
-            return Leave(false);
+            return Decline(false);
         }
 
         key = Key.From(key.Span.ToArray());
         order ??= _cluster.RefusesWithoutMajority ? WriteOrder.Required : WriteOrder.Preferred;
         if (!_cluster.Owns(slot))
         {
-            return TryForward(key, slot, new Value(value.ToArray(), null, expiresAt), order.Value) || Leave(false);
+            return TryForward(key, slot, new Value(value.ToArray(), null, expiresAt), order.Value) || Decline(false);
         }
 
         var write = new PlainWrite(value, expiresAt is { } at ? UnixTime.From(at) : null) { Details = details };
-        return TryWriteHere(new StoreKey(StoreArea.Data, slot, key), write, policy, order.Value) || Leave(false);
+        return TryWriteHere(new StoreKey(StoreArea.Data, slot, key), write, policy, order.Value) || Decline(false);
     }
 
     /// <summary>
@@ -159,7 +159,7 @@ internal sealed partial class RequestBatch(RequestBatchServices services, WriteD
         if ((within is not null || _places.Count > 0) && deadline.HasPassed(services.Time))
         {
             // The client may have given up and written the key again, so its writes are not retried outside the batch either.
-            _endOfAll = within is null ? TooLate : WriteAttempt.StartAgain;
+            _attemptOfAll = within is null ? TooLate : WriteAttempt.StartAgain;
             _places.Clear();
             return default;
         }
@@ -168,14 +168,14 @@ internal sealed partial class RequestBatch(RequestBatchServices services, WriteD
     }
 
     /// <summary>
-    /// Returns the end of a write by its index, after the batch has ended. A write that <see cref="WriteAttempt.StartsAgain"/> does so
+    /// Returns the result of a write by its index, after the batch has ended. A write that <see cref="WriteAttempt.StartsAgain"/> does so
     /// outside the batch.
     /// </summary>
     public WriteAttempt AttemptOf(int write)
     {
         if (_places.Count == 0)
         {
-            return _endOfAll;
+            return _attemptOfAll;
         }
 
         var place = _places[write];
@@ -233,7 +233,7 @@ internal sealed partial class RequestBatch(RequestBatchServices services, WriteD
             _readsToSkip = ReadsAfterRefusal;
         }
 
-        _questionsBefore = _questions?.Count ?? 0;
+        _lastQuestionCount = _questions?.Count ?? 0;
         _cluster = null;
         _questions = null;
         _forwarded = null;
@@ -280,8 +280,8 @@ internal sealed partial class RequestBatch(RequestBatchServices services, WriteD
 
     private bool IsFree(PeerReply.OfCopy copy) => copy.Hold == HoldState.Free || !_usesHolds;
 
-    // An empty batch drops its snapshot, so that the next request uses the current topology.
-    private T Leave<T>(T refusal)
+    // Turns a request away. An empty batch drops its snapshot, so that the next request uses the current topology.
+    private T Decline<T>(T refusal)
     {
         if (_reads.Count + _places.Count == 0)
         {
@@ -308,7 +308,7 @@ internal sealed partial class RequestBatch(RequestBatchServices services, WriteD
             return false;
         }
 
-        _questions ??= new BatchCalls(services.BatchCallsServices, _cluster, _questionsBefore);
+        _questions ??= new BatchCalls(services.BatchCallsServices, _cluster, _lastQuestionCount);
         number = _questions.Add(
             owner,
             slot,
@@ -339,7 +339,7 @@ internal sealed partial class RequestBatch(RequestBatchServices services, WriteD
         }
 
         key = Key.From(key.Span.ToArray());
-        _questions ??= new BatchCalls(services.BatchCallsServices, _cluster, _questionsBefore);
+        _questions ??= new BatchCalls(services.BatchCallsServices, _cluster, _lastQuestionCount);
         var value = _questions.Add(owner, slot, new PeerRequest.ReadValue(key));
         var digest = needed == 2 ? _questions.Add(other, slot, new PeerRequest.ReadDigest(key)) : NoQuestion;
         _reads.Add(new PlainRead(digest, 0) { Value = value });

@@ -38,8 +38,9 @@ internal sealed class SingleWrites(
         Deadline deadline
     )
     {
-        // Values that need no context come from the Redis endpoint, which has tried them in its own batches. A delete without a context has
-        // to read first. A sampled write needs spans of its own. A batch serves a key only in its usual view.
+        // These writes are not batched: a key outside its usual view; a sampled write, which needs spans of its own; a delete without a
+        // context, which has to read first; a value whose caller wants no context, since the Redis endpoint has tried it in its own
+        // batches; a large or encoded value; a write with special options; and a write with too little time for a retry.
         if (
             !batchesSingleWrites
             || cluster != cluster.For(key)

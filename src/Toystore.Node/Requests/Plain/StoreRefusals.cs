@@ -24,7 +24,7 @@ internal sealed class StoreRefusals(IStore store, ServingState serving, TimeProv
         return writable == StoreWrite.Done || (writable == StoreWrite.Full && value is null);
     }
 
-    /// <summary>Returns the end of a round's write that this node has refused.</summary>
+    /// <summary>Returns the result of a round's write that this node has refused.</summary>
     public WriteAttempt OutcomeOf(in LocalWrite refused) =>
         refused.Refusal is CopyRefusal.Overtaken or CopyRefusal.Changed ? WriteAttempt.StartAgain : Refused(refused, refused.Stored.Result);
 

@@ -13,8 +13,8 @@ internal sealed partial class WriteCoordinator
     // Each question takes half of the remaining time. A write that has asked this often without a quorum is refused.
     private const int QuestionsMax = 3;
 
-    // True if a last-write-wins write must leave notices. It skips them only if it may fall back, has no majority, and would not ask for
-    // the last dot anyway.
+    // True if a last-write-wins write must leave notices at the owners, which make rounds wait for it. It skips them only if it may fall
+    // back, has no majority, and would not ask for the last dot anyway.
     private bool LeavesNotices(in CoordinatedWrite request)
     {
         var asksAnyway = !request.Replaces && (request.Quorums.Copies > 1 || request.Cluster.Owns(request.Slot));

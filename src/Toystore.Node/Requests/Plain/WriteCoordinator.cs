@@ -54,6 +54,13 @@ internal sealed partial class WriteCoordinator(
 
         // Under the Replace policy, a last-write-wins write replaces all values, or readers of siblings would still see the earlier ones.
         // With a context it replaces only the versions in that context, so that retrying an unknown write cannot erase newer data.
+        //
+        //   policy         keyPolicy  context  isLastWrite  replaces  The write supersedes
+        //   LastWriteWins  Replace    no       true         true      all versions, which it reads first
+        //   LastWriteWins  Replace    yes      false        false     the versions in its context
+        //   LastWriteWins  any other  either   true         false     all versions, by getting a higher dot
+        //   Replace        any        no       false        true      all versions, which it reads first
+        //   all other cases                    false        false     the versions in its context; a delete without one reads them first
         var keyPolicy = cluster.Topology.PolicyFor(key);
         var policy = options.Policy ?? keyPolicy;
         var isLastWrite = policy == ConflictPolicy.LastWriteWins && (keyPolicy != ConflictPolicy.Replace || options.Context is null);
@@ -64,7 +71,8 @@ internal sealed partial class WriteCoordinator(
             return Refusals.Held;
         }
 
-        // A batch uses the key's policy to decide what a write replaces.
+        // Try a batch first; StartsAgain here means that the batch did not carry out the write. A batch decides by the key's policy what a
+        // write replaces, so it cannot take a replacing write of a key with another policy.
         if (!replaces || keyPolicy == ConflictPolicy.Replace)
         {
             var covers = isLastWrite || replaces ? Coverage.All : Coverage.Seen;

@@ -8,8 +8,8 @@ using Toystore.Storage;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// Writes of different records, in one slot unless they are voted on or the cluster has one member. Each owner stores all of a slot or
-/// none.
+/// Writes of different records that are committed together. They are in one slot, unless they are voted on or the cluster has one member.
+/// Each owner stores either all of the writes in a slot or none of them.
 /// </summary>
 /// <param name="places">The places of the records.</param>
 /// <param name="writeOf">Returns the write of each, by its index.</param>
@@ -62,7 +62,7 @@ internal sealed class WriteSet(StoreKey[] places, Func<int, ClientWrite> writeOf
 /// <summary>The receiver of the outcome of a <see cref="WriteSet"/>. Exactly one method is called, once, on any thread.</summary>
 internal interface ICommitListener
 {
-    /// <summary>Receives the outcome, or the word to start again.</summary>
+    /// <summary>Receives the outcome, or the signal to start again.</summary>
     void Committed(WriteAttempt attempt);
 
     /// <summary>Receives an unexpected exception. The outcome is then unknown.</summary>

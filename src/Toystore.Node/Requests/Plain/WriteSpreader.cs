@@ -14,6 +14,10 @@ using Toystore.Tasks;
 namespace Toystore.Node.Requests;
 
 /// <summary>Sends a write to its owners, and determines its outcome.</summary>
+/// <remarks>
+/// To <em>mint</em> a write is to give it its dot. A write is minted again if its dot is below an owner's last write, or below an owner's
+/// <em>mark</em>: the clock reading up to which that owner refuses new writes.
+/// </remarks>
 internal sealed class WriteSpreader(
     RecentWaits? waits,
     IPeers peers,
@@ -105,7 +109,7 @@ internal sealed class WriteSpreader(
                     return WriteAttempt.StartAgain;
                 }
 
-                (request, written) = await GoOnAsync(request, store, written);
+                (request, written) = await SendToNewOwnersAsync(request, store, written);
             }
 
             if (written.State != WriteState.NotDone)
@@ -221,7 +225,7 @@ internal sealed class WriteSpreader(
         _ = quorumCall.DecideAsync().AsTask();
     }
 
-    // Returns the end of a write that this node's own copy has refused.
+    // Returns the result of a write that this node's own copy has refused.
     private async ValueTask<WriteAttempt> RefuseAsync(CoordinatedWrite request, ClientWrite write, LocalWrite local, bool isFirstTry)
     {
         if (isFirstTry && local.Refusal is CopyRefusal.Overtaken or CopyRefusal.Changed)
@@ -295,7 +299,7 @@ internal sealed class WriteSpreader(
 
     // The owners have changed while the write was on its way. The same container, with the same dot, goes to the key's current owners:
     // merging it twice is the same as merging it once.
-    private async ValueTask<(CoordinatedWrite Request, WriteResult Written)> GoOnAsync(
+    private async ValueTask<(CoordinatedWrite Request, WriteResult Written)> SendToNewOwnersAsync(
         CoordinatedWrite request,
         PeerRequest.Store store,
         WriteResult written
@@ -330,9 +334,9 @@ internal sealed class WriteSpreader(
         return (request, written);
     }
 
-    // An atomic write was computed by the leader of its slot. Under the newer topology
-    // that may be another owner. That owner accepts this write only if it has written nothing meanwhile that this one has not seen; its
-    // later writes build on this one.
+    // True if a write may continue under a newer topology. An atomic write was computed by the leader of its slot, and the newer topology
+    // may have another leader. The new leader accepts the write only if the write has seen all that the new leader has written meanwhile.
+    // The new leader's later writes then build on it.
     private async ValueTask<bool> MayGoOnAsync(CoordinatedWrite request, PeerRequest.Store store, ClusterSnapshot newer)
     {
         if (!request.IsAtomic)

@@ -64,10 +64,10 @@ internal sealed class ExtendedRead(ExtendedReadServices services, ClusterSnapsho
             }
         }
 
-        if (!Ends())
+        if (!TryEnd())
         {
             services.Wheel.Schedule(this, until);
-            while (!Ends())
+            while (!TryEnd())
             {
                 await WaitAsync();
             }
@@ -91,7 +91,7 @@ internal sealed class ExtendedRead(ExtendedReadServices services, ClusterSnapsho
         SignalElsewhere();
     }
 
-    private bool Ends()
+    private bool TryEnd()
     {
         lock (_lock)
         {

@@ -64,7 +64,7 @@ internal sealed class LastWriteQuestion(LastWriteQuestionServices services, Clus
     private OwnerSet _asked;
     private int _answers;
     private int _underway;
-    private int _spare; // owners to ask beyond those that are needed, since answers are late
+    private int _spareOwners; // owners to ask beyond those that are needed, since answers are late
     private bool _isHedged;
     private bool _isOver;
     private Dot _last;
@@ -77,7 +77,7 @@ internal sealed class LastWriteQuestion(LastWriteQuestionServices services, Clus
     private bool _isOverloaded;
     private OwnerSet _ended; // owners whose question is over, with or without an answer
     private bool _hasUnverified; // among the owners whose answers count
-    private bool _isWaitTimed;
+    private bool _hasWaitTimer;
 
     /// <summary>The write for which the question leaves notices; null to ignore holds.</summary>
     public OrderedWrite? Write { get; init; }
@@ -154,7 +154,7 @@ internal sealed class LastWriteQuestion(LastWriteQuestionServices services, Clus
             }
 
             // Asks one more owner if the budget allows it, and all others once half of the remaining time has gone.
-            _spare =
+            _spareOwners =
                 _isHedged ? OwnerSet.OwnersMax
                 : services.Hedges.In(cluster).TrySpend() ? 1
                 : 0;
@@ -189,7 +189,7 @@ internal sealed class LastWriteQuestion(LastWriteQuestionServices services, Clus
                 }
                 else
                 {
-                    var hasAskedEnough = _answers + _underway >= needed + _spare;
+                    var hasAskedEnough = _answers + _underway >= needed + _spareOwners;
                     owner = hasAskedEnough ? -1 : services.PeerChoice.Pick(cluster.Ring.Owners(_slot), _asked);
                 }
 
@@ -207,12 +207,12 @@ internal sealed class LastWriteQuestion(LastWriteQuestionServices services, Clus
         }
     }
 
-    // Most answers come before the hedge, and need no timer.
+    // Returns the next extra owner to ask, or -1. The timer for that wait starts only after the hedge, since most answers come sooner.
     private int NextExtraOwner()
     {
-        if (_isHedged && !_isWaitTimed)
+        if (_isHedged && !_hasWaitTimer)
         {
-            _isWaitTimed = true;
+            _hasWaitTimer = true;
             _ = services.ExtraOwner.EndLaterAsync(_half, EndWait);
         }
 
@@ -245,7 +245,7 @@ internal sealed class LastWriteQuestion(LastWriteQuestionServices services, Clus
     {
         if (_knowing.Count >= Covering)
         {
-            // An unverified owner may have forgotten a hold that only an unsure one remembers.
+            // A restarted (unverified) owner may have forgotten a hold, which then only an owner that answered "unsure" remembers.
             var mayBeHeld = _isHeld || (LacksExtraOwner && _knowing.Count > _answers);
             return _answers >= Covering && !mayBeHeld && Write!.IsPrompt ? NoticeState.Left : NoticeState.Held;
         }

@@ -10,7 +10,10 @@ using Toystore.Tasks;
 
 namespace Toystore.Node.Requests;
 
-/// <summary>A single plain write or read repair that respects holds (<see cref="PlainOrder"/>), with its notices.</summary>
+/// <summary>
+/// Tracks the notices and the owners' verdicts for one plain write or read repair that respects holds. <see cref="PlainOrder"/> explains
+/// these terms.
+/// </summary>
 /// <param name="services">The node's services that it uses.</param>
 /// <param name="cluster">The topology under which the notices are left.</param>
 /// <param name="place">The key.</param>

@@ -14,14 +14,17 @@ namespace Toystore.Node.Requests;
 /// The rules that order plain reads and writes with rounds, for batches and single requests alike (docs/protocols/holds.md).
 /// </summary>
 /// <remarks>
-/// A round holds its keys at a quorum of the owners, so every plain request meets one of them. A read that finds the key held goes to the
-/// leader. A write first leaves a notice with its question, and rounds wait for that. If the key is held already, the write has no dot yet,
-/// and goes to the leader too. Only a request without a majority ignores holds: it falls back (<see cref="Reach"/>).
-/// <para>A write takes these steps, whether <c>BatchedWrites</c> sends it with others or <c>Coordinator</c> sends it alone:</para>
+/// Plain requests need no leader, so one could come between a round's read and its store. To prevent that, a round <em>holds</em> (locks)
+/// its keys at a quorum of the owners, and every plain request meets one of these owners. A read that finds the key held goes to the
+/// leader. A write first asks owners for their last dots. That <em>question</em> leaves a <em>notice</em> at each of them, and rounds wait
+/// until the notice ends. If the key is held already, the write has no dot yet, and goes to the leader too. Only a request without a
+/// majority ignores holds: it falls back (<see cref="Reach"/>).
+/// <para>A write takes these steps, whether <c>BatchedWrites</c> sends it with others or <c>WriteCoordinator</c> sends it alone:</para>
 /// <list type="number">
 /// <item>Ask other owners for their last dots. Only an answer that <see cref="HasLeftNotice"/> counts, and only if it is prompt.</item>
 /// <item>Leave the notice here last, so that no round waits for it while another owner is slow. Then mint the dot.</item>
-/// <item>Send the write. Each owner ends its notice, and gives a verdict on its copy (<see cref="Judge"/>).</item>
+/// <item>Send the write. Each owner ends its notice, and gives a <em>verdict</em>: its copy counts only if no round can have missed the
+/// write there (<see cref="Judge"/>).</item>
 /// <item>Acknowledge the write once W owners hold it, and those whose verdicts are enough <see cref="AreWitnesses"/>.</item>
 /// <item>If the write is not sent, withdraw the notice from each owner that <see cref="MayHaveNotice"/>.</item>
 /// </list>

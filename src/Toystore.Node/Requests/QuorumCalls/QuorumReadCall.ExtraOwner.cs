@@ -7,10 +7,10 @@ internal sealed partial class QuorumReadCall
 {
     // Guarded by the lock, and constant once the read is decided.
     private bool _hasUnverified;
-    private bool _isWaitTimed;
+    private bool _hasWaitTimer;
     private bool _hasWaited;
 
-    /// <summary>True if the read promises the last write, and one damaged disk could have kept that from it.</summary>
+    /// <summary>True if the read has to see the last acknowledged write, and one damaged disk could have hidden that write.</summary>
     public bool LacksExtraOwner =>
         _hasUnverified && _fold.Answers - _fold.StandIns <= _needed && _needed >= _cluster.Ring.QuorumsOf(_slot).Covering;
 
@@ -31,12 +31,13 @@ internal sealed partial class QuorumReadCall
             : _services.ExtraOwner.Candidates(_cluster.Ring.Owners(_slot), _fold.Heard);
     }
 
-    // Most answers come before the hedge and need no timer. After the hedge, this object is not used again.
+    // Returns the next extra owner to ask, or -1. The timer for that wait starts only after the hedge, since most answers come sooner. The
+    // timer needs no reference, because an object that has hedged never returns to the pool.
     private int NextExtraOwner()
     {
-        if (_hedged && !_isWaitTimed)
+        if (_hedged && !_hasWaitTimer)
         {
-            _isWaitTimed = true;
+            _hasWaitTimer = true;
             _ = _services.ExtraOwner.EndLaterAsync(_deadline, EndWait);
         }
 

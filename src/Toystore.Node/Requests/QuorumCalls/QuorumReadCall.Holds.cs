@@ -9,7 +9,7 @@ internal sealed partial class QuorumReadCall
     private ReadOrder _order;
 
     // Guarded by the lock, and constant once the read is decided.
-    private OwnerSet _knowing; // also those that have failed a second request
+    private OwnerSet _knowing; // owners that have answered and lost no data of the key, even if a second request to them failed
     private OwnerSet _held;
     private OwnerSet _unsure;
 

@@ -12,14 +12,14 @@ namespace Toystore.Node.Requests;
 /// </remarks>
 internal sealed partial class QuorumReadCall
 {
-    private int _holders;
+    private int _references;
 
     /// <summary>
     /// Releases one reference, after which the caller must not touch the object. The reader calls this once, after it has taken the result.
     /// </summary>
     public void LetGo()
     {
-        var left = Interlocked.Decrement(ref _holders);
+        var left = Interlocked.Decrement(ref _references);
         Invariant.Require(left >= 0, "who lets go of a read has held it");
         if (left == 0 && _home is not null)
         {
@@ -28,9 +28,9 @@ internal sealed partial class QuorumReadCall
         }
     }
 
-    private void Hold() => Interlocked.Increment(ref _holders);
+    private void AddReference() => Interlocked.Increment(ref _references);
 
-    private void LetGoOfWheel()
+    private void ReleaseTimerReference()
     {
         var isOut = _services.Wheel.Cancel(this);
         lock (_lock)
@@ -78,7 +78,7 @@ internal sealed partial class QuorumReadCall
         _held = default;
         _unsure = default;
         _hasUnverified = false;
-        _isWaitTimed = false;
+        _hasWaitTimer = false;
         _hasWaited = false;
         Reset();
     }

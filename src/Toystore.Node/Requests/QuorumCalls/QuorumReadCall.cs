@@ -17,6 +17,11 @@ namespace Toystore.Node.Requests;
 /// <summary>
 /// One quorum read under way. Asks the owners, waits, and asks more of them; <see cref="ReadQuorum"/> interprets the answers.
 /// </summary>
+/// <remarks>
+/// Owners are positions in <see cref="Ring.Owners"/>, and stand-ins follow them. An owner <em>knows</em> the key unless it may have lost
+/// writes of it, in which case it is <em>unknowing</em>, and its answer does not count towards R. To <em>hedge</em> is to ask one more
+/// owner because an answer is late.
+/// </remarks>
 internal sealed partial class QuorumReadCall : AnswerSignal
 {
     private readonly QuorumReadCallServices _services;
@@ -45,9 +50,9 @@ internal sealed partial class QuorumReadCall : AnswerSignal
     private OwnerSet _overloaded;
     private OwnerSet _unable; // owners that were left out, or that cannot read the key
     private int _underway;
-    private bool _hedged;
-    private bool _hedgeDue;
-    private bool _isLate;
+    private bool _hedged; // the timer has fired at least once
+    private bool _hedgeDue; // one more owner may be asked
+    private bool _isLate; // the timer has fired at least twice
     private bool _expired;
     private bool _decided;
     private string? _detail;
@@ -79,7 +84,7 @@ internal sealed partial class QuorumReadCall : AnswerSignal
         CancellationToken cancellation
     )
     {
-        _holders = 1;
+        _references = 1;
         _cluster = cluster;
         _key = key;
         _slot = Slot.Of(key);
@@ -130,7 +135,7 @@ internal sealed partial class QuorumReadCall : AnswerSignal
         var state = Step();
         if (state is ReadState.Pending or ReadState.NeedsContainers)
         {
-            Hold();
+            AddReference();
             _services.Wheel.Schedule(this, _services.Hedges.In(_cluster).Moment(_deadline));
             while (state is ReadState.Pending or ReadState.NeedsContainers)
             {
@@ -138,7 +143,7 @@ internal sealed partial class QuorumReadCall : AnswerSignal
                 state = Step();
             }
 
-            LetGoOfWheel();
+            ReleaseTimerReference();
         }
 
         return state;
@@ -338,7 +343,7 @@ internal sealed partial class QuorumReadCall : AnswerSignal
 
     private void Ask(int owner, bool container)
     {
-        Hold();
+        AddReference();
         lock (_lock)
         {
             _asked.Add(owner);

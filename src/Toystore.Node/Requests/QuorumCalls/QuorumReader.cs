@@ -77,7 +77,7 @@ internal sealed class QuorumReader(
     RecordHealing healing
 )
 {
-    /// <summary>The result of a read that has to go to the leader.</summary>
+    /// <summary>The result of a read that has to go to the leader, because a round holds its key or may hold it.</summary>
     public static readonly QuorumReading Held = new(null, 0, 0, "") { Transient = Refusals.Held };
 
     private const int RepairsInTimeoutMin = 8;
@@ -95,9 +95,9 @@ internal sealed class QuorumReader(
         && await healing.HealAsync(cluster, key, OwnerSet.Of(0), deadline, givesUp: true) == HealingEnd.Whole;
 
     /// <summary>
-    /// Asks <paramref name="needed"/> owners for their copies, for a write that replaces them. If fewer answer in part of the time, returns
-    /// what is known, since such a write is never refused for that. Nothing is written back, because nobody is shown the result, and values
-    /// may lack their bytes.
+    /// Performs the read that precedes a replacing write: asks <paramref name="needed"/> owners for the copies that it will replace. If
+    /// fewer answer in part of the time, returns what is known, since such a write is never refused for that. Nothing is written back,
+    /// because nobody is shown the result, and values may lack their bytes.
     /// </summary>
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public async ValueTask<QuorumReading> AskAsync(ClusterSnapshot cluster, Key key, int needed, bool sloppy, Deadline deadline)
@@ -213,15 +213,19 @@ internal sealed class QuorumReader(
             }
         }
 
-        var ahead = default(OwnerSet);
+        // The read is retried for three reasons:
+        // - Some owners are unsure whether a round holds the key. The retry leaves them out.
+        // - Some owners have a write that the disks of the others refuse. The retry leaves out the owners that have it.
+        // - The first try missed its quorum because owners had lost the record, and they have been repaired since.
+        var leftOut = default(OwnerSet);
         string? refusal = null;
-        for (var isHealed = false; ; isHealed = true)
+        for (var isRetry = false; ; isRetry = true)
         {
             var quorumCall = readCalls
                 .Rent()
-                .Begin(cluster, key, needed, sloppy, deadline, containersOnly: false, isHealed ? null : own, cancellationToken)
+                .Begin(cluster, key, needed, sloppy, deadline, containersOnly: false, isRetry ? null : own, cancellationToken)
                 .In(order)
-                .Without(ahead | without);
+                .Without(leftOut | without);
             try
             {
                 var state = await quorumCall.DecideAsync();
@@ -230,13 +234,13 @@ internal sealed class QuorumReader(
                     // After a restart, an owner is unsure about holds in whole slots. Asking the other owners keeps those reads away from
                     // the leaders.
                     var others = cluster.Ring.Owners(slot).Length - quorumCall.Unsure.Count;
-                    if (quorumCall.IsHeld || quorumCall.Unsure.Count == 0 || ahead.Count > 0 || others < needed)
+                    if (quorumCall.IsHeld || quorumCall.Unsure.Count == 0 || leftOut.Count > 0 || others < needed)
                     {
                         return Held;
                     }
 
                     order = ReadOrder.SecondTry;
-                    ahead = quorumCall.Unsure;
+                    leftOut = quorumCall.Unsure;
                     sloppy = false;
                     continue;
                 }
@@ -255,22 +259,22 @@ internal sealed class QuorumReader(
                             || IsOnOldAndNewQuorums(cluster, slot, quorumCall.Fold(), needed)
                             ? quorumCall.Reading()
                             : quorumCall.WithLocalCopyNoted(
-                                await GiveBackAsync(cluster, key, quorumCall.Fold(), needed, sloppy, deadline, orderedSince)
+                                await WriteBackAsync(cluster, key, quorumCall.Fold(), needed, sloppy, deadline, orderedSince)
                             );
                     case ReadState.NeedsRepair:
                         counters.CountReadRepair();
                         var lacking = quorumCall.Unknowing();
-                        var repaired = await GiveBackAsync(cluster, key, quorumCall.Fold(), needed, sloppy, deadline, orderedSince);
+                        var repaired = await WriteBackAsync(cluster, key, quorumCall.Fold(), needed, sloppy, deadline, orderedSince);
                         if (lacking.Count > 0)
                         {
                             // The repair needs a fresh read, because the others may have answered this one before the record was lost.
                             _ = healing.BeginAsync(cluster, key, lacking);
                         }
 
-                        if (repaired.Refused is not null && ahead.Count == 0)
+                        if (repaired.Refused is not null && leftOut.Count == 0)
                         {
-                            ahead = Dispensable(cluster, slot, quorumCall.Fold(), needed, sloppy);
-                            if (ahead.Count > 0)
+                            leftOut = OwnersToLeaveOut(cluster, slot, quorumCall.Fold(), needed, sloppy);
+                            if (leftOut.Count > 0)
                             {
                                 sloppy = false;
                                 refusal = repaired.Detail;
@@ -286,7 +290,7 @@ internal sealed class QuorumReader(
                         }
 
                         if (
-                            !isHealed
+                            !isRetry
                             && quorumCall.Unknowing() is { Count: > 0 } lost
                             && await healing.HealAsync(cluster, key, lost, deadline) == HealingEnd.Whole
                         )
@@ -323,7 +327,8 @@ internal sealed class QuorumReader(
             return true;
         }
 
-        // Without a majority the read falls back, whatever is held. Owners that are only slow are no reason for that.
+        // Without a majority the read ignores holds, and returns what the reachable owners and stand-ins have. If the missing owners may
+        // only be slow, it goes to the leader instead.
         return read.HasReachedOwners
             ? read.IsHeld || read.Unsure.Count > 0 || read.Reading().StandIns > 0 || !PlainOrder.IsPrompt(began, limits, time)
             : read.MayHaveSlowQuorum();
@@ -332,7 +337,7 @@ internal sealed class QuorumReader(
     // True if enough old and new owners hold the result that no later read can return an older one, or if the quorums do not promise that.
     private static bool IsOnOldAndNewQuorums(ClusterSnapshot cluster, Slot slot, ReadQuorum read, int needed)
     {
-        if (read.Merged.IsEmpty || !IsPromised(cluster, slot, read, needed))
+        if (read.Merged.IsEmpty || !MustBeMonotonic(cluster, slot, read, needed))
         {
             return true;
         }
@@ -341,9 +346,9 @@ internal sealed class QuorumReader(
         return OwnersNeeded.Of(cluster, slot).Missing(holders) == 0;
     }
 
-    // Returns the owners that hold the merged content, if the others are a quorum. A strict read cannot leave out this node, because atomic
-    // operations write here.
-    private static OwnerSet Dispensable(ClusterSnapshot cluster, Slot slot, ReadQuorum read, int needed, bool sloppy)
+    // Returns the owners that have the merged content, so that a retry can leave them out; none if the others are no quorum. A strict read
+    // cannot leave out this node, because atomic operations write here.
+    private static OwnerSet OwnersToLeaveOut(ClusterSnapshot cluster, Slot slot, ReadQuorum read, int needed, bool sloppy)
     {
         var holders = HoldersOf(cluster, slot, read);
         var self = cluster.PositionToRead(slot);
@@ -365,13 +370,15 @@ internal sealed class QuorumReader(
         return holders;
     }
 
-    private static bool IsPromised(ClusterSnapshot cluster, Slot slot, ReadQuorum read, int needed)
+    // True if no later read may return less than this one. That is promised if R + W > N and no stand-in has answered.
+    private static bool MustBeMonotonic(ClusterSnapshot cluster, Slot slot, ReadQuorum read, int needed)
     {
         var quorums = cluster.Ring.QuorumsOf(slot);
         return needed + quorums.Writes > quorums.Copies && read.StandIns == 0;
     }
 
-    // A stale owner may be stale because its disk hangs. Returns null unless an owner that the read has not asked could take its place.
+    // Returns how long a write-back waits for the stale owners, whose disks may hang. Returns null, for no limit, unless an owner that the
+    // read has not asked could take their place.
     private TimeSpan? RepairWaitMax(ClusterSnapshot cluster, Slot slot, ReadQuorum read)
     {
         var owners = cluster.Ring.Owners(slot);
@@ -389,8 +396,9 @@ internal sealed class QuorumReader(
         return null;
     }
 
-    // `orderedSince`: the start timestamp of a read that respects holds; null for any other.
-    private async ValueTask<QuorumReading> GiveBackAsync(
+    // Writes the merged content of a read back to the owners that lack it. `orderedSince`: the start timestamp of a read that respects
+    // holds; null for any other.
+    private async ValueTask<QuorumReading> WriteBackAsync(
         ClusterSnapshot cluster,
         Key key,
         ReadQuorum read,
@@ -401,7 +409,7 @@ internal sealed class QuorumReader(
     )
     {
         var slot = Slot.Of(key);
-        var promised = IsPromised(cluster, slot, read, needed);
+        var promised = MustBeMonotonic(cluster, slot, read, needed);
         var ordered =
             promised && orderedSince is { } began
                 ? new OrderedWrite(orderedWriteServices, cluster, StoreKey.Data(key), began)
@@ -409,14 +417,14 @@ internal sealed class QuorumReader(
                     Order = sloppy ? WriteOrder.Preferred : WriteOrder.Required,
                 }
                 : null;
-        var holders = OwnersNeeded.Of(cluster, slot);
+        var writeQuorum = OwnersNeeded.Of(cluster, slot);
         var repair = WriteBack.Begin(
             quorumWriteCallServices,
             limits,
             cluster,
             key,
             read,
-            holders,
+            writeQuorum,
             deadline,
             onlyStale: !promised || cluster.Ring.StageOf(slot) == MoveStage.Settled,
             ordered: ordered
@@ -437,7 +445,7 @@ internal sealed class QuorumReader(
                     cluster,
                     key,
                     read,
-                    holders,
+                    writeQuorum,
                     deadline,
                     onlyStale: false,
                     missedCopy: sloppy ? MissedCopy.StandIn : MissedCopy.Leave,
@@ -448,7 +456,8 @@ internal sealed class QuorumReader(
 
         // A majority has answered this read, so it must not fall back. The caller can still leave out an owner that alone had room.
         var hasFailed = written is { State: not WriteState.Done, Newer.IsThere: false };
-        if (ordered is not null && hasFailed && (written.IsUnordered || written.Refusal is not (StoreWrite.Full or StoreWrite.ReadOnly)))
+        var isRefusedByDisk = written.Refusal is StoreWrite.Full or StoreWrite.ReadOnly;
+        if (ordered is not null && hasFailed && (written.IsUnordered || !isRefusedByDisk))
         {
             return Held;
         }
@@ -465,9 +474,9 @@ internal sealed class QuorumReader(
                 Newer = written.Newer,
                 Transient =
                     written is { State: WriteState.NotDone, Refusal: StoreWrite.Overloaded } ? Refusals.OwnersOverloaded
-                    : written.Refusal is StoreWrite.Full or StoreWrite.ReadOnly || reach.LacksWriters(cluster, slot) ? null
+                    : isRefusedByDisk || reach.LacksWriters(cluster, slot) ? null
                     : Refusals.SlowOwners,
-                Refused = !written.Newer.IsThere && written.Refusal is (StoreWrite.Full or StoreWrite.ReadOnly) ? read.Merged : null,
+                Refused = !written.Newer.IsThere && isRefusedByDisk ? read.Merged : null,
             };
     }
 }

@@ -65,7 +65,8 @@ internal sealed partial class QuorumWriteCall
         }
     }
 
-    // The client's node may reach an owner that this one does not, but an unwritable disk refuses every coordinator.
+    // Notes an owner whose failure lets the write fall back. Under WriteOrder.Expected only a refusing disk does: it refuses every
+    // coordinator, whereas the client's node may reach an owner that this node does not.
     private void AddUnable(int owner, bool isByDisk)
     {
         if (Ordered?.Order == WriteOrder.Preferred || (Ordered?.Order == WriteOrder.Expected && isByDisk))

@@ -63,18 +63,18 @@ internal sealed partial class QuorumWriteCall
                     case PeerReply.Stored stored:
                         _services.Counters.CountStandIn();
                         AddStandIn(owner, StoreWrite.Done, "");
-                        if (stored.Higher > _higher)
+                        if (stored.Higher > _higherTime)
                         {
-                            _higher = stored.Higher;
+                            _higherTime = stored.Higher;
                         }
 
                         standIn = default;
                         break;
                     case PeerReply.TooLow(var mark):
                         AddStandIn(owner, StoreWrite.Full, $"the stand-in {standIn} refuses writes from before {mark.Physical}");
-                        if (mark > _tooLow)
+                        if (mark > _highestMark)
                         {
-                            _tooLow = mark;
+                            _highestMark = mark;
                         }
 
                         standIn = NextStandIn();
@@ -109,7 +109,7 @@ internal sealed partial class QuorumWriteCall
         }
     }
 
-    // Returns the owner for which a copy is kept. For the copy of a removed owner that is another one that may lack the write, preferably
+    // Returns the owner for which a copy is kept. The copy of a removed owner is kept for another owner that may lack the write, preferably
     // one that cannot be reached.
     private NodeId TargetOf(int owner)
     {
@@ -168,7 +168,7 @@ internal sealed partial class QuorumWriteCall
         lock (_lock)
         {
             // A write that was reported as not done must not take effect later through a hint.
-            if (!_isDecided || !_mayBeThere)
+            if (!_isDecided || !_keepsMissedCopies)
             {
                 _missed.Add(owner);
                 return;

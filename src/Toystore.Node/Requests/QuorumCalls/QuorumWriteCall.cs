@@ -26,23 +26,23 @@ internal sealed partial class QuorumWriteCall : AnswerSignal
     private readonly PeerRequest.Store _request;
     private readonly Deadline _deadline;
     private readonly MissedCopy _missedCopy;
-    private Task? _following;
+    private Task? _ownWrite;
     private bool _endsEarly;
 
     // Guards the fields below.
     private readonly Lock _lock = new();
     private WriteQuorum _fold;
-    private HybridTime _higher;
-    private HybridTime _tooLow;
+    private HybridTime _higherTime;
+    private HybridTime _highestMark;
     private StoreWrite _refusal;
     private string? _detail;
     private bool _expired;
     private int _standInsTried;
-    private int _ownStandIn = -1;
+    private int _ownStandIn = -1; // the owner that this node stands in for
     private OwnerSet _missed;
     private Dictionary<int, ulong>? _stamps; // of owners that refused a container that was to complete their record
     private bool _isDecided;
-    private bool _mayBeThere;
+    private bool _keepsMissedCopies;
     private Newer _newer;
 
     public QuorumWriteCall(
@@ -94,7 +94,7 @@ internal sealed partial class QuorumWriteCall : AnswerSignal
     {
         if (!storing.IsCompletedSuccessfully)
         {
-            _following = FollowAsync(owner, storing);
+            _ownWrite = FollowAsync(owner, storing);
             return;
         }
 
@@ -106,10 +106,10 @@ internal sealed partial class QuorumWriteCall : AnswerSignal
 
     /// <summary>Merges the container into this node's own copy. For the parameters see <see cref="Send"/>.</summary>
     public void MergeHere(int owner, bool completes = false, ulong stamp = 0) =>
-        _following = MergeHereAsync(owner, completes, new Arrival(IsForeign: false, default, stamp));
+        _ownWrite = MergeHereAsync(owner, completes, new Arrival(IsForeign: false, default, stamp));
 
     /// <summary>Merges a new write that was made outside this node's copy, which checks it as any other owner does.</summary>
-    public void StoreHere(int owner) => _following = MergeHereAsync(owner, false, new Arrival(IsForeign: true, _request.Newest, 0));
+    public void StoreHere(int owner) => _ownWrite = MergeHereAsync(owner, false, new Arrival(IsForeign: true, _request.Newest, 0));
 
     /// <summary>Tracks the write to the hint that this node, which does not own the key, keeps in the place of an owner.</summary>
     public void FollowInPlaceOf(int owner, ValueTask<StoreWrite> storing)
@@ -120,7 +120,7 @@ internal sealed partial class QuorumWriteCall : AnswerSignal
             _fold.AddStandInAsked(owner);
         }
 
-        _following = FollowInPlaceAsync(owner, storing);
+        _ownWrite = FollowInPlaceAsync(owner, storing);
     }
 
     /// <summary>
@@ -198,23 +198,23 @@ internal sealed partial class QuorumWriteCall : AnswerSignal
                 state == WriteState.Pending ? WriteState.Unknown : state,
                 _fold.Stored,
                 _fold.StandIns,
-                _higher,
+                _higherTime,
                 _refusal,
                 _detail ?? (isUnordered ? Unordered : "no answer came in time")
             )
             {
-                TooLow = _tooLow,
+                TooLow = _highestMark,
                 IsUnordered = isUnordered,
                 Newer = _newer,
             };
             _isDecided = true;
 
             // A write that is retried under a newer topology deals with missed owners in that retry.
-            _mayBeThere = writing.State != WriteState.NotDone && (state == WriteState.Done || !GoesOn || !_newer.IsThere);
+            _keepsMissedCopies = writing.State != WriteState.NotDone && (state == WriteState.Done || !GoesOn || !_newer.IsThere);
             missed = _missed;
         }
 
-        if (missed.Count > 0 && _mayBeThere)
+        if (missed.Count > 0 && _keepsMissedCopies)
         {
             KeepFor(missed);
         }
@@ -351,9 +351,9 @@ internal sealed partial class QuorumWriteCall : AnswerSignal
             {
                 case PeerReply.Stored stored:
                     _fold.AddStored(owner);
-                    if (stored.Higher > _higher)
+                    if (stored.Higher > _higherTime)
                     {
-                        _higher = stored.Higher;
+                        _higherTime = stored.Higher;
                     }
 
                     AddVerdict(owner, stored.Counts);
@@ -378,9 +378,9 @@ internal sealed partial class QuorumWriteCall : AnswerSignal
                     break;
                 case PeerReply.TooLow tooLow:
                     _fold.AddRefused(owner);
-                    if (tooLow.Mark > _tooLow)
+                    if (tooLow.Mark > _highestMark)
                     {
-                        _tooLow = tooLow.Mark;
+                        _highestMark = tooLow.Mark;
                     }
 
                     _detail ??= $"{node} refuses writes from before {tooLow.Mark.Physical}";
@@ -429,7 +429,7 @@ internal sealed partial class QuorumWriteCall : AnswerSignal
     // Sends what this node holds now, instead of an older copy from memory, if it covers all that was to be sent.
     private async ValueTask<PeerReply> SendAgainAsync(NodeId node, PeerRequest.Store request, ulong stamp)
     {
-        if (_following is { } following)
+        if (_ownWrite is { } following)
         {
             await following;
         }

@@ -13,11 +13,11 @@ using Toystore.Storage;
 namespace Toystore.Node.Requests;
 
 /// <summary>
-/// Restores a key to owners whose disk garbled it. An owner knows the key again once it holds the merged content of N - W + 1 others that
-/// know it: every write that W owners acknowledged is with one of those. The merged content of all others will do as well, whatever they
-/// know, since nobody has more to give. Otherwise owners that lost something at the same time would wait for each other for ever. But if
-/// none of them knows the key and none has anything of it, the loss is reported, not hidden. The only owner of a key knows it again as soon
-/// as the key has been written anew.
+/// Restores a key to owners whose disk garbled it. An owner that may have lost writes of a key is <em>unknowing</em>. It <em>knows</em> the
+/// key again once it holds the merged content of N - W + 1 others that know it: every write that W owners acknowledged is with one of
+/// those. The merged content of all others will do as well, whatever they know, since nobody has more to give. Otherwise owners that lost
+/// something at the same time would wait for each other for ever. But if none of them knows the key and none has anything of it, the loss
+/// is reported, not hidden. The only owner of a key knows it again as soon as the key has been written anew.
 /// </summary>
 /// <remarks>
 /// A record may be damaged again during the repair, and lose a newly acknowledged write that the other owners' answers lack. So an owner
@@ -176,7 +176,8 @@ internal sealed class RecordHealing(
             }
         }
 
-        // Each report and exchange changes the stamp too, so it may never outlast a long round trip. Only a new loss matters here.
+        // Use the current stamp, and compare the number of losses instead. Reports and anti-entropy change the stamp too, so a stamp from
+        // before a long round trip might never be accepted.
         var arrival = new Arrival(IsForeign: false, default, replica.StampOf(slot)) { Since = cluster.Topology.SinceOf(slot) };
         var sources = new RefillSources(cluster.Ring, slot, cluster.Self, knowing, answered);
         if (replica.LossesOf(slot) != losses || !(sources.CoverLoss() || sources.AreAllOwners))
