@@ -43,10 +43,12 @@ internal sealed class BlockedClients(
         probe?.WillBeReady += (key, delay) => places[keys.IndexOf(key)].Queue.WakeAfter(delay);
         try
         {
+            // Clients that were waiting before go first. If all their queues find nothing, this command need not run.
             var earlier = abandoned.IsCompleted ? [] : places.ConvertAll(static place => place.Queue.ServeEarlierAsync());
-            var all = Task.WhenAll(earlier);
-            var isAtOnce = all.IsCompleted;
-            if (await Task.WhenAny(all, command.Answered) == all && (earlier.Count == 0 || (await all).Contains(false)))
+            var earlierServed = Task.WhenAll(earlier);
+            var isAtOnce = earlierServed.IsCompleted;
+            var isItsTurn = await Task.WhenAny(earlierServed, command.Answered) == earlierServed;
+            if (isItsTurn && (earlier.Count == 0 || (await earlierServed).Contains(false)))
             {
                 await command.RunAsync(evenIfAbandoned: isAtOnce);
             }

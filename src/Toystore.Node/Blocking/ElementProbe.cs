@@ -55,8 +55,8 @@ internal sealed class ElementProbe(
     }
 
     /// <summary>
-    /// Notes that the consumer of an <c>XREADGROUP</c> was seen, or creates it, as the command does even if it finds nothing. A claim of
-    /// the ID that no entry has does only that.
+    /// Notes that the consumer of an <c>XREADGROUP</c> was seen, or creates it, as the command does even if it finds nothing. An
+    /// <c>XCLAIM</c> of the ID 0-0, which no entry has, does exactly that.
     /// </summary>
     public async Task NoteConsumerAsync()
     {

@@ -19,11 +19,11 @@ internal sealed class WaitQueue(bool takes, Func<bool> hasSilentLeader, TimeProv
     private const int GroupMax = 256;
     private static readonly TimeSpan BetweenChecks = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(30); // a silent member is declared dead long before
-    private static readonly Task<bool> NotShown = Task.FromResult(false);
+    private static readonly Task<bool> NotKnownEmpty = Task.FromResult(false);
 
     private readonly Lock _lock = new(); // guards all fields below
     private readonly LinkedList<BlockedCommand> _commands = [];
-    private TaskCompletionSource<bool>? _arrivals; // those that have come since the last group began
+    private TaskCompletionSource<bool>? _arrivals; // awaited by the commands that have arrived since the last group began
     private long _foundNothingAt = time.GetTimestamp();
     private bool _isDue; // the key may have changed since the last group began
     private bool _isServing;
@@ -64,7 +64,7 @@ internal sealed class WaitQueue(bool takes, Func<bool> hasSilentLeader, TimeProv
         {
             if (!takes || Live().FirstOrDefault() is not { IsWaiting: true })
             {
-                return NotShown;
+                return NotKnownEmpty;
             }
 
             foundNothing = (_arrivals ??= new TaskCompletionSource<bool>()).Task;
@@ -91,7 +91,7 @@ internal sealed class WaitQueue(bool takes, Func<bool> hasSilentLeader, TimeProv
         }
     }
 
-    /// <summary>Serves the commands after a delay, in the place of an earlier such call.</summary>
+    /// <summary>Serves the commands after a delay. Replaces the timer of an earlier call.</summary>
     public void WakeAfter(TimeSpan delay)
     {
         lock (_lock)

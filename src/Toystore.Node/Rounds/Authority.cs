@@ -14,14 +14,21 @@ using Toystore.Storage;
 namespace Toystore.Node.Rounds;
 
 /// <summary>
-/// The right under which one piece of work runs in one round (docs/protocols/atomic.md): no ballot (<see cref="Unvoted"/>), the ballot of
-/// its slot (<see cref="OwnBallot"/>), those of a shared batch (<see cref="SharedBallots"/>), or those
-/// that the hub has borrowed (<see cref="Borrowed"/>).
+/// Decides which slots a piece of work may use in its round, and whether the owners vote on its changes (docs/protocols/atomic.md). A
+/// <em>ballot</em> is a leader's right to run a slot's jobs. Work has no ballot (<see cref="Unvoted"/>), the ballot of its slot
+/// (<see cref="OwnBallot"/>), the ballots of a batch for several slots with one leader (<see cref="SharedBallots"/>), or the ballots that
+/// the hub has borrowed from the slots' leaders (<see cref="Borrowed"/>).
 /// </summary>
 /// <remarks>
+/// <para>
 /// Redis jobs and conditional writes take the same three steps. <c>Admit</c> says whether a request runs here, <see cref="BeginRead"/>
-/// holds and reads a key, and <c>Finish</c> says what has to happen before the client is answered. The defaults are those of work in one
-/// slot.
+/// holds and reads a key, and <c>Finish</c> says what has to happen before the client is answered. The virtual members default to work in
+/// one slot.
+/// </para>
+/// <para>
+/// To <em>hold</em> a key is to lock it at its owners against plain reads and writes. A <em>saved read</em> saves a round trip: the work
+/// reads only this node's copy, and the owners check that copy when they vote on the proposal.
+/// </para>
 /// </remarks>
 /// <param name="services">The node's services that it uses.</param>
 /// <param name="cluster">The topology of the round.</param>
@@ -30,7 +37,7 @@ namespace Toystore.Node.Rounds;
 internal abstract class Authority(AuthorityServices services, ClusterSnapshot cluster, Slot home, Claim claim)
 {
     private List<ProposalEntry>? _savedReads; // null unless keys are read from this node's copies alone
-    private bool _mustVote; // even without records
+    private bool _mustVote; // true to have a vote even if there are no records
     private RoundHolds? _holds; // null until a key is held
 
     /// <summary>The parts of the leader.</summary>
@@ -48,7 +55,7 @@ internal abstract class Authority(AuthorityServices services, ClusterSnapshot cl
     /// <summary>The reason why the work's slot has no ballot; null if none was refused.</summary>
     public WriteOutcome.NotDone? Refusal => claim.Refusal;
 
-    /// <summary>True if the replies so far hold only if the owners agree.</summary>
+    /// <summary>True if the replies so far are valid only once the owners have voted, or have confirmed the ballot.</summary>
     public bool NeedsOwners { get; private set; }
 
     /// <summary>True if the work reads its keys from this node's copies alone where it can (<see cref="SaveReadIfPossible"/>).</summary>
@@ -97,7 +104,8 @@ internal abstract class Authority(AuthorityServices services, ClusterSnapshot cl
             return new Unvoted(services, cluster, work.Slot, Refusals.TooFewVoters);
         }
 
-        if (work.IsAtHub && work is not { IsFallback: true, Claim.Refusal: not null })
+        var isFallbackWithoutBallot = work is { IsFallback: true, Claim.Refusal: not null };
+        if (work.IsAtHub && !isFallbackWithoutBallot)
         {
             // Jobs enter each slot when they first use it, so that their proposal has no other slots.
             return new Borrowed(services, cluster, work, work is RecordWork ? work.Claim : default);
@@ -125,7 +133,7 @@ internal abstract class Authority(AuthorityServices services, ClusterSnapshot cl
     /// <summary>True unless a job needs a ballot that the work lacks.</summary>
     public bool MayRun(Job job) => MayRunAtomic || !job.NeedsBallot;
 
-    /// <summary>Has the slot's next round take a ballot. Returns false if that would not help.</summary>
+    /// <summary>Asks the slot's next round to get a ballot. Returns false if that would not help.</summary>
     public virtual bool TryAskForBallot() => false;
 
     /// <summary>Returns the ballot that the work has in one of its slots; null if it has none.</summary>
@@ -147,8 +155,7 @@ internal abstract class Authority(AuthorityServices services, ClusterSnapshot cl
     public virtual bool TryEnter(Slot slot) => slot == home;
 
     /// <summary>
-    /// Gets the ballots that the work lacks for some slots, as far as it can. Returns true if it has lacked some, and has
-    /// won them all.
+    /// Tries to get the ballots that the work lacks for some slots. Returns true only if some were lacking, and all of them were won.
     /// </summary>
     public virtual ValueTask<bool> EnterAsync(IEnumerable<Slot> slots) => default;
 
@@ -170,7 +177,7 @@ internal abstract class Authority(AuthorityServices services, ClusterSnapshot cl
         }
     }
 
-    /// <summary>Has the slot's next round read with a quorum.</summary>
+    /// <summary>Makes the slot's next round read with a quorum, instead of saving the read.</summary>
     public void DistrustOwnCopies() => claim.Lead?.MustRead = true;
 
     /// <summary>Begins to hold and read a key of a slot that the work has entered (docs/protocols/holds.md, rule 1).</summary>
@@ -207,13 +214,15 @@ internal abstract class Authority(AuthorityServices services, ClusterSnapshot cl
     /// <summary>Takes the result of a read. Returns false if the work must not use the key.</summary>
     public virtual bool TryAccept(StoredKey key) => true;
 
-    /// <summary>Notes that an atomic operation has run, so that the owners have to vote on it or confirm the ballot (rule 5).</summary>
+    /// <summary>
+    /// Notes that an atomic operation has run, so that the owners have to vote on it or confirm the ballot (atomic.md, rule 5).
+    /// </summary>
     public void NoteAtomic() => NeedsOwners |= CanVote;
 
     /// <summary>Notes that a head has to be repaired. That takes a vote, even where other changes need none.</summary>
     public void NoteHeadRepair() => NeedsOwners |= IsAtomicWithoutVote && SpansSlots;
 
-    /// <summary>Has a proposal chosen even without records, if the work has the ballot of a slot (rule 9).</summary>
+    /// <summary>Forces a vote even on a proposal without records, if the work has the ballot of the slot (atomic.md, rule 9).</summary>
     public void RequireVoteIn(Slot slot)
     {
         if (LeadOf(slot) is not null)
@@ -274,7 +283,7 @@ internal abstract class Authority(AuthorityServices services, ClusterSnapshot cl
 
     private DigestRead? TrySaveRead(Key key, Slot slot, HoldName hold)
     {
-        // A vote proves the holds of its owner and of the leader, so those two have to be enough.
+        // With a saved read, a vote proves only that the voter and the leader hold the key. So two holders have to be enough.
         var mayReadAlone = hold == default || DigestReads.HoldersNeeded(cluster, slot) == 2;
         if (_savedReads is null || !AllSlotsMaySaveRead() || !mayReadAlone || PeekSettled(key, slot) is not { } own)
         {
@@ -313,7 +322,7 @@ internal abstract class Authority(AuthorityServices services, ClusterSnapshot cl
 
         _holds?.AddTo(proposal);
         AddBallots(proposal);
-        _savedReads = null; // if a large change takes several proposals, the first one outdates them
+        _savedReads = null; // if a large change takes several proposals, these reads are outdated after the first
         return proposal;
     }
 }

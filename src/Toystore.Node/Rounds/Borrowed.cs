@@ -8,7 +8,8 @@ using Toystore.Node.Voting;
 namespace Toystore.Node.Rounds;
 
 /// <summary>
-/// The authority of the hub's work: the borrowed ballots of all slots that it has used (docs/protocols/atomic.md, rules 7 and 8).
+/// The authority of work at the <em>hub</em>, the node that runs jobs with keys in several slots. The hub <em>borrows</em> each slot that
+/// the work uses: it takes the slot's ballot over from its leader, until it gives the slot back (docs/protocols/atomic.md, rules 7 and 8).
 /// </summary>
 /// <remarks>
 /// The work starts with the slots that its jobs name. It takes others if they are free, and never waits for one. A batch that needs a busy
@@ -17,11 +18,11 @@ namespace Toystore.Node.Rounds;
 internal sealed class Borrowed(AuthorityServices services, ClusterSnapshot cluster, RoundWork work, Claim claim)
     : ManyBallots(services, cluster, work, claim)
 {
-    private HashSet<Slot>? _found; // the slots of the keys that jobs have missed
-    private HashSet<Slot>? _busy; // those of them that other work has
+    private HashSet<Slot>? _foundSlots; // of keys that the jobs have asked for while running
+    private HashSet<Slot>? _busySlots; // the found slots that other work is using
 
     /// <inheritdoc/>
-    public override bool HasMetBusySlots => _busy is not null;
+    public override bool HasMetBusySlots => _busySlots is not null;
 
     private WorkQueues Queues => Work.Queues!;
 
@@ -33,7 +34,8 @@ internal sealed class Borrowed(AuthorityServices services, ClusterSnapshot clust
             return request.Role == LeaderRole.Hub ? new Admission.Redirected(Redirect.ToOwners) : Admission.Later;
         }
 
-        // A hub that is asked as an owner says that it is the hub. The sender then knows that all writes are voted on, and names receipts.
+        // The sender does not know that this node is the hub, so redirect it here in that role. It then knows that all writes are voted on,
+        // and sends a receipt with them.
         return request is { Role: LeaderRole.Owner, Batch: { IsToFallback: false, IsWrite: true } }
             ? new Admission.Redirected(new Redirect(LeaderRole.Hub, Cluster.Self))
             : Admission.Yes;
@@ -52,9 +54,9 @@ internal sealed class Borrowed(AuthorityServices services, ClusterSnapshot clust
             return new Admission.Redirected(Redirect.ToOwners);
         }
 
-        if (_busy?.Contains(slot) == true)
+        if (_busySlots?.Contains(slot) == true)
         {
-            request.NoteFoundSlots(_found!);
+            request.NoteFoundSlots(_foundSlots!);
             return Admission.Later;
         }
 
@@ -65,7 +67,7 @@ internal sealed class Borrowed(AuthorityServices services, ClusterSnapshot clust
 
         var failed = ClaimOf(slot);
 
-        // The owners would only send the job back, while it holds up the fallbacks behind it.
+        // Refuse instead of redirecting: the owners would only send the job back, and it would delay the fallbacks behind it.
         if (job.IsAtomic && failed.Refusal == Refusals.Interrupted)
         {
             return new Admission.Refused(Refusals.Interrupted);
@@ -73,10 +75,18 @@ internal sealed class Borrowed(AuthorityServices services, ClusterSnapshot clust
 
         var needsNoHub =
             (job.OnlySlot == slot || job.Purpose != SlotPurpose.None) && (request.Role != LeaderRole.Borrower || !job.IsAtomic);
-        return failed.Redirect is { } leader ? new Admission.Redirected(leader)
-            : needsNoHub ? new Admission.Redirected(Fallbacks.RedirectOfHub(request, job, failed.Refusal))
-            : Services.Cluster.IsSince(slot, Cluster.Topology.SinceOf(slot)) ? new Admission.Refused(failed.Refusal!)
-            : Admission.Later;
+        if (failed.Redirect is { } leader)
+        {
+            return new Admission.Redirected(leader);
+        }
+
+        if (needsNoHub)
+        {
+            return new Admission.Redirected(Fallbacks.RedirectOfHub(request, job, failed.Refusal));
+        }
+
+        var isSlotUnchanged = Services.Cluster.IsSince(slot, Cluster.Topology.SinceOf(slot));
+        return isSlotUnchanged ? new Admission.Refused(failed.Refusal!) : Admission.Later;
     }
 
     /// <inheritdoc/>
@@ -94,10 +104,10 @@ internal sealed class Borrowed(AuthorityServices services, ClusterSnapshot clust
     public override async ValueTask<bool> EnterAsync(IEnumerable<Slot> slots)
     {
         List<Slot>? lacking = null;
-        _found ??= [];
+        _foundSlots ??= [];
         foreach (var slot in slots)
         {
-            if (!_found.Add(slot) || TryEnter(slot) || ClaimOf(slot) != default)
+            if (!_foundSlots.Add(slot) || TryEnter(slot) || ClaimOf(slot) != default)
             {
                 continue;
             }
@@ -108,7 +118,7 @@ internal sealed class Borrowed(AuthorityServices services, ClusterSnapshot clust
             }
             else
             {
-                (_busy ??= []).Add(slot);
+                (_busySlots ??= []).Add(slot);
             }
         }
 
@@ -126,7 +136,7 @@ internal sealed class Borrowed(AuthorityServices services, ClusterSnapshot clust
     public override void NoteUse(Slot slot) => Queues.NoteUse(slot);
 
     /// <inheritdoc/>
-    public override void NoteFound(Slot slot) => (_found ??= []).Add(slot);
+    public override void NoteFound(Slot slot) => (_foundSlots ??= []).Add(slot);
 
     /// <inheritdoc/>
     public override void Release()
@@ -140,5 +150,5 @@ internal sealed class Borrowed(AuthorityServices services, ClusterSnapshot clust
     /// <inheritdoc/>
     protected override SlotLead? TakeReady(Slot slot) => TryTake(slot) ? Services.Leads.ReadyAtHub(Cluster, slot) : null;
 
-    private bool TryTake(Slot slot) => _busy?.Contains(slot) != true && Queues.TryTake(Work, slot);
+    private bool TryTake(Slot slot) => _busySlots?.Contains(slot) != true && Queues.TryTake(Work, slot);
 }

@@ -4,10 +4,13 @@ using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Rounds;
 
-/// <content>Skips the jobs of a shared batch that would hold up the others, or that cannot run here (docs/protocols/rounds.md).</content>
+/// <content>
+/// A <em>shared</em> batch has independent jobs for several slots. This part skips the jobs that would hold up the others, or that cannot
+/// run here, so that their sender sends them again (docs/protocols/rounds.md).
+/// </content>
 internal sealed partial class CommandWork
 {
-    private const int SharedReadBytesMax = 32 << 10; // of a reply, which the receipt of other jobs would store at each owner
+    private const int SharedReadBytesMax = 32 << 10; // a read with a larger reply goes alone, or the batch's receipt would store it
 
     // Returns false, with the batch answered, if all of it belongs to another node, or if its receipt cannot be stored here.
     private bool TryAdmitShared(JobRequest request)
@@ -41,11 +44,11 @@ internal sealed partial class CommandWork
 
     private bool IsAdmitted(JobRequest request, Job job) => AdmissionOf(request, job) is Admission.Admitted;
 
-    // A job that could not have run anyway is told so at once, which saves it a try.
+    // A job that is not admitted here is told to go alone at once, which saves it another try in a shared batch.
     private Reply.Skipped ReplyOfSkipped(JobRequest request, Job job) =>
         IsAdmitted(request, job) ? Reply.SendAgain.Instance : Reply.SendAlone.Instance;
 
-    // Decides for a job that has changed nothing.
+    // True if a job that has changed nothing must be sent again outside a shared batch.
     private bool HasToGoAlone(JobRequest request, Job job, JobOutcome outcome)
     {
         if (!outcome.HasReplied)

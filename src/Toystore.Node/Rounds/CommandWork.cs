@@ -32,7 +32,7 @@ internal sealed partial class CommandWork(CommandWorkServices services) : RoundW
     private readonly List<(Key Key, DigestRead Read)> _reads = new(1);
     private readonly List<UncommittedReply> _uncommitted = [];
     private RoundState _round;
-    private int _size; // the most entries that its lists have had
+    private int _peakEntries; // the most entries that its lists have had
 
     /// <inheritdoc/>
     public override bool MayGoToOwners => _requests.TrueForAll(static request => request.Role != LeaderRole.Borrower);
@@ -63,16 +63,12 @@ internal sealed partial class CommandWork(CommandWorkServices services) : RoundW
     /// <summary>Adds a request before the work has begun. Returns false if it needs other work.</summary>
     public bool TryAdd(JobRequest request)
     {
-        if (
-            _requests.Count == RequestsMax
-            || (_requests.Count > 0 && (request.IsShared != IsShared || Fallbacks.IsFallback(request) != IsFallback))
-            || (_requests.Count > 0 && request.Batch.IsInRegion != IsInRegion)
-        )
+        if (_requests.Count == RequestsMax || (_requests.Count > 0 && !IsOfSameKind(request)))
         {
             return false;
         }
 
-        // Work has the deadline of its most urgent request, which would cut a large change short.
+        // Keep large changes apart from other requests: work has the deadline of its most urgent request, which would cut them short.
         if (_requests is [var first, ..] && LargeChange.HasTime(first.Deadline, Time) != LargeChange.HasTime(request.Deadline, Time))
         {
             return false;
@@ -89,15 +85,20 @@ internal sealed partial class CommandWork(CommandWorkServices services) : RoundW
         var need = services.Leads.TakeWanted(Slot) ? LeadNeed.Ballot : LeadNeed.None;
         foreach (var request in _requests)
         {
-            foreach (var job in request.Batch.IsToFallback ? [] : request.Jobs)
+            if (request.Batch.IsToFallback)
             {
-                var own =
+                continue;
+            }
+
+            foreach (var job in request.Jobs)
+            {
+                var needOfJob =
                     job.WantsVote || job.Purpose is SlotPurpose.Snapshot or SlotPurpose.Receipt ? LeadNeed.Ballot
                     : job.IsWrite || job.Purpose == SlotPurpose.Leader ? LeadNeed.Order
                     : LeadNeed.None;
-                if (own > need)
+                if (needOfJob > need)
                 {
-                    need = own;
+                    need = needOfJob;
                 }
             }
         }
@@ -110,8 +111,13 @@ internal sealed partial class CommandWork(CommandWorkServices services) : RoundW
     {
         foreach (var request in _requests)
         {
-            // A script without keys waits in the line of some slot, which it may never use.
-            foreach (var slot in request.IsShared || Array.TrueForAll(request.Jobs, NamesItsSlots) ? request.Slots : [])
+            // Borrow nothing in advance for a script without keys: it waits in the line of some slot, which it may never use.
+            if (!request.IsShared && !Array.TrueForAll(request.Jobs, NamesItsSlots))
+            {
+                continue;
+            }
+
+            foreach (var slot in request.Slots)
             {
                 if (Queues!.BelongsToHub(request.IsShared ? slot : request.Slot, request.Role))
                 {
@@ -151,7 +157,7 @@ internal sealed partial class CommandWork(CommandWorkServices services) : RoundW
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     public override async ValueTask<Ending> RunAsync()
     {
-        // A short request, such as an APPEND, may have a large string written.
+        // Even a short request, such as an APPEND, may rewrite a large string. So it waits for a place among the large writes.
         if (_round.Opened.AwaitsLargeString() && _requests.Exists(static request => request.IsWrite))
         {
             var wait = IsShared ? WorkQueues.SharedWaitMax : _round.Deadline.Remaining(Time) / 4;
@@ -164,7 +170,8 @@ internal sealed partial class CommandWork(CommandWorkServices services) : RoundW
 
         await _round.Opened.OpenNamedAsync();
 
-        // Step 5 of an INCR (ARCHITECTURE.md): the jobs run in memory, and their changes become records.
+        // Step 5 of an INCR (ARCHITECTURE.md): the jobs run in memory (runner.RunAsync below), and JobChanges.FinishAsync turns their
+        // changes into records. Next: Round.RunAndCommit passes the ending through an EndingBatch to Proposer.Run.
         var runner = new JobRunner(services.JobRunnerServices, Authority, _round.Opened, _round.Changes, _requests, _round.Deadline);
         Deadline? stopAt = null; // so that many long scripts leave time for the commit
         foreach (var request in _requests)
@@ -188,7 +195,7 @@ internal sealed partial class CommandWork(CommandWorkServices services) : RoundW
                     continue;
                 }
 
-                var before = _keys.Journal.Count;
+                var firstChange = _keys.Journal.Count;
                 var isFull = _round.Changes.IsFull || request.RepliesBytes >= RepliesBytesMax || stopAt?.HasPassed(Time) == true;
                 var began = Time.GetTimestamp();
                 var waited = _round.Opened.WaitTime;
@@ -198,7 +205,7 @@ internal sealed partial class CommandWork(CommandWorkServices services) : RoundW
                     request.NoteRun(job, Time.GetElapsedTime(began) - (_round.Opened.WaitTime - waited));
                 }
 
-                if (request.IsShared && !isFull && _keys.Journal.Count == before && HasToGoAlone(request, job, outcome))
+                if (request.IsShared && !isFull && _keys.Journal.Count == firstChange && HasToGoAlone(request, job, outcome))
                 {
                     Skip(request, job, Reply.SendAlone.Instance, ref skipped);
                     continue;
@@ -209,7 +216,7 @@ internal sealed partial class CommandWork(CommandWorkServices services) : RoundW
                     request.RedirectIfUnanswered(outcome.Redirect);
                 }
 
-                if (!outcome.HasReplied || !_round.Changes.TryAdd(request, job, outcome.Reply, before))
+                if (!outcome.HasReplied || !_round.Changes.TryAdd(request, job, outcome.Reply, firstChange))
                 {
                     break;
                 }
@@ -267,7 +274,8 @@ internal sealed partial class CommandWork(CommandWorkServices services) : RoundW
             }
         }
 
-        _size = Math.Max(_size, _keys.Keys.Count + _keys.Journal.Count + _uncommitted.Capacity + _reads.Capacity + Lines.Capacity);
+        var entries = _keys.Keys.Count + _keys.Journal.Count + _uncommitted.Capacity + _reads.Capacity + Lines.Capacity;
+        _peakEntries = Math.Max(_peakEntries, entries);
         if (problem is null)
         {
             _keys.Clear();
@@ -276,18 +284,23 @@ internal sealed partial class CommandWork(CommandWorkServices services) : RoundW
             _uncommitted.Clear();
             _round = default;
             Span = null;
-            Queues!.Reuse(this, _size);
+            Queues!.Reuse(this, _peakEntries);
         }
     }
 
-    // The sender may repeat the job, fetch its other keys, or split it among its slots. Later jobs must not overtake it.
+    private bool IsOfSameKind(JobRequest request) =>
+        request.IsShared == IsShared && Fallbacks.IsFallback(request) == IsFallback && request.Batch.IsInRegion == IsInRegion;
+
+    // True if the sender may follow this reply up: repeat the job, fetch its other keys, or split it among its slots. The batch then stops
+    // here, so that later jobs do not overtake this one.
     private bool MayComeAgain(Job job, Reply reply) =>
         reply is Reply.Needs ? !job.Keys.IsEmpty || job.Order == JobOrder.All
         : JobRunner.IsTooLarge(reply) ? !job.IsScriptOrTransaction && (job.Keys.Length > 1 || job.MayUseOtherKeys)
         : Errors.IsUnavailable(reply) ? Authority.SpansSlots && !(job.IsScriptOrTransaction && job.NeedsBallot)
         : reply is Reply.Skipped;
 
-    // Decides which requests run, and returns the deadline of the most urgent. One that is nearly out of time would fail the others.
+    // Decides which requests run, and returns the deadline of the most urgent. A request that is nearly out of time is sent back, since its
+    // deadline would fail the others.
     private Deadline Admit(RoundStart round)
     {
         var earliest = long.MaxValue;
@@ -301,7 +314,7 @@ internal sealed partial class CommandWork(CommandWorkServices services) : RoundW
                 continue;
             }
 
-            // Without a ballot nothing runs that the sender would send again.
+            // Work that cannot run atomic operations needs no receipt: it runs nothing that the sender would send again.
             request.Receipt = request.Jobs.Length > 0 && Authority.MayRunAtomic ? request.Batch.Receipt : null;
             earliest = Math.Min(earliest, request.Deadline.Timestamp);
         }
@@ -309,8 +322,9 @@ internal sealed partial class CommandWork(CommandWorkServices services) : RoundW
         return new Deadline(earliest);
     }
 
-    // The sender gives a batch its full time again, and the ballots stay. Only the first job counts: each try may bring later jobs with new
-    // slots, and then none would ever run.
+    // True if the batch begins with a script or transaction that has waited long for its ballots. It is sent back: the sender gives it its
+    // full time again, and the ballots stay here. Only the first job counts, because each try may bring later jobs with new slots, and then
+    // no job would ever run.
     private bool HasLostTimeToBallots(JobRequest request) =>
         SlowBallots is { } slots
         && request.Jobs is [{ IsScriptOrTransaction: true } first, ..]
@@ -322,7 +336,7 @@ internal sealed partial class CommandWork(CommandWorkServices services) : RoundW
         public OpenedKeys Opened;
         public JobChanges Changes;
         public PendingCommit Commit;
-        public long? StoresSince; // when the jobs had run; null if they have changed nothing
+        public long? StoresSince; // the timestamp at which the jobs ended and storing began; null if they have changed nothing
         public bool WritesLarge; // true while the work has a place among the large writes
     }
 }

@@ -11,23 +11,35 @@ using Toystore.Storage;
 namespace Toystore.Node.Rounds;
 
 /// <summary>
-/// The records to write for what commands have changed. What is added comes before what is deleted, so that a write which is too large
-/// for one batch and breaks off loses nothing, and every element has its head before it.
+/// Turns the changes that commands have made in memory into the records to write. Additions come before deletions, and heads before their
+/// elements, so that a change which takes several write sets and breaks off loses nothing.
 /// </summary>
+/// <remarks>
+/// <para>
+/// A collection is stored as a <em>head</em> under its key, and its elements (docs/protocols/collections.md). A few small elements are
+/// <em>packed</em> into the head's own record (docs/protocols/packed.md), and every other element has a record of its own. A write of the
+/// head <em>drops</em> the packed elements that were removed or replaced.
+/// </para>
+/// <para>
+/// A <em>generation</em> is a random number for each creation of a collection: an element's record shows only under a head that lists its
+/// generation. A <em>stamp</em> is a random number for each write of an element. The head has the sum of the stamps as its digest, which
+/// tells a reader whether it has all elements. <em>Leftovers</em> are the element records of a deleted or replaced collection.
+/// </para>
+/// </remarks>
 /// <param name="cache">The collections in memory.</param>
 /// <param name="random">The source of generations and stamps.</param>
 /// <param name="now">The time of the commands.</param>
-/// <param name="floors">The floors of the slots.</param>
+/// <param name="floors">For each slot, the clock reading up to which every owner has all writes.</param>
 /// <param name="topology">The topology under which the keys were read.</param>
 internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixTime now, SlotFloors floors, Topology topology)
 {
-    private const int ExpiredMax = 1000; // fields that one round removes beside its own writes
+    private const int ExpiredMax = 1000; // expired hash fields that one round removes beside its own writes
 
     private static readonly Dictionary<Element, Element?> NothingReplaced = [];
 
     private List<PlannedWrite>? _elements;
     private List<PlannedWrite>? _deletes;
-    private List<PlannedWrite>? _drops;
+    private List<PlannedWrite>? _postponedDrops;
     private List<IEnumerable<PlannedWrite>>? _leftovers;
 
     /// <summary>The limits of packing.</summary>
@@ -42,7 +54,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
     /// <summary>The writes that have to be done before any client is answered.</summary>
     public List<PlannedWrite> Writes { get; } = new(1);
 
-    /// <summary>True if <see cref="AddPostponedDrops"/> has to follow those writes.</summary>
+    /// <summary>True if <see cref="AddPostponedDrops"/> has to be called once <see cref="Writes"/> are stored.</summary>
     public bool HasPostponedDrops { get; private set; }
 
     /// <summary>The messages to publish once the writes are done; null if there are none.</summary>
@@ -106,8 +118,14 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
         Writes.AddRange(CollectionsMarshal.AsSpan(_elements));
         Writes.AddRange(CollectionsMarshal.AsSpan(_deletes));
 
-        // Stand-ins may take these writes. Reading them again brings them to a majority, without comparing the whole collection.
-        foreach (var write in IsAtomic ? [] : CollectionsMarshal.AsSpan(Writes))
+        if (IsAtomic)
+        {
+            return;
+        }
+
+        // Without a vote, stand-ins may take these writes. Mark them as arrivals, so that the next round reads them again. That brings them
+        // to a majority, without comparing the whole collection.
+        foreach (var write in CollectionsMarshal.AsSpan(Writes))
         {
             if (write.Collection is { ConfirmedAtBallot: not null })
             {
@@ -117,8 +135,9 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
     }
 
     /// <summary>
-    /// Has the heads keep the packed elements that records replace, for a commit that may break off between the two (packed.md, rule 8).
-    /// <paramref name="includesRemoved"/>: true to keep removed elements too, since they may have moved to a key in a later write set.
+    /// Postpones dropping each packed element that has moved to a record of its own, until a second write of its head. A commit that breaks
+    /// off between the head and the record then loses no element (packed.md, rule 8). <paramref name="includesRemoved"/>: true to postpone
+    /// the drops of removed elements too, since they may have moved to a key in a later write set.
     /// </summary>
     public void PostponeDrops(Keyspace keys, bool includesRemoved)
     {
@@ -152,20 +171,21 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
         if (Writes[index] is { Final: { } final } first)
         {
             var second = first.Write with { Covers = Coverage.Seen, Replaces = dot, Packed = PackedWrite.Keeping(final.At(dot)) };
-            (_drops ??= []).Add(new PlannedWrite(first.Key, second));
+            (_postponedDrops ??= []).Add(new PlannedWrite(first.Key, second));
         }
     }
 
     /// <summary>Adds the postponed drops to <see cref="Writes"/>, once all others are stored.</summary>
     public void AddPostponedDrops()
     {
-        Writes.AddRange(CollectionsMarshal.AsSpan(_drops));
+        Writes.AddRange(CollectionsMarshal.AsSpan(_postponedDrops));
         HasPostponedDrops = false;
     }
 
     /// <summary>
-    /// Returns the test whether the collection in memory has the write of a record, once this node's disk shows it; null if the plan has no
-    /// elements. Other owners may acknowledge long before that. A collection that is loaded meanwhile may lack the write.
+    /// Returns a predicate for the key of a written record: true if the cached collection still contains that write, and so need not read
+    /// it again when this node's disk reports it. The disk may report it long after other owners have acknowledged it, and a collection
+    /// that was loaded in between may lack it. Returns null if the plan writes no element records.
     /// </summary>
     public Predicate<Key>? KnownRecords() => Writes.Exists(static write => write.Write.Kind == ValueKind.Element) ? KnownAsOfNow() : null;
 
@@ -180,12 +200,15 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
             var stored = (StoredKey)keys[key];
             if (cached is not null && cached != stored.Cached)
             {
-                cache.Remove(key); // it has taken the place of the one that was found, which has missed arrivals since
+                // The new collection has replaced the old one in the cache. The old one has missed arrivals since, so neither is kept.
+                cache.Remove(key);
                 continue;
             }
 
             stored.Cached?.Packed = stored.Overlay;
-            stored.Cached?.Loads += 1; // from now on, a write that this node's disk shows late counts as an arrival
+
+            // Loads counts failed commits too. Changing it makes KnownRecords false, so a write that the disk reports late is read again.
+            stored.Cached?.Loads += 1;
         }
 
         foreach (var write in Writes)
@@ -194,7 +217,12 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
         }
 
         keys.UndoTo(0);
-        foreach (var write in mayBeStored ? Writes : [])
+        if (!mayBeStored)
+        {
+            return;
+        }
+
+        foreach (var write in Writes)
         {
             cache.NoteArrival(write.Key);
         }
@@ -303,7 +331,8 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
             if (!packer.TryAdd(element, wasPacked: false))
             {
                 created ??= BeginRecords(key, collection, head.Generations);
-                AddElement(created, key.Overlay.RecordOf(key.Cached?.Collection.FindStored(element.NameSpan)), element, isOfOther: true);
+                var overwritten = key.Overlay.RecordOf(key.Cached?.Collection.FindStored(element.NameSpan));
+                AddElement(created, overwritten, element, replacesOtherCollection: true);
             }
         }
 
@@ -316,14 +345,15 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
         var created = new CachedCollection(key.Key, generations, collection, topology.SinceOf(Slot.Of(key.Key)))
         {
             IsLoaded = true,
-            CompleteAtHeadDigest = 0,
+            CompleteAtHeadDigest = 0, // not null, since no element is missing; the head has no digest yet
             View = View,
         };
         cache.Add(created);
         return created;
     }
 
-    // A record that the new collection has is written, and not removed. That collection goes on changing, so it is asked now.
+    // Plans the removal of the old collection's element records, except those that the new collection overwrites. The exceptions are found
+    // now and not lazily, since the new collection goes on changing.
     private void AddLeftovers(CachedCollection old, Dictionary<Element, Element?> replaced, Collection? next)
     {
         var stored = old.Collection.Stored.Where(element => !replaced.ContainsKey(element)).Concat(replaced.Values);
@@ -332,8 +362,8 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
         (_leftovers ??= []).Add(removed.Select(element => Removal(old.Records, element)));
     }
 
-    // `isOfOther`: true if the element before belongs to the collection that this one replaces.
-    private void AddElement(CachedCollection cached, Element? before, Element? after, bool isOfOther = false)
+    // `replacesOtherCollection`: true if `before` belongs to the collection that `cached` replaces.
+    private void AddElement(CachedCollection cached, Element? before, Element? after, bool replacesOtherCollection = false)
     {
         if ((after ?? before) is not { } named)
         {
@@ -346,14 +376,15 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
         var planned = new PlannedWrite(record, write)
         {
             Collection = cached,
-            Before = isOfOther ? null : before,
+            Before = replacesOtherCollection ? null : before,
             Element = after,
         };
         (after is null ? _deletes ??= [] : _elements ??= []).Add(planned);
         cached.NoteStored(record, planned.Before, after);
     }
 
-    // The head of an empty collection stays as long as elements may arrive that it alone would show.
+    // Writes the head, or deletes it if the collection is empty. An empty collection keeps its head while some of its elements may be
+    // missing or still on their way, since they would not show without it (collections.md, rules 3 and 5).
     private void AddHead(StoredKey key, CachedCollection? cached, CollectionHead head, PackedWrite? packed)
     {
         var collection = key.Content.Collection!;
@@ -383,6 +414,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
 
         var isConfirmed = IsAtomic && key.Certainty == Certainty.Strict;
         var expiresAt = key.Content.ExpiresAt is { } moment ? UnixTime.From(moment) : default(UnixTime?);
+        var expiresBeforeLastField = expiresAt <= collection.EndsAt; // false if either is null
         var next = head with
         {
             Digest = isWhole ? cached?.Digest ?? 0 : null,
@@ -390,7 +422,7 @@ internal sealed class CommitPlan(CollectionCache cache, NodeRandom random, UnixT
             IsRepair = key.IsOnlyRepaired,
             AwaitsUntil = awaits ? awaitsUntil : default,
             ExpiresAt = expiresAt,
-            FieldsEndAt = isWhole && !awaits && !(expiresAt <= collection.EndsAt) ? collection.EndsAt : null,
+            FieldsEndAt = isWhole && !awaits && !expiresBeforeLastField ? collection.EndsAt : null,
             ExpirySetAt =
                 expiresAt == head.ExpiresAt
                     ? head.ExpirySetAt

@@ -74,14 +74,17 @@ internal sealed class ConditionalWork(
         var reading = await Services.KeyReader.ReadStrictlyAsync(Cluster, Key, _read, Deadline);
         if (reading.Container is not { } current)
         {
+            if (await Services.Learner.IsOvertakenAsync(reading.Newer, Deadline))
+            {
+                return Ending.RunAgain;
+            }
+
             return Ending.Decided(
-                await Services.Learner.IsOvertakenAsync(reading.Newer, Deadline)
-                    ? WriteAttempt.StartAgain
-                    : reading.Transient
-                        ?? new WriteOutcome.NotDone(
-                            NotDoneReason.Unavailable,
-                            $"A conditional write has to read {ReadsNeeded} owners first, and {reading.Answers} answered. {reading.Detail}"
-                        )
+                reading.Transient
+                    ?? new WriteOutcome.NotDone(
+                        NotDoneReason.Unavailable,
+                        $"A conditional write has to read {ReadsNeeded} owners first, and {reading.Answers} answered. {reading.Detail}"
+                    )
             );
         }
 

@@ -6,9 +6,9 @@ using Toystore.Node.Requests;
 namespace Toystore.Node.Rounds;
 
 /// <summary>
-/// The leader's half of the fallback (docs/protocols/fallback.md). A leader never decides to run an ordered job without a vote: another
-/// owner may reach a majority, and the sender relies on the batch's receipt. It only reports that it has no majority, and the sender's
-/// <see cref="LeaderSearch"/> decides.
+/// The leader's side of a <em>fallback</em>: running a job without a vote, because its slot has no majority (docs/protocols/fallback.md). A
+/// leader never decides that for an ordered job, since another owner may reach a majority, and the sender relies on the batch's receipt.
+/// The leader only reports that it has no majority, and the sender's <see cref="LeaderSearch"/> decides.
 /// </summary>
 internal static class Fallbacks
 {
@@ -25,14 +25,16 @@ internal static class Fallbacks
     /// <remarks>An atomic operation never falls back, but gets the redirect if another owner may do better.</remarks>
     public static Redirect? RedirectOf(Job job, WriteOutcome.NotDone? refusal, NodeId self) =>
         refusal == Refusals.SlowOwners ? Redirect.ToOtherOwners(self)
-        : IsOffered(job, refusal) ? Redirect.ToFallback
+        : OffersFallback(job, refusal) ? Redirect.ToFallback
         : null;
 
     /// <summary>Returns the redirect of a job whose only slot the hub has failed to borrow.</summary>
     /// <remarks>The owners would send a slot with an interrupted transaction back to the hub.</remarks>
     public static Redirect RedirectOfHub(JobRequest request, Job job, WriteOutcome.NotDone? refusal) =>
-        refusal == Refusals.Interrupted && MustBeVoted(request, job) && IsOffered(job, refusal) ? Redirect.ToFallback : Redirect.ToOwners;
+        refusal == Refusals.Interrupted && MustBeVoted(request, job) && OffersFallback(job, refusal)
+            ? Redirect.ToFallback
+            : Redirect.ToOwners;
 
-    private static bool IsOffered(Job job, WriteOutcome.NotDone? refusal) =>
+    private static bool OffersFallback(Job job, WriteOutcome.NotDone? refusal) =>
         job.IsAtomic ? refusal == Refusals.TooFewVoters : refusal is not ({ IsTransient: true } or { Reason: NotDoneReason.Overloaded });
 }

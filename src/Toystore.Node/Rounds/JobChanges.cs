@@ -35,7 +35,7 @@ internal sealed class JobChanges(
 )
 {
     private const int ChangedBytesMax = 32 << 20;
-    private const long BytesOfRecord = 4000; // for timeouts: a slow node takes as long for a record as for so many bytes
+    private const long BytesOfRecord = 4000; // for timeouts, the overhead of each record counts as this many bytes
 
     private static readonly WriteOptions Options = new() { OmitsContext = true };
     private static readonly WriteOutcome NothingToStore = new WriteOutcome.Done(default, 0, default);
@@ -58,15 +58,15 @@ internal sealed class JobChanges(
 
     private bool _isAtomic;
     private bool _onlyRepairsHeads;
-    private bool? _changes; // as the first job does; null unless reads are kept apart from writes
-    private bool? _needsRoom; // as the first job that has changed anything does; null unless disks are full
-    private (long Records, long Bytes)? _indivisible; // the size of all changes; null unless an all-or-nothing transaction made some
+    private bool? _firstJobWrites; // null unless reads are kept apart from writes
+    private bool? _firstWriteNeedsRoom; // null unless disks are full
+    private (long Records, long Bytes)? _indivisibleSize; // of all changes; null unless an all-or-nothing transaction made some
     private FootprintWrites? _footprints;
     private List<OrderNeededException>? _unsorted;
     private CommitPlan? _plan; // null if nothing has changed
     private Leftovers? _leftovers;
     private WriteSet? _set; // the one that is being stored
-    private int _stored; // the number of the plan's writes before that set
+    private int _storedCount; // the plan's writes that were stored before _set
 
     /// <summary>True if so much has changed that further jobs have to wait for the next round.</summary>
     public bool IsFull => Keys.Journal.Count >= WriteSetLimits.RecordsMax / 4 || Keys.ReplacedBytes + Keys.AddedBytes >= ChangedBytesMax;
@@ -106,7 +106,7 @@ internal sealed class JobChanges(
         return true;
     }
 
-    /// <summary>Has a large collection sorted once the round no longer changes it.</summary>
+    /// <summary>Schedules the sorting of a large collection for when the round no longer changes it.</summary>
     public void SortAfterwards(OrderNeededException needed) => (_unsorted ??= []).Add(needed);
 
     /// <summary>Returns the ending of the work. If the changes take several write sets, it first stores all but the last.</summary>
@@ -134,13 +134,11 @@ internal sealed class JobChanges(
         {
             PostponeReads(attempt);
         }
-        else if (_stored > 0)
+        else if (_storedCount > 0)
         {
             FailJobs(PartlyStored);
         }
-        else if (
-            attempt.StartsAgain || (commit.IsProposed && attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable })
-        )
+        else if (attempt.StartsAgain || IsProposalUnavailable(attempt))
         {
             // If the ballot has ended, the next round refuses the atomic operations, and runs the others without one.
             PostponeJobs(mayBeStored: false);
@@ -178,12 +176,16 @@ internal sealed class JobChanges(
         return value == first;
     }
 
+    private bool IsProposalUnavailable(WriteAttempt attempt) =>
+        commit.IsProposed && attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable };
+
     // While commits fail, reads and writes get separate rounds, so that the reads do not fail with them.
     private bool IsOfFirstJobsKind(int before) =>
-        !services.RefusedReads.AreRecent || IsLikeFirst(ref _changes, Keys.Journal.Count > before);
+        !services.RefusedReads.AreRecent || IsLikeFirst(ref _firstJobWrites, Keys.Journal.Count > before);
 
-    // A job that needs space would fail the commit of the removals beside it, if this disk is full or those of other owners are. Returns
-    // false if the job has to wait. If no other node can run it, it is undone, and gets an error.
+    // While a disk of any owner is full, keeps jobs that need space and jobs that only remove in separate rounds, so that the removals do
+    // not fail with the others. Returns false if the job has to wait. A job that needs space on this node's full disk is undone and gets an
+    // error, if no other node can run it.
     private bool TryFitDisks(JobRequest request, Job job, ref Reply reply, int before)
     {
         if (Keys.Journal.Count <= before)
@@ -200,7 +202,7 @@ internal sealed class JobChanges(
         var needsRoom = !Keys.Journal.Skip(before).All(static change => change.NeedsNoRoom);
         if (!needsRoom || !isDiskFull)
         {
-            return IsLikeFirst(ref _needsRoom, needsRoom);
+            return IsLikeFirst(ref _firstWriteNeedsRoom, needsRoom);
         }
 
         if (job.IsWrite && !request.Batch.IsLastResort && !Leads.IsSoleOwner(services.Cluster.Now, request.Slot))
@@ -242,13 +244,13 @@ internal sealed class JobChanges(
     // An all-or-nothing transaction shares a round only with changes that fit into its write set. The plan has the exact check.
     private bool TryKeepInOneSet(Job job, int before)
     {
-        if (Keys.Journal.Count == before || (_indivisible is null && !AllOrNothing.IsMarked(job.Commands)))
+        if (Keys.Journal.Count == before || (_indivisibleSize is null && !AllOrNothing.IsMarked(job.Commands)))
         {
             return true;
         }
 
-        var earlier = _indivisible.GetValueOrDefault();
-        var added = AllOrNothing.SizeOf(Keys.Journal, _indivisible is null ? 0 : before);
+        var earlier = _indivisibleSize.GetValueOrDefault();
+        var added = AllOrNothing.SizeOf(Keys.Journal, _indivisibleSize is null ? 0 : before);
         var records = earlier.Records + added.Records;
         var bytes = earlier.Bytes + added.Bytes;
         if (before > 0 && !WriteSetLimits.SurelyFit(records, bytes))
@@ -256,7 +258,7 @@ internal sealed class JobChanges(
             return false;
         }
 
-        _indivisible = (records, bytes);
+        _indivisibleSize = (records, bytes);
         return true;
     }
 
@@ -300,7 +302,8 @@ internal sealed class JobChanges(
         };
         _plan.Add(Keys);
 
-        // A voted write covers all earlier ones of this process, so it would erase the packed elements that its read has missed.
+        // Run again if a changed key was read without a strict quorum. A voted write covers all earlier writes of this process, so it would
+        // erase the packed elements that the read has missed.
         if (authority.IsVoted && opened.Certainty < Certainty.Strict && Keys.Keys.Any(IsChangedOnWeakRead))
         {
             authority.DistrustOwnCopies();
@@ -316,7 +319,7 @@ internal sealed class JobChanges(
         var isKnown = _plan.KnownRecords();
         commit.AnnounceAfterwards(_plan.Events, _plan.Messages);
         var isOneSet = WriteSetLimits.CountFitting(_plan.Writes, 0, out _) == _plan.Writes.Count;
-        if (!isOneSet && _indivisible is not null)
+        if (!isOneSet && _indivisibleSize is not null)
         {
             return Ending.Decided(TooLarge);
         }
@@ -327,11 +330,12 @@ internal sealed class JobChanges(
         }
 
         var receipts = commit.PrependReceipts(_plan.Writes, isOneSet);
-        while (_stored < _plan.Writes.Count)
+        while (_storedCount < _plan.Writes.Count)
         {
-            _set = NextSet(isKnown, _stored == 0 ? receipts : 0);
+            _set = NextSet(isKnown, _storedCount == 0 ? receipts : 0);
             var ending = await commit.StoreAsync(_set);
-            if (ending.Kind == EndingKind.Decided || (_stored + _set.Places.Length == _plan.Writes.Count && !_plan.HasPostponedDrops))
+            var isLastSet = _storedCount + _set.Places.Length == _plan.Writes.Count && !_plan.HasPostponedDrops;
+            if (ending.Kind == EndingKind.Decided || isLastSet)
             {
                 return ending;
             }
@@ -366,11 +370,11 @@ internal sealed class JobChanges(
         NoteDots();
         foreach (var dot in set.Dots)
         {
-            plan.NoteStored(_stored, dot);
-            _stored++;
+            plan.NoteStored(_storedCount, dot);
+            _storedCount++;
         }
 
-        if (_stored == plan.Writes.Count)
+        if (_storedCount == plan.Writes.Count)
         {
             plan.AddPostponedDrops();
         }
@@ -389,12 +393,12 @@ internal sealed class JobChanges(
     private WriteSet NextSet(Predicate<Key>? isKnown, int receipts)
     {
         var all = _plan!.Writes;
-        var count = receipts + WriteSetLimits.CountFitting(all, _stored + receipts, out var bytes);
+        var count = receipts + WriteSetLimits.CountFitting(all, _storedCount + receipts, out var bytes);
         var places = new StoreKey[count];
-        var first = _stored;
+        var first = _storedCount;
         for (var index = 0; index < count; index++)
         {
-            var planned = all[_stored + index];
+            var planned = all[_storedCount + index];
             places[index] = planned.PlaceIn(authority.SlotOf(planned.Key));
         }
 
@@ -402,7 +406,7 @@ internal sealed class JobChanges(
         return new WriteSet(places, index => all[first + index].Write, Options)
         {
             IsAtomic = _isAtomic,
-            BeginBy = _stored == 0 ? deadline : storeBy,
+            BeginBy = _storedCount == 0 ? deadline : storeBy,
             Deadline = storeBy,
             IsKnown = isKnown,
             ReadAloneAt = authority.ReadAloneAt,
@@ -413,7 +417,7 @@ internal sealed class JobChanges(
     {
         for (var index = 0; index < _set?.Dots.Length; index++)
         {
-            _plan!.Writes[_stored + index].Element?.Dot = _set.Dots[index];
+            _plan!.Writes[_storedCount + index].Element?.Dot = _set.Dots[index];
         }
     }
 
@@ -444,7 +448,7 @@ internal sealed class JobChanges(
     {
         var isRefused = attempt.Outcome is WriteOutcome.NotDone { Reason: not (NotDoneReason.Unavailable or NotDoneReason.Overloaded) };
         opened.HeadsToRepair!.ForEach(key => services.Opener.Repairs.Note(key.Key, isRefused ? HeadRepair.Refused : HeadRepair.Due));
-        PostponeJobs(mayBeStored: _stored > 0 || attempt.Outcome is WriteOutcome.Unknown);
+        PostponeJobs(mayBeStored: _storedCount > 0 || attempt.Outcome is WriteOutcome.Unknown);
     }
 
     // A job without a reply is sent again.
@@ -492,7 +496,7 @@ internal sealed class JobChanges(
         }
     }
 
-    // The key counts as loading meanwhile, so that its jobs wait and no others do.
+    // Sorts on another thread. The collection counts as loading meanwhile, so that only the jobs for its key wait.
     private void Sort(OrderNeededException needed)
     {
         if (needed.Key is StoredKey { Cached: { Loading.IsCompleted: true } cached } && services.Cache.Find(cached.Key) == cached)

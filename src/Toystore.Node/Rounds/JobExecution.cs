@@ -126,7 +126,7 @@ internal readonly struct JobExecution(
     private RegionLayout RegionsFor(Job job) =>
         authority.Cluster.Topology.Regions is { HasLocalKeys: true } regions && !job.ReadsElements ? regions : RegionLayout.None;
 
-    // The sender of an eviction may not know yet that the mark was removed.
+    // True if the key is still under a cache prefix. The sender of an eviction may not know yet that the prefix is no longer a cache.
     private bool IsInCache(ReadOnlySpan<Key> evicted) =>
         evicted is [var key] && current.Now.Topology.Settings.Caches.IndexOf(key.Span) >= 0;
 

@@ -14,7 +14,10 @@ using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Rounds;
 
-/// <summary>Runs the queries of a job between two of its runs. None of them waits for a round, since the job holds up its own.</summary>
+/// <summary>
+/// Runs the <em>queries</em> of a script or transaction: questions that its open keys cannot answer, such as a listing of keys. The job is
+/// undone, and runs again with the result. No query may wait for a round, since the job is holding up its own round.
+/// </summary>
 /// <param name="services">The node's services that it uses.</param>
 /// <param name="job">The job.</param>
 /// <param name="until">The deadline for all queries of the job in this round.</param>
@@ -152,7 +155,7 @@ internal sealed class JobQueries(JobQueriesServices services, Job job, Deadline 
         }
     }
 
-    // The end of a query that the job can do without.
+    // The deadline for a query whose result the job can do without.
     private Deadline BriefDeadline() =>
         Deadline.After(TimeSpan.FromTicks(Math.Min(services.Limits.Timeout.Ticks / 4, until.Remaining(Time).Ticks / 2)), Time);
 

@@ -59,7 +59,10 @@ internal sealed class JobRunner(
     public static bool IsTooLarge(Reply reply) =>
         reply is Reply.Error error && (error.Cause == ErrorCause.TooLarge || reply == JobCodec.TooLarge || reply == MissedKeys.TooMany);
 
-    /// <summary>Checks a batch's receipt. Returns false if the batch has run or is void, or if the receipt cannot be read now.</summary>
+    /// <summary>
+    /// Checks a batch's receipt. Returns false if the batch has already run, if its sender has made it void (cancelled it), or if the
+    /// receipt cannot be read now.
+    /// </summary>
     public async ValueTask<bool> TryAdmitAsync(JobRequest request, Receipt receipt)
     {
         if (opened.Receipts?.Find(receipt) is null)
@@ -126,13 +129,14 @@ internal sealed class JobRunner(
             }
 
             var before = Keys.Journal.Count;
-            var run = _attempts.IsLong ? await RunAsideAsync(job) : RunHere(request, job);
+            var run = _attempts.IsLong ? await RunOnLongWorkThreadAsync(job) : RunHere(request, job);
             await opened.FinishOpeningAsync();
+            // An arm that returns Runnable has supplied what the job lacked, and the loop runs the job again.
             outcome = run.Kind switch
             {
                 // Running this job here would hold up all slots of the batch.
                 JobOutcomeKind.NeedsThread or JobOutcomeKind.NeedsQuery when request.IsShared => Discard(JobOutcome.NextRound),
-                JobOutcomeKind.NeedsThread => MoveAside(),
+                JobOutcomeKind.NeedsThread => MarkAsLong(),
                 _ when Keys.HasTurnedAtomic && !reads.CanBeVoted => UndoAtomic(job, before),
                 JobOutcomeKind.Replied when reads.IsBlindWrite && !await MayMergeAsync(request, job, before) => UndoBlindWrite(before),
                 JobOutcomeKind.Replied => Accept(job, run, reads),
@@ -177,7 +181,7 @@ internal sealed class JobRunner(
             return JobOutcome.Replied(opened.NoQuorum);
         }
 
-        // A proposal has only what was read with a strict quorum. The job runs in a later round, without a vote.
+        // A proposal may contain only keys that were read with a strict quorum. So the job waits for a later round, without a vote.
         if (opened.Certainty < Certainty.Strict && authority.NeedsOwners)
         {
             authority.DistrustOwnCopies();
@@ -194,7 +198,7 @@ internal sealed class JobRunner(
         return outcome;
     }
 
-    private JobOutcome MoveAside()
+    private JobOutcome MarkAsLong()
     {
         _attempts.IsLong = true;
         return JobOutcome.Runnable;
@@ -273,7 +277,7 @@ internal sealed class JobRunner(
         return Execution.Run(job, _attempts.Seed, isBrief: true, _attempts.Results);
     }
 
-    private async Task<JobOutcome> RunAsideAsync(Job job)
+    private async Task<JobOutcome> RunOnLongWorkThreadAsync(Job job)
     {
         var run = JobOutcome.Replied(NoThread);
         var beginBy = Deadline.After(deadline.Remaining(Time) / 2, Time);

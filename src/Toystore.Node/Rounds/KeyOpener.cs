@@ -22,8 +22,8 @@ internal sealed class KeyOpener(
     CollectionTidier tidier
 )
 {
-    private const int LargeCount = 2048; // elements, from which on a load holds up only its own key
-    private static readonly TimeSpan UntilLarge = TimeSpan.FromMilliseconds(50);
+    private const int LargeCount = 2048; // elements; a round does not wait for a larger load, so only that key is delayed
+    private static readonly TimeSpan SizeCheckInterval = TimeSpan.FromMilliseconds(50);
 
     private static readonly WriteOutcome.NotDone NoMemory = Refusals.Transient(
         "The leader of the key ran out of memory while loading it; nothing was done. If this persists, give the nodes more memory."
@@ -129,8 +129,8 @@ internal sealed class KeyOpener(
         return OpenCollection(key, reading, head, new Loaded(cached, isNew, repairsHead), moment);
     }
 
-    // A key that does not exist keeps its version when its tombstone or its expired value is swept only if both count as nothing, which
-    // would hide that it was written and deleted in between. So a sweep counts as a change.
+    // The version that WATCH compares. It changes when a tombstone or an expired value is swept. To avoid that, both would have to count as
+    // no record at all, which would hide that a key was written and deleted in between.
     private static long VersionOf(Container record, bool exists, ulong elements) => (long)(record.Digest + elements + (exists ? 1UL : 0));
 
     // Also opens a key that does not exist.
@@ -252,7 +252,8 @@ internal sealed class KeyOpener(
         }
         else if (!cached.LacksMemory)
         {
-            // Catching up is waited for at any size: it may be needed before each round, which would then never find it done.
+            // Wait for a loaded collection to catch up, whatever its size. It may have to before every round, so a round that did not wait
+            // would never find it ready.
             var catchesUp = cached.IsLoaded;
             cached.HidePacked();
             cached.Loading = loader.LoadAsync(cluster, cached, reading);
@@ -276,7 +277,7 @@ internal sealed class KeyOpener(
         var until = Deadline.After(wait, time);
         while (!cached.Loading.IsCompleted && cached.Collection.Count < LargeCount && !until.HasPassed(time))
         {
-            await EndsWithinAsync(cached, UntilLarge);
+            await EndsWithinAsync(cached, SizeCheckInterval);
         }
 
         return cached.Loading.IsCompleted;

@@ -60,7 +60,8 @@ internal sealed class KeyReader(
             return held;
         }
 
-        // After a hold has failed, this read tells owners that are out of reach from those that wait for plain writes.
+        // If the hold has failed, this read without a hold shows why: owners that answer it are within reach, and were only waiting for
+        // plain writes.
         var reading = await reader.ReadAsync(cluster, key, needed, sloppy: false, deadline, CancellationToken.None);
         return holds && reading.Container is not null ? await HoldAgainAsync(cluster, key, read.Hold, reading, deadline) : reading;
     }
@@ -146,7 +147,7 @@ internal sealed class KeyReader(
             return new KeyReading(record, sloppy.IsBehindOwn ? Certainty.ForReads : Certainty.Strict, transient);
         }
 
-        // The owners answer after all, but this read has held nothing.
+        // A strict quorum of owners has answered after all. The sloppy read has not held the key, so read again with the hold.
         var held = await HoldAgainAsync(cluster, key, hold, sloppy, deadline);
         return new KeyReading(held.Container ?? record, held.Container is null ? Certainty.ForReads : Certainty.Strict, held.Transient);
     }

@@ -5,8 +5,8 @@ using Toystore.Node.Jobs;
 namespace Toystore.Node.Rounds;
 
 /// <summary>
-/// Finds the unnamed keys of later jobs when one job misses some. Each script of a job queue uses a few, and would otherwise have the
-/// round wait for quorum reads of its own.
+/// Predicts the keys that later jobs will use without naming them, so that one quorum read fetches them all. The scripts of a job-queue
+/// library each use a few such keys, and the round would otherwise wait for separate reads for each script.
 /// </summary>
 /// <param name="jobs">All jobs of the work, in order.</param>
 /// <param name="keys">The open keys.</param>

@@ -26,15 +26,16 @@ internal sealed partial class Leader
             {
                 var span = TimeSpan.FromTicks(Math.Min(AwaitMax.Ticks, request.Deadline.Remaining(time).Ticks / 2));
                 await Alarm.EndsBeforeAsync(waiter.Task, Deadline.After(span, time), wheel);
-                await Task.Yield(); // out of the write that has woken it
+                await Task.Yield(); // leave the call stack of the write that has woken this poll
             }
             else if (result.Replies.Count > 0 || result.Redirect is not null)
             {
                 return result;
             }
 
-            // Any other number tells of a change. Reading the new version would delay the pop, and a round has none for a key that it has
-            // changed itself, so a busy key could put the reply off again and again. The next poll fetches the version.
+            // If the key has changed, reply with ~known: any number but the known version signals a change, and the next poll fetches the
+            // real one. Reading it here would delay the pop. And a round has no version for a key that it has just changed, so a busy key
+            // could put the reply off again and again.
             return waiter.Task.IsCompleted ? new JobResult([Reply.Of(~known)]) : result;
         }
         finally

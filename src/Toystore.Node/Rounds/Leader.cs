@@ -136,8 +136,8 @@ internal sealed partial class Leader(
                 Role = role,
             };
             var attempt = await work.RunInAsync(queues, toHub: role == LeaderRole.Borrower);
-            var now = current.Now;
-            if (!attempt.StartsAgain || work.Redirect is not null || now.Topology.SinceOf(slot) != cluster.Topology.SinceOf(slot))
+            var latest = current.Now;
+            if (!attempt.StartsAgain || work.Redirect is not null || latest.Topology.SinceOf(slot) != cluster.Topology.SinceOf(slot))
             {
                 return (attempt, work.Redirect);
             }
@@ -147,7 +147,7 @@ internal sealed partial class Leader(
                 return (Refusals.ChangedMeanwhile, null);
             }
 
-            cluster = now;
+            cluster = latest;
             await Task.Delay(UntilReadable, time); // a plain write came between, and shows once it is on the disk
         }
     }
@@ -165,7 +165,8 @@ internal sealed partial class Leader(
             return new(new JobResult([], Redirect.ToOwners));
         }
 
-        // Step 3 of an INCR (ARCHITECTURE.md): the jobs wait for the next round that their slot is in.
+        // Step 3 of an INCR (ARCHITECTURE.md): the jobs wait for the next round that their slot is in. Next: WorkQueues.BeginAsync calls
+        // Round.Run, through the delegate that Engine/JobParts.cs has given it.
         var waiting = new JobRequest(slot, request.Batch, request.Since, request.Deadline);
         queues.Add(waiting);
         return waiting.Result;

@@ -7,8 +7,9 @@ using Toystore.Tasks;
 namespace Toystore.Node.Rounds;
 
 /// <summary>
-/// Removes the elements of collections that a round has ended. The first few go with its commit, and the others in the background. If that
-/// fails they stay hidden, and are purged once the floor has passed (<see cref="Collections.CollectionTidier"/>).
+/// Removes the element records of collections that a round has deleted or replaced. The first few removals go with the round's commit, and
+/// the others follow in the background. If that fails, the records stay hidden, and <see cref="Collections.CollectionTidier"/> purges them
+/// once every owner has all writes up to that time (the floor).
 /// </summary>
 /// <param name="removals">The removals, which are made as they are enumerated.</param>
 internal sealed class Leftovers(IEnumerator<PlannedWrite> removals)

@@ -16,7 +16,7 @@ internal abstract class ManyBallots : Authority
 {
     private readonly Dictionary<Slot, SlotUse> _slots;
     private readonly List<SlotLead> _entered;
-    private int _checked; // the number of entered slots that were asked whether they allow a saved read
+    private int _checkedCount; // the number of entered slots that were asked whether they allow a saved read
     private bool _maySaveRead = true;
 
     protected ManyBallots(AuthorityServices services, ClusterSnapshot cluster, RoundWork work, Claim claim)
@@ -118,7 +118,10 @@ internal abstract class ManyBallots : Authority
     }
 
     /// <inheritdoc/>
-    /// <remarks>A slot that was given up counts only if a job may have used it before. It would block the others (rule 8).</remarks>
+    /// <remarks>
+    /// A slot that the work has given up is left out, unless a job may have used it before. It would block the proposal's other slots
+    /// (atomic.md, rule 8).
+    /// </remarks>
     protected override void AddBallots(Proposal proposal)
     {
         proposal.Parts.EnsureCapacity(_entered.Count);
@@ -135,17 +138,17 @@ internal abstract class ManyBallots : Authority
 
     /// <inheritdoc/>
     /// <remarks>
-    /// A read finds a slot without a quorum before anything is proposed. A proposal would fail there, and block its other slots too (rule
-    /// 8). And without the answer of a silent owner, one differing digest would end all ballots. So several slots save the read only if
-    /// they have the same owners, and these are all up.
+    /// Several slots save the read only if they have the same owners, and these are all up. A real read finds a slot without a quorum
+    /// before anything is proposed, whereas a proposal would fail there, and block its other slots too (atomic.md, rule 8). And while an
+    /// owner is silent, one differing digest would end all ballots.
     /// </remarks>
     protected override bool AllSlotsMaySaveRead()
     {
-        for (; _checked < _entered.Count; _checked++)
+        for (; _checkedCount < _entered.Count; _checkedCount++)
         {
-            var lead = _entered[_checked];
+            var lead = _entered[_checkedCount];
             _maySaveRead &= MaySaveReadUnder(lead) && Leads.HaveSameOwners(Cluster, _entered[0].Slot, lead.Slot);
-            if (_checked == 1)
+            if (_checkedCount == 1)
             {
                 _maySaveRead &= Services.Leaders.AreOwnersUp(lead.Slot);
             }

@@ -11,7 +11,10 @@ using Toystore.Tasks;
 
 namespace Toystore.Node.Rounds;
 
-/// <summary>Opens the keys that the jobs of a <see cref="JobRunner"/> turn out to use, or finds that a job cannot have them here.</summary>
+/// <summary>
+/// Handles <em>misses</em>: a running job asks for a key that is not open, as a script does with a key that it has not named. Opens such
+/// keys so that the <see cref="JobRunner"/> can run the job again, or finds that the job cannot have them here.
+/// </summary>
 internal sealed class MissedKeys(
     MissedKeysServices services,
     Authority authority,
@@ -83,7 +86,7 @@ internal sealed class MissedKeys(
 
     private static List<Key> KeysOutside(Slot slot, IReadOnlyList<Key> keys) => [.. keys.Where(key => Slot.Of(key) != slot)];
 
-    // Leaves every key that needs a decision to CheckMissing.
+    // Opens a key in the middle of a run, if nothing stands in the way. Otherwise the job misses the key, and CheckMissing decides.
     private bool TryOpenAtOnce(Key key)
     {
         var (request, job) = _running;

@@ -8,7 +8,8 @@ namespace Toystore.Node.Rounds;
 
 /// <summary>
 /// The record of a <see cref="Receipt"/> in a round. Its value is the u64 number of the last batch, and then its replies as
-/// <see cref="JobCodec"/> writes them. No replies mean that the batch is void; nothing after the number means that they were not kept.
+/// <see cref="JobCodec"/> writes them. An empty list of replies means that the batch is <em>void</em>: it has not run, and never
+/// will. Nothing after the number means that it has run, but its replies were not kept.
 /// </summary>
 /// <param name="stored">The record as it was read.</param>
 internal sealed class OpenReceipt(Container stored)

@@ -14,6 +14,10 @@ using Toystore.Tasks;
 namespace Toystore.Node.Rounds;
 
 /// <summary>Opens the keys of a <see cref="CommandWork"/> for one round: those that its jobs name or turn out to use.</summary>
+/// <remarks>
+/// To <em>open</em> a key is to read it from its owners and put it into the keyspace. Keys are read in <em>waves</em>, each with one
+/// message to each peer.
+/// </remarks>
 /// <param name="services">The node's services that it uses.</param>
 /// <param name="authority">The authority under which the keys are read.</param>
 /// <param name="commit">The commit, which gets the receipts and the images.</param>
@@ -39,9 +43,9 @@ internal sealed class OpenedKeys(
     );
 
     private HashSet<Key>? _begunKeys; // the keys of the reads under way, once there are several
-    private HashSet<Key>? _unopened; // they are still being loaded, or their slot has changed
+    private HashSet<Key>? _unopened; // keys that a later round has to try again (RetryCause)
     private (Key Key, Task<OpenResult> Opened)? _unfinished; // the open that a run has begun, and could not wait for
-    private int _expected; // named keys
+    private int _expectedKeys; // an estimate, for the capacity of collections
     private int _openedAtOnce;
     private long _openedBytes;
     private bool _mayWrite;
@@ -91,19 +95,21 @@ internal sealed class OpenedKeys(
         authority.NeedsHolds = requests.Exists(RoundHolds.AreNeededBy) || HasHeadToRepair(requests);
         _loadWait = requests[0].IsShared ? WorkQueues.SharedWaitMax : null;
         _mayWrite = requests.Exists(static request => request.IsWrite);
-        _expected = Math.Min(requests.Sum(static request => request.Jobs.Length + 1), KeysOfWaveMax); // a key for each job, and a receipt
+
+        // Expect a key for each job, and a receipt for each batch.
+        _expectedKeys = Math.Min(requests.Sum(static request => request.Jobs.Length + 1), KeysOfWaveMax);
         if (requests.Exists(static request => request.WantsVote) && !MayMeetOtherOwners(requests))
         {
-            authority.SaveReadIfPossible(_expected);
+            authority.SaveReadIfPossible(_expectedKeys);
         }
 
-        begun.EnsureCapacity(_expected);
-        keys.Expect(_expected);
+        begun.EnsureCapacity(_expectedKeys);
+        keys.Expect(_expectedKeys);
         foreach (var request in requests)
         {
             if (request.Receipt is { } receipt && authority.TryEnter(receipt.Slot))
             {
-                Want(receipt.Key);
+                AddToWave(receipt.Key);
             }
 
             foreach (var job in request.Jobs)
@@ -117,13 +123,13 @@ internal sealed class OpenedKeys(
                         && authority.TryEnter(slot)
                     )
                     {
-                        Want(key);
+                        AddToWave(key);
                     }
                 }
             }
         }
 
-        BeginWanted(reads);
+        BeginWave(reads);
     }
 
     /// <summary>Opens the named keys, once their digests have arrived. Leaves most of the memory for the keys that jobs miss.</summary>
@@ -163,10 +169,10 @@ internal sealed class OpenedKeys(
             var reads = new DigestReads(services.DigestReadsServices, authority.Cluster);
             foreach (var key in wave.Where(key => authority.TryEnter(authority.SlotOf(key))))
             {
-                Want(key);
+                AddToWave(key);
             }
 
-            BeginWanted(reads);
+            BeginWave(reads);
             var asked = Time.GetTimestamp();
             await reads.AskAsync();
             LoadTime += Time.GetElapsedTime(asked);
@@ -265,7 +271,8 @@ internal sealed class OpenedKeys(
         return lowest;
     }
 
-    // A read that writes a head has to hold its key as any write does, or it could undo a SET. Each of these jobs has one key.
+    // True if a read has to repair a head. It then has to hold its key as any write does, or it could undo a SET. This is called only if no
+    // batch needs holds anyway, so each job has exactly one key.
     private bool HasHeadToRepair(List<JobRequest> requests)
     {
         foreach (var request in requests)
@@ -299,21 +306,22 @@ internal sealed class OpenedKeys(
         return count;
     }
 
-    private void Want(Key key)
+    private void AddToWave(Key key)
     {
         if (begun is [var only] && _begunKeys is null && only.Key != key)
         {
-            _begunKeys = new HashSet<Key>(_expected) { only.Key };
+            _begunKeys = new HashSet<Key>(_expectedKeys) { only.Key };
         }
 
-        if ((_begunKeys?.Add(key) ?? begun.Count == 0) && (!ElementKeys.Has(key.Span) || Receipt.IsKey(key)))
+        var isNew = _begunKeys?.Add(key) ?? begun.Count == 0;
+        if (isNew && (!ElementKeys.Has(key.Span) || Receipt.IsKey(key)))
         {
             begun.Add((key, default));
         }
     }
 
     // The authority has entered all slots of the wave by now, and decides for all of them whether to save the read.
-    private void BeginWanted(DigestReads reads)
+    private void BeginWave(DigestReads reads)
     {
         var prefetching = new Prefetching(services.Store);
         foreach (ref var each in CollectionsMarshal.AsSpan(begun))

@@ -39,7 +39,7 @@ internal sealed class PendingCommit(
     /// <summary>True if the last step is a proposal.</summary>
     public bool IsProposed { get; private set; }
 
-    /// <summary>Gives the snapshots of its slot a key that the work may change, and has not changed yet.</summary>
+    /// <summary>Saves a key's present state (its image) in the backup snapshots of its slot, before the work may change the key.</summary>
     public void KeepImage(StoredKey key)
     {
         var slot = authority.SlotOf(key.Key);
@@ -56,7 +56,7 @@ internal sealed class PendingCommit(
         Receipts.Add(key.Key, key.Record);
     }
 
-    /// <summary>Has the replies of a batch stored with its changes, if its sender has named a receipt.</summary>
+    /// <summary>Adds the replies of a batch to the commit, as its receipt, if its sender has asked for one.</summary>
     public void AddReceiptOf(JobRequest request)
     {
         if (authority.CommitsAtomically && request is { HasChanged: true, Receipt: { } receipt })

@@ -29,7 +29,7 @@ internal abstract class RecordWork(RecordWorkServices services, ClusterSnapshot 
     );
 
     private readonly Completion<WriteAttempt> _outcome = new();
-    private int _isTaken; // by its round, or by its deadline
+    private int _isTaken; // 1 once its round has started it or its deadline has cancelled it, whichever comes first
     private int _isAnswered;
     private bool _isRunning;
     private bool _awaitsProposal;
@@ -61,7 +61,7 @@ internal abstract class RecordWork(RecordWorkServices services, ClusterSnapshot 
     {
         Span = Spans.Current;
 
-        // The refusal has to reach another node before that stops waiting, or the outcome would be unknown there.
+        // Time out a little early, so that the refusal reaches the sender while it still waits. It would not know the outcome otherwise.
         var time = services.Time;
         services.Wheel.Schedule(this, Deadline.After(deadline.Remaining(time) * 7 / 8, time));
         queues.Add(this, toHub);

@@ -11,7 +11,8 @@ internal sealed partial class Round
 {
     private static readonly TimeSpan MergingWaitMax = TimeSpan.FromMilliseconds(500);
 
-    // Removes the work that has to wait.
+    // Removes from the list the work that has to wait: to ask whether another node leads its slot (`asking`), to win ballots as an owner
+    // (`taking`), or to borrow them as the hub (`borrowing`). Such work gets a new round when the answers arrive.
     private void Claim(List<RoundWork> all)
     {
         List<Claimant>? asking = null,
@@ -37,7 +38,8 @@ internal sealed partial class Round
                 var lacking = work.IsAtHub ? LoansLackedBy(work) : BallotsLackedBy(work);
                 if (lacking is not null)
                 {
-                    (work.IsAtHub ? borrowing ??= [] : taking ??= []).Add(new Claimant(work, lacking));
+                    var claimants = work.IsAtHub ? borrowing ??= [] : taking ??= [];
+                    claimants.Add(new Claimant(work, lacking));
                 }
 
                 return lacking is not null;

@@ -48,7 +48,8 @@ internal sealed partial class Round(RoundServices services, OwnerView view = Own
 
     private async Unawaited RunAsync(List<RoundWork> all, Activity? span)
     {
-        // Step 4 of an INCR (ARCHITECTURE.md): the round reads the keys of all its slots.
+        // Step 4 of an INCR (ARCHITECTURE.md): each work.Open adds its keys to start.Reads, and AskAsync reads them for all slots together.
+        // Next: RunAndCommit calls CommandWork.RunAsync (step 5), and then starts the vote (step 6).
         Activity.Current = span;
         var start = new RoundStart(
             _cluster,
@@ -74,6 +75,7 @@ internal sealed partial class Round(RoundServices services, OwnerView view = Own
             }
         }
 
+        // Work that has no question for other owners runs at once. The rest runs when their answers have arrived.
         var digests = start.Reads.AskAsync();
         RunAndCommit(ready);
         await digests;

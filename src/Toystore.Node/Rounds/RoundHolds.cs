@@ -12,8 +12,9 @@ using Toystore.Node.Voting;
 namespace Toystore.Node.Rounds;
 
 /// <summary>
-/// The slots in which one piece of work holds keys (docs/protocols/holds.md). Owners end these holds when they store the work's records.
-/// If there are none, or they can never be chosen, <see cref="End"/> does.
+/// The slots in which one piece of work holds keys. A <em>hold</em> locks a key at its owners, so that no plain read or write comes between
+/// the round's read and its store (docs/protocols/holds.md). Owners end the holds when they store the work's records. If there are no
+/// records, or their proposal can never be chosen, <see cref="End"/> ends the holds.
 /// </summary>
 /// <param name="name">The name of the holds.</param>
 internal sealed class RoundHolds(ulong name)
@@ -21,16 +22,16 @@ internal sealed class RoundHolds(ulong name)
     private const int CheckedExpiriesMax = 1000; // among many more keys, one might expire during every try
 
     private readonly List<Slot> _slots = []; // one for each key
-    private int _keys;
+    private int _keyCount;
     private UnixTime? _holdBy;
-    private Proposal? _last;
-    private Proposal? _stored; // an earlier part of a large change
+    private Proposal? _lastProposal;
+    private Proposal? _storedProposal; // an earlier part of a large change
 
     /// <summary>The name of the holds.</summary>
     public ulong Name => name;
 
     /// <summary>True if the last key that was added <see cref="Requests.DigestRead.MustNotExpire"/>.</summary>
-    public bool ChecksExpiries => _keys <= CheckedExpiriesMax;
+    public bool ChecksExpiries => _keyCount <= CheckedExpiriesMax;
 
     /// <summary>True if a read may have asked other owners to hold a key.</summary>
     public bool HasAskedOthers { get; set; }
@@ -60,14 +61,17 @@ internal sealed class RoundHolds(ulong name)
     /// <summary>Adds a slot in which a key is about to be held.</summary>
     public void Add(Slot slot)
     {
-        _keys++;
+        _keyCount++;
         _slots.Add(slot);
     }
 
     /// <summary>Takes back the count of the last key that was added. Its slot stays.</summary>
-    public void UncountKey() => _keys--;
+    public void UncountKey() => _keyCount--;
 
-    /// <summary>Notes a record that the other owners hold only once the proposal arrives.</summary>
+    /// <summary>
+    /// Notes the expiry of a record that was read from this node's copy alone. The other owners hold its key only once the proposal
+    /// arrives, which has to be before that expiry.
+    /// </summary>
     public void NoteSavedRead(Container record, TimeProvider time)
     {
         if (record.LastWrite?.ExpiresAt is { } expiry && (_holdBy is null || expiry < _holdBy) && expiry > UnixTime.From(time.GetUtcNow()))
@@ -81,14 +85,14 @@ internal sealed class RoundHolds(ulong name)
     {
         proposal.Holds = [name];
         proposal.HoldBy = _holdBy;
-        _stored = _last;
-        _last = proposal;
+        _storedProposal = _lastProposal;
+        _lastProposal = proposal;
     }
 
     /// <summary>Ends the holds, except in the slots of a proposal that is stored or may still be.</summary>
     public void End(Replica replica, HoldReleases releases, ClusterSnapshot cluster)
     {
-        var pending = _last is { Prospect: Prospect.MayBeChosen } ? _last : _stored;
+        var pending = _lastProposal is { Prospect: Prospect.MayBeChosen } ? _lastProposal : _storedProposal;
         var seen = new SlotBits();
         foreach (ref readonly var part in CollectionsMarshal.AsSpan(pending?.Parts))
         {
@@ -110,7 +114,7 @@ internal sealed class RoundHolds(ulong name)
         }
 
         replica.Holds.Release(name, CollectionsMarshal.AsSpan(ending));
-        if (HasAskedOthers || _last is { Prospect: not Prospect.NotProposed })
+        if (HasAskedOthers || _lastProposal is { Prospect: not Prospect.NotProposed })
         {
             ReleaseAtOthers(releases, cluster, ending);
         }

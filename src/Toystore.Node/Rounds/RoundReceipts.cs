@@ -6,7 +6,9 @@ using Toystore.Node.Jobs;
 namespace Toystore.Node.Rounds;
 
 /// <summary>
-/// The records of the <see cref="Receipt"/>s that one piece of work has opened. They stay out of its keyspace, so that no script sees them.
+/// The records of the <see cref="Receipt"/>s that one piece of work has opened. A receipt is stored together with a batch's changes and has
+/// its replies, so that a sender which loses the leader can find out whether the batch has run. The records stay out of the work's
+/// keyspace, so that no script sees them.
 /// </summary>
 internal sealed class RoundReceipts
 {
@@ -42,8 +44,9 @@ internal sealed class RoundReceipts
     }
 
     /// <summary>
-    /// Puts the changed records before the other writes, and returns their number. So a change that takes several write sets is never
-    /// taken for void. It may be stored in part, though, so its replies are left out.
+    /// Puts the changed records before the other writes, and returns their number. If a change takes several write sets and breaks off, its
+    /// receipt is then already stored, so the sender never concludes that nothing has run. Such a receipt has no replies, since the change
+    /// may be stored only in part.
     /// </summary>
     public int Prepend(List<PlannedWrite> writes, bool isOneSet)
     {

@@ -25,7 +25,7 @@ internal abstract class RoundWork(Slot slot) : WheelEntry, ICommitListener
     /// <summary>The position among all work of its queues, in the order of arrival.</summary>
     public long Number { get; set; }
 
-    /// <summary>The amount of work that had ended in its queues when it started.</summary>
+    /// <summary>The number of pieces of work that had ended in its queues when it started (see <see cref="WorkQueues.TryTake"/>).</summary>
     public long EndedBefore { get; set; }
 
     /// <summary>The lines of the slots that it waits for or has. The lock of the queues guards them.</summary>

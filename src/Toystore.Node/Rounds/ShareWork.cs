@@ -11,6 +11,9 @@ namespace Toystore.Node.Rounds;
 /// An increment that has found no strict quorum, under <see cref="ConflictPolicy.Counters"/>. It adds to this node's share of the counter,
 /// with whichever members can be reached.
 /// </summary>
+/// <remarks>
+/// A <em>share</em> is a subtotal that only one node adds to, so that the increments on both sides of a partition merge without loss.
+/// </remarks>
 internal sealed class ShareWork(
     RecordWorkServices services,
     OpenShares shares,

@@ -30,8 +30,8 @@ internal static class SlotJobs
             return JobOutcome.Denied(job, admission);
         }
 
-        // A loan ends a snapshot, and the next loan would end the next one. So the backup's second try begins at the hub, which keeps the
-        // slot meanwhile.
+        // A snapshot is lost whenever the hub borrows its slot, and that could happen on every try. So if one was lost, send the backup's
+        // next try to the hub, which keeps the slot meanwhile.
         if (MayLoseSnapshotToLoan(authority, request, job) && snapshots.DropBroken(request.Slot, TenureOf(authority, request)))
         {
             return JobOutcome.Redirected(Redirect.ToHub);

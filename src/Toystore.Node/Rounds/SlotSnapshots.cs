@@ -20,7 +20,7 @@ internal sealed class SlotSnapshots(long bytesMax, NodeRandom random, TimeProvid
     /// <summary>The time after its last use at which a snapshot is dropped.</summary>
     public static readonly TimeSpan UnusedMax = TimeSpan.FromMinutes(2);
 
-    private const int OfSlotMax = 4; // backups that overlap, and snapshots whose id has never reached theirs
+    private const int SnapshotsOfSlotMax = 4; // for backups that overlap, and for snapshots whose id has never reached their backup
     private const int BytesOfImage = 400;
 
     private readonly Lock _lock = new(); // guards the fields below, and the snapshots
@@ -46,7 +46,7 @@ internal sealed class SlotSnapshots(long bytesMax, NodeRandom random, TimeProvid
     {
         lock (_lock)
         {
-            if (_bySlot.GetValueOrDefault(slot) is { Count: OfSlotMax } full)
+            if (_bySlot.GetValueOrDefault(slot) is { Count: SnapshotsOfSlotMax } full)
             {
                 Drop(slot, full.MinBy(static each => each.Expiry.Timestamp)!);
             }
@@ -101,9 +101,8 @@ internal sealed class SlotSnapshots(long bytesMax, NodeRandom random, TimeProvid
         {
             KeyImage? image = null;
             var bytes = BytesOfImage + (key.Found.Collection?.Memory ?? 0) + ContainerCodec.SizeOf(key.Record);
-            foreach (
-                var snapshot in _bySlot.GetValueOrDefault(slot)?.FindAll(each => each.Number <= begun && each.Find(key.Key) is null) ?? []
-            )
+            var lacking = _bySlot.GetValueOrDefault(slot)?.FindAll(each => each.Number <= begun && each.Find(key.Key) is null) ?? [];
+            foreach (var snapshot in lacking)
             {
                 if (key.Certainty < Certainty.Strict || key.IsPartial || _bytes + bytes > bytesMax)
                 {

@@ -39,30 +39,36 @@ internal sealed class StoredKey(Key key, KeyContent found, Container record, Cer
     /// <summary>True if the head has to be written before the collection is shown (collections.md, rule 9).</summary>
     public bool RepairsHead { get; init; }
 
-    /// <summary>The stored element, or none, for each of its names that the round has changed; null if it has changed none.</summary>
+    /// <summary>
+    /// For each element name that the round has changed, the element that was stored before, or null if it is new. Null if the round has
+    /// changed no element.
+    /// </summary>
     public Dictionary<Element, Element?>? Replaced { get; set; }
 }
 
-/// <summary>The degrees to which a key is known.</summary>
+/// <summary>The strength of the read that has opened a key, from the weakest to the strongest. The values are compared by order.</summary>
 internal enum Certainty
 {
-    /// <summary>As far as this node has it: enough for a write that merges.</summary>
+    /// <summary>Read from this node's copy, which may lack anything: enough for a write that merges.</summary>
     Alone,
 
-    /// <summary>As this node has it, an owner that knows the key and has content for it: enough for a read that may be stale.</summary>
+    /// <summary>
+    /// Read from this node's copy, as an owner that knows the key and has content for it: enough for a read that may be stale.
+    /// </summary>
     Stale,
 
-    /// <summary>As a quorum in this node's region has it: enough for a read that may be stale, even if the key is absent.</summary>
+    /// <summary>Read from a quorum in this node's region: enough for a read that may be stale, even if the key is absent.</summary>
     InRegion,
 
-    /// <summary>As R members have it, stand-ins included: enough for a read.</summary>
+    /// <summary>Read from R members, stand-ins included: enough for a read.</summary>
     Sloppy,
 
     /// <summary>
-    /// As a strict quorum has it that could not hold the key, or has no room for what this node has: not enough for an atomic operation.
+    /// Read from a strict quorum that could not hold the key, or has no space for this node's newer copy: not enough for an atomic
+    /// operation.
     /// </summary>
     ForReads,
 
-    /// <summary>With every write that a strict quorum has taken: enough for an atomic operation.</summary>
+    /// <summary>Read with every write that a strict quorum has taken: enough for an atomic operation.</summary>
     Strict,
 }

@@ -5,8 +5,8 @@ using Toystore.Node.Jobs;
 namespace Toystore.Node.Rounds;
 
 /// <summary>
-/// Finds the keys that a merging write has only read, and that fewer than R nodes have. A change is confirmed by the W nodes that store
-/// it, but nothing confirms a source of <c>SUNIONSTORE</c>, or the set in which <c>SREM</c> has found nothing.
+/// Finds the keys that a merging write has only read, and for which fewer than R nodes have answered. A change is confirmed by the W nodes
+/// that store it, but nothing confirms a source of <c>SUNIONSTORE</c>, or the set in which <c>SREM</c> has found nothing.
 /// </summary>
 internal static class UnconfirmedReads
 {

@@ -20,13 +20,19 @@ internal sealed class Unvoted(AuthorityServices services, ClusterSnapshot cluste
     public override Admission Admit(JobRequest request)
     {
         var admission = base.Admit(request);
+        var lacksBallot = Refusal is not null && !IsAtomicWithoutVote;
+        if (admission is not Admission.Admitted || !lacksBallot)
+        {
+            return admission;
+        }
+
+        if (request.Jobs is not [var first, ..] || !Fallbacks.MustBeVoted(request, first))
+        {
+            return admission;
+        }
+
         return
-            admission is Admission.Admitted
-            && Refusal is not null
-            && !IsAtomicWithoutVote
-            && request.Jobs is [var first, ..]
-            && Fallbacks.MustBeVoted(request, first)
-            && Fallbacks.RedirectOf(first, Refusal, Cluster.Self) is { } redirect
+            Fallbacks.RedirectOf(first, Refusal, Cluster.Self) is { } redirect
             && request.HasTimeToRun(Services.Limits, Services.Time, Services.Time.GetTimestamp())
             ? new Admission.Redirected(redirect)
             : admission;

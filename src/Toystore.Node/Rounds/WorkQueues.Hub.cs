@@ -6,7 +6,10 @@ using Toystore.Node.Voting;
 
 namespace Toystore.Node.Rounds;
 
-/// <content>The slots that this node has borrowed as the hub. Their work waits in the same lines as any other.</content>
+/// <content>
+/// The slots that this node has borrowed from their leaders as the hub, which runs the jobs with keys in several slots. Work for borrowed
+/// slots waits in the same lines as any other.
+/// </content>
 internal sealed partial class WorkQueues : ISlotQueues
 {
     private long[]? _usedAt; // by slot: when a job for several slots last used it; 0 unless it is borrowed
@@ -64,7 +67,7 @@ internal sealed partial class WorkQueues : ISlotQueues
         {
             return IsBorrowed(slot)
                 && time.GetElapsedTime(_usedAt![slot.Index]) >= span
-                && _busy.GetValueOrDefault(slot)?.Waiting.Exists(static work => work is { IsAtHub: true, MayGoToOwners: false }) != true;
+                && !IsAwaitedByHubWork(slot);
         }
     }
 
@@ -95,7 +98,7 @@ internal sealed partial class WorkQueues : ISlotQueues
         }
 
         await borrowed;
-        await Task.Yield(); // out of the work that has ended
+        await Task.Yield(); // leave the call stack of the work that has ended
     }
 
     /// <inheritdoc/>
@@ -118,8 +121,8 @@ internal sealed partial class WorkQueues : ISlotQueues
         NextRound? begun = null;
         lock (_lock)
         {
-            // The hub's work has not touched a slot that is not borrowed. The action must pass it: that work may be waiting for a loan
-            // from the very node that waits for the action.
+            // If the slot is not borrowed, the hub's work has not touched it, and the action goes ahead of that work. It must: the work may
+            // be waiting to borrow the slot from the very node that waits for the action.
             var line = IsBorrowed(slot) ? null : _busy.GetValueOrDefault(slot);
             var passesHub = line is not null && (line.Holder is { IsAtHub: true } || line.Waiting.Exists(static work => work.IsAtHub));
             var passes = passesHub || (passesUnopened && line is not null);
@@ -158,6 +161,9 @@ internal sealed partial class WorkQueues : ISlotQueues
         }
     }
 
+    private bool IsAwaitedByHubWork(Slot slot) =>
+        _busy.GetValueOrDefault(slot) is { } line && line.Waiting.Exists(static work => work is { IsAtHub: true, MayGoToOwners: false });
+
     private bool RunsAtHub(RoundWork work) => work.IsAtHub || (!work.IsShared && IsBorrowed(work.Slot));
 
     // Borrows a slot that has just become free, if the hub waits for it.
@@ -180,7 +186,7 @@ internal sealed partial class WorkQueues : ISlotQueues
         }
     }
 
-    // An action that has a slot's turn.
+    // Work that only runs an action, while no other work has its slot.
     private sealed class Pause<T>(Slot slot, Func<T> act) : RoundWork(slot)
     {
         private readonly Completion<T> _ended = new();

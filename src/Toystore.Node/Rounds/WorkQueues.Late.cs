@@ -37,7 +37,7 @@ internal sealed partial class WorkQueues
 
         Begin(begun);
 
-        // The others line up before the late ones can come back.
+        // Requeue the requests that stay before answering those that go back, so that a resent request cannot overtake them.
         foreach (var request in late.SelectMany(static work => work.Requests).OrderBy(GoesBack))
         {
             if (GoesBack(request))
@@ -55,7 +55,8 @@ internal sealed partial class WorkQueues
         bool GoesBack(JobRequest request) => IsLate(request) || MeetsStuck(request);
     }
 
-    // If no job names a stuck slot, then the first one has found it in an earlier round.
+    // Tells the jobs that name a stuck slot to go alone, and the others to come again. If none names one, the first job goes alone, since
+    // it has turned out to need the slot in an earlier round.
     private static JobResult Skipping(JobRequest request, HashSet<Slot> stuck)
     {
         var replies = Array.ConvertAll<Job, Reply>(request.Batch.Jobs, job =>
@@ -66,7 +67,8 @@ internal sealed partial class WorkQueues
 
     private bool IsLate(JobRequest request) => !request.HasTimeToRun(limits, time, time.GetTimestamp());
 
-    // This method and those below it require the lock. Shared work runs no long job, so waiting for it is a matter of load.
+    // This method and those below it require the lock. A line is stuck if the work at its front was already there when the sweep was
+    // scheduled. Shared work does not count: it runs no long job, so waiting for it only means load.
     private bool IsStuck(SlotLine line) =>
         line.Waiting is [var first, ..] && (line.Holder ?? first) is { IsShared: false } ahead && ahead.Number <= _lastOldNumber;
 

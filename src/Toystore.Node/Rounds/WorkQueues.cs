@@ -37,13 +37,13 @@ internal sealed partial class WorkQueues(
     private readonly Dictionary<Slot, SlotLine> _busy = [];
     private readonly Stack<SlotLine> _spares = [];
     private readonly Stack<CommandWork> _spareWork = [];
-    private readonly List<NextRound> _forming = []; // one for each context, since a caller's may be held up, and must hold up no others
+    private readonly List<NextRound> _forming = []; // one for each calling context, so that a blocked context delays no other
     private long _lastNumber;
     private int _count;
     private long _jobs;
     private long _hubJobs;
-    private long _ended; // the amount of work that has ended
-    private long[]? _freedAt; // by slot: that amount when it was last freed; null until work has run at the hub
+    private long _ended; // the number of pieces of work that have ended, which serves as a logical clock
+    private long[]? _freedAt; // by slot: the value of _ended when it was last freed; null until work has run at the hub
 
     /// <summary>The amount of work that waits or runs.</summary>
     public int Count => Volatile.Read(ref _count);
@@ -104,7 +104,7 @@ internal sealed partial class WorkQueues(
             var line = LineOf(slot);
             if (line.Holder is not null)
             {
-                return line.Holder == work || slot == work.Slot; // operations on records share theirs
+                return line.Holder == work || slot == work.Slot; // operations on different records share their slot
             }
 
             if (line.Waiting is [var first, ..] && first.Number < work.Number)
@@ -315,7 +315,7 @@ internal sealed partial class WorkQueues(
         return started.Length < RecordsOfSlotMax && RunsAtHub(next) == started[0].IsAtHub;
     }
 
-    // All requests that have arrived together join a new round before it runs.
+    // Starts the new rounds. Each yields first, so that the requests which have arrived together can still join it.
     private void Begin(NextRound? begun)
     {
         for (var round = begun; round is not null; round = round.BegunWith)

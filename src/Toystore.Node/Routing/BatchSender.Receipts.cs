@@ -9,16 +9,21 @@ using Toystore.Node.Requests;
 
 namespace Toystore.Node.Routing;
 
-/// <content>Finds out what has become of a batch whose leader was lost (<see cref="Receipt"/>).</content>
+/// <content>
+/// Finds out whether a batch has run, after its leader or the reply was lost. The leader stores a <see cref="Receipt"/> with the batch's
+/// changes, and the sender asks the slot's next leader for it. If there is none, asking makes the batch <em>void</em>: it can never run, so
+/// its jobs are safe to send again.
+/// </content>
 internal sealed partial class BatchSender
 {
     private static readonly TimeSpan BetweenQuestions = TimeSpan.FromMilliseconds(20);
 
     private readonly Lock _lock = new(); // guards both fields below
-    private ulong _sender; // random, since the clock of the next process may be behind; 0 before the first receipt
+    private ulong _senderId; // random, since the clock of the next process may be behind; 0 before the first receipt
     private long _lastReceipt;
 
-    // The hub votes on every write. An owner may run one that has no order without a vote, and then without a receipt.
+    // True if the receipt tells whether a job has changed anything. The hub votes on every write, but an owner may run an unordered write
+    // without a vote, and then stores no receipt.
     private static bool IsCovered(Job job, LeaderRole role) => !job.IsWrite || job.IsOrdered || role != LeaderRole.Owner;
 
     private static bool HasCoveredWrite(Job[] jobs, LeaderRole role)
@@ -75,8 +80,8 @@ internal sealed partial class BatchSender
         return replies;
     }
 
-    // A call to another node may be lost, and an owner that this node cannot reach may depose it in the middle of a round.
-    // Without a majority, nobody could be asked for the receipt.
+    // True if a batch needs a receipt. A call to another node may be lost. This node, as the leader, may be deposed in the middle of a
+    // round by an owner that it cannot reach; but without a majority, nobody could be asked for the receipt.
     private bool MayLoseOutcome(ClusterSnapshot cluster, NodeId leader, in Sending sending) =>
         leader != cluster.Self || (!ReachesAllOwners(sending) && reach.ReachesMajority(cluster, sending.Slot));
 
@@ -92,13 +97,13 @@ internal sealed partial class BatchSender
 
         lock (_lock)
         {
-            if (_sender == 0)
+            if (_senderId == 0)
             {
-                _sender = random.Next() | 1;
+                _senderId = random.Next() | 1;
             }
 
             _lastReceipt = Math.Max(_lastReceipt + 1, Receipt.NumberOf(time.GetUtcNow()));
-            return new Receipt(Receipt.KeyOf(slot, _sender), _lastReceipt);
+            return new Receipt(Receipt.KeyOf(slot, _senderId), _lastReceipt);
         }
     }
 
@@ -136,7 +141,7 @@ internal sealed partial class BatchSender
         while (batch.Receipt is { } receipt && !receipt.IsTooOld(time.GetUtcNow()) && !until.HasPassed(time))
         {
             var deadline = Deadline.After(limits.Timeout, time);
-            switch (await SendAsync(new Sending([Receipt.ToAsk()], receipt.Slot) { Asked = receipt }, deadline))
+            switch (await SendAsync(new Sending([Receipt.ToAsk()], receipt.Slot) { ReceiptToCheck = receipt }, deadline))
             {
                 case [Reply.Bulk(var bytes)] when JobCodec.DecodeReplies(bytes) is { } replies && replies.Length <= batch.Jobs.Length:
                     return (replies.Length == 0 ? BatchFate.Void : BatchFate.Done, replies);

@@ -37,14 +37,19 @@ internal sealed partial class BatchSender(
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<IReadOnlyList<Reply>> SendAsync(Sending sending, Deadline deadline)
     {
-        // Step 2 of an INCR ends: the batch goes to Leader.RunAsync, here or through the PeerService of another node.
+        // Step 2 of an INCR ends: the batch goes to its leader. Next: Leader.RunAsync, on this node or through the PeerService of another.
         var cluster = current.Now;
         var jobs = sending.Jobs;
         var slot = sending.IsForHub ? default : sending.Slot;
         var search = new LeaderSearch(leaderSearchServices, cluster, sending.IsForHub ? null : slot, KindOf(jobs[0]), deadline);
-        while (search.Choice is { Node: { } node } choice && !(sending.Separable > 0 && (choice.IsFallback || choice.IsLastResort)))
+        while (search.Choice is { Node: { } node } choice)
         {
-            var receipt = sending.Asked
+            if (sending.SeparableJobs > 0 && (choice.IsFallback || choice.IsLastResort))
+            {
+                break; // these jobs try the leaders of their own slots first
+            }
+
+            var receipt = sending.ReceiptToCheck
                 ?? (MayLoseOutcome(cluster, node, sending) && search.MayGiveUp ? NewReceipt(jobs, sending.Slot, choice) : null);
             var batch = BatchOf(jobs, choice, receipt, sending.IsShared);
             var attempt =
@@ -65,7 +70,7 @@ internal sealed partial class BatchSender(
 
             var reply = attempt.Refusal;
             log.BatchNotTaken(node, jobs.Length, slot.Index, reply);
-            if (sending is { IsForHub: true, Separable: > 0 } && reply is PeerReply.Redirected({ Role: not LeaderRole.Borrower }))
+            if (sending is { IsForHub: true, SeparableJobs: > 0 } && reply is PeerReply.Redirected({ Role: not LeaderRole.Borrower }))
             {
                 break;
             }
@@ -99,9 +104,9 @@ internal sealed partial class BatchSender(
     private async Task<Reply[]> RepliesWithoutLeaderAsync(Sending sending, WriteOutcome.NotDone refusal)
     {
         log.FoundNoLeader(sending.Jobs.Length, sending.Slot.Index, refusal.Detail);
-        if (sending.Separable > 0)
+        if (sending.SeparableJobs > 0)
         {
-            return [.. Enumerable.Repeat(Reply.SendAlone.Instance, sending.Separable)];
+            return [.. Enumerable.Repeat(Reply.SendAlone.Instance, sending.SeparableJobs)];
         }
 
         if (refusal == Refusals.NoLeader || refusal == Refusals.SlowOwners)
@@ -163,12 +168,12 @@ internal sealed partial class BatchSender(
         Array.ForEach(batch.Jobs, static job => job.Footprint?.Clear()); // of earlier attempts
         var digests = peers.Health(node).Version >= ScriptDigests.VersionMin ? ownLeader.Scripts.Choose(node, batch.Jobs) : null;
 
-        // The receipt of a change in several write sets has no replies, and a new leader could cut that change short.
+        // A large change is not repeatable: its receipt has no replies, and a new leader could cut it short between its write sets.
         var canBeRepeated = CanBeRepeated(batch) && !(batch.Receipt is not null && LargeChange.HasTime(deadline, time));
         var reply = await search.CallAsync(RequestOf(slot, batch, digests), canBeRepeated, isPoll);
         if (digests is not null && reply is PeerReply.Failed(var detail) && detail == JobCodec.Unreadable.Detail)
         {
-            // The leader has restarted, or evicted a script.
+            // The leader does not know a script by its digest, since it has restarted or evicted it. Send the full text.
             reply = await search.CallAsync(RequestOf(slot, batch, digests: null), canBeRepeated, isPoll);
         }
 
@@ -202,9 +207,9 @@ internal sealed partial class BatchSender(
 
         public bool IsPoll { get; init; }
 
-        public int Separable { get; init; } // the first jobs, which go to their own slots if no leader takes the batch
+        public int SeparableJobs { get; init; } // how many of the first jobs are resent alone if no leader takes the batch
 
-        public Receipt? Asked { get; init; } // the receipt that the only job asks for
+        public Receipt? ReceiptToCheck { get; init; } // set if the only job asks whether an earlier batch has run
 
         public List<PendingJob>? Pending { get; init; } // the same jobs in their queue
 
@@ -216,7 +221,8 @@ internal sealed partial class BatchSender(
                 jobs[index] = batch.Jobs[index].Job;
             }
 
-            // With the lowest slot, the receipts of random keys are few records, which stay cached.
+            // A shared batch keeps its receipt in its lowest slot. Batches of random keys then use only a few receipt records, which stay
+            // cached.
             if (batch.IsShared)
             {
                 var lowest = batch.Slots.MinBy(static slot => slot.Index);
@@ -224,7 +230,7 @@ internal sealed partial class BatchSender(
                 {
                     IsForHub = batch.IsForHub,
                     IsShared = true,
-                    Separable = jobs.Length,
+                    SeparableJobs = jobs.Length,
                 };
             }
 
@@ -233,7 +239,7 @@ internal sealed partial class BatchSender(
             {
                 IsForHub = batch.IsForHub,
                 IsPoll = batch.IsPoll,
-                Separable = batch.IsForHub && home is not null ? 1 : 0,
+                SeparableJobs = batch.IsForHub && home is not null ? 1 : 0,
             };
         }
     }

@@ -34,11 +34,12 @@ internal sealed partial class CommandRouter
         counters.CountFallback();
         return await RouteAsync(job with { Client = null, Order = JobOrder.None });
 
-        bool HasStandIn(Slot slot) =>
-            (
+        bool HasStandIn(Slot slot)
+        {
+            var hasSpareNode =
                 cluster.Ring.Owners(slot).Length < cluster.Ring.AllOwners(slot).Length
-                || cluster.Ring.PreferenceList(slot).StandIns.GetEnumerator().MoveNext()
-            )
-            && reach.CountOutOfReach(cluster, slot) > 0;
+                || cluster.Ring.PreferenceList(slot).StandIns.GetEnumerator().MoveNext();
+            return hasSpareNode && reach.CountOutOfReach(cluster, slot) > 0;
+        }
     }
 }

@@ -38,9 +38,8 @@ internal sealed partial class CommandRouter : IFollowUp
             return await RunWithStandInAsync(job, reply);
         }
 
-        return JobRunner.IsTooLarge(reply) || IsReadStoppedByDisks(job, reply) || await FallsBackAsync(job, reply)
-            ? await RunInStepsAsync(job)
-            : reply;
+        var runsInSteps = JobRunner.IsTooLarge(reply) || IsReadStoppedByDisks(job, reply) || await FallsBackAsync(job, reply);
+        return runsInSteps ? await RunInStepsAsync(job) : reply;
     }
 
     // True for a job that may need the hub, but could also run in steps.
@@ -59,7 +58,8 @@ internal sealed partial class CommandRouter : IFollowUp
 
     private ValueTask<Reply> QueueStepsAsync(Job job) => jobs.RunInStepsAsync(job, () => RunInStepsAsync(job));
 
-    // The hub's refusal alone is no reason: the hub may be changing, or be the only node that is cut off. So each slot is asked.
+    // True if a job that the hub has refused should run in steps. The refusal alone is not enough: the hub may be changing, or be the only
+    // node that is cut off. So each slot is probed for a majority.
     private async Task<bool> FallsBackAsync(Job job, Reply refusal)
     {
         if (!job.IsOrdered)

@@ -51,7 +51,7 @@ internal sealed partial class CommandRouter
         var probe = timeout is not null && job.IsWrite ? ProbeOf(job) : null;
         footprint?.IsKnown = true; // it may never be sent, and then uses no key
         var endedAt = findClosed is null ? null : TimeOfEndAsync();
-        var runs = 0; // only the first is a request of the client
+        var runs = 0; // only the first run counts as a client's request in metrics and spans
         return timeout is null ? await RunOnceAsync() : await _blocked.WaitAsync(job, RunOnceAsync, probe, deadline, ended);
 
         bool HasLeft() => ended.IsCompleted || findClosed?.Invoke() is not null;

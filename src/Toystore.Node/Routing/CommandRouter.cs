@@ -12,6 +12,11 @@ using Toystore.Tasks;
 namespace Toystore.Node.Routing;
 
 /// <summary>Runs commands and transactions for this node's clients, wherever their keys are.</summary>
+/// <remarks>
+/// This class admits and measures each job, and decides whether it goes whole to a leader or runs in steps. <see cref="JobRouter"/>
+/// (<c>jobs</c>) then brings it to the leader. <see cref="Router"/> (<c>router</c>) routes no job: it counts the requests under way, and
+/// serves local keys.
+/// </remarks>
 internal sealed partial class CommandRouter(
     CurrentCluster current,
     NodeCounters counters,
@@ -82,14 +87,15 @@ internal sealed partial class CommandRouter(
             throw;
         }
 
-        var answer = admitted.End(reply, problem: null)!;
-        return marksStale ? reply : answer;
+        var unmarked = admitted.End(reply, problem: null)!; // without the Reply.Stale wrapper
+        return marksStale ? reply : unmarked;
     }
 
     /// <summary>Runs a job as <see cref="RunAsync(Job, bool, string?, bool, bool)"/> does, and gives its reply to a list.</summary>
     public void Run(Job job, JobList list, int number)
     {
-        // Step 1 of an INCR ends: the node admits and measures the job, and routes it to the leader of its slot.
+        // Step 1 of an INCR ends: the node admits and measures the job. An INCR takes the last branch, which needs no task; the others pass
+        // the result of a task on to the list. Next: JobRouter.Run.
         job.Order = Order; // the path depends on it
         if (Spans.AreWanted || LocalPrefixOf(job) is not null || WayOf(job) != Way.Leader)
         {
@@ -150,7 +156,8 @@ internal sealed partial class CommandRouter(
     }
 
     /// <summary>
-    /// True if a job would write a string as a single request does. Only the latter adds to a counter on the smaller side of a partition.
+    /// True if a write of this key has the same effect as a job and as a request through any owner. That is false for merging counters:
+    /// only a request through any owner can add to one on the minority side of a partition.
     /// </summary>
     public bool WritesAlike(Key key) => current.Now.Topology.Policies.For(key) != ConflictPolicy.Counters;
 
@@ -207,7 +214,7 @@ internal sealed partial class CommandRouter(
         return job.OnlySlot is not null || job.MaySpanSlots ? Way.Leader : Way.Steps;
     }
 
-    // Returns null unless this node refuses all jobs for now.
+    // Returns an error while this node doubts that it may serve, and so refuses all jobs; null otherwise.
     private Reply.Error? Problem() => serving.Doubt is { } doubt ? Errors.Of(ErrorCause.Transient, doubt) : null;
 
     private RequestObserver.Request Begin(Job job, string? name)

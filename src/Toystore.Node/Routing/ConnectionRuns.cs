@@ -30,9 +30,10 @@ internal sealed class ConnectionRuns(ClientState client)
     private bool _hasWrites;
     private bool _isPlainAsJob; // of the next request
     private int _plainAsJobs;
-    private int _batch = 1;
-    private int _batchOfReads; // of the run's first packed read
+    private int _batchNumber = 1;
+    private int _batchOfReads; // the number of the batch that has the run's first packed read
 
+    // The ways in which the requests of a run travel. Requests on different tracks may overtake each other.
     [Flags]
     private enum Tracks : byte
     {
@@ -54,13 +55,13 @@ internal sealed class ConnectionRuns(ClientState client)
     /// <summary>True if a request that makes others look at the keys, such as <c>PUBLISH</c>, has to wait for the run.</summary>
     public bool HoldsBackMessages => _hasWrites || (_order == JobOrder.All && _tracks != Tracks.None);
 
-    // A client with quorums of its own has left the one order.
+    // A client that has set its own R or W is outside the cluster's order.
     private JobOrder NextOrder => client is { R: null, W: null } ? OrderOfCluster : JobOrder.None;
 
     /// <summary>True if a request cannot join the run.</summary>
     public bool MustWait(in RunRequest request)
     {
-        if (_tracks == Tracks.None || (_order == JobOrder.None && NextOrder == _order && !_hasWrites && !request.Writes))
+        if (_tracks == Tracks.None || AreAllUnorderedReads(request))
         {
             return false;
         }
@@ -104,7 +105,7 @@ internal sealed class ConnectionRuns(ClientState client)
 
         if ((_tracks & Tracks.PackedReads) == 0)
         {
-            _batchOfReads = _batch;
+            _batchOfReads = _batchNumber;
         }
 
         _tracks |= track;
@@ -129,7 +130,7 @@ internal sealed class ConnectionRuns(ClientState client)
     }
 
     /// <summary>Notes that the next <see cref="RunKind.Batched"/> requests are in another batch.</summary>
-    public void EndBatch() => _batch = (_batch % int.MaxValue) + 1;
+    public void EndBatch() => _batchNumber = (_batchNumber % int.MaxValue) + 1;
 
     /// <summary>Ends the run, when no request is under way any more.</summary>
     public void EndRun()
@@ -163,6 +164,9 @@ internal sealed class ConnectionRuns(ClientState client)
         return false;
     }
 
+    private bool AreAllUnorderedReads(in RunRequest request) =>
+        _order == JobOrder.None && NextOrder == _order && !_hasWrites && !request.Writes;
+
     // Under `order slot`, a script across slots goes straight to the hub. Any other such job may take several steps.
     private Tracks TrackOf(in RunRequest request) =>
         request.Kind switch
@@ -180,7 +184,7 @@ internal sealed class ConnectionRuns(ClientState client)
     private bool MeetsOtherTrack(in RunRequest request, Tracks track)
     {
         var others = ~track | Tracks.Unordered;
-        if (_batchOfReads != _batch)
+        if (_batchOfReads != _batchNumber)
         {
             others |= Tracks.PackedReads; // those of an earlier batch may have to run again
         }
@@ -218,7 +222,7 @@ internal sealed class ConnectionRuns(ClientState client)
             }
 
             // A second read of a key must not show an older value than the first. A batch sees to that for its own reads.
-            var followsRead = ordersReads && !(request.Kind == RunKind.Batched && use.Batch == _batch);
+            var followsRead = ordersReads && !(request.Kind == RunKind.Batched && use.Batch == _batchNumber);
             var earlier = request.Writes || followsRead ? use.Written | use.Read : use.Written;
             if ((earlier & ~ordered) != 0)
             {
@@ -234,7 +238,7 @@ internal sealed class ConnectionRuns(ClientState client)
         ref var use = ref CollectionsMarshal.GetValueRefOrAddDefault(_keys, SecretHash.Of(key), out _);
         ref var tracks = ref request.Writes ? ref use.Written : ref use.Read;
         tracks |= request.NeedsOwnRound ? Tracks.Unordered : track;
-        use.Batch = request.Kind == RunKind.Batched ? _batch : 0;
+        use.Batch = request.Kind == RunKind.Batched ? _batchNumber : 0;
         if (_order == JobOrder.Slot && _slots is not null)
         {
             CollectionsMarshal.GetValueRefOrAddDefault(_slots, Slot.Of(key), out _) |= track;

@@ -68,7 +68,7 @@ internal sealed class JobDispatcher
             await Task.Yield();
         }
 
-        // Step 2 of an INCR goes on: the jobs that are ready for this route become batches.
+        // Step 2 of an INCR goes on: the jobs that are ready for this route become batches. Next: BatchSender.SendAsync.
         do
         {
             // The window admits several jobs at a time, which may go in one batch or in many.
@@ -80,6 +80,7 @@ internal sealed class JobDispatcher
                 _ = SendBatchAsync(batch, _window.Add(turn, batch.Places));
             }
 
+            // The turn itself has made no call, so it reports no success. Each batch has its own place, and reports its own outcome.
             _window.Leave(turn, hasSucceeded: false);
         } while (!Queue.TryEndSending(route));
     }
@@ -112,13 +113,15 @@ internal sealed class JobDispatcher
         }
 
         var shareOfTime = _time.GetElapsedTime(began) / timeout;
-        var hasSucceeded = shareOfTime < 1 && ShowSuccess(replies);
+        var hasSucceeded = shareOfTime < 1 && IndicateSuccess(replies);
         _window.Leave(place, hasSucceeded);
+
+        // The way back of an INCR: the queue gives each reply to its JobList, which wakes the connection.
         Queue.Answer(batch, replies, shareOfTime, hasSucceeded);
     }
 
     // True unless the first job that the leader has got to was refused.
-    private static bool ShowSuccess(IReadOnlyList<Reply> replies)
+    private static bool IndicateSuccess(IReadOnlyList<Reply> replies)
     {
         for (var index = 0; index < replies.Count; index++)
         {

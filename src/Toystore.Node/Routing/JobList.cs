@@ -10,7 +10,7 @@ internal interface IJobReceiver
     /// <summary>Takes the reply of a job, or the exception of a bug.</summary>
     void End(int number, Reply? reply, Exception? problem);
 
-    /// <summary>Follows the last of the jobs that have ended together.</summary>
+    /// <summary>Wakes the receiver, once after <see cref="End"/> was called for all jobs that have ended together.</summary>
     void Wake();
 }
 
@@ -60,7 +60,7 @@ internal abstract class JobList : AnswerSignal, IJobReceiver
     /// <summary>Notes that the node has admitted a job, which is about to join its queue.</summary>
     public void Begin(int number, in AdmittedJob admitted) => _entries[number].Admitted = admitted;
 
-    /// <summary>Takes the reply of a job that does not pass the queue as one, or is refused.</summary>
+    /// <summary>Awaits the reply of a job that runs as a task or was refused, and stores it under its number.</summary>
     public async Unawaited FollowAsync(int number, ValueTask<Reply> running)
     {
         try

@@ -39,7 +39,8 @@ internal sealed partial class JobQueue
                 job.Obstacle = null;
             }
 
-            // A slot that fails must not make a client's jobs for other slots late. A process that was paused gets no such excuse.
+            // Restart timeouts. After a failure, restart that of the client's next job if it is for another slot, so that one failing slot
+            // does not make it late. Skip that if the batch took twice its timeout, which means that this process was paused.
             if (hasSucceeded)
             {
                 job.ExcuseUntil(now);
@@ -105,7 +106,7 @@ internal sealed partial class JobQueue
         }
         else if (reply is Reply.SendAgain)
         {
-            // Only once, since the job itself may be what makes leaders fail.
+            // Restart its timeout only once, since the job itself may be what makes leaders fail.
             if (!job.IsRenewed)
             {
                 job.IsRenewed = true;
@@ -138,7 +139,8 @@ internal sealed partial class JobQueue
         }
     }
 
-    // The first miss needs no pause: the next round may well run the job. Each further one doubles the pause.
+    // A miss is a batch without any reply. The first miss needs no pause, since the next round may well run the job. Each further miss
+    // doubles the pause.
     private void NoteMiss(OutgoingBatch batch)
     {
         var isShared = batch.IsShared;
@@ -155,7 +157,12 @@ internal sealed partial class JobQueue
         {
             var pause = new Pause(first, TimeSpan.FromMilliseconds(Math.Min(Math.Pow(2, first.Misses - 1), PauseMillisecondsMax)));
             _effects.Pause = pause;
-            foreach (var key in batch.IsPoll ? [] : first.Job.Keys)
+            if (batch.IsPoll)
+            {
+                return;
+            }
+
+            foreach (var key in first.Job.Keys)
             {
                 _pausedKeys[key] = pause;
             }
@@ -183,7 +190,12 @@ internal sealed partial class JobQueue
 
     private Pause? PauseOf(PendingJob job)
     {
-        foreach (var key in _pausedKeys.Count == 0 || job.Route.Kind == RouteKind.Poll ? [] : job.Job.Keys)
+        if (_pausedKeys.Count == 0 || job.Route.Kind == RouteKind.Poll)
+        {
+            return null;
+        }
+
+        foreach (var key in job.Job.Keys)
         {
             if (_pausedKeys.TryGetValue(key, out var pause))
             {

@@ -23,7 +23,7 @@ internal sealed partial class JobQueue
     /// <summary>Returns the next batch of a route, which the caller has to answer or fail; null if no job is left for it.</summary>
     /// <param name="route">The route.</param>
     /// <param name="places">The number of places that the batch may take in the window.</param>
-    /// <param name="succeededAt">The timestamp of the last success in the route's lane. The wait for a lane that works is excused.</param>
+    /// <param name="succeededAt">The timestamp of the last success in the route's lane. Waiting until then counts as no delay.</param>
     public OutgoingBatch? Take(Route route, int places, long succeededAt)
     {
         using var change = BeginChange();
@@ -139,7 +139,8 @@ internal sealed partial class JobQueue
         return true;
     }
 
-    // Adds the first job of a chain to a batch, unless it has to wait or is refused. Returns false if it only does not fit.
+    // Adds the first job of a chain to a batch, unless it has to wait or is refused. Returns false only if the job could go now, but does
+    // not fit into this batch.
     private bool TryTake(PendingJob job, OutgoingBatch batch, long lateAt)
     {
         Visits++;

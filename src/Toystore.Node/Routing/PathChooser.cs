@@ -30,7 +30,8 @@ internal readonly struct PathChooser(ClientState client, FindCommands findComman
     /// </summary>
     public CommandPath PathOf(StoreCommand command, Words request, bool followsJobs = false)
     {
-        // Step 1 of an INCR (ARCHITECTURE.md): a command that depends on what it reads is no plain request, and so a job.
+        // Step 1 of an INCR (ARCHITECTURE.md): it depends on what it reads, so PrefersJob, at the end of this method, makes it a job. Next:
+        // SessionKeys.Run.
         if (command.Waits(request))
         {
             return CommandPath.Waiting;

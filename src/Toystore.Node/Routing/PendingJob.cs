@@ -75,7 +75,10 @@ internal sealed class PendingJob(Job job, Slot? home, Route route)
     /// <summary>The timestamp from which its timeout runs. It moves on while the jobs ahead of it succeed.</summary>
     public long WaitsSince { get; set; }
 
-    /// <summary>The timestamp at which a leader first left it unanswered; null if none has. It then has the time of a load.</summary>
+    /// <summary>
+    /// The timestamp at which a leader first left it unanswered; null if none has. It then gets the longer timeout of a job whose key is
+    /// being loaded.
+    /// </summary>
     public long? UnansweredAt { get; set; }
 
     /// <summary>The reason why its last attempt has not run; null if it has only waited for other jobs, or for a load.</summary>
@@ -87,13 +90,13 @@ internal sealed class PendingJob(Job job, Slot? home, Route route)
     /// <summary>True once it has left its lines to wait for a slow batch.</summary>
     public bool HasSteppedAside { get; set; }
 
-    /// <summary>True once it has got its time anew.</summary>
+    /// <summary>True once its timeout was restarted because a leader sent it back.</summary>
     public bool IsRenewed { get; set; }
 
     /// <summary>True once the leader has said that the job is a <see cref="LargeChange"/>.</summary>
     public bool IsLarge { get; set; }
 
-    /// <summary>Lets the time until a timestamp not count against the job.</summary>
+    /// <summary>Restarts the job's timeout at a timestamp, unless it already runs from a later one.</summary>
     public void ExcuseUntil(long timestamp) => WaitsSince = Math.Max(WaitsSince, timestamp);
 
     /// <summary>Keeps the job out of batches with other slots from now on, unless it needs the hub.</summary>

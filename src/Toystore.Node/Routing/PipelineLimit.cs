@@ -38,7 +38,10 @@ internal sealed class PipelineLimit(Func<int> underway, int requestsMax, TimeSpa
         }
     }
 
-    /// <summary>Ends keys in batches. Their timeout runs from the start, so fewer are allowed if they were slow, and more if not.</summary>
+    /// <summary>
+    /// Stops counting keys that <see cref="BeginBatched"/> has counted, and adjusts the number of keys allowed. A batch times out from its
+    /// start, so the number falls if these keys were slow, and rises if they were fast.
+    /// </summary>
     public void EndBatched(int keys, TimeSpan took)
     {
         var load = Interlocked.Add(ref _batchedKeys, -keys) + keys;

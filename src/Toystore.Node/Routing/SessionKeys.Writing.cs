@@ -38,7 +38,7 @@ internal sealed partial class SessionKeys
         };
 
     /// <inheritdoc/>
-    /// <remarks>The reply is by a read just before. The delete itself goes ahead even if that read fails.</remarks>
+    /// <remarks>The reply comes from a read just before the delete. The delete goes ahead even if that read fails.</remarks>
     public async ValueTask<Reply> DeleteAsync(Key key) =>
         await GetForWriteAsync(key) switch
         {
@@ -55,7 +55,8 @@ internal sealed partial class SessionKeys
         // Without a strict quorum the expiry of a string is not changed, but that of a collection is, and merged afterwards.
         var (result, problem) = await UpdateAsync(key, expire);
         var found = Errors.IsUnavailable(problem) ? (await GetForWriteAsync(key)).Problem : problem;
-        if (found != Errors.WrongType && !(Errors.IsUnavailable(found) && client is { R: null, W: null })) // rounds have the cluster's quorums
+        var mayTryAsJob = Errors.IsUnavailable(found) && client is { R: null, W: null }; // a job would ignore the client's own quorums
+        if (found != Errors.WrongType && !mayTryAsJob)
         {
             return problem ?? Reply.Of(result!.IsChanged);
         }
@@ -113,7 +114,12 @@ internal sealed partial class SessionKeys
 
         // A job would not have the client's own quorums, and a local key has no leader.
         var (written, failure) = await GetForWriteAsync(key);
-        return written is not null || failure == Errors.WrongType ? Reply.Zero : failure ?? await SetAsync(key, null) ?? Reply.Zero;
+        if (written is not null || failure == Errors.WrongType)
+        {
+            return Reply.Zero;
+        }
+
+        return failure ?? await SetAsync(key, null) ?? Reply.Zero;
     }
 
     // Too few members say what the key holds, but the nearest one may have a collection. A plain delete would leave its elements, and a

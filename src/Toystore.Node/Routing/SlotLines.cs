@@ -104,7 +104,7 @@ internal sealed class SlotLines
         }
     }
 
-    /// <summary>Lets the time until a timestamp not count against the jobs that wait for the slots of a job.</summary>
+    /// <summary>Restarts, at a timestamp, the timeouts of the jobs that wait for the slots of a job.</summary>
     public void Excuse(PendingJob job, long until)
     {
         foreach (var slot in job.Slots)
