@@ -10,6 +10,11 @@ namespace Toystore.Node.Backup;
 /// The backups of one cluster at a place: the names and the checks of their files (docs/protocols/backup.md). Every method throws
 /// <see cref="BackupException"/> if the place fails, or a file is damaged.
 /// </summary>
+/// <remarks>
+/// A <em>place</em> is a directory or a bucket. A backup is a <em>manifest</em> that names 128 <em>rows</em>. A row covers 128 slots, and
+/// lists the <em>chunks</em> of each: a few consecutive keys with their values. Chunks are stored in files called <em>packs</em>, which
+/// later backups share. A <em>run</em> is a backup that is not finished.
+/// </remarks>
 internal sealed class Archive(IBackupPlace place, string cluster, BackupKey key)
 {
     /// <summary>The folder of packs and rows, which are named by their SHA-256.</summary>
@@ -42,7 +47,7 @@ internal sealed class Archive(IBackupPlace place, string cluster, BackupKey key)
     /// <summary>Returns the ids of the clusters that have backups at a place.</summary>
     public static async Task<List<string>> ClustersAsync(IBackupPlace place, CancellationToken cancellationToken) =>
         [
-            .. (await AskAsync(place, "listed", place.ListAsync(Clusters, cancellationToken)))
+            .. (await WrapFailureAsync(place, "listed", place.ListAsync(Clusters, cancellationToken)))
                 .Select(static file => file.Name[Clusters.Length..])
                 .Where(static name => Guid.TryParse(name, out _))
                 .Order(StringComparer.Ordinal),
@@ -60,7 +65,10 @@ internal sealed class Archive(IBackupPlace place, string cluster, BackupKey key)
     /// <summary>Returns the name of the file that says that a run has done a row.</summary>
     public static string RunFile(string id, int row) => FormattableString.Invariant($"{Runs}{id}.{row:000}.json");
 
-    /// <summary>Returns this archive if it has the key of a backup. One without a key may have been put there by anybody.</summary>
+    /// <summary>
+    /// Returns this archive, or throws if its key is not that of the backup. With a key, an unencrypted backup is refused too, since
+    /// anybody could have put it there.
+    /// </summary>
     public Archive For(BackupManifest backup) =>
         backup.Key == key.Fingerprint
             ? this
@@ -73,12 +81,12 @@ internal sealed class Archive(IBackupPlace place, string cluster, BackupKey key)
 
     /// <summary>Notes at the place that it has backups of this cluster.</summary>
     public Task IntroduceAsync(CancellationToken cancellationToken) =>
-        AskAsync(place, "written", place.PutAsync(Clusters + cluster, default, cancellationToken));
+        WrapFailureAsync(place, "written", place.PutAsync(Clusters + cluster, default, cancellationToken));
 
     /// <summary>Returns the files below a folder, with names as the other methods take them, in the order of these.</summary>
     public async Task<List<BackupFile>> ListAsync(string folder, CancellationToken cancellationToken) =>
         [
-            .. (await AskAsync(place, "listed", place.ListAsync($"{cluster}/{folder}", cancellationToken)))
+            .. (await WrapFailureAsync(place, "listed", place.ListAsync($"{cluster}/{folder}", cancellationToken)))
                 .Select(file => file with { Name = file.Name[(cluster.Length + 1)..] })
                 .OrderBy(static file => file.Name, StringComparer.Ordinal),
         ];
@@ -106,7 +114,7 @@ internal sealed class Archive(IBackupPlace place, string cluster, BackupKey key)
                 .Select(static run => (run.Key, run.Max(static file => file.Modified))),
         ];
 
-    /// <summary>Removes the files of a run, first the one that says that there is one.</summary>
+    /// <summary>Removes the files of a run, beginning with the file that marks the run as existing.</summary>
     public async Task RemoveRunAsync(string id, CancellationToken cancellationToken)
     {
         await DeleteAsync(RunFile(id), cancellationToken);
@@ -129,7 +137,7 @@ internal sealed class Archive(IBackupPlace place, string cluster, BackupKey key)
                 : throw Damage(BackupFile(id), "is missing")
         );
 
-    /// <summary>Returns the manifests that can be read, oldest first, and tells of the damage of each other one.</summary>
+    /// <summary>Returns the manifests that can be read, oldest first, and reports each damaged one to <paramref name="damaged"/>.</summary>
     public async Task<List<BackupManifest>> ReadableAsync(
         IEnumerable<string> ids,
         Action<string>? damaged,
@@ -160,7 +168,7 @@ internal sealed class Archive(IBackupPlace place, string cluster, BackupKey key)
         return PutAsync(name, (byte[])[.. Encoding.ASCII.GetBytes(head), .. content, .. "}\n"u8], cancellationToken);
     }
 
-    /// <summary>Returns a document; null if there is none. The signature of a manifest counts if this is its key.</summary>
+    /// <summary>Returns a document; null if there is none. A manifest's signature is checked if it names this archive's key.</summary>
     public async Task<T?> ReadAsync<T>(string name, JsonTypeInfo<T> type, CancellationToken cancellationToken)
         where T : class
     {
@@ -180,12 +188,18 @@ internal sealed class Archive(IBackupPlace place, string cluster, BackupKey key)
 
             var content = Encoding.UTF8.GetBytes(root.GetProperty("content").GetRawText());
             var document = root.GetProperty("sha256").GetString() == HashOf(content) ? JsonSerializer.Deserialize(content, type) : null;
-            return document is null ? throw Damage(name, "does not match its checksum")
-                : document is BackupManifest { Key: { } its }
-                && its == key.Fingerprint
-                && root.GetProperty("hmac").GetString() != key.Sign(content)
-                    ? throw Damage(name, "was changed by somebody without the key")
-                : document;
+            if (document is null)
+            {
+                throw Damage(name, "does not match its checksum");
+            }
+
+            var isSignedWithOwnKey = document is BackupManifest { Key: { } fingerprint } && fingerprint == key.Fingerprint;
+            if (isSignedWithOwnKey && root.GetProperty("hmac").GetString() != key.Sign(content))
+            {
+                throw Damage(name, "was changed by somebody without the key");
+            }
+
+            return document;
         }
         catch (Exception problem) when (problem is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
         {
@@ -193,7 +207,7 @@ internal sealed class Archive(IBackupPlace place, string cluster, BackupKey key)
         }
     }
 
-    /// <summary>Returns a document that can be made again; null if there is none, or it is damaged.</summary>
+    /// <summary>Returns a document; null if it is missing or damaged. Use it for documents that can be created again.</summary>
     public async Task<T?> ReadIfWholeAsync<T>(string name, JsonTypeInfo<T> type, CancellationToken cancellationToken)
         where T : class
     {
@@ -237,11 +251,11 @@ internal sealed class Archive(IBackupPlace place, string cluster, BackupKey key)
 
     /// <summary>Stores a file.</summary>
     public Task PutAsync(string name, ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken) =>
-        AskAsync(place, "written", place.PutAsync($"{cluster}/{name}", bytes, cancellationToken));
+        WrapFailureAsync(place, "written", place.PutAsync($"{cluster}/{name}", bytes, cancellationToken));
 
     /// <summary>Removes a file.</summary>
     public Task DeleteAsync(string name, CancellationToken cancellationToken) =>
-        AskAsync(place, "written", place.DeleteAsync($"{cluster}/{name}", cancellationToken));
+        WrapFailureAsync(place, "written", place.DeleteAsync($"{cluster}/{name}", cancellationToken));
 
     /// <summary>Returns the failure for a file that is missing or damaged.</summary>
     public BackupException Damage(string name, string how) => new($"{PathOf(name)} {how}.") { IsDamage = true };
@@ -251,7 +265,7 @@ internal sealed class Archive(IBackupPlace place, string cluster, BackupKey key)
 
     private static string HashOf(ReadOnlySpan<byte> bytes) => Convert.ToHexStringLower(SHA256.HashData(bytes));
 
-    private static async Task AskAsync(IBackupPlace place, string verb, Task call)
+    private static async Task WrapFailureAsync(IBackupPlace place, string verb, Task call)
     {
         try
         {
@@ -263,14 +277,14 @@ internal sealed class Archive(IBackupPlace place, string cluster, BackupKey key)
         }
     }
 
-    private static async Task<T> AskAsync<T>(IBackupPlace place, string verb, Task<T> call)
+    private static async Task<T> WrapFailureAsync<T>(IBackupPlace place, string verb, Task<T> call)
     {
-        await AskAsync(place, verb, (Task)call);
+        await WrapFailureAsync(place, verb, (Task)call);
         return await call;
     }
 
     private Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken) =>
-        AskAsync(place, "read", place.GetAsync($"{cluster}/{name}", cancellationToken));
+        WrapFailureAsync(place, "read", place.GetAsync($"{cluster}/{name}", cancellationToken));
 
     private string PathOf(string name) => $"{place}/{cluster}/{name}";
 }

@@ -17,8 +17,8 @@ internal sealed class BackupCheck(Archive archive, BackupManifest backup)
     /// <summary>The slots that have lost entries.</summary>
     public SortedSet<int> DamagedSlots { get; } = [];
 
-    /// <summary>Looks whether every file is there with its length, and reads all of some rows.</summary>
-    /// <param name="readsAll">The test whether the packs of a row are to be read.</param>
+    /// <summary>Checks that every file exists and has the right length, and reads the chosen rows completely.</summary>
+    /// <param name="readsAll">Returns true for the index of a row whose packs are to be read.</param>
     /// <param name="cancellationToken">The token that ends the check.</param>
     public async Task RunAsync(Predicate<int> readsAll, CancellationToken cancellationToken)
     {
@@ -32,7 +32,7 @@ internal sealed class BackupCheck(Archive archive, BackupManifest backup)
             try
             {
                 var row = await _archive.RowAsync(note, cancellationToken);
-                Look(row, first, stored);
+                CheckPackLengths(row, first, stored);
                 if (readsAll(index))
                 {
                     await ReadAsync(row, first, cancellationToken);
@@ -48,7 +48,7 @@ internal sealed class BackupCheck(Archive archive, BackupManifest backup)
         }
     }
 
-    private void Look(BackupRow row, int first, Dictionary<string, long> stored)
+    private void CheckPackLengths(BackupRow row, int first, Dictionary<string, long> stored)
     {
         foreach (var (index, slot) in row.Slots.Index())
         {
@@ -82,7 +82,7 @@ internal sealed class BackupCheck(Archive archive, BackupManifest backup)
                     DamagedSlots.Add(first + index);
                     if (_problems.Add(problem.Message))
                     {
-                        await MarkAsync(chunk.Pack, cancellationToken);
+                        await MarkDamagedAsync(chunk.Pack, cancellationToken);
                     }
                 }
             }
@@ -91,7 +91,7 @@ internal sealed class BackupCheck(Archive archive, BackupManifest backup)
         Progress = Progress with { Keys = Progress.Keys + keys, Bytes = Progress.Bytes + reader.BytesRead };
     }
 
-    private async Task MarkAsync(Pack pack, CancellationToken cancellationToken)
+    private async Task MarkDamagedAsync(Pack pack, CancellationToken cancellationToken)
     {
         try
         {

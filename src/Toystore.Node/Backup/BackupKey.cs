@@ -87,7 +87,7 @@ internal sealed class BackupKey(byte[]? secret)
         return BrotliDecoder.TryDecompress(all[HeadBytes..], plain, out var length) && length == plain.Length ? plain : null;
     }
 
-    // A key encrypts one file, so its nonce may be zero.
+    // Each derived key encrypts only one file, so a nonce of zeros is safe.
     private AesGcm? CipherOf(ReadOnlySpan<byte> head) => secret is null ? null : new AesGcm(Derive(head[..TagAt]), TagBytes);
 
     private byte[] Derive(ReadOnlySpan<byte> purpose) => HKDF.Expand(HashAlgorithmName.SHA256, secret!, KeyBytes, purpose.ToArray());

@@ -3,7 +3,8 @@ using System.Text.Json.Serialization;
 namespace Toystore.Node.Backup;
 
 /// <summary>
-/// The file that makes a backup one: what it is of, and where its rows are. That of an unfinished run has the rows of its base.
+/// The description of a backup: what it covers, and where its rows are (see <see cref="Archive"/>). A backup is finished once its manifest
+/// is stored. The manifest of an unfinished run lists the rows of its <em>base</em>, the earlier backup that it builds on.
 /// </summary>
 /// <param name="Id">The id, which begins with the time.</param>
 /// <param name="Level">The level of the cluster.</param>
@@ -65,7 +66,7 @@ internal sealed record RowNote(
 /// read.</param>
 internal sealed record SlotDoubt(int Slot, string Reason, DateTimeOffset? AsOf);
 
-/// <summary>The files that nothing names, with the time at which each was first found so.</summary>
+/// <summary>The files that no backup or run refers to, with the time at which each was first found unreferenced.</summary>
 internal sealed record UnnamedFiles(DateTimeOffset LookedAt, Dictionary<string, DateTimeOffset> Since);
 
 /// <summary>The JSON of the files at a place.</summary>

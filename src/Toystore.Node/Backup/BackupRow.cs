@@ -62,9 +62,9 @@ internal sealed record BackupRow(BackupSlot[] Slots)
             var chunks = new Chunk[from.Count(10, max: packs.Length == 0 ? 0 : int.MaxValue - 1)];
             for (var index = 0; index < chunks.Length; index++)
             {
-                var its = from.U64();
+                var chunkHash = from.U64();
                 var pack = packs[from.Number(packs.Length)];
-                chunks[index] = new Chunk(its, pack, from.Number(pack.Chunks));
+                chunks[index] = new Chunk(chunkHash, pack, from.Number(pack.Chunks));
             }
 
             slots[slot] = new BackupSlot(hasHash ? hash : null, keys, chunks);
@@ -110,7 +110,7 @@ internal sealed record BackupRow(BackupSlot[] Slots)
 }
 
 /// <summary>A slot in a backup.</summary>
-/// <param name="Hash">The root that the tree of an owner has whose records are those that were read; null if that is unknown.</param>
+/// <param name="Hash">The Merkle root that an owner has if it holds exactly the records that were read; null if unknown.</param>
 /// <param name="Keys">The number of keys.</param>
 /// <param name="Chunks">The chunks of its entries.</param>
 internal sealed record BackupSlot(ulong? Hash, long Keys, Chunk[] Chunks);

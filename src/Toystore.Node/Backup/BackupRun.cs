@@ -6,8 +6,8 @@ using Toystore.Core;
 namespace Toystore.Node.Backup;
 
 /// <summary>
-/// One backup in the making. Each row that is done is noted at the place, so anybody can take the run up. The manifest is written last, and
-/// only that makes it a backup.
+/// One backup in progress. Each finished row is recorded at the backup location, so any node or client can resume the run. The manifest is
+/// written last, and only then does the run count as a backup.
 /// </summary>
 internal sealed class BackupRun
 {
@@ -17,19 +17,19 @@ internal sealed class BackupRun
     private readonly Archive _archive;
     private readonly BackupManifest _begun;
     private readonly RowNote?[] _rows = new RowNote?[BackupManifest.RowCount];
-    private int _next = -1;
+    private int _lastClaimedRow = -1;
     private volatile bool _hasFailed;
-    private long _noted;
+    private long _lastWriteAt;
 
     private BackupRun(RetryingCluster cluster, Archive archive, BackupManifest begun)
     {
         _cluster = cluster;
         _archive = archive;
         _begun = begun;
-        _noted = cluster.Time.GetTimestamp();
+        _lastWriteAt = cluster.Time.GetTimestamp();
     }
 
-    /// <summary>The longest time for which a run that goes on writes no file, unless a single call takes longer.</summary>
+    /// <summary>The longest time for which a live run writes no file, unless a single call takes longer.</summary>
     public static TimeSpan Heartbeat { get; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The id that the backup will have.</summary>
@@ -74,7 +74,9 @@ internal sealed class BackupRun
         {
             Lineage = state.Lineage,
         };
-        _ = await cluster.AskAsync(its => its.ReadSlotsAsync(new([0], SlotDetail.Hashes, [], null), cancellationToken), cancellationToken); // leaves no run behind if it may not read
+
+        // Try a read first, so that a caller who may not read leaves no run behind.
+        _ = await cluster.AskAsync(its => its.ReadSlotsAsync(new([0], SlotDetail.Hashes, [], null), cancellationToken), cancellationToken);
         await archive.IntroduceAsync(cancellationToken);
         await archive.WriteAsync(Archive.RunFile(id), begun, BackupJson.Default.BackupManifest, cancellationToken);
         return new BackupRun(cluster, archive, begun);
@@ -96,12 +98,8 @@ internal sealed class BackupRun
         foreach (var (id, _) in Enumerable.Reverse(await archive.RunsAsync(cancellationToken)))
         {
             var begun = await archive.ReadIfWholeAsync(Archive.RunFile(id), BackupJson.Default.BackupManifest, cancellationToken);
-            if (
-                begun?.Prefix == prefix
-                && begun.Key == archive.Key.Fingerprint
-                && begun.Lineage == state.Lineage
-                && !(begun.Begun < finished)
-            )
+            var isOvertaken = begun?.Begun < finished;
+            if (begun?.Prefix == prefix && begun.Key == archive.Key.Fingerprint && begun.Lineage == state.Lineage && !isOvertaken)
             {
                 var run = new BackupRun(cluster, archive, begun);
                 for (var row = 0; row < BackupManifest.RowCount; row++)
@@ -135,14 +133,14 @@ internal sealed class BackupRun
             Encoding.UTF8.GetBytes(_begun.Prefix),
             terms,
             await _archive.StoredAsync(cancellationToken),
-            BeatAsync
+            HeartbeatAsync
         )
         {
             HasSnapshots = state.Level >= ClusterLevel.OfBallots,
         };
         await Task.WhenAll(Enumerable.Range(0, RowsAtOnce).Select(_ => WorkAsync(shared, cancellationToken)));
 
-        // Retention has kept the packs only while the run was there.
+        // Retention protects a run's packs only while the run's files exist. If they are gone, the run was finished elsewhere or removed.
         if (!(await _archive.RunsAsync(cancellationToken)).Exists(run => run.Id == Id))
         {
             return (await _archive.BackupsAsync(cancellationToken)).Contains(Id)
@@ -180,7 +178,7 @@ internal sealed class BackupRun
         {
             while (!_hasFailed)
             {
-                var row = Interlocked.Increment(ref _next);
+                var row = Interlocked.Increment(ref _lastClaimedRow);
                 if (row >= _rows.Length)
                 {
                     break;
@@ -191,7 +189,7 @@ internal sealed class BackupRun
                     var note = await new RowWriter(shared, row).WriteAsync(_begun.Rows.ElementAtOrDefault(row), cancellationToken);
                     await _archive.WriteAsync(Archive.RunFile(Id, row), note, BackupJson.Default.RowNote, cancellationToken);
                     _rows[row] = note;
-                    _noted = _cluster.Time.GetTimestamp();
+                    _lastWriteAt = _cluster.Time.GetTimestamp();
                 }
             }
         }
@@ -202,15 +200,15 @@ internal sealed class BackupRun
         }
     }
 
-    // Says that the run goes on, so that no other node takes it up.
-    private Task BeatAsync(CancellationToken cancellationToken)
+    // Writes a file to show that the run is alive, so that no other node resumes it.
+    private Task HeartbeatAsync(CancellationToken cancellationToken)
     {
-        if (_cluster.Time.GetElapsedTime(Volatile.Read(ref _noted)) < Heartbeat)
+        if (_cluster.Time.GetElapsedTime(Volatile.Read(ref _lastWriteAt)) < Heartbeat)
         {
             return Task.CompletedTask;
         }
 
-        _noted = _cluster.Time.GetTimestamp();
+        _lastWriteAt = _cluster.Time.GetTimestamp();
         return _archive.PutAsync($"{Archive.Runs}{Id}.alive", default, cancellationToken);
     }
 }

@@ -5,9 +5,9 @@ using Toystore.Node.Runtime;
 namespace Toystore.Node.Backup;
 
 /// <summary>
-/// Makes a node's own backups. Nodes agree through the place alone: one that finds the newest backup too old, and no run that goes on,
-/// makes the next, or takes up the run that another one has left. Each waits a little longer than the member before it. Two runs at once
-/// are only two backups.
+/// Makes a node's scheduled backups. Nodes coordinate only through the files at the backup location. A node that finds the newest backup
+/// too old, and no live run, begins the next backup or resumes an abandoned run. Each node waits a little longer than the member before it.
+/// Two runs at once do no harm: they make two backups.
 /// </summary>
 /// <param name="options">The options.</param>
 /// <param name="archive">The backups of the cluster at their place.</param>
@@ -17,10 +17,10 @@ namespace Toystore.Node.Backup;
 internal sealed class BackupSchedule(BackupOptions options, Archive archive, RetryingCluster cluster, Func<int> position, ILogger logger)
     : IBackgroundJob
 {
-    private const int Shown = 20;
+    private const int BackupsShownMax = 20;
     private static readonly TimeSpan Tick = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan AfterFailure = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan Abandoned = 4 * BackupRun.Heartbeat;
+    private static readonly TimeSpan AbandonedAfter = 4 * BackupRun.Heartbeat;
     private static readonly TimeSpan AheadMax = TimeSpan.FromHours(1);
     private static readonly TimeSpan BetweenSweeps = TimeSpan.FromHours(12);
 
@@ -52,7 +52,7 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Ret
 
     private double AgeSeconds => (cluster.Time.GetUtcNow() - (_lastGood?.Begun ?? _started)).TotalSeconds;
 
-    /// <summary>Has a backup begun, unless one is being made.</summary>
+    /// <summary>Requests a backup now, unless one is in progress.</summary>
     public void Order() => _ordered.TrySetResult();
 
     /// <summary>Publishes the metrics; docs/operations/monitoring.md says what each means.</summary>
@@ -104,7 +104,7 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Ret
             var isOrdered = _ordered.Task.IsCompleted;
             try
             {
-                await LookAsync(cancellationToken);
+                await RefreshBackupsAsync(cancellationToken);
                 if (isOrdered || await IsDueAsync(cancellationToken))
                 {
                     isOrdered = true;
@@ -135,12 +135,12 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Ret
         }
     }
 
-    private async Task LookAsync(CancellationToken cancellationToken)
+    private async Task RefreshBackupsAsync(CancellationToken cancellationToken)
     {
         var ids = await archive.BackupsAsync(cancellationToken);
         _backups =
         [
-            .. (await archive.ReadableAsync(ids.TakeLast(Shown), null, cancellationToken))
+            .. (await archive.ReadableAsync(ids.TakeLast(BackupsShownMax), null, cancellationToken))
                 .Select(static backup => backup.Summary)
                 .Where(backup => backup.Begun - cluster.Time.GetUtcNow() < AheadMax) // or a wrong clock would end the schedule, and its alert
                 .Reverse(),
@@ -158,17 +158,19 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Ret
     {
         var now = cluster.Time.GetUtcNow();
         var last = Array.Find(_backups, static backup => backup.Prefix.Length == 0)?.Begun;
+        var hasRecentBackup = now - last < options.Every;
         var isDue =
-            options.Every is { } every
-            && !(now - last < every)
-            && !(await archive.RunsAsync(cancellationToken)).Exists(run => (now - run.Active).Duration() < Abandoned);
+            options.Every is not null
+            && !hasRecentBackup
+            && !(await archive.RunsAsync(cancellationToken)).Exists(run => (now - run.Active).Duration() < AbandonedAfter);
         _dueSince = isDue ? _dueSince ?? now : null;
         return now - _dueSince >= position() * 2 * Tick;
     }
 
     private async Task BackUpAsync(CancellationToken cancellationToken)
     {
-        // After a disaster, the backup of the empty cluster would be the newest, and so the one that is restored.
+        // Make no scheduled backup if the lineage has changed. After a disaster, a backup of the empty cluster would become the newest one,
+        // and so the one that is restored.
         if (
             !_ordered.Task.IsCompleted
             && _backups is [var newest, ..]
@@ -181,7 +183,7 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Ret
             );
         }
 
-        // An ordered backup has to have what was written before the order, so it takes up no earlier run.
+        // A requested backup must contain everything written before the request, so it never resumes an earlier run.
         _problem = null;
         _dueSince = null;
         var run = _run = (_ordered.Task.IsCompleted ? null : await BackupRun.ResumeAsync(cluster, archive, "", cancellationToken))
@@ -196,7 +198,7 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Ret
             logger.Made(backup.Id, backup.Summary.Keys, backup.Summary.BytesWritten, archive);
         }
 
-        await LookAsync(cancellationToken);
+        await RefreshBackupsAsync(cancellationToken);
         var check = new BackupCheck(archive, backup);
         var sampled = System.Security.Cryptography.RandomNumberGenerator.GetInt32(BackupManifest.RowCount);
         await check.RunAsync(row => row == sampled, cancellationToken);
@@ -207,6 +209,6 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Ret
 
         await Retention.ApplyAsync(archive, KeepRule.Read(options.Keep)!, cluster.Time.GetUtcNow(), isDryRun: false, cancellationToken);
         await Retention.SweepAsync(archive, cluster.Time.GetUtcNow(), BetweenSweeps, cancellationToken);
-        await LookAsync(cancellationToken);
+        await RefreshBackupsAsync(cancellationToken);
     }
 }

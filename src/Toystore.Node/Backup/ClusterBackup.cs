@@ -11,7 +11,9 @@ using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Backup;
 
-/// <summary>The cluster for backups and restores, through this node. Its work gives way to clients, as healing does.</summary>
+/// <summary>
+/// Serves the requests of backups and restores at this node. Like background repair, the work is paced to give way to clients.
+/// </summary>
 internal sealed class ClusterBackup(
     CurrentCluster current,
     Foreground foreground,
@@ -23,17 +25,17 @@ internal sealed class ClusterBackup(
     CommandRouter commands
 ) : IClusterBackup
 {
-    // The work for a key or an element, as the number of bytes whose healing costs as much. A restored key is a quorum read and a
-    // synced write: 0.1 ms of processor time or more, in which healing moves 6 KB.
+    // The pace counts bytes of repair, so these are the costs of a key or an element in such bytes. A restored key is a quorum read and a
+    // synced write: 0.1 ms of processor time or more, in which repair moves 6 KB.
     private const int CostOfRead = 200;
     private const int CostOfWrite = 6000;
 
-    private const int HoweverBusy = 512 << 10;
+    private const int BytesPerSecondMin = 512 << 10;
     private const int EntriesAtOnceMax = 256;
 
-    private readonly HealingPace _pace = new(time, foreground, HoweverBusy);
+    private readonly HealingPace _pace = new(time, foreground, BytesPerSecondMin);
 
-    // Clients wait behind one piece of work, so that is as much as the pace allows in a hundredth of a second.
+    // Clients may have to wait behind one piece of work, so a piece is limited to what the pace allows in 10 ms.
     private double BytesAtOnce => _pace.BytesPerSecond / 100;
 
     /// <inheritdoc/>
@@ -93,7 +95,7 @@ internal sealed class ClusterBackup(
         var bytes = BytesAtOnce;
         var page = await survey.ReadAsync(query, bytes, cancellationToken);
 
-        // A page may be full of records that show nothing.
+        // A full page is charged in full even if it has few entries, since it may consist of deleted or expired records.
         await SpendAsync(
             Math.Max(page.Next is null ? 0 : (long)bytes, page.Entries.Sum(static entry => entry.Bytes + CostOfRead)),
             cancellationToken
@@ -128,7 +130,7 @@ internal sealed class ClusterBackup(
             throw new BackupException("A restore needs an id and one of the modes Missing, Replace, Exact and Beside.");
         }
 
-        // Entries that are not reached in time are sent again, so that an answer is never long in coming.
+        // Answer within about two seconds. Entries that are not reached by then keep the outcome Again, and the caller resends them.
         var answer = new RestoreAnswer(new byte[batch.Entries.Count], []);
         var until = Deadline.After(TimeSpan.FromSeconds(2), time);
         Array.Fill(answer.Outcomes, (byte)Restored.Again);
@@ -137,7 +139,11 @@ internal sealed class ClusterBackup(
             var some = batch.Entries.Skip(next).Take((int)Math.Clamp(BytesAtOnce / CostOfWrite, 1, EntriesAtOnceMax)).ToList();
             foreach (var (outcome, problem) in await Task.WhenAll(some.Select(entry => restorer.RestoreAsync(batch, entry))))
             {
-                _ = problem is not null && answer.Problems.TryAdd(next, problem);
+                if (problem is not null)
+                {
+                    answer.Problems.TryAdd(next, problem);
+                }
+
                 answer.Outcomes[next++] = (byte)outcome;
             }
 
@@ -169,7 +175,7 @@ internal sealed class ClusterBackup(
 
     // The pause for a large value must not outlast its caller's timeout.
     private ValueTask SpendAsync(long bytes, CancellationToken cancellationToken) =>
-        _pace.SpendAsync(Math.Min(bytes, 8 * HoweverBusy), cancellationToken);
+        _pace.SpendAsync(Math.Min(bytes, 8 * BytesPerSecondMin), cancellationToken);
 
     private void RequireReady()
     {

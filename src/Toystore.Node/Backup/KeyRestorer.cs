@@ -17,13 +17,13 @@ namespace Toystore.Node.Backup;
 /// </summary>
 /// <remarks>
 /// <para>
-/// The read misses the write of a client that is under way, or comes later through a node whose clock is behind. That write has to show
-/// where the last write wins, so the dots are not those of the present: they are right above what the read has found, and otherwise some
-/// seconds old (<see cref="Copies.Replica.EarlyReading"/>).
+/// A client's concurrent write must win over the restore, even where the last write wins. The read misses such a write if it is in flight,
+/// or comes later through a node whose clock is behind. So the restore backdates its dots: they are just above what the read has found, and
+/// otherwise some seconds old (<see cref="Copies.Replica.EarlyReading"/>).
 /// </para>
 /// <para>
-/// The dots belong to an actor of this restore and this process, which writes no key but with this entry: each try covers the earlier ones
-/// and nothing else, and a read tells them from the writes of clients.
+/// The dots belong to a special actor for this restore and this process, which writes each key only with its entry. So a retry supersedes
+/// the earlier tries and nothing else, and a read can tell the restore's writes from those of clients.
 /// </para>
 /// </remarks>
 internal sealed class KeyRestorer(
@@ -39,10 +39,10 @@ internal sealed class KeyRestorer(
 )
 {
     // The low bits of an actor's generation, which tell processes apart. The others are those of the restore's id.
-    private const ulong OfProcess = (1 << 24) - 1;
+    private const ulong ProcessBits = (1 << 24) - 1;
 
-    private readonly Lock _lock = new(); // guards _last
-    private HybridTime _last;
+    private readonly Lock _lock = new(); // guards _lastReading
+    private HybridTime _lastReading;
 
     /// <summary>Restores an entry. The problem is set if it is refused, or has to be sent again.</summary>
     public async Task<(Restored Outcome, string? Problem)> RestoreAsync(RestoreBatch batch, BackupEntry entry)
@@ -90,7 +90,7 @@ internal sealed class KeyRestorer(
         var reading = await reader.ReadAsync(cluster, key, cluster.Ring.QuorumsOf(slot).Strict.Reads, false, deadline, default);
         if (reading.Container is not { } held)
         {
-            return await AgainAsync(reading.Newer, deadline, $"Too few owners of a key answered. {reading.Detail}");
+            return await AskForRetryAsync(reading.Newer, deadline, $"Too few owners of a key answered. {reading.Detail}");
         }
 
         var now = UnixTime.From(time.GetUtcNow());
@@ -112,7 +112,7 @@ internal sealed class KeyRestorer(
             return (outcome, null);
         }
 
-        var readings = Mint(Math.Max(1, versions.Length), held.Context.Floor, held.LastWrite?.Dot.Time ?? default);
+        var readings = NextReadings(Math.Max(1, versions.Length), held.Context.Floor, held.LastWrite?.Dot.Time ?? default);
         var container = ContainerOf(batch, versions, readings, outcome == Restored.Beside ? Container.Empty : held);
         return await WriteAsync(cluster, key, container, outcome, deadline);
     }
@@ -122,21 +122,21 @@ internal sealed class KeyRestorer(
             PartReader.ReadAsync(commands, query)
         );
 
-    // Returns ascending readings above some others, and above all that it has returned.
-    private HybridTime[] Mint(int count, params HybridTime[] lower)
+    // Returns ascending clock readings above the given ones, and above all readings returned before.
+    private HybridTime[] NextReadings(int count, params HybridTime[] lower)
     {
         var readings = new HybridTime[count];
         var highest = lower.Append(replica.EarlyReading).Max();
         lock (_lock)
         {
-            if (highest > _last)
+            if (highest > _lastReading)
             {
-                _last = highest;
+                _lastReading = highest;
             }
 
             for (var index = 0; index < count; index++)
             {
-                readings[index] = _last = _last.Next;
+                readings[index] = _lastReading = _lastReading.Next;
             }
         }
 
@@ -158,12 +158,15 @@ internal sealed class KeyRestorer(
         var shown = Presentation.Values(held, policy, now);
         var isCollection = Presentation.HeadOf(held, now) is not null;
         var begun = UnixTime.From(batch.Begun);
-        if (Array.Exists(siblings, sibling => !IsOf(batch, sibling.Dot) && sibling.Dot.Time.Physical > begun))
+
+        // A client has written the key since the restore began.
+        if (Array.Exists(siblings, sibling => !IsOfRestore(batch, sibling.Dot) && sibling.Dot.Time.Physical > begun))
         {
             return (Restored.Newer, false);
         }
 
-        if (Array.Exists(siblings, sibling => IsOf(batch, sibling.Dot)))
+        // An earlier try of this restore has succeeded.
+        if (Array.Exists(siblings, sibling => IsOfRestore(batch, sibling.Dot)))
         {
             return (
                 deletes ? Restored.Deleted
@@ -173,8 +176,8 @@ internal sealed class KeyRestorer(
             );
         }
 
-        // Somebody has replaced an earlier try, through a node whose clock is behind.
-        if (Array.Exists(held.Context.Entries.ToArray(), dot => IsOf(batch, dot)))
+        // A client has overwritten an earlier try of this restore, through a node whose clock is behind.
+        if (Array.Exists(held.Context.Entries.ToArray(), dot => IsOfRestore(batch, dot)))
         {
             return (Restored.Newer, false);
         }
@@ -202,7 +205,7 @@ internal sealed class KeyRestorer(
 
     private Container ContainerOf(RestoreBatch batch, Value?[] versions, HybridTime[] readings, Container replaced)
     {
-        var actor = new ActorId(current.Now.Self, (GenerationOf(batch) & ~OfProcess) | (replica.Actor.Generation & OfProcess));
+        var actor = new ActorId(current.Now.Self, (GenerationOf(batch) & ~ProcessBits) | (replica.Actor.Generation & ProcessBits));
         var counter = MergingCounter.Replacing(replaced, versions.LastOrDefault(), readings[0], UnixTime.From(time.GetUtcNow()));
         Sibling[] siblings =
         [
@@ -266,10 +269,10 @@ internal sealed class KeyRestorer(
             followers.Send(cluster, slot, store);
         }
 
-        _ = Mint(0, written.TooLow); // the next try is above that mark
+        _ = NextReadings(0, written.TooLow); // the next try is above that mark
         return written.State == WriteState.Done
             ? (outcome, null)
-            : await AgainAsync(written.Newer, deadline, $"Too few owners of a key stored it. {written.Detail}");
+            : await AskForRetryAsync(written.Newer, deadline, $"Too few owners of a key stored it. {written.Detail}");
     }
 
     private async Task<(Restored, string?)> AddAsync(RestoreBatch batch, BackupEntry entry, Restored outcome)
@@ -279,7 +282,8 @@ internal sealed class KeyRestorer(
         var request = ElementCommands.ToRestore(entry.Key, part.Type, part.Elements, OptionsOf(part), creates: part.IsFirst);
         while (!batch.IsDryRun)
         {
-            // A write whose outcome is unknown is repeated here: afterwards its head could not be told from a client's.
+            // A write whose outcome is unknown is retried here. If the caller resent the entry, the collection's head would look like a
+            // client's write.
             switch (Routing.CollectionStore.OutcomeOf(await commands.RunAsync(request)))
             {
                 case ElementWriteOutcome.Done(< 0) or ElementWriteOutcome.Invalid { IsWrongType: true }:
@@ -300,7 +304,7 @@ internal sealed class KeyRestorer(
         return (outcome, null);
     }
 
-    private async Task<(Restored, string?)> AgainAsync(Newer newer, Deadline deadline, string problem)
+    private async Task<(Restored, string?)> AskForRetryAsync(Newer newer, Deadline deadline, string problem)
     {
         if (newer.IsThere)
         {
@@ -333,7 +337,7 @@ internal sealed class KeyRestorer(
 
     private static ulong GenerationOf(RestoreBatch batch) => BinaryPrimitives.ReadUInt64LittleEndian(batch.Id.ToByteArray());
 
-    private static bool IsOf(RestoreBatch batch, Dot dot) => (dot.Actor.Generation ^ GenerationOf(batch)) <= OfProcess;
+    private static bool IsOfRestore(RestoreBatch batch, Dot dot) => (dot.Actor.Generation ^ GenerationOf(batch)) <= ProcessBits;
 
     // Tries through different nodes have different actors. Readers are shown one of the versions that have the same request id.
     private static Guid RequestIdOf(RestoreBatch batch, int version)

@@ -15,7 +15,10 @@ internal sealed class LocalSlots(CurrentCluster current, IStore store, Replica r
     private const int RecordsMax = 16 << 10;
     private const int BytesMax = 4 << 20;
 
-    /// <summary>Answers under a topology. Says so if this node follows another one in the end: it may have given slots away.</summary>
+    /// <summary>
+    /// Answers a scan under the given topology. Returns <see cref="PeerReply.StaleEpoch"/> if the topology has changed by the end of the
+    /// scan, since this node may have given slots away.
+    /// </summary>
     public async ValueTask<PeerReply> AnswerAsync(
         ClusterSnapshot cluster,
         PeerRequest.ScanSlots request,
@@ -40,7 +43,7 @@ internal sealed class LocalSlots(CurrentCluster current, IStore store, Replica r
         }
     }
 
-    // A floor says what a missing record means only if it was read before the records.
+    // Read the floors before the records: only then does a floor prove that a missing older write was deleted or replaced.
     private async Task<PeerReply> ReadCopiesAsync(
         ClusterSnapshot cluster,
         PeerRequest.ScanSlots request,
@@ -48,7 +51,7 @@ internal sealed class LocalSlots(CurrentCluster current, IStore store, Replica r
     )
     {
         var owned = request.Slots.Where(slot => cluster.Whole.PositionToRead(slot) >= 0).ToList();
-        var known = owned.Where(Knows).Select(slot => new KnownSlot(slot, floors[slot], RootOf(slot))).ToList();
+        var known = owned.Where(HasAllDataOf).Select(slot => new KnownSlot(slot, floors[slot], RootOf(slot))).ToList();
         var found = new List<HeldKey>();
         ScanPosition? covered = null;
         if (request.Detail != SlotDetail.Hashes)
@@ -56,10 +59,13 @@ internal sealed class LocalSlots(CurrentCluster current, IStore store, Replica r
             covered = await ScanAsync(request, owned, static slot => new StorePlace(StoreArea.Data, slot), Take, cancellationToken);
         }
 
-        // A tree counts a damaged record as absent, so its root would be that of a backup from before the record was written.
+        // Report no root for a slot with a damaged record. The Merkle tree counts that record as absent, so the root could match a backup
+        // from before the record was written.
         var sound = replica.Known?.KnownOf(new SlotSet(owned));
         known = known.ConvertAll(slot => sound?.Contains(slot.Slot) == false ? slot with { Root = null } : slot);
-        return new PeerReply.Slots(known.FindAll(slot => Knows(slot.Slot)), new PeerReply.Keys(found, covered));
+
+        // Check again, since a slot may have become incomplete during the scan.
+        return new PeerReply.Slots(known.FindAll(slot => HasAllDataOf(slot.Slot)), new PeerReply.Keys(found, covered));
 
         void Take(StoreRecord record)
         {
@@ -115,7 +121,7 @@ internal sealed class LocalSlots(CurrentCluster current, IStore store, Replica r
             foreach (var record in page.Records)
             {
                 bytesLeft -= record.Bytes.Length + record.Key.Key.Length;
-                if (request.Prefix.IsEmpty || Databases.NameOf(OwnerOf(record.Key.Key).Span).StartsWith(request.Prefix.Span))
+                if (request.Prefix.IsEmpty || Databases.NameOf(ClientKeyOf(record.Key.Key).Span).StartsWith(request.Prefix.Span))
                 {
                     take(record);
                 }
@@ -130,7 +136,7 @@ internal sealed class LocalSlots(CurrentCluster current, IStore store, Replica r
         return null;
     }
 
-    private static Key OwnerOf(Key record) => ElementKeys.TryGetCollection(record, out var collection) ? collection : record;
+    private static Key ClientKeyOf(Key record) => ElementKeys.TryGetCollection(record, out var collection) ? collection : record;
 
     // Collections are read through their leaders, so the bytes of their records need not travel.
     private static Container Trimmed(PeerRequest.ScanSlots request, Container container) =>
@@ -140,7 +146,7 @@ internal sealed class LocalSlots(CurrentCluster current, IStore store, Replica r
             ? container
             : container.WithoutValues();
 
-    private bool Knows(Slot slot) => replica.Known?.Knows(slot) != false && !floors.IsLost(slot);
+    private bool HasAllDataOf(Slot slot) => (replica.Known?.Knows(slot) ?? true) && !floors.IsLost(slot);
 
     private ulong? RootOf(Slot slot) => store.Trees.TryReadRoot(slot, out var root) ? root : null;
 }

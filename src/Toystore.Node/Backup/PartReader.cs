@@ -14,10 +14,10 @@ internal static class PartReader
     public static async Task<PartPage> ReadAsync(CommandRouter commands, PartQuery query)
     {
         var options = new ElementReadOptions { After = query.After, IsRaw = true };
-        if (
-            (Key.TryCreate(query.Key, out var key) ? RequestRules.Check(key) ?? ElementRules.Check(options) : "That is not a valid key.") is
-            { } invalid
-        )
+        var invalid = Key.TryCreate(query.Key, out var key)
+            ? RequestRules.Check(key) ?? ElementRules.Check(options)
+            : "That is not a valid key.";
+        if (invalid is not null)
         {
             throw new BackupException(invalid);
         }
@@ -41,8 +41,8 @@ internal static class PartReader
     }
 
     /// <summary>
-    /// Returns the page as it was when a snapshot began. <paramref name="live"/>: the page that <see cref="ReadAsync"/> has returned
-    /// before, which is right unless the snapshot has an image of the key.
+    /// Returns the page as it was when a snapshot began. <paramref name="live"/>: the page that <see cref="ReadAsync"/> has just returned.
+    /// That page is right unless the key has changed since, in which case the snapshot has an <em>image</em> of the key's earlier state.
     /// </summary>
     /// <exception cref="BackupException">The leader is still sorting the image.</exception>
     public static async Task<PartPage> FromSnapshotAsync(CommandRouter commands, PartQuery query, long id, PartPage live)

@@ -17,15 +17,15 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
     private const int EntriesAtOnce = 3000;
     private const int BytesAtOnce = 6 << 20;
     private const int BatchesAtOnce = 3;
-    private static readonly TimeSpan BetweenNotes = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan BetweenSaves = TimeSpan.FromSeconds(1);
 
     private readonly Archive _archive = archive.For(backup);
     private readonly byte[] _prefix = Encoding.UTF8.GetBytes(state.Order.Prefix);
-    private readonly byte[]? _to = state.Order.To is { } to ? Encoding.UTF8.GetBytes(to) : null;
+    private readonly byte[]? _newPrefix = state.Order.To is { } to ? Encoding.UTF8.GetBytes(to) : null;
     private readonly byte[] _queuePrefix = Encoding.UTF8.GetBytes(QueueKeys.Prefix);
     private readonly List<BackupEntry> _waiting = [];
     private long _waitingBytes;
-    private long _noted;
+    private long _savedAt;
     private bool _isPrepared;
     private bool _hasMetQueue;
     private bool _mayRead = true; // false for a user who may restore but not back up
@@ -68,7 +68,7 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
     public async Task PrepareAsync(CancellationToken cancellationToken)
     {
         await SendAsync([], cancellationToken);
-        await NoteAsync(isDue: true, cancellationToken);
+        await SaveStateAsync(isDue: true, cancellationToken);
         _isPrepared = true;
     }
 
@@ -100,14 +100,14 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
 
     private static string FileOf(string target) => $"{Archive.Restores}{target}.json";
 
-    // Returns the keys of the row for an exact restore, those that were restored before an interruption too.
+    // For an exact restore, returns all keys of the row, including those restored before an interruption. Otherwise the set is empty.
     private async Task<HashSet<Key>> RestoreRowAsync(int index, CancellationToken cancellationToken)
     {
         var first = index * BackupRow.SlotCount;
         var keys = new HashSet<Key>();
         var bytes = Progress.Bytes;
         var row = BackupRow.Empty;
-        await ReadAsync(first, BackupRow.SlotCount, async () => row = await _archive.RowAsync(backup.Rows[index], cancellationToken));
+        await ReadOrSkipAsync(first, BackupRow.SlotCount, async () => row = await _archive.RowAsync(backup.Rows[index], cancellationToken));
         var reader = new RowReader(_archive, row);
         var ahead = new RowReader(_archive, row);
         for (var slot = first; slot < first + BackupRow.SlotCount; slot++)
@@ -117,13 +117,18 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
             foreach (var (at, chunk) in chunks.TakeWhile(_ => !state.DamagedSlots.Contains(slot)).Index())
             {
                 var entries = new List<BackupEntry>();
-                await ReadAsync(slot, 1, async () => entries = await reader.ReadAsync(slot, chunk, cancellationToken));
+                await ReadOrSkipAsync(slot, 1, async () => entries = await reader.ReadAsync(slot, chunk, cancellationToken));
                 foreach (var entry in entries)
                 {
-                    _ = state.Order.Mode == RestoreMode.Exact && keys.Add(Key.From(entry.Key.Span.ToArray()));
-                    if ((slot, position).CompareTo((state.Slot, state.Entry)) >= 0 && Databases.NameOf(entry.Key.Span).StartsWith(_prefix))
+                    if (state.Order.Mode == RestoreMode.Exact)
                     {
-                        await TakeAsync(entry, slot, position, NextParts, cancellationToken);
+                        keys.Add(Key.From(entry.Key.Span.ToArray()));
+                    }
+
+                    var isPending = (slot, position).CompareTo((state.Slot, state.Entry)) >= 0;
+                    if (isPending && Databases.NameOf(entry.Key.Span).StartsWith(_prefix))
+                    {
+                        await RestoreEntryAsync(entry, slot, position, NextParts, cancellationToken);
                     }
 
                     position++;
@@ -137,7 +142,7 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
         return keys;
     }
 
-    private async Task ReadAsync(int first, int slots, Func<Task> read)
+    private async Task ReadOrSkipAsync(int first, int slots, Func<Task> read)
     {
         try
         {
@@ -168,7 +173,7 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
         }
     }
 
-    private async Task TakeAsync(
+    private async Task RestoreEntryAsync(
         BackupEntry stored,
         int slot,
         long position,
@@ -205,8 +210,10 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
             return;
         }
 
-        // The decision about a large collection is stored before its first part is written: after that the key looks like a client's.
-        if (entry.Part.IsFirst && !(state.Decided is not null && (slot, position) == (state.Slot, state.Entry)))
+        // Save the decision to restore a large collection before writing its first part. After that the key looks as if a client had
+        // written it, so a resumed restore could not decide again.
+        var isDecidedAlready = state.Decided is not null && (slot, position) == (state.Slot, state.Entry);
+        if (entry.Part.IsFirst && !isDecidedAlready)
         {
             state.Decided = null;
             await FlushAsync(slot, position, cancellationToken);
@@ -215,7 +222,7 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
                 : (await SendAsync([entry with { Part = entry.Part with { Elements = [] } }], cancellationToken))[0];
             state.Count(outcome, entry.Key, problem);
             state.Decided = outcome is Restored.Added or Restored.Replaced && !IsDryRun ? outcome : null;
-            await NoteAsync(isDue: state.Decided is not null, cancellationToken);
+            await SaveStateAsync(isDue: state.Decided is not null, cancellationToken);
         }
 
         // The last part is empty if clients removed the rest of the collection during the backup.
@@ -264,7 +271,7 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
         }
     }
 
-    // Null if the key cannot have its new name.
+    // Applies the new prefix, and renews expired values, as the order asks. Returns null if the renamed key would be invalid.
     private BackupEntry? Adapted(BackupEntry entry)
     {
         if (state.Order.ExpiredLive is not null)
@@ -284,10 +291,10 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
             };
         }
 
-        return _to is null ? entry
+        return _newPrefix is null ? entry
             : Databases.TryCreateKey(
                 Databases.Of(entry.Key.Span),
-                (byte[])[.. _to, .. Databases.NameOf(entry.Key.Span)[_prefix.Length..]],
+                (byte[])[.. _newPrefix, .. Databases.NameOf(entry.Key.Span)[_prefix.Length..]],
                 out var key
             )
                 ? entry with
@@ -316,7 +323,7 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
         }
     }
 
-    // Sends what waits, and notes that everything before an entry is done.
+    // Sends the waiting entries, and records that everything before the given position is done.
     private async Task FlushAsync(int slot, long position, CancellationToken cancellationToken)
     {
         await SendAndCountAsync([.. _waiting], cancellationToken);
@@ -325,7 +332,7 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
         state.Slot = slot;
         state.Entry = position;
         Progress = Progress with { Slots = slot, Keys = state.Counts.Values.Sum() };
-        await NoteAsync(isDue: false, cancellationToken);
+        await SaveStateAsync(isDue: false, cancellationToken);
     }
 
     private async Task SendAndCountAsync(BackupEntry[] entries, CancellationToken cancellationToken)
@@ -343,7 +350,7 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
     {
         var outcomes = new (Restored Outcome, string? Problem)[entries.Length];
         var left = Enumerable.Range(0, entries.Length).ToList();
-        var advanced = cluster.Time.GetTimestamp();
+        var progressedAt = cluster.Time.GetTimestamp();
         do
         {
             var batch = new RestoreBatch(state.Id, state.Begun, state.Order.Mode, IsDryRun)
@@ -358,9 +365,9 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
 
             if (left.RemoveAll(index => outcomes[index].Outcome != Restored.Again) > 0 || left.Count == 0)
             {
-                advanced = cluster.Time.GetTimestamp();
+                progressedAt = cluster.Time.GetTimestamp();
             }
-            else if (cluster.Time.GetElapsedTime(advanced) < cluster.WaitTimeout)
+            else if (cluster.Time.GetElapsedTime(progressedAt) < cluster.WaitTimeout)
             {
                 await Task.Delay(RetryingCluster.Pause, cluster.Time, cancellationToken);
             }
@@ -373,17 +380,17 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
         return outcomes;
     }
 
-    // A place that may only be read still restores.
-    private async Task NoteAsync(bool isDue, CancellationToken cancellationToken)
+    // If the very first save fails, the restore goes on without saving, so that a read-only backup location can be restored from.
+    private async Task SaveStateAsync(bool isDue, CancellationToken cancellationToken)
     {
-        if (KeepsState && !IsDryRun && (isDue || cluster.Time.GetElapsedTime(_noted) >= BetweenNotes))
+        if (KeepsState && !IsDryRun && (isDue || cluster.Time.GetElapsedTime(_savedAt) >= BetweenSaves))
         {
             try
             {
                 await _archive.WriteAsync(StateFile, state, BackupJson.Default.RestoreState, cancellationToken);
-                _noted = cluster.Time.GetTimestamp();
+                _savedAt = cluster.Time.GetTimestamp();
             }
-            catch (BackupException problem) when (_noted == 0 && state is { Slot: 0, Entry: 0 })
+            catch (BackupException problem) when (_savedAt == 0 && state is { Slot: 0, Entry: 0 })
             {
                 KeepsState = false;
                 StateProblem = problem.Message;

@@ -24,8 +24,8 @@ internal sealed record RestoreState(Guid Id, string Cluster, DateTimeOffset Begu
     public long Entry { get; set; }
 
     /// <summary>
-    /// If that entry is a part of a collection that is to be restored, whatever its key holds by now: the outcome that the key was counted
-    /// with. Otherwise null.
+    /// The outcome already counted for the large collection that this entry belongs to, whose remaining parts are restored whatever its key
+    /// holds by now. Null if no such collection is in progress.
     /// </summary>
     public Restored? Decided { get; set; }
 

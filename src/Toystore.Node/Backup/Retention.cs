@@ -3,8 +3,9 @@ using Toystore.Core.Bytes;
 namespace Toystore.Node.Backup;
 
 /// <summary>
-/// Removes backups, and the files that nothing names any more. A run stores a pack before anything names it, so a file goes only when two
-/// passes that are two days apart have found it unnamed. No name is ever used for two files, so one that is unnamed for good stays so.
+/// Removes outdated backups, and the files that are <em>unnamed</em>: no backup or run refers to them. A run stores a pack before anything
+/// refers to it, so a file is deleted only when two passes, two days apart, have found it unnamed. File names are never reused, so a file
+/// that is unnamed for good cannot be needed again.
 /// </summary>
 internal static class Retention
 {
@@ -14,9 +15,9 @@ internal static class Retention
     private const string Unnamed = "unnamed.json";
 
     /// <summary>
-    /// Removes the manifests that a rule does not keep, and returns their backups; with <paramref name="isDryRun"/> they stay. Those of a
-    /// cluster that was founded anew do not count for the earlier ones. Nothing goes while the best backup that would stay is damaged. Runs
-    /// that a backup has overtaken go after two days.
+    /// Removes the manifests that a rule does not keep, and returns their backups; <paramref name="isDryRun"/> removes nothing. The rule is
+    /// applied to each lineage separately, so the backups of a re-created cluster do not displace earlier ones. Nothing is removed while
+    /// the best remaining backup is damaged. A run that a later backup has overtaken is removed after two days.
     /// </summary>
     public static async Task<List<BackupSummary>> ApplyAsync(
         Archive archive,
@@ -41,12 +42,17 @@ internal static class Retention
             );
         }
 
-        foreach (var backup in isDryRun ? [] : outdated)
+        if (isDryRun)
+        {
+            return outdated;
+        }
+
+        foreach (var backup in outdated)
         {
             await archive.DeleteAsync(Archive.BackupFile(backup.Id), cancellationToken);
         }
 
-        foreach (var (id, active) in isDryRun ? [] : await archive.RunsAsync(cancellationToken))
+        foreach (var (id, active) in await archive.RunsAsync(cancellationToken))
         {
             if (now - active > Grace && all.Exists(backup => backup.Begun > active))
             {
@@ -58,8 +64,9 @@ internal static class Retention
     }
 
     /// <summary>
-    /// Makes a pass, unless the last one is younger than <paramref name="pause"/>. Returns the bytes that it has removed, and those that
-    /// wait for a later one. Removes nothing while a manifest or a row is damaged: nobody knows what that names.
+    /// Makes a pass over the unnamed files, unless the last pass was less than <paramref name="pause"/> ago. Returns the bytes removed, and
+    /// the bytes left for a later pass. Removes nothing while a manifest or a row is damaged, since the files that it refers to are
+    /// unknown.
     /// </summary>
     public static async Task<(long Removed, long Waiting)> SweepAsync(
         Archive archive,
@@ -104,8 +111,8 @@ internal static class Retention
     }
 
     /// <summary>
-    /// Removes all files that nothing names at once, for a place that is full, and returns their bytes. Refuses while there is a run: a
-    /// file that was listed before none was found belongs to a backup, or to a run that cannot close any more.
+    /// Removes all unnamed files without a grace period, for a full backup location, and returns their bytes. Refuses while there is a run.
+    /// The files are listed before that check, so each belongs to a finished backup, or to a run that can no longer finish.
     /// </summary>
     public static async Task<long> SweepNowAsync(Archive archive, CancellationToken cancellationToken)
     {
@@ -127,7 +134,7 @@ internal static class Retention
         return files.Sum(static file => file.Bytes);
     }
 
-    // Looks at the rows, and at the lengths of the packs and what a verification has noted of them. That needs no key.
+    // Throws if a row is damaged, or a pack is missing, has the wrong length or is marked as damaged. This needs no key.
     private static async Task RequireWholeAsync(Archive archive, BackupManifest backup, CancellationToken cancellationToken)
     {
         var stored = await archive.StoredAsync(cancellationToken);
@@ -161,7 +168,8 @@ internal static class Retention
         return BackupRow.ReadPacks(ref from);
     }
 
-    // Runs come first: one that closes meanwhile has written its manifest before it removes its own files.
+    // Returns the files that runs and backups refer to. Runs are read first: a run that finishes meanwhile writes its manifest before it
+    // removes its own files, so it is seen either way.
     private static async Task<HashSet<string>> NamedAsync(Archive archive, CancellationToken cancellationToken)
     {
         var rows = new Dictionary<string, string>();
@@ -184,7 +192,8 @@ internal static class Retention
 
             foreach (var backup in await archive.BackupsAsync(cancellationToken))
             {
-                Add((await archive.BackupAsync(id = backup, cancellationToken)).Rows);
+                id = backup;
+                Add((await archive.BackupAsync(id, cancellationToken)).Rows);
             }
 
             var named = new HashSet<string>();

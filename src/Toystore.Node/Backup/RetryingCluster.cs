@@ -1,6 +1,6 @@
 namespace Toystore.Node.Backup;
 
-/// <summary>A cluster whose calls are repeated for some time while they fail in a way that passes.</summary>
+/// <summary>A cluster whose calls are retried after transient failures, up to a timeout.</summary>
 /// <param name="cluster">The cluster.</param>
 /// <param name="timeout">The time after which a call that keeps failing is given up.</param>
 /// <param name="time">The clock.</param>

@@ -8,7 +8,7 @@ internal sealed class RowReader(Archive archive, BackupRow row)
 {
     private const long KeptBytesMax = 256 << 20;
 
-    private readonly Dictionary<Pack, int> _left = row.Chunks.CountBy(static chunk => chunk.Pack).ToDictionary();
+    private readonly Dictionary<Pack, int> _chunksLeft = row.Chunks.CountBy(static chunk => chunk.Pack).ToDictionary();
     private readonly Dictionary<Pack, ReadOnlyMemory<byte>[]> _kept = [];
     private readonly Dictionary<Pack, BackupException> _damaged = [];
     private long _keptBytes;
@@ -21,7 +21,7 @@ internal sealed class RowReader(Archive archive, BackupRow row)
     public async ValueTask<List<BackupEntry>> ReadAsync(int slot, Chunk chunk, CancellationToken cancellationToken)
     {
         var chunks = _kept.GetValueOrDefault(chunk.Pack) ?? await FetchAsync(chunk.Pack, cancellationToken);
-        if (--_left[chunk.Pack] == 0 && _kept.Remove(chunk.Pack))
+        if (--_chunksLeft[chunk.Pack] == 0 && _kept.Remove(chunk.Pack))
         {
             _keptBytes -= chunks.Sum(static each => (long)each.Length);
         }

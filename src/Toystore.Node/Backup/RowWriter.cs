@@ -2,22 +2,24 @@ using Toystore.Core.Placement;
 
 namespace Toystore.Node.Backup;
 
-/// <summary>
-/// Backs up one row. A slot whose owners all have the root that its base noted is taken over unread. Any other is read whole, and those of
-/// its chunks are stored that the base lacks. So a key that was written and purged between two backups needs no trace.
-/// </summary>
+/// <summary>Backs up one row of 128 slots, incrementally. The <em>base</em> is the same row in the previous backup.</summary>
+/// <remarks>
+/// If all owners of a slot still have the Merkle root that the base recorded, the slot is reused without being read. Any other slot is read
+/// completely, and only the chunks that the base lacks are stored. So a delete is noticed even if its tombstone was purged between two
+/// backups.
+/// </remarks>
 internal sealed class RowWriter(RowWriter.Shared shared, int row)
 {
     private const int CollectionsAtOnce = 16;
     private const int SmallPackBytes = 256 << 10;
     private const int SmallPacksMax = 16;
 
-    // Retention leaves packs that nothing names yet for two days.
+    // A row must finish well within the two days for which retention keeps packs that nothing refers to yet.
     private static readonly TimeSpan RowTimeMax = TimeSpan.FromDays(1);
 
     private readonly PackWriter _packs = new(shared.Archive);
     private readonly RowSnapshots _snapshots = new(shared.Cluster);
-    private readonly SlotWriter?[] _read = new SlotWriter?[BackupRow.SlotCount];
+    private readonly SlotWriter?[] _writers = new SlotWriter?[BackupRow.SlotCount];
     private readonly int _first = row * BackupRow.SlotCount;
 
     /// <summary>Stores the row, and what it needs.</summary>
@@ -27,24 +29,25 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
         var basis = await ReadBaseAsync(earlier, cancellationToken);
         var reusable = ReusableOf(basis);
         _packs.Offer(basis, reusable);
-        var left = await ChangedAsync(earlier?.Terms == shared.Terms ? basis : BackupRow.Empty, reusable, cancellationToken);
+        var left = await ChangedSlotsAsync(earlier?.Terms == shared.Terms ? basis : BackupRow.Empty, reusable, cancellationToken);
         for (var pass = 0; left.Length > 0; pass++)
         {
-            // A second read is the way to tell that a slot without a snapshot has not changed, so it needs no pause.
-            var isDue = pass == 0 || (pass == 1 && Array.Exists(left, slot => _read[slot - _first] is { MayBeTorn: true, Doubt: null }));
-            if (!isDue && !await shared.WaitAsync(cancellationToken))
+            // A slot without a snapshot is read twice to confirm that it has not changed. That second read needs no pause; retries do.
+            var needsNoPause =
+                pass == 0 || (pass == 1 && Array.Exists(left, slot => _writers[slot - _first] is { MayBeTorn: true, Doubt: null }));
+            if (!needsNoPause && !await shared.WaitAsync(cancellationToken))
             {
                 break;
             }
 
             await ReadOrConfirmAsync(left, cancellationToken);
-            left = Array.FindAll(left, slot => _read[slot - _first]!.Problem is not null);
+            left = Array.FindAll(left, slot => _writers[slot - _first]!.Problem is not null);
         }
 
         await _packs.FlushAsync(cancellationToken);
         var slots = new BackupSlot[BackupRow.SlotCount];
         var doubts = new List<SlotDoubt>();
-        foreach (var (index, read) in _read.Index())
+        foreach (var (index, read) in _writers.Index())
         {
             var isTakenOver =
                 read is { IsUnread: true } && basis != BackupRow.Empty && basis.Slots[index].Chunks.All(chunk => shared.Has(chunk.Pack));
@@ -81,7 +84,8 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
         }
     }
 
-    // Chunks are packed anew if their pack is damaged, if less than half of it is still named, or if it is one of many small ones.
+    // Returns the packs of the base that can be reused. A pack is not reused if it is damaged, if less than half of its chunks are still in
+    // use, or if it is one of many small packs.
     private HashSet<Pack> ReusableOf(BackupRow basis)
     {
         var packs = basis
@@ -93,7 +97,7 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
         return reusable;
     }
 
-    private async Task<int[]> ChangedAsync(BackupRow basis, HashSet<Pack> reusable, CancellationToken cancellationToken)
+    private async Task<int[]> ChangedSlotsAsync(BackupRow basis, HashSet<Pack> reusable, CancellationToken cancellationToken)
     {
         var all = Enumerable.Range(_first, BackupRow.SlotCount).ToArray();
         var asked = Array.FindAll(all, slot =>
@@ -116,20 +120,20 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
 
     private async Task ReadOrConfirmAsync(int[] slots, CancellationToken cancellationToken)
     {
-        var earlier = Array.ConvertAll(slots, slot => _read[slot - _first]);
+        var earlier = Array.ConvertAll(slots, slot => _writers[slot - _first]);
         var empty = shared.HasSnapshots ? await _snapshots.BeginAsync(slots, cancellationToken) : [];
         foreach (var slot in slots)
         {
-            _read[slot - _first] = new SlotWriter(slot - _first, _packs) { MayBeTorn = shared.HasSnapshots && !empty.Contains(slot) };
+            _writers[slot - _first] = new SlotWriter(slot - _first, _packs) { MayBeTorn = shared.HasSnapshots && !empty.Contains(slot) };
         }
 
         await ReadAsync([.. slots.Except(empty)], cancellationToken);
         foreach (var (slot, first) in slots.Zip(earlier))
         {
-            if (_read[slot - _first] is { MayBeTorn: true } second && first?.IsConfirmedBy(second) == true)
+            if (_writers[slot - _first] is { MayBeTorn: true } second && first?.IsConfirmedBy(second) == true)
             {
                 first.MayBeTorn = false;
-                _read[slot - _first] = first;
+                _writers[slot - _first] = first;
             }
         }
     }
@@ -142,13 +146,15 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
             await Task.Yield(); // leaves the thread that has read the answer to its sockets
             foreach (var state in page.Slots)
             {
-                _read[state.Slot - _first]!.Note(state);
+                _writers[state.Slot - _first]!.Note(state);
                 if (state.HasLostSnapshot)
                 {
                     _snapshots.NoteLost(state.Slot);
                 }
             }
 
+            // A bare entry (only a key) stands for a collection, which is read separately. The first pages of several collections are
+            // fetched at once.
             var unasked = new Queue<BackupEntry>(page.Entries.Where(static entry => entry.IsBare));
             var asked = new Queue<PartPage>();
             foreach (var entry in page.Entries)
@@ -160,7 +166,7 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
                     asked = new(await Task.WhenAll(some.Select(each => ReadPartAsync(each, null, cancellationToken))));
                 }
 
-                var slot = _read[Slot.Of(entry.Key).Index - _first]!;
+                var slot = _writers[Slot.Of(entry.Key).Index - _first]!;
                 if (entry.IsBare)
                 {
                     await AddCollectionAsync(slot, entry, asked.Dequeue(), cancellationToken);
@@ -174,12 +180,12 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
             var finished = page.Slots.SkipLast(page.Next is null ? 0 : 1).Select(static state => state.Slot).ToList();
             foreach (var slot in await _snapshots.EndAsync(finished, cancellationToken))
             {
-                _read[slot - _first]!.MayBeTorn = false;
+                _writers[slot - _first]!.MayBeTorn = false;
             }
 
             foreach (var slot in finished)
             {
-                await _read[slot - _first]!.CutAsync(cancellationToken);
+                await _writers[slot - _first]!.CutAsync(cancellationToken);
             }
 
             await BeatAsync(cancellationToken);

@@ -12,9 +12,10 @@ using Toystore.Node.Routing;
 namespace Toystore.Node.Backup;
 
 /// <summary>
-/// Reads slots for a backup: a quorum read of many keys at once, from all members. They are asked for their hints first, and for their
-/// own copies afterwards. A hint is dropped only after owners have it, so in this order a write on its way is seen in one of its places.
-/// With regions, only the members of the groups that serve the prefix are asked (regions.md, rule 15).
+/// Reads slots for a backup: a quorum read of many keys at once, from all members. The members are asked for their hints first, and for
+/// their own copies afterwards. A hint is dropped only after owners have it, so in this order a write that is being delivered is seen in at
+/// least one of the two places. With regions, only the members of the groups that serve the prefix are asked: the voters and this node's
+/// region, or only that region for a local prefix (regions.md, rule 15).
 /// </summary>
 internal sealed class SlotSurvey(
     CurrentCluster current,
@@ -64,11 +65,12 @@ internal sealed class SlotSurvey(
         throw new BackupException("The topology of the cluster changes faster than its slots can be read.") { IsTransient = true };
     }
 
-    // The leader makes an image before it stores a change, so every change that the members have shown has its image by now.
+    // Reads the snapshots' images: the earlier states of keys that have changed since a snapshot began. The leader makes an image before it
+    // stores a change, so every change that the members have reported has its image by now.
     private async Task<SlotImages[]> ReadImagesAsync(SlotQuery query, PeerRequest.ScanSlots request, StorePosition? end)
     {
         var reached = (query.Snapshots ?? [])
-            .Where(each => each is not null && query.Slots.Contains(each.Slot) && !(each.Slot > end?.Slot.Index))
+            .Where(each => each is not null && query.Slots.Contains(each.Slot) && each.Slot <= (end?.Slot.Index ?? int.MaxValue))
             .DistinctBy(static each => each.Slot)
             .ToList();
         var bytesMax = Math.Max(BytesOfOneMin, request.BytesMax / Math.Max(1, reached.Count));
@@ -112,8 +114,18 @@ internal sealed class SlotSurvey(
         NodeId member,
         PeerRequest.ScanSlots request,
         CancellationToken cancellationToken
-    ) =>
-        member == cluster.Self ? await local.AnswerAsync(cluster, request, cancellationToken)
-        : !peers.Health(member).IsCountedOn ? new PeerReply.Unreachable("it is down")
-        : await peers.CallAsync(member, cluster.Epoch, request, Deadline.After(WaitTimeout, time), cancellationToken);
+    )
+    {
+        if (member == cluster.Self)
+        {
+            return await local.AnswerAsync(cluster, request, cancellationToken);
+        }
+
+        if (!peers.Health(member).IsCountedOn)
+        {
+            return new PeerReply.Unreachable("it is down");
+        }
+
+        return await peers.CallAsync(member, cluster.Epoch, request, Deadline.After(WaitTimeout, time), cancellationToken);
+    }
 }

@@ -11,8 +11,8 @@ namespace Toystore.Node.Backup;
 /// </summary>
 internal sealed class SlotWriter(int index, PackWriter packs)
 {
-    private const int KeysUsual = 5;
-    private const int BytesLarge = 16 << 10;
+    private const int KeysPerChunk = 5;
+    private const int LargeEntryBytes = 16 << 10;
 
     private readonly List<Chunk> _chunks = [];
     private ArrayBufferWriter<byte>? _open;
@@ -23,7 +23,7 @@ internal sealed class SlotWriter(int index, PackWriter packs)
     public string? Doubt { get; set; }
 
     /// <summary>
-    /// True while it is not known that the keys were read at one moment, so that the slot may have a part of a transaction.
+    /// True until the keys are known to have been read at one moment. A torn slot may contain only part of a transaction.
     /// </summary>
     public bool MayBeTorn { get; set; }
 
@@ -44,13 +44,13 @@ internal sealed class SlotWriter(int index, PackWriter packs)
     /// <summary>True if a later read has found the same records, so that the slot has not changed in between.</summary>
     public bool IsConfirmedBy(SlotWriter later) => Doubt is null && later.Doubt is null && _hash is not null && _hash == later._hash;
 
-    /// <summary>Has the next backup read the slot again, whatever its root is.</summary>
+    /// <summary>Drops the slot's hash, so that the next backup reads the slot again whatever its Merkle root is.</summary>
     public void Forget() => _hash = null;
 
     /// <summary>Adds the next entry. A large one is a chunk of its own.</summary>
     public async ValueTask AddAsync(BackupEntry entry, CancellationToken cancellationToken)
     {
-        var isAlone = entry.Bytes >= BytesLarge || entry.Part is not (null or { IsFirst: true, IsLast: true });
+        var isAlone = entry.Bytes >= LargeEntryBytes || entry.Part is not (null or { IsFirst: true, IsLast: true });
         if (isAlone)
         {
             await CutAsync(cancellationToken);
@@ -58,7 +58,7 @@ internal sealed class SlotWriter(int index, PackWriter packs)
 
         EntryCodec.Write(_open ??= new ArrayBufferWriter<byte>(1024), entry);
         _keys += entry.BeginsKey ? 1 : 0;
-        if (isAlone || StoreOrder.HashOf(entry.Key).Value % KeysUsual == 0)
+        if (isAlone || StoreOrder.HashOf(entry.Key).Value % KeysPerChunk == 0)
         {
             await CutAsync(cancellationToken);
         }
@@ -70,7 +70,7 @@ internal sealed class SlotWriter(int index, PackWriter packs)
         if (_open is { WrittenCount: > 0 })
         {
             _chunks.Add(await packs.AddAsync(index, _open.WrittenMemory, cancellationToken));
-            if (_open.Capacity > 4 * BytesLarge)
+            if (_open.Capacity > 4 * LargeEntryBytes)
             {
                 _open = null;
             }
@@ -79,7 +79,9 @@ internal sealed class SlotWriter(int index, PackWriter packs)
         }
     }
 
-    /// <summary>Returns the slot. It has a hash only if that is of all its records, and these are all that were acknowledged.</summary>
+    /// <summary>
+    /// Returns the slot. It gets a hash only if the backup has all of its records, and no acknowledged write may be missing.
+    /// </summary>
     public BackupSlot ToSlot(bool hasAllRecords) => new(hasAllRecords && Problem is null ? _hash : null, _keys, [.. _chunks]);
 }
 

@@ -17,10 +17,14 @@ internal sealed record MemberAnswer(NodeId Member, PeerReply Hints, PeerReply Co
 internal sealed record SlotImages(SlotSnapshot Snapshot, SnapshotRecords? Records);
 
 /// <summary>
-/// Merges the answers of a <see cref="SlotSurvey"/>, and decides which slots are whole. An acknowledged write is at W members, each an
-/// owner or a stand-in, and any member may have stood in. So none is missing while fewer than W members are silent, or own the slot and do
-/// not know it. With regions, that must hold in each group that serves the prefix.
+/// Merges the answers of a <see cref="SlotSurvey"/>, and decides which slots are sure to have all acknowledged writes. Any other slot gets
+/// a <em>doubt</em>: a sentence that says why writes may be missing.
 /// </summary>
+/// <remarks>
+/// An acknowledged write is at W members, each an owner or a stand-in, and any member may have stood in. So no write is missing while fewer
+/// than W members are <em>lacking</em>: they do not answer, or own the slot without having all of its data. With regions, that must hold in
+/// each group that serves the prefix.
+/// </remarks>
 internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots request, MemberAnswer[] answers, UnixTime now)
 {
     private readonly List<BackupEntry> _entries = [];
@@ -37,7 +41,10 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
             .OfType<PeerReply.Slots>()
             .Min(static page => page.Records.Covered is { } covered ? StorePosition.Of(covered.Key) : (StorePosition?)null);
 
-    /// <summary>Returns the keys up to the one that all answers have reached. A key that has an image is shown as that.</summary>
+    /// <summary>
+    /// Returns the keys up to the last one that all answers have reached. A key that has changed since its slot's snapshot began is
+    /// returned as it was then, from its image.
+    /// </summary>
     public SlotPage ToPage(SlotImages[] images)
     {
         var end = images
@@ -133,7 +140,8 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
             var (merged, damaged) = Merge(knowers, copies);
             var mayBeMissed = image is null && IsOfCollection(copies) && HoldersOf(voters, copies, merged) < strictWrites;
 
-            // With the hash of a record that the backup lacks, later backups would skip the slot as soon as all owners have that.
+            // Drop the hash if the backup may lack this version of the record. Otherwise later backups would skip the slot as soon as all
+            // owners have that version.
             hash = mayBeMissed || image is not null ? null : hash ^ VersionsHash.Of(records[0].At.Hash, merged).Value;
             doubt ??=
                 lacking.Length + damaged >= quorums.Writes ? "a record is damaged, and too few other members have answered"
@@ -141,7 +149,7 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
                 : image is not null && images!.Snapshot.MayMissWrites && HasUnseenWrite(slot, merged, image, images.Records!.Leader)
                     ? "the slot's leader has not seen all writes of a key that it has changed"
                 : null;
-            Show(records[0].At.Key, image ?? merged);
+            AddEntry(records[0].At.Key, image ?? merged);
         }
 
         return new SlotState(slot.Index, hash, doubt, knowers.Length == 0) { HasLostSnapshot = images is { Records: null } };
@@ -163,7 +171,8 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
         );
     }
 
-    // An owner that knows the slot also knows that whatever it lacks below its floor was replaced or deleted, however old a hint has it.
+    // An owner with all of the slot's data proves that any write below its floor that it lacks was replaced or deleted, even if an old hint
+    // still has that write.
     private static (Container Merged, int Damaged) Merge(Knower[] knowers, ReadOnlySpan<Record> copies)
     {
         var merged = Container.Empty;
@@ -210,7 +219,8 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
         return isOfCollection;
     }
 
-    // A collection is read afterwards, from a strict quorum of its owners. That read may miss what only a few of them hold.
+    // Counts the owners that have the merged version. A collection is read afterwards from a strict quorum, which may miss a version that
+    // only a few owners hold.
     private static int HoldersOf(Knower[] knowers, ReadOnlySpan<Record> copies, Container merged)
     {
         var holders = 0;
@@ -233,7 +243,7 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
         return isHinted;
     }
 
-    private void Show(Key key, Container merged)
+    private void AddEntry(Key key, Container merged)
     {
         var policy = cluster.Topology.PolicyFor(key);
         if (ElementKeys.Has(key.Span) || Presentation.Values(merged, policy, now) is not [_, ..] shown)
@@ -248,6 +258,7 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
         _entries.Add(new BackupEntry(key, versions));
     }
 
+    // An owner that "knows" a slot: it has all of the slot's data.
     private readonly record struct Knower(NodeId Owner, KnownSlot Knows);
 
     // Owner: null for a hint or an image. The image of a key comes after its other records.

@@ -4,7 +4,7 @@ using Toystore.Core.Placement;
 
 namespace Toystore.Node.Changes;
 
-/// <summary>The time for which this node has held a member dead.</summary>
+/// <summary>The time for which this node has considered a member dead.</summary>
 /// <param name="Total">The time over all processes of this node. Time in which the node did not run, or did not see most members alive,
 /// does not count. Nor does time in which most of the member's region was away.</param>
 /// <param name="Here">The part of that time in this process.</param>
@@ -12,12 +12,13 @@ namespace Toystore.Node.Changes;
 /// has no verdict yet.</param>
 internal readonly record struct Absence(TimeSpan Total, TimeSpan Here, long Since);
 
-/// <summary>
-/// Decides when a member counts as lost for good. The node that removes it has held it dead for the required time, and for the last hour of
-/// that (or half of the time, if that is shorter) without a restart. More than half of all members have held it dead for the required time,
-/// too, each by its own count. So a node that has just started, or was cut off, removes no member, and a restart delays a removal by an
-/// hour at most.
-/// </summary>
+/// <summary>Decides when a dead member counts as lost for good, so that it is removed automatically.</summary>
+/// <remarks>
+/// The node that removes the member must have considered it dead for the required time. That node must not have restarted in the last hour
+/// of that time (or in its last half, if that is shorter). More than half of all members must also have considered the member dead for the
+/// required time, each by its own count. So a node that has just started, or was cut off, removes no member, and a restart delays a removal
+/// by an hour at most.
+/// </remarks>
 internal static class LossRule
 {
     private static readonly TimeSpan WatchedMax = TimeSpan.FromHours(1);
@@ -41,7 +42,7 @@ internal static class LossRule
         return neighbours.Count(other => isUp(other.Id)) * 2 > neighbours.Length;
     }
 
-    /// <summary>Returns the number of members that have held this member dead for the required time.</summary>
+    /// <summary>Returns the number of members whose reports say that this member has been dead for the required time.</summary>
     public static int Agreeing(NodeId member, IEnumerable<RoundsAnswer.Standing> words, TimeSpan after) =>
         words.Count(word => word.Absent.Any(absent => absent.Member == member && TimeSpan.FromSeconds(absent.Seconds) >= after));
 }

@@ -35,8 +35,8 @@ internal sealed class AbsenceTimes(NodeId self, Func<NodeId, MemberVerdict?> ver
 
     private readonly SortedDictionary<NodeId, Absence> _absent = []; // changed only by the one loop that calls LookAsync
     private volatile IReadOnlyList<MemberAbsence> _all = [];
-    private long? _looked;
-    private Deadline _writesFrom;
+    private long? _lastLookAt;
+    private Deadline _nextWrite;
 
     /// <summary>The members that this node declared dead at the last look, in ascending order of id.</summary>
     public IReadOnlyList<MemberAbsence> All => _all;
@@ -70,11 +70,11 @@ internal sealed class AbsenceTimes(NodeId self, Func<NodeId, MemberVerdict?> ver
     public async ValueTask LookAsync(Topology topology)
     {
         var now = time.GetTimestamp();
-        var passed = _looked is { } before ? time.GetElapsedTime(before, now) : TimeSpan.Zero;
-        _looked = now;
+        var passed = _lastLookAt is { } before ? time.GetElapsedTime(before, now) : TimeSpan.Zero;
+        _lastLookAt = now;
         var members = Array.ConvertAll(topology.Members.ToArray(), member => member.Id);
-        var isAmongMost = members.Count(IsAlive) * 2 > members.Length;
-        if (!isAmongMost)
+        var seesMajority = members.Count(IsAlive) * 2 > members.Length;
+        if (!seesMajority)
         {
             passed = TimeSpan.Zero;
         }
@@ -93,7 +93,7 @@ internal sealed class AbsenceTimes(NodeId self, Func<NodeId, MemberVerdict?> ver
         {
             hasChanged |= verdicts(member) switch
             {
-                { State: MemberState.Dead, Since: var since } => Count(
+                { State: MemberState.Dead, Since: var since } => AddDeadTime(
                     member,
                     since,
                     LossRule.IsRegionUp(topology, member, IsAlive) ? passed : TimeSpan.Zero
@@ -108,7 +108,7 @@ internal sealed class AbsenceTimes(NodeId self, Func<NodeId, MemberVerdict?> ver
             _all = [.. _absent.Select(each => new MemberAbsence(each.Key, (uint)Math.Min(uint.MaxValue, each.Value.Total.TotalSeconds)))];
         }
 
-        if (hasChanged || (_absent.Count > 0 && _writesFrom.HasPassed(time)))
+        if (hasChanged || (_absent.Count > 0 && _nextWrite.HasPassed(time)))
         {
             await WriteAsync();
         }
@@ -116,8 +116,8 @@ internal sealed class AbsenceTimes(NodeId self, Func<NodeId, MemberVerdict?> ver
 
     private bool IsAlive(NodeId member) => member == self || verdicts(member) is { State: MemberState.Alive };
 
-    // True if the member was not declared dead before.
-    private bool Count(NodeId member, long since, TimeSpan passed)
+    // Returns true if the count starts from zero, because the member has only just been declared dead.
+    private bool AddDeadTime(NodeId member, long since, TimeSpan passed)
     {
         var isKnown = _absent.TryGetValue(member, out var absence) && (absence.Since == 0 || absence.Since == since);
         _absent[member] = isKnown
@@ -129,7 +129,7 @@ internal sealed class AbsenceTimes(NodeId self, Func<NodeId, MemberVerdict?> ver
     // If the disk rejects the write, the counts last as long as this process. Not synced: a few minutes more or less do not matter.
     private async ValueTask WriteAsync()
     {
-        _writesFrom = Deadline.After(BetweenWrites, time);
+        _nextWrite = Deadline.After(BetweenWrites, time);
         var payload = new byte[1 + (_all.Count * EntryBytes)];
         payload[0] = Version;
         for (var i = 0; i < _all.Count; i++)

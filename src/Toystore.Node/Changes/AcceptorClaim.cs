@@ -28,7 +28,7 @@ internal sealed class AcceptorClaim(
             return;
         }
 
-        // The first test assumes that all members answer, and so needs no message.
+        // The first check assumes that all members answer, and so needs no message. Only if it passes are the members asked.
         var ifAllAnswer = topology.MemberIds().ToDictionary(static member => member, static _ => new DiskId(1));
         if (Gains(ifAllAnswer) && Gains(await picker.DisksAsync(current, stopping)))
         {

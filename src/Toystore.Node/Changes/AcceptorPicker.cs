@@ -5,9 +5,10 @@ using Toystore.Core.Placement;
 namespace Toystore.Node.Changes;
 
 /// <summary>Asks members for their disks, and chooses the acceptors of the next decree among those that answer.</summary>
+/// <remarks>An acceptor is named by its node and the id of its disk, since a node with a new disk has forgotten its promises.</remarks>
 internal sealed class AcceptorPicker(NodeId self, HostedAcceptor acceptor, RegisterCalls calls, NodeRandom random)
 {
-    /// <summary>Returns the disks of the nodes that know theirs.</summary>
+    /// <summary>Returns the disk id of each node that has reported one.</summary>
     public static Dictionary<NodeId, DiskId> DisksIn(Dictionary<NodeId, RegisterWord> words) =>
         words.Where(word => word.Value.Disk != default).ToDictionary(word => word.Key, word => word.Value.Disk);
 

@@ -7,7 +7,8 @@ using Toystore.Node.Runtime;
 namespace Toystore.Node.Changes;
 
 /// <summary>
-/// Carries out amendments, one after the other: sends their messages, passes them the answers, and watches their timeouts.
+/// Runs this node's amendments one at a time. An <see cref="Amendment"/> is the state machine of one proposal to change the topology, and
+/// does no I/O: this class sends its messages, passes it the answers, and watches its timeouts.
 /// </summary>
 internal sealed class AmendmentQueue(RegisterCalls calls, TimeProvider time, ILogger logger)
 {
@@ -17,12 +18,12 @@ internal sealed class AmendmentQueue(RegisterCalls calls, TimeProvider time, ILo
     private static readonly TimeSpan BetweenTries = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan AttemptMax = TimeSpan.FromSeconds(6);
 
-    private Task _turn = Task.CompletedTask;
+    private Task _lastInLine = Task.CompletedTask;
     private int _waiting;
-    private Carried? _carried;
+    private RunningAmendment? _running;
 
     /// <summary>
-    /// Carries out an amendment to its end; null if too many wait already. Calls <paramref name="make"/> when its turn has come. After a
+    /// Carries out an amendment to its end; null if too many wait already. Calls <paramref name="make"/> when its turn has arrived. After a
     /// cancellation the outcome is unknown: the proposal may still be chosen.
     /// </summary>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
@@ -35,37 +36,37 @@ internal sealed class AmendmentQueue(RegisterCalls calls, TimeProvider time, ILo
         }
 
         var over = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var before = Interlocked.Exchange(ref _turn, over.Task);
+        var before = Interlocked.Exchange(ref _lastInLine, over.Task);
         var isItsTurn = false;
         try
         {
-            isItsTurn = await ComesAsync(before, cancellationToken);
+            isItsTurn = await WaitForTurnAsync(before, cancellationToken);
             cancellationToken.ThrowIfCancellationRequested();
-            var carried = new Carried(await make(), calls, time, logger);
-            Volatile.Write(ref _carried, carried);
-            return await carried.RunAsync(cancellationToken);
+            var running = new RunningAmendment(await make(), calls, time, logger);
+            Volatile.Write(ref _running, running);
+            return await running.RunAsync(cancellationToken);
         }
         finally
         {
             Interlocked.Decrement(ref _waiting);
             if (isItsTurn)
             {
-                Volatile.Write(ref _carried, null);
+                Volatile.Write(ref _running, null);
                 over.SetResult();
             }
             else
             {
-                _ = PassOnAsync(before, over);
+                _ = PassTurnOnAsync(before, over);
             }
         }
     }
 
     // False if the call was cancelled first.
-    private static async Task<bool> ComesAsync(Task before, CancellationToken cancellationToken)
+    private static async Task<bool> WaitForTurnAsync(Task before, CancellationToken cancellationToken)
     {
         var signal = new Signal();
         using var cancelled = cancellationToken.UnsafeRegister(static signal => ((Signal)signal!).Set(), signal);
-        _ = TellAsync(before, signal);
+        _ = SignalAfterAsync(before, signal);
         while (!before.IsCompleted && !cancellationToken.IsCancellationRequested)
         {
             await signal.WaitAsync();
@@ -74,28 +75,28 @@ internal sealed class AmendmentQueue(RegisterCalls calls, TimeProvider time, ILo
         return before.IsCompleted;
     }
 
-    private static async Task TellAsync(Task before, Signal signal)
+    private static async Task SignalAfterAsync(Task before, Signal signal)
     {
         await before;
         signal.Set();
     }
 
-    // The calls behind one that has given up still wait for those before it.
-    private static async Task PassOnAsync(Task before, TaskCompletionSource over)
+    // A call that gives up ends its turn only after its predecessor has ended, so that the calls behind it still run one at a time.
+    private static async Task PassTurnOnAsync(Task before, TaskCompletionSource over)
     {
         await before;
         over.SetResult();
     }
 
     /// <summary>Tells the amendment under way that this node has learned a later decree.</summary>
-    public void Learned(Decree decree) => Volatile.Read(ref _carried)?.Learned(decree);
+    public void Learned(Decree decree) => Volatile.Read(ref _running)?.Learned(decree);
 
     /// <summary>One amendment under way. Only its loop touches the amendment; answers and decrees wait in the inbox.</summary>
-    private sealed class Carried(Amendment amendment, RegisterCalls calls, TimeProvider time, ILogger logger)
+    private sealed class RunningAmendment(Amendment amendment, RegisterCalls calls, TimeProvider time, ILogger logger)
     {
         private readonly ConcurrentQueue<(RegisterReply? Reply, Decree? Decree, Outgoing Answered)> _inbox = new();
         private readonly Signal _signal = new();
-        private readonly HashSet<Outgoing> _asked = [];
+        private readonly HashSet<Outgoing> _unanswered = [];
 
         public void Learned(Decree decree)
         {
@@ -114,7 +115,7 @@ internal sealed class AmendmentQueue(RegisterCalls calls, TimeProvider time, ILo
             {
                 foreach (var message in step.Messages)
                 {
-                    if (_asked.Add(message))
+                    if (_unanswered.Add(message))
                     {
                         _ = AskAsync(message, cancellationToken);
                     }
@@ -131,7 +132,7 @@ internal sealed class AmendmentQueue(RegisterCalls calls, TimeProvider time, ILo
                     case AmendmentNext.Pause(var length, var refusals):
                         isPausing = true;
                         until = Deadline.After(length, time);
-                        Complain(refusals);
+                        LogRefusals(refusals);
                         break;
                 }
 
@@ -144,14 +145,18 @@ internal sealed class AmendmentQueue(RegisterCalls calls, TimeProvider time, ILo
             }
         }
 
+        // Gives the amendment its next event, or waits for one. until: the end of the attempt or the pause. again: the next resend.
         private async ValueTask<AmendmentStep> NextAsync(bool isPausing, Deadline until, Deadline again)
         {
-            if (_inbox.TryDequeue(out var come))
+            if (_inbox.TryDequeue(out var arrived))
             {
-                _asked.Remove(come.Answered);
-                return come.Decree is { } decree ? amendment.Stored(decree)
-                    : come.Reply is { } reply ? amendment.Heard(reply)
-                    : new AmendmentStep([], null);
+                _unanswered.Remove(arrived.Answered);
+                if (arrived.Decree is { } decree)
+                {
+                    return amendment.Stored(decree);
+                }
+
+                return arrived.Reply is { } reply ? amendment.Heard(reply) : new AmendmentStep([], null);
             }
 
             if (until.HasPassed(time))
@@ -188,7 +193,7 @@ internal sealed class AmendmentQueue(RegisterCalls calls, TimeProvider time, ILo
             _signal.Set();
         }
 
-        private void Complain(IEnumerable<(NodeId Node, Refusal Reason)> refusals)
+        private void LogRefusals(IEnumerable<(NodeId Node, Refusal Reason)> refusals)
         {
             foreach (var (node, reason) in refusals)
             {

@@ -53,7 +53,7 @@ internal static class ChangeText
         {
             return change.Node is null
                 ? new TopologyChange.Relayout()
-                : Missing<TopologyChange>("A relayout concerns the whole cluster: name no node.", problems);
+                : Reject<TopologyChange>("A relayout concerns the whole cluster: name no node.", problems);
         }
 
         var before = problems.Count;
@@ -69,11 +69,11 @@ internal static class ChangeText
                 : null,
             "weight" => new TopologyChange.Reweigh(
                 node,
-                change.Weight ?? Missing<int>($"Give a weight for {node}, from 1 to {Member.WeightMax}.", problems)
+                change.Weight ?? Reject<int>($"Give a weight for {node}, from 1 to {Member.WeightMax}.", problems)
             ),
-            "zone" => new TopologyChange.Rezone(node, change.Zone ?? Missing<string>($"Give a zone for {node}.", problems) ?? ""),
+            "zone" => new TopologyChange.Rezone(node, change.Zone ?? Reject<string>($"Give a zone for {node}.", problems) ?? ""),
             "address" => ReadAddress(node, change, topology.Member(node), problems),
-            _ => Missing<TopologyChange>(
+            _ => Reject<TopologyChange>(
                 $"\"{change.What}\" is not a change: use join, leave, stay, remove, replace, weight, zone, address, relayout, add-region, remove-region, voters, local, global, level, set or cancel.",
                 problems
             ),
@@ -99,14 +99,14 @@ internal static class ChangeText
 
         return change is { Zone: null, Weight: null, Http: null, Redis: null } && (change.Region ?? member.Region) == member.Region
             ? member
-            : Missing<Member>($"{successor} is already a member. Change its zone, weight or addresses separately.", problems);
+            : Reject<Member>($"{successor} is already a member. Change its zone, weight or addresses separately.", problems);
     }
 
     private static Member? ReadJoiner(NodeId node, ClusterChange change, List<string> problems)
     {
         if (string.IsNullOrEmpty(change.Peer))
         {
-            return Missing<Member>($"{node} is not a member yet: give its peer address, like 10.0.0.6:9101.", problems);
+            return Reject<Member>($"{node} is not a member yet: give its peer address, like 10.0.0.6:9101.", problems);
         }
 
         return ReadEndpoint(change.Peer, problems) is { } peer
@@ -124,7 +124,7 @@ internal static class ChangeText
     private static NodeId ReadNode(string? text, List<string> problems) =>
         NodeId.TryParse(text, out var node)
             ? node
-            : Missing<NodeId>(
+            : Reject<NodeId>(
                 text is null
                     ? "Name a node, like n2."
                     : $"\"{text}\" is not a node id: write n and a hexadecimal number from 1, like n2 or n1f.",
@@ -134,15 +134,16 @@ internal static class ChangeText
     private static Endpoint? ReadEndpoint(string? text, List<string> problems) =>
         string.IsNullOrEmpty(text) ? null
         : !Endpoint.TryParse(text, out var endpoint)
-            ? Missing<Endpoint?>($"\"{text}\" is not an address: write it like 10.0.0.6:9101.", problems)
+            ? Reject<Endpoint?>($"\"{text}\" is not an address: write it like 10.0.0.6:9101.", problems)
         : IPAddress.TryParse(endpoint.Host, out var ip) && (ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any))
-            ? Missing<Endpoint?>(
+            ? Reject<Endpoint?>(
                 $"\"{text}\" cannot be reached from other machines: give an address that the other nodes can reach, like 10.0.0.6:9101.",
                 problems
             )
         : endpoint;
 
-    private static T? Missing<T>(string problem, List<string> problems)
+    // Records a problem, and returns a placeholder for the value that could not be read.
+    private static T? Reject<T>(string problem, List<string> problems)
     {
         problems.Add(problem);
         return default;

@@ -58,8 +58,8 @@ internal sealed class ClusterChanges(
 
         if (changes.Any(change => change.What == "cancel"))
         {
-            // An order to cancel that is repeated after a lost answer would take back two changes. The changes that it stands for can be
-            // repeated safely, so it only names them.
+            // A cancel that is repeated after a lost answer would undo two changes. So a cancel is only planned: the plan lists the changes
+            // that undo the last one, and the operator submits those, which are safe to repeat.
             var (back, problem) =
                 changes.Count == 1 && order.PlanOnly
                     ? LastChange.Of(last)

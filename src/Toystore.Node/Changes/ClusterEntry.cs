@@ -25,7 +25,7 @@ internal sealed class ClusterEntry(
     CancellationToken stopping
 )
 {
-    // Lasts until the change is final, and changes that are under way may come first.
+    // The request to join is answered only when the change is final, and other changes may be ahead of it.
     private static readonly TimeSpan EntryTimeout = TimeSpan.FromSeconds(15);
 
     /// <summary>Returns how this node ceased to be a member, and what can be done, in sentences; null if it is no former member.</summary>
@@ -61,15 +61,15 @@ internal sealed class ClusterEntry(
             return timing.BetweenGossips;
         }
 
-        // The members would refuse too, but this needs none of them to be up.
+        // The members would refuse an unknown region too, but this check works while none of them is up.
         if (setup.Member.Region is { } region && edition.Topology.Regions.Find(region) is null)
         {
             wait.Say($"{setup.Self} cannot join the cluster. {RegionProblems.Unknown(edition.Topology.Regions, region)}");
             return timing.BetweenGossips;
         }
 
-        var there = edition.Topology.MemberIds().Where(words.ContainsKey).ToArray();
-        if (there.Length == 0)
+        var answering = edition.Topology.MemberIds().Where(words.ContainsKey).ToArray();
+        if (answering.Length == 0)
         {
             wait.Say(
                 $"{setup.Self} is trying to join the cluster, but no member can be reached: {string.Join(", ", edition.Topology.Members.ToArray().Select(member => $"{member.Id} at {member.PeerEndpoint}"))}."
@@ -77,7 +77,7 @@ internal sealed class ClusterEntry(
             return timing.BetweenTries;
         }
 
-        var asked = there[random.Below(there.Length)];
+        var asked = answering[random.Below(answering.Length)];
         if (await TryFollowForcedAsync(asked, words[asked].Newest))
         {
             return timing.BetweenTries / 4;

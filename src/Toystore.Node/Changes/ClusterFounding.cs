@@ -6,6 +6,7 @@ using Toystore.Node.Peers;
 namespace Toystore.Node.Changes;
 
 /// <summary>Founds the cluster together with the other seeds, once enough of them run and none has a topology.</summary>
+/// <remarks>The seeds are the members listed in the options. They agree on the first topology by majority.</remarks>
 internal sealed class ClusterFounding(
     NodeSetup setup,
     HostedAcceptor acceptor,
@@ -29,17 +30,19 @@ internal sealed class ClusterFounding(
         if (!acceptor.Founds)
         {
             wait.Say(
-                $"This disk of {setup.Self} is not its first, and has no topology: {Away(words)}. The node gets the topology as soon as another member answers.{(list.Nodes.Length == 1 ? " If it is the only member, restore its directory from a copy." : "")}"
+                $"This disk of {setup.Self} is not its first, and has no topology: {DescribeUnreachable(words)}. The node gets the topology as soon as another member answers.{(list.Nodes.Length == 1 ? " If it is the only member, restore its directory from a copy." : "")}"
             );
             return timing.BetweenTries;
         }
 
         var seeds = list.Nodes.ToArray();
-        var there = seeds.Where(seed => seed == setup.Self || (words.TryGetValue(seed, out var word) && word.Disk != default)).ToArray();
-        if (there.Length < Instance.Majority(seeds.Length))
+        var runningSeeds = seeds
+            .Where(seed => seed == setup.Self || (words.TryGetValue(seed, out var word) && word.Disk != default))
+            .ToArray();
+        if (runningSeeds.Length < Instance.Majority(seeds.Length))
         {
             _tries = 0;
-            wait.Say($"The cluster is not founded: a majority of its {seeds.Length} members must run. {Away(words)}.");
+            wait.Say($"The cluster is not founded: a majority of its {seeds.Length} members must run. {DescribeUnreachable(words)}.");
             return timing.BetweenTries;
         }
 
@@ -47,24 +50,25 @@ internal sealed class ClusterFounding(
         var topology = setup.Topology;
         if (
             topology.Regions.All.Count > 1
-            && there.Where(seed => words.GetValueOrDefault(seed).Newest == default).DistinctBy(topology.RegionOf).Count() < 2
+            && runningSeeds.Where(seed => words.GetValueOrDefault(seed).Newest == default).DistinctBy(topology.RegionOf).Count() < 2
         )
         {
             _tries = 0;
-            wait.Say($"The cluster is not founded: members of two regions must run. {Away(words)}.");
+            wait.Say($"The cluster is not founded: members of two regions must run. {DescribeUnreachable(words)}.");
             return timing.BetweenTries;
         }
 
-        // One founder is enough; the other seeds step in if it does not found the cluster.
+        // One founder is enough, so each seed gives the seeds before it time to found the cluster. While a seed is missing, all of them
+        // wait one period more.
         _tries++;
-        var before = Array.IndexOf(there, setup.Self) + (there.Length == seeds.Length ? 0 : 1);
-        if (!proposal.IsUnderway && _tries > before * timing.TriesForAll)
+        var placeInLine = Array.IndexOf(runningSeeds, setup.Self) + (runningSeeds.Length == seeds.Length ? 0 : 1);
+        if (!proposal.IsUnderway && _tries > placeInLine * timing.TriesForAll)
         {
             _tries = 0;
             proposal.Track(FoundAsync(list, words));
         }
 
-        return before == 0 ? timing.BetweenTries / 4 : timing.BetweenTries;
+        return placeInLine == 0 ? timing.BetweenTries / 4 : timing.BetweenTries;
     }
 
     private async Task FoundAsync(SeedList seeds, Dictionary<NodeId, RegisterWord> words)
@@ -100,7 +104,8 @@ internal sealed class ClusterFounding(
             edition = edition with { Topology = edition.Topology.With(setup.SettingsToFound) };
         }
 
-        // The edition keeps the fingerprint of the options, whose owners stay mixed in every release.
+        // Only the topology is laid out anew. The fingerprint in the edition stays that of the options, whose layout of owners is the mixed
+        // one in every release.
         if (!setup.FoundsMixed)
         {
             edition = edition with { Topology = edition.Topology.LaidOut() };
@@ -109,7 +114,7 @@ internal sealed class ClusterFounding(
         return Decree.First(seeds, topology.Epoch.Lineage, picker.Choose([], topology, disks), edition.Encode());
     }
 
-    private string Away(Dictionary<NodeId, RegisterWord> words)
+    private string DescribeUnreachable(Dictionary<NodeId, RegisterWord> words)
     {
         var away = setup.Topology.MemberIdsExcept(setup.Self).Where(seed => !words.ContainsKey(seed)).ToArray();
         return away.Length == 0

@@ -19,8 +19,8 @@ internal sealed class ClusterTopology(TopologyAgreement agreement, NodeSetup set
         cancellationToken.ThrowIfCancellationRequested();
         var acceptors = decree?.Acceptors.ToArray() ?? [];
         var members = topology.Members.ToArray().Select(member => MemberOf(member, acceptors, words)).ToList();
-        var there = acceptors.Count(name => words.TryGetValue(name.Node, out var word) && word.Disk == name.Disk);
-        var decides = acceptors.Length > 0 && there >= Instance.Majority(acceptors.Length);
+        var acceptorsUp = acceptors.Count(name => words.TryGetValue(name.Node, out var word) && word.Disk == name.Disk);
+        var decides = acceptors.Length > 0 && acceptorsUp >= Instance.Majority(acceptors.Length);
         var policies = topology
             .Policies.Rules.ToArray()
             .Select(rule => new TopologyPolicy(Encoding.UTF8.GetString(rule.Prefix.Span), ConflictPolicies.NameOf(rule.Policy)));

@@ -6,7 +6,7 @@ using Toystore.Node.Cluster;
 
 namespace Toystore.Node.Changes;
 
-/// <summary>Fetches the decrees that other nodes have, and this node has not.</summary>
+/// <summary>Fetches a newer decree (a decided topology) from a node that is known to have one.</summary>
 internal sealed class DecreeFetcher(
     NodeSetup setup,
     KnownTopology known,
@@ -18,7 +18,7 @@ internal sealed class DecreeFetcher(
 )
 {
     private int _fetching; // 1 while a fetch that HeardOf has begun is running
-    private volatile Ahead? _ahead; // the last node that was heard of during that fetch
+    private volatile Ahead? _nodeAhead; // the last node that was heard of during that fetch
     private ulong _loggedLineage; // the last foreign lineage, so that each is logged once
 
     /// <summary>
@@ -46,7 +46,7 @@ internal sealed class DecreeFetcher(
             }
             else
             {
-                _ahead = new Ahead(node, epoch);
+                _nodeAhead = new Ahead(node, epoch);
             }
         }
     }
@@ -74,11 +74,11 @@ internal sealed class DecreeFetcher(
             await FetchAsync(node);
 
             // A node heard of meanwhile may have an even later decree, or the one that the first node did not give.
-            var ahead = Interlocked.Exchange(ref _ahead, null);
+            var ahead = Interlocked.Exchange(ref _nodeAhead, null);
             while (ahead is not null && known.IsNews(ahead.Epoch))
             {
                 await FetchAsync(ahead.Node);
-                ahead = Interlocked.Exchange(ref _ahead, null);
+                ahead = Interlocked.Exchange(ref _nodeAhead, null);
             }
         }
         finally

@@ -20,7 +20,7 @@ internal sealed class DecreeSpreader(
 )
 {
     private const int ToldAtOnce = 3;
-    private const int HaveItToo = 4;
+    private const int InformedRepliesToStop = 4;
     private static readonly TimeSpan BetweenTellings = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Spreads a decree until enough members have it, a later one arrives, or the node stops.</summary>
@@ -33,7 +33,7 @@ internal sealed class DecreeSpreader(
             random.Shuffle(others);
             var told = 0;
             var knew = 0;
-            while (told < others.Length && knew < HaveItToo && known.Epoch == decree.Epoch)
+            while (told < others.Length && knew < InformedRepliesToStop && known.Epoch == decree.Epoch)
             {
                 var words = await calls.WordsAsync(others.Skip(told).Take(ToldAtOnce), tells: true, stopping);
                 told += ToldAtOnce;

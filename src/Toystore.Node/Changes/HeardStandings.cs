@@ -5,8 +5,9 @@ using Toystore.Core.Placement;
 namespace Toystore.Node.Changes;
 
 /// <summary>
-/// Turns the members' standings into the facts by which moves are decided. Remembers the newest topology that each member has acknowledged,
-/// since an acknowledgement counts for ever (docs/protocols/moves.md, rule 8); all other facts come from the last answers.
+/// Turns the members' standings (their progress reports on moving slots) into the facts by which moves are decided. Remembers the newest
+/// topology that each member has acknowledged, since an acknowledgement counts for ever (docs/protocols/moves.md, rule 8). All other facts
+/// come from the latest answers.
 /// </summary>
 internal sealed class HeardStandings
 {
@@ -40,7 +41,7 @@ internal sealed class HeardStandings
             var number = standing.Epoch.Number;
             _acknowledged[member.Id] = Math.Max(_acknowledged.GetValueOrDefault(member.Id), number);
 
-            // A member that uses an older topology reports on the slots of that one: those that have changed since do not count.
+            // A member that uses an older topology reports on the slots as they were then. Ignore the slots that have changed since.
             var changed = SlotSet.ChangedAfter(topology, number);
             knowing.Add(member.Id, standing.Knowing.Except(changed));
             merged.Add(member.Id, standing.Merged.Except(changed));

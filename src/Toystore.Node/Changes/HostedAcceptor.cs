@@ -36,7 +36,7 @@ internal sealed class HostedAcceptor(NodeId self, SeedList? seeds, IStore store,
     private readonly Acceptor _joining = new(self, null);
     private readonly TurnOrder _turns = new();
     private volatile Record? _record;
-    private volatile bool _isDrawnHere;
+    private volatile bool _isDiskIdOfThisProcess;
 
     /// <summary>The acceptor's state on the disk; null until the disk has been read.</summary>
     public AcceptorState? State => _record?.State;
@@ -115,7 +115,7 @@ internal sealed class HostedAcceptor(NodeId self, SeedList? seeds, IStore store,
             && (await SystemReads.ReadAsync(store, KnownSlots.Place, time, cancellationToken)).Status == StoreReadStatus.Absent;
         cancellationToken.ThrowIfCancellationRequested();
         var next = new Record(
-            found?.State.InDoubt(Draw()) ?? AcceptorState.OfNewDisk(Draw()),
+            found?.State.InDoubt(DrawDiskId()) ?? AcceptorState.OfNewDisk(DrawDiskId()),
             isFirst ? Flags.MustRead : Flags.MustRead | Flags.FoundsNothing
         );
         while (!await WriteAsync(next))
@@ -124,7 +124,7 @@ internal sealed class HostedAcceptor(NodeId self, SeedList? seeds, IStore store,
         }
 
         MayVote = true;
-        _isDrawnHere = true;
+        _isDiskIdOfThisProcess = true;
         if (!isFirst)
         {
             logger.DiskInDoubt(next.State.Disk, loss ?? "there is no valid record of its promises");
@@ -149,7 +149,8 @@ internal sealed class HostedAcceptor(NodeId self, SeedList? seeds, IStore store,
             return null;
         }
 
-        // The members of another lineage may have missed the raise, and a running engine cannot go back behind its gate.
+        // Refuse a forced topology of a lower level. The members of another lineage may have missed the raise, and a running node cannot
+        // return to an earlier level.
         if (request is RegisterRequest.Force && State?.Newest is { } known && LevelOf(decree!) < LevelOf(known))
         {
             logger.RefusesLowerLevel(decree!.Epoch);
@@ -157,7 +158,7 @@ internal sealed class HostedAcceptor(NodeId self, SeedList? seeds, IStore store,
         }
 
         RegisterReply? reply = null;
-        var isTaken = await InTurnAsync(record =>
+        var isTaken = await UpdateRecordAsync(record =>
         {
             if (request is RegisterRequest.Prepare or RegisterRequest.Accept && !MayVote)
             {
@@ -177,15 +178,15 @@ internal sealed class HostedAcceptor(NodeId self, SeedList? seeds, IStore store,
     /// </summary>
     public async ValueTask<bool> DoubtAsync(string why)
     {
-        if (!_isDrawnHere)
+        if (!_isDiskIdOfThisProcess)
         {
-            if (!await InTurnAsync(record => new Record(record.State.InDoubt(Draw()), Flags.MustRead | Flags.FoundsNothing)))
+            if (!await UpdateRecordAsync(record => new Record(record.State.InDoubt(DrawDiskId()), Flags.MustRead | Flags.FoundsNothing)))
             {
                 return false;
             }
 
             MayVote = true;
-            _isDrawnHere = true;
+            _isDiskIdOfThisProcess = true;
             logger.DiskInDoubt(State!.Disk, why);
         }
 
@@ -195,12 +196,13 @@ internal sealed class HostedAcceptor(NodeId self, SeedList? seeds, IStore store,
     /// <summary>
     /// Notes that the register has been read, so that the disk has the newest decree. False if the disk did not take the write.
     /// </summary>
-    public ValueTask<bool> TrustAsync() => InTurnAsync(record => record with { Flags = record.Flags & ~Flags.MustRead });
+    public ValueTask<bool> TrustAsync() => UpdateRecordAsync(record => record with { Flags = record.Flags & ~Flags.MustRead });
 
     /// <summary>
     /// Stores a decree of another lineage that has removed this node, whatever its number. False if the disk did not take the write.
     /// </summary>
-    public ValueTask<bool> AdoptRemovalAsync(Decree decree) => InTurnAsync(record => record with { State = record.State.Knowing(decree) });
+    public ValueTask<bool> AdoptRemovalAsync(Decree decree) =>
+        UpdateRecordAsync(record => record with { State = record.State.Knowing(decree) });
 
     // True if this disk takes part in founding the cluster: then it cannot have forgotten an earlier decree.
     private static bool IsSeedsFirst(Record before, AcceptorState next) =>
@@ -218,7 +220,7 @@ internal sealed class HostedAcceptor(NodeId self, SeedList? seeds, IStore store,
             ? new Record(state, (Flags)payload.Span[1])
             : null;
 
-    private DiskId Draw()
+    private DiskId DrawDiskId()
     {
         ulong drawn;
         do
@@ -228,7 +230,9 @@ internal sealed class HostedAcceptor(NodeId self, SeedList? seeds, IStore store,
         return new DiskId(drawn);
     }
 
-    private async ValueTask<bool> InTurnAsync(Func<Record, Record?> next)
+    // Changes the record, one call at a time. The function returns the new record, the same one for no change, or null to refuse. Returns
+    // false if the disk has not been read, the function refuses, or the write fails.
+    private async ValueTask<bool> UpdateRecordAsync(Func<Record, Record?> next)
     {
         using var turn = _turns.Take();
         await turn.Begun;

@@ -25,7 +25,7 @@ internal sealed class IdCheck(
     private static readonly TimeSpan BetweenOwnCalls = TimeSpan.FromSeconds(5);
 
     private readonly TaskCompletionSource<NodeId> _idTaken = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private Endpoint? _ownAddress; // led to this process at _reachedSelfAt
+    private Endpoint? _verifiedAddress; // a call to it reached this process, at _reachedSelfAt
     private long _reachedSelfAt;
     private volatile bool _wasCalled; // by another node, which found this one at its address in the topology
     private volatile string? _idConflict;
@@ -72,13 +72,13 @@ internal sealed class IdCheck(
 
     private async ValueTask<string?> FindIdConflictAsync(Topology topology)
     {
-        // A copy of the only member shares no quorum with it.
+        // A cluster of one needs no check: a second process with this id would share no quorum with this one.
         if (topology.Members.Length == 1 || topology.Member(setup.Self) is not { PeerEndpoint: var address })
         {
             return null;
         }
 
-        if (address == _ownAddress && time.GetElapsedTime(_reachedSelfAt) < BetweenOwnCalls)
+        if (address == _verifiedAddress && time.GetElapsedTime(_reachedSelfAt) < BetweenOwnCalls)
         {
             return null;
         }
@@ -86,7 +86,7 @@ internal sealed class IdCheck(
         var holder = await network.FindHolderAsync(PeerDirectory.EndPointOf(address), stopping);
         if (holder == IdHolder.ThisProcess)
         {
-            _ownAddress = address;
+            _verifiedAddress = address;
             _reachedSelfAt = time.GetTimestamp();
             return null;
         }

@@ -4,7 +4,7 @@ using Toystore.Node.Cluster;
 
 namespace Toystore.Node.Changes;
 
-/// <summary>A decree, and the edition that was read from it.</summary>
+/// <summary>A decree (a decision of the acceptors), and its decoded value: the edition, which is a topology with its history.</summary>
 internal sealed record KnownDecree(Decree Decree, Edition Edition);
 
 /// <summary>Holds the newest decree that this node knows, and reads the editions in decrees.</summary>
@@ -13,7 +13,7 @@ internal sealed class KnownTopology(NodeSetup setup)
     private volatile KnownDecree? _newest;
     private volatile KnownDecree? _lastRead; // each decree is looked at several times
 
-    /// <summary>Reads the edition in a decree, with a function that takes some milliseconds.</summary>
+    /// <summary>A hook around the decoding of a decree, which takes some milliseconds. By default it just calls the decoder.</summary>
     public Func<Decree, Func<Edition?>, Edition?> Reads { get; set; } = static (_, read) => read();
 
     /// <summary>The newest decree; null if there is none. Never becomes null again.</summary>

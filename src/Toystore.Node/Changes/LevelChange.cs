@@ -154,8 +154,8 @@ internal sealed class LevelChange(TopologyAgreement agreement, Func<IClusterView
         return Report(true, $"The cluster is at level {wanted}. {brings} No node can go back to a release before 0.7.0.", wanted);
     }
 
-    // Makes certain that no raise proposed earlier can still come through. Each order decides on a topology of its own: there may have been
-    // another raise since the last one.
+    // Decides a topology of the old level, so that no raise proposed earlier can still be chosen. The timestamp makes each order decide a
+    // topology of its own, since another raise may have been proposed after the previous order.
     private async ValueTask<ChangeReport> StayAsync(int now, CancellationToken cancellationToken)
     {
         var what = string.Create(
@@ -172,19 +172,25 @@ internal sealed class LevelChange(TopologyAgreement agreement, Func<IClusterView
             cancellationToken
         );
         var level = outcome?.Newest?.Topology.Level.Number;
-        return level > now
-                ? Report(false, $"The cluster is at level {level}. No node can go back to a release that does not know it.", level.Value)
-            : outcome is { Problem: null }
-                ? Report(
-                    true,
-                    $"The cluster stays at level {now}, and every node can still go back to its old release. Nodes of this release raise the level as soon as all members answer.",
-                    now
-                )
-            : Report(
-                false,
-                $"{outcome?.Problem} The level may still be raised. Do not start an older release on any node until `toystore cluster upgrade --cancel` or `--finish` has succeeded. `toystore topology show` lists the acceptors that are down.".Trim(),
+        if (level > now)
+        {
+            return Report(false, $"The cluster is at level {level}. No node can go back to a release that does not know it.", level.Value);
+        }
+
+        if (outcome is { Problem: null })
+        {
+            return Report(
+                true,
+                $"The cluster stays at level {now}, and every node can still go back to its old release. Nodes of this release raise the level as soon as all members answer.",
                 now
             );
+        }
+
+        return Report(
+            false,
+            $"{outcome?.Problem} The level may still be raised. Do not start an older release on any node until `toystore cluster upgrade --cancel` or `--finish` has succeeded. `toystore topology show` lists the acceptors that are down.".Trim(),
+            now
+        );
     }
 
     private ChangeReport Report(bool isDone, string summary, int level) =>

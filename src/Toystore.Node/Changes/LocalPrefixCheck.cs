@@ -5,7 +5,10 @@ using Toystore.Node.Requests;
 
 namespace Toystore.Node.Changes;
 
-/// <summary>Looks for collections under a prefix that is to become local (regions.md, rule 6).</summary>
+/// <summary>
+/// Looks for collections under a prefix that is to become local, so that each region serves its keys by itself. Collections need global
+/// keys, so a single one prevents the change (regions.md, rule 6).
+/// </summary>
 /// <remarks>
 /// A collection that is created between this check and the change stays stored, repaired and backed up. Its commands are refused until the
 /// prefix is global again.

@@ -7,7 +7,10 @@ using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Changes;
 
-/// <summary>Asks a member for its standing; null if it does not answer. The member may be this node itself.</summary>
+/// <summary>
+/// Asks a member for its standing: its progress with moving slots, and the members that it considers dead. Null if it does not answer. The
+/// member may be this node itself.
+/// </summary>
 internal delegate Task<RoundsAnswer.Standing?> AskStanding(NodeId member, CancellationToken cancellationToken);
 
 /// <summary>Changes the topology, as <see cref="TopologyAgreement.ChangeAsync"/> does.</summary>
@@ -18,8 +21,9 @@ internal delegate Task<TopologyOutcome> ChangeTopology(
 );
 
 /// <summary>
-/// Advances moves of slots while the topology is not settled: asks all members for their standings, and proposes the topology that follows
-/// (<see cref="Topology.Advance"/>). Also removes members that are lost for good (<see cref="LossRule"/>).
+/// Drives moving slots through their stages, each of which takes a new topology. While the topology is not settled, the driver asks all
+/// members for their standings (progress reports), and proposes the topology that follows (<see cref="Topology.Advance"/>). It also removes
+/// members that are lost for good (<see cref="LossRule"/>).
 /// </summary>
 /// <remarks>
 /// Every node has a driver, and the first present member that can be reached does the work. There is no election: each proposal is made for
@@ -53,14 +57,14 @@ internal sealed class MoveDriver(
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(5);
 
     private readonly HeardStandings _heard = new();
-    private readonly Dictionary<NodeId, string> _kept = []; // why lost members could not be removed
-    private Topology? _decided;
+    private readonly Dictionary<NodeId, string> _removalRefusals = []; // why lost members could not be removed
+    private Topology? _lastDecided;
     private Epoch _epoch;
-    private long _changed; // when the topology last changed
-    private long _looked; // when this node last asked the others, or had no reason to
-    private bool _drives;
+    private long _changedAt; // when the topology last changed
+    private long _askedAt; // when this node last asked the others, or had no reason to
+    private bool _isDriving;
     private string? _problem;
-    private Deadline _removesFrom;
+    private Deadline _nextRemoval;
 
     /// <summary>Makes the driver look now: the topology is new, or there may be other work.</summary>
     public void Wake() => Wakeup.Set();
@@ -81,54 +85,53 @@ internal sealed class MoveDriver(
     // Returns the pause before the next turn.
     private async Task<TimeSpan> TurnAsync()
     {
-        var now = Newest();
-        if (now.Epoch != _epoch)
+        var current = Newest();
+        if (current.Epoch != _epoch)
         {
-            _epoch = now.Epoch;
-            _changed = _looked = time.GetTimestamp();
+            _epoch = current.Epoch;
+            _changedAt = _askedAt = time.GetTimestamp();
         }
 
-        await absences.LookAsync(now);
-        var isMoving = !now.IsSettled || HasLeaving(now);
-        var lost = Lost(now);
+        await absences.LookAsync(current);
+        var isMoving = !current.IsSettled || HasLeaving(current);
+        var lost = LostMembers(current);
         if (!isMoving && lost.Count == 0)
         {
-            _looked = time.GetTimestamp();
-            _drives = false;
+            _askedAt = time.GetTimestamp();
+            _isDriving = false;
             return timing.Idle;
         }
 
-        if (PlaceInLine(now) is not { } place || time.GetElapsedTime(_looked) < place * timing.StepIn)
+        if (PlaceInLine(current) is not { } place || time.GetElapsedTime(_askedAt) < place * timing.StepIn)
         {
             return timing.Idle;
         }
 
-        _looked = time.GetTimestamp();
-        var said = await AskAllAsync(now);
-        if (lost.Count > 0 && await RemoveAsync(now, lost, said))
+        _askedAt = time.GetTimestamp();
+        var reports = await AskAllAsync(current);
+        if (lost.Count > 0 && await RemoveAsync(current, lost, reports))
         {
             return timing.BetweenDocuments;
         }
 
-        return isMoving ? await AdvanceAsync(now, said) : timing.Idle;
+        return isMoving ? await AdvanceAsync(current, reports) : timing.Idle;
     }
 
-    // This node may know a new topology a little before it uses it.
+    // Prefers the topology that this driver has just had decided, since the node starts to use it a little later.
     private Topology Newest()
     {
-        var now = topology();
-        return _decided is { } decided && decided.Epoch.Lineage == now.Epoch.Lineage && decided.Epoch.Number > now.Epoch.Number
-            ? decided
-            : now;
+        var current = topology();
+        return _lastDecided is { } decided && KnownTopology.IsEarlier(current.Epoch, decided.Epoch) ? decided : current;
     }
 
-    private static bool HasLeaving(Topology now) => now.Members.ToArray().Any(static member => member.Phase == MemberPhase.Leaving);
+    private static bool HasLeaving(Topology current) =>
+        current.Members.ToArray().Any(static member => member.Phase == MemberPhase.Leaving);
 
     // The number of reachable members that come before this node; null if this node never drives.
-    private int? PlaceInLine(Topology now)
+    private int? PlaceInLine(Topology current)
     {
         var before = 0;
-        foreach (var member in now.Members)
+        foreach (var member in current.Members)
         {
             if (member.Phase != MemberPhase.Present)
             {
@@ -146,45 +149,47 @@ internal sealed class MoveDriver(
         return null;
     }
 
-    private async Task<Dictionary<NodeId, RoundsAnswer.Standing>> AskAllAsync(Topology now)
+    private async Task<Dictionary<NodeId, RoundsAnswer.Standing>> AskAllAsync(Topology current)
     {
-        var members = Array.ConvertAll(now.Members.ToArray(), member => member.Id);
+        var members = Array.ConvertAll(current.Members.ToArray(), member => member.Id);
         var answers = await Task.WhenAll(members.Select(member => ask(member, Stopping)));
         Stopping.ThrowIfCancellationRequested();
         return members.Zip(answers).Where(each => each.Second is not null).ToDictionary(each => each.First, each => each.Second!);
     }
 
-    private async Task<TimeSpan> AdvanceAsync(Topology now, Dictionary<NodeId, RoundsAnswer.Standing> said)
+    private async Task<TimeSpan> AdvanceAsync(Topology current, Dictionary<NodeId, RoundsAnswer.Standing> reports)
     {
-        if (!_drives)
+        if (!_isDriving)
         {
-            _drives = true;
-            logger.Drives(now.MovingCount, now.PendingCount);
+            _isDriving = true;
+            logger.Drives(current.MovingCount, current.PendingCount);
         }
 
-        var standings = said.ToDictionary(each => each.Key, each => each.Value.Moves);
+        var standings = reports.ToDictionary(each => each.Key, each => each.Value.Moves);
         var limits = MoveLimits.ForSlotsOf(standings.Values.Max(standing => (long?)standing.BytesPerSlot) ?? 0);
-        if (now.Advance(_heard.FactsFor(now, standings), limits) is not { } next)
+        if (current.Advance(_heard.FactsFor(current, standings), limits) is not { } next)
         {
-            return Pause(now);
+            return PollInterval(current);
         }
 
-        var steps = MoveSteps.Between(now, next);
-        var age = time.GetElapsedTime(_changed);
+        var steps = MoveSteps.Between(current, next);
+        var age = time.GetElapsedTime(_changedAt);
         if (age < timing.BetweenDocuments)
         {
             return timing.BetweenDocuments - age;
         }
 
-        // A new topology costs the same for one slot as for thousands, and all members receive it.
-        if (steps.Count * 2 < now.MovingCount && steps.Gone.Count == 0 && age < timing.AnswerSignal)
+        // A new topology costs the same for one slot as for thousands, and all members receive it. So wait a while until half of the moving
+        // slots can take a step, unless a member is ready to leave.
+        var waitsForMoreSteps = steps.Count * 2 < current.MovingCount && steps.Gone.Count == 0 && age < timing.AnswerSignal;
+        if (waitsForMoreSteps)
         {
-            return Pause(now);
+            return PollInterval(current);
         }
 
         // The steps hold for this topology only; if there is another one, all members are asked again.
         await DecideAsync(steps.ToString(), edition =>
-            edition.Topology.Epoch == now.Epoch
+            edition.Topology.Epoch == current.Epoch
                 ? new TopologyVerdict.Next(next) { IsProgress = steps.Gone.Count == 0 }
                 : TopologyVerdict.Settled.Instance
         );
@@ -192,12 +197,12 @@ internal sealed class MoveDriver(
     }
 
     // The longer a move has lasted, the less it matters if its end is noticed late.
-    private TimeSpan Pause(Topology now)
+    private TimeSpan PollInterval(Topology current)
     {
-        var quick = timing.Quick + TimeSpan.FromMilliseconds(now.Members.Length);
-        var part = time.GetElapsedTime(_changed) / 16;
-        return part < quick ? quick
-            : part < timing.Slow ? part
+        var quick = timing.Quick + TimeSpan.FromMilliseconds(current.Members.Length);
+        var scaled = time.GetElapsedTime(_changedAt) / 16;
+        return scaled < quick ? quick
+            : scaled < timing.Slow ? scaled
             : timing.Slow;
     }
 
@@ -221,33 +226,33 @@ internal sealed class MoveDriver(
         }
 
         _problem = outcome.Problem;
-        _decided = outcome.Newest?.Topology ?? _decided;
+        _lastDecided = outcome.Newest?.Topology ?? _lastDecided;
         return outcome.Problem is null;
     }
 
-    private List<NodeId> Lost(Topology now) =>
-        removeAfter is { Ticks: > 0 } after && _removesFrom.HasPassed(time)
-            ? [.. now.Members.ToArray().Select(static member => member.Id).Where(id => LossRule.IsLost(absences.Of(id), after))]
+    private List<NodeId> LostMembers(Topology current) =>
+        removeAfter is { Ticks: > 0 } after && _nextRemoval.HasPassed(time)
+            ? [.. current.Members.ToArray().Select(static member => member.Id).Where(id => LossRule.IsLost(absences.Of(id), after))]
             : [];
 
     // Removes one member at a time: the others may have to restore its copies before the next one can go. True if there is a new topology.
-    private async Task<bool> RemoveAsync(Topology now, List<NodeId> lost, Dictionary<NodeId, RoundsAnswer.Standing> said)
+    private async Task<bool> RemoveAsync(Topology current, List<NodeId> lost, Dictionary<NodeId, RoundsAnswer.Standing> reports)
     {
         var after = removeAfter!.Value;
-        _removesFrom = Deadline.After(timing.BetweenRemovals, time);
+        _nextRemoval = Deadline.After(timing.BetweenRemovals, time);
         foreach (var member in lost)
         {
-            var agreeing = LossRule.Agreeing(member, said.Values, after);
-            if (agreeing * 2 <= now.Members.Length || !LossRule.IsRegionUp(now, member, said.ContainsKey))
+            var agreeing = LossRule.Agreeing(member, reports.Values, after);
+            if (agreeing * 2 <= current.Members.Length || !LossRule.IsRegionUp(current, member, reports.ContainsKey))
             {
                 continue;
             }
 
-            if (VerdictOn(now, member) is TopologyVerdict.Refuse(var reason))
+            if (JudgeRemoval(current, member) is TopologyVerdict.Refuse(var reason))
             {
-                if (_kept.GetValueOrDefault(member) != reason)
+                if (_removalRefusals.GetValueOrDefault(member) != reason)
                 {
-                    _kept[member] = reason;
+                    _removalRefusals[member] = reason;
                     logger.NotRemoved(member, absences.Of(member).Total.TotalHours, reason);
                 }
 
@@ -255,12 +260,12 @@ internal sealed class MoveDriver(
             }
 
             var what = FormattableString.Invariant(
-                $"{member} is removed, as lost for good: {agreeing} of {now.Members.Length} members have held it dead for {after.TotalHours:0.##} h."
+                $"{member} is removed, as lost for good: {agreeing} of {current.Members.Length} members have held it dead for {after.TotalHours:0.##} h."
             );
-            if (await DecideAsync(what, edition => VerdictOn(edition.Topology, member)))
+            if (await DecideAsync(what, edition => JudgeRemoval(edition.Topology, member)))
             {
-                _kept.Remove(member);
-                logger.Removed(member, agreeing, now.Members.Length, after.TotalHours);
+                _removalRefusals.Remove(member);
+                logger.Removed(member, agreeing, current.Members.Length, after.TotalHours);
                 return true;
             }
         }
@@ -268,6 +273,6 @@ internal sealed class MoveDriver(
         return false;
     }
 
-    private static TopologyVerdict VerdictOn(Topology now, NodeId member) =>
-        TopologyVerdict.Of(now.Change([new TopologyChange.Remove(member)]));
+    private static TopologyVerdict JudgeRemoval(Topology current, NodeId member) =>
+        TopologyVerdict.Of(current.Change([new TopologyChange.Remove(member)]));
 }

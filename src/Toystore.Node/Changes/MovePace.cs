@@ -14,14 +14,14 @@ internal sealed class MovePace(TimeProvider time)
     /// </summary>
     public const double BytesPerSecondAssumed = 16 << 20;
 
-    private static readonly TimeSpan Shortest = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MeasurementMin = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MeasurementMax = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new(); // guards all fields
     private ulong _lineage;
-    private int _from;
-    private int _last;
-    private long _since;
+    private int _copiesAtStart;
+    private int _copiesLeft;
+    private long _startedAt;
     private double? _copiesPerSecond;
 
     /// <summary>
@@ -44,30 +44,30 @@ internal sealed class MovePace(TimeProvider time)
         lock (_lock)
         {
             var now = time.GetTimestamp();
-            if (epoch.Lineage != _lineage || copies > _last || _last == 0)
+            if (epoch.Lineage != _lineage || copies > _copiesLeft || _copiesLeft == 0)
             {
                 _lineage = epoch.Lineage;
-                _from = copies;
-                _last = copies;
-                _since = now;
+                _copiesAtStart = copies;
+                _copiesLeft = copies;
+                _startedAt = now;
                 return;
             }
 
-            _last = copies;
-            var passed = time.GetElapsedTime(_since, now);
-            if (passed >= Shortest && copies < _from)
+            _copiesLeft = copies;
+            var passed = time.GetElapsedTime(_startedAt, now);
+            if (passed >= MeasurementMin && copies < _copiesAtStart)
             {
-                _copiesPerSecond = (_from - copies) / passed.TotalSeconds;
+                _copiesPerSecond = (_copiesAtStart - copies) / passed.TotalSeconds;
             }
-            else if (passed >= Longest)
+            else if (passed >= MeasurementMax)
             {
                 _copiesPerSecond = null;
             }
 
-            if (passed >= Longest)
+            if (passed >= MeasurementMax)
             {
-                _from = copies;
-                _since = now;
+                _copiesAtStart = copies;
+                _startedAt = now;
             }
         }
     }

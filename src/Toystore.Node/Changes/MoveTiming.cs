@@ -14,7 +14,7 @@ internal sealed record MoveTiming
     /// <summary>The interval at which a node looks for work if nothing wakes it. Default 2 s.</summary>
     public TimeSpan Idle { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>The shortest time between two topologies. Default 200 ms.</summary>
+    /// <summary>The shortest time between two topologies ("documents") that the driver proposes. Default 200 ms.</summary>
     public TimeSpan BetweenDocuments { get; init; } = TimeSpan.FromMilliseconds(200);
 
     /// <summary>

@@ -44,8 +44,9 @@ internal sealed class MovesLeft
                 _promotions[voter] += has.Contains(voter) && !voters.Contains(voter) ? 1 : 0;
             }
 
-            // An owner that loses a slot gives it away until stage 2 is over.
-            foreach (var owner in topology.StageOf(slot) == MoveStage.ReadNew ? topology.Owners.Owners(slot) : [])
+            // An old owner no longer answers reads in the stage ReadNew, but counts as giving the slot away until that stage ends.
+            ReadOnlySpan<ushort> oldOwners = topology.StageOf(slot) == MoveStage.ReadNew ? topology.Owners.Owners(slot) : [];
+            foreach (var owner in oldOwners)
             {
                 _gives[owner] += has.Contains(owner) ? 0 : 1;
             }

@@ -21,11 +21,14 @@ internal enum OfferAnswer
 }
 
 /// <summary>
-/// Offers the data of a former member to the present owners (docs/protocols/moves.md, rule 24): each container whole, with everything that
-/// it claims to have seen, and under the floor that applied to it in its store. As with any late copy, the owner judges: it accepts a
-/// container if it knows every live write in it, or the write is newer than the owner's mark. Containers that all owners refuse stay in the
-/// store.
+/// Offers the data of a former member to the present owners, since its store may hold writes that no owner has (docs/protocols/moves.md,
+/// rule 24).
 /// </summary>
+/// <remarks>
+/// Each container is sent whole, with its context and the floor that applied to it in its store. As with any late copy, the owner decides.
+/// It accepts a container if it already knows every live write in it, or the write is newer than the owner's mark (the clock reading up to
+/// which the owner refuses new writes). Containers that all owners refuse stay in the store.
+/// </remarks>
 /// <param name="store">The store that the former member left.</param>
 /// <param name="offer">Offers a container to the owners of its key.</param>
 /// <param name="refused">Called with the keys whose records all owners have refused.</param>
@@ -39,7 +42,7 @@ internal sealed class Offering(
 {
     private const int PageRecords = 128;
     private const int PageBytes = 1 << 20;
-    private const int SlotsBetweenNotes = 1024;
+    private const int SlotsBetweenSaves = 1024;
     private static readonly StorePlace LastHint = StorePlace.Hints(new NodeId(ulong.MaxValue), new Slot(Slot.Count - 1));
 
     private readonly ulong[] _floors = new ulong[Slot.Count];
@@ -69,7 +72,7 @@ internal sealed class Offering(
     public async Task GoThroughAsync(CancellationToken cancellationToken)
     {
         var left = SlotSet.All().Except(Progress.Slots);
-        var unnoted = 0;
+        var slotsDone = 0;
         foreach (var slot in left.ToArray())
         {
             var first = new StorePlace(StoreArea.Data, slot);
@@ -78,7 +81,7 @@ internal sealed class Offering(
             {
                 Progress.Slots.Add(slot);
                 Progress = Progress with { Tally = Progress.Tally + tally };
-                if (++unnoted % SlotsBetweenNotes == 0)
+                if (++slotsDone % SlotsBetweenSaves == 0)
                 {
                     await Progress.WriteAsync(store);
                 }
@@ -102,7 +105,7 @@ internal sealed class Offering(
         await Progress.WriteAsync(store);
     }
 
-    // A record that has lost something, or whose floor is lost, claims only what it says itself.
+    // The floor adds the claim to have seen all writes below it. That claim is left out if the record is incomplete, or the floor is lost.
     private Container? ContainerOf(StoreRecord record, Slot slot)
     {
         if (!RecordFormat.TryDecode(record.Key, record.Bytes, out var container, out var flags))
@@ -123,7 +126,7 @@ internal sealed class Offering(
     )
     {
         var tally = default(OfferTally);
-        var isWhole = true;
+        var allAnswered = true;
         Key? after = null;
         var aside = new List<Key>();
         for (var isComplete = false; !isComplete; )
@@ -152,7 +155,7 @@ internal sealed class Offering(
                     aside.Add(key);
                 }
 
-                isWhole &= answer != OfferAnswer.None;
+                allAnswered &= answer != OfferAnswer.None;
                 tally += new OfferTally(answer == OfferAnswer.Taken ? 1 : 0, answer == OfferAnswer.SetAside ? 1 : 0, 0);
             }
 
@@ -160,11 +163,11 @@ internal sealed class Offering(
             isComplete = page.Complete;
         }
 
-        if (isWhole && aside.Count > 0)
+        if (allAnswered && aside.Count > 0)
         {
             refused(aside);
         }
 
-        return isWhole ? tally : null;
+        return allAnswered ? tally : null;
     }
 }

@@ -3,7 +3,7 @@ using Toystore.Node.Cluster;
 
 namespace Toystore.Node.Changes;
 
-/// <summary>Has changes agreed on that move no data, while an operator waits.</summary>
+/// <summary>Proposes changes that move no data, such as a setting or the level, with timeouts that suit a waiting operator.</summary>
 internal sealed class OperatorDecisions(TopologyAgreement agreement, TimeProvider time)
 {
     /// <summary>The report of a change whose outcome is unknown.</summary>
@@ -11,7 +11,7 @@ internal sealed class OperatorDecisions(TopologyAgreement agreement, TimeProvide
         "The acceptors did not agree in time, but may still do so. `toystore topology show` lists them and who is down. "
         + "Repeat the command when they are back.";
 
-    // An order takes two such steps. Clients wait a little longer than both together.
+    // An order takes two steps with this timeout: deciding and spreading. Clients wait a little longer than both together.
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(50);
@@ -44,13 +44,13 @@ internal sealed class OperatorDecisions(TopologyAgreement agreement, TimeProvide
     public async ValueTask SpreadAsync(Epoch epoch, CancellationToken cancellationToken)
     {
         var until = Deadline.After(WaitTimeout, time);
-        bool isThere;
+        bool hasSpread;
         do
         {
-            isThere = (await agreement.HearAsync(cancellationToken)).Values.All(word =>
+            hasSpread = (await agreement.HearAsync(cancellationToken)).Values.All(word =>
                 word.Newest.Lineage != epoch.Lineage || word.Newest.Number >= epoch.Number
             );
             await Task.Delay(BetweenLooks, time, cancellationToken); // a member uses a topology a moment after it has received it
-        } while (!isThere && !until.HasPassed(time));
+        } while (!hasSpread && !until.HasPassed(time));
     }
 }

@@ -55,14 +55,14 @@ internal sealed class OptionsAdoption(
     {
         var options = setup.Topology;
         var edition = known.Newest!.Edition;
-        if (
-            setup.Joins
-            || options.Fingerprint == edition.Options
-            || !CanAdopt(options, edition.Topology)
-            || proposer.RefusalBeforeRaise is not null
-            || edition.Topology.Members[0].Id != setup.Self
-            || proposal.IsUnderway
-        )
+        var hasNewOptions = !setup.Joins && options.Fingerprint != edition.Options;
+        if (!hasNewOptions || !CanAdopt(options, edition.Topology))
+        {
+            return;
+        }
+
+        var mayPropose = proposer.RefusalBeforeRaise is null && edition.Topology.Members[0].Id == setup.Self && !proposal.IsUnderway;
+        if (!mayPropose)
         {
             return;
         }

@@ -2,7 +2,10 @@ using Toystore.Core.Placement;
 
 namespace Toystore.Node.Changes;
 
-/// <summary>Finds the reasons against a change of regions that depend on who answers now (regions.md, rule 12).</summary>
+/// <summary>
+/// Checks a change of regions against the members that answer now, so that a region that is only cut off is not removed by mistake
+/// (regions.md, rule 12).
+/// </summary>
 internal static class RegionGuards
 {
     /// <summary>True if a change has to force the topology: it removes a lost region, and the acceptors cannot decide.</summary>

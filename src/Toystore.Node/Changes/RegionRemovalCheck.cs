@@ -30,9 +30,8 @@ internal sealed class RegionRemovalCheck(
         }
 
         var distant = topology.MemberIds().GroupBy(topology.RegionOf).Where(region => region.Key != topology.RegionOf(self));
-        foreach (
-            var (node, word) in await calls.WordsAsync(distant.SelectMany(region => random.SomeOf([.. region])), tells: false, stopping)
-        )
+        var words = await calls.WordsAsync(distant.SelectMany(region => random.SomeOf([.. region])), tells: false, stopping);
+        foreach (var (node, word) in words)
         {
             if (known.IsNews(word.Newest))
             {
@@ -53,12 +52,8 @@ internal sealed class RegionRemovalCheck(
     public async Task LearnForcedRemovalAsync(NodeId member, RegisterWord word)
     {
         var topology = known.Newest!.Edition.Topology;
-        if (
-            topology.Regions.IsEmpty
-            || !topology.HasMember(self)
-            || word.Newest == default
-            || word.Newest.Lineage == topology.Epoch.Lineage
-        )
+        var isOfOtherLineage = word.Newest != default && word.Newest.Lineage != topology.Epoch.Lineage;
+        if (topology.Regions.IsEmpty || !topology.HasMember(self) || !isOfOtherLineage)
         {
             return;
         }

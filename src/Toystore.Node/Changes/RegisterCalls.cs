@@ -7,7 +7,7 @@ using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Changes;
 
-/// <summary>A node's brief report on its register.</summary>
+/// <summary>A node's brief report (its <em>word</em>) on its part of the register, which stores the topology.</summary>
 /// <param name="Newest">The epoch of the newest decree that the node has; 0 of lineage 0 for none.</param>
 /// <param name="Disk">The id of the node's disk; 0 if the node does not know it yet.</param>
 /// <param name="Options">The fingerprint of the topology that the node's options would found.</param>

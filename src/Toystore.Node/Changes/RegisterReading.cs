@@ -4,7 +4,10 @@ using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Changes;
 
-/// <summary>Reads the register for a node whose disk is new, or may have forgotten what it knew (docs/protocols/moves.md, 3).</summary>
+/// <summary>
+/// Finds the newest topology for a node whose disk is new, or may have forgotten what it knew. Such a node must not trust its own copy, so
+/// it reads the register: it asks a majority of the acceptors (docs/protocols/moves.md, 3).
+/// </summary>
 /// <remarks>
 /// The node proposes a decree that names the disk with which it goes on: once that decree is chosen, there can be no earlier one that this
 /// node does not know. If the node was an acceptor, the same decree names it with its new disk.

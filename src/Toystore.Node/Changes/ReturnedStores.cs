@@ -116,7 +116,7 @@ internal sealed class ReturnedStores(
         }
     }
 
-    // The offer carries no stamp and names no new write, so the owner judges it as a copy that nobody has vouched for.
+    // The offer carries no stamp and names no new write, so the owner checks it like any copy that may be outdated.
     private async Task<OfferAnswer> OfferToAsync(
         NodeId owner,
         Epoch epoch,
@@ -149,8 +149,11 @@ internal sealed class ReturnedStores(
             completes: false,
             new Arrival(IsForeign: true, default, 0) { Since = since, IsOffer = true }
         );
-        return local.Refusal == CopyRefusal.Stale ? OfferAnswer.SetAside
-            : local.Refusal == CopyRefusal.None && await local.Stored == StoreWrite.Done ? OfferAnswer.Taken
-            : OfferAnswer.None;
+        if (local.Refusal == CopyRefusal.Stale)
+        {
+            return OfferAnswer.SetAside;
+        }
+
+        return local.Refusal == CopyRefusal.None && await local.Stored == StoreWrite.Done ? OfferAnswer.Taken : OfferAnswer.None;
     }
 }

@@ -9,7 +9,7 @@ internal sealed class SettingChange(TopologyAgreement agreement, OperatorDecisio
     /// <summary>Carries out an order to change a setting or the mark of a cache, or plans it.</summary>
     public async ValueTask<ChangeReport> OrderAsync(ChangeOrder order, Topology last, CancellationToken cancellationToken)
     {
-        var wish = order.Changes switch
+        var parsed = order.Changes switch
         {
             [{ What: "set", Setting: { } name, Value: { } word }] => OfSetting(name, word),
             [{ What: "cache" or "uncache" } change] => OfCache(change, last.Settings.Caches),
@@ -18,9 +18,9 @@ internal sealed class SettingChange(TopologyAgreement agreement, OperatorDecisio
             ),
             _ => new Invalid("Change one cache at a time, and nothing else with it."),
         };
-        if (wish is not Edit edit)
+        if (parsed is not Edit edit)
         {
-            return Report(isDone: false, ((Invalid)wish).Problem);
+            return Report(isDone: false, ((Invalid)parsed).Problem);
         }
 
         if (order.PlanOnly)
@@ -42,7 +42,7 @@ internal sealed class SettingChange(TopologyAgreement agreement, OperatorDecisio
                 return Report(isDone: true, what);
         }
 
-        // A value that the cluster seems to have is decided again: this node may be behind, or an undecided order may still come through.
+        // Proposes the value even if the cluster seems to have it: this node may be behind, or an undecided order may still be chosen.
         TopologyVerdict Change(Topology topology)
         {
             var settings = edit.Apply(topology.Settings);
@@ -64,7 +64,7 @@ internal sealed class SettingChange(TopologyAgreement agreement, OperatorDecisio
         ChangeReport Report(bool isDone, string summary) => new(isDone, summary, agreement.Epoch.ToString(), order.Changes, null);
     }
 
-    private static Wish OfSetting(string name, string word)
+    private static ParsedOrder OfSetting(string name, string word)
     {
         if (ClusterSetting.All.FirstOrDefault(setting => setting.Name == name) is not { } setting)
         {
@@ -78,7 +78,7 @@ internal sealed class SettingChange(TopologyAgreement agreement, OperatorDecisio
             : new Edit($"The setting {name}", $"set to {word}", word, settings => setting.With(settings, value));
     }
 
-    private static Wish OfCache(ClusterChange change, CacheMarks marks)
+    private static ParsedOrder OfCache(ClusterChange change, CacheMarks marks)
     {
         // An empty variable in a script must not turn all of database 0 into a cache.
         if (change is { Database: null, Prefix: null or "" })
@@ -117,11 +117,11 @@ internal sealed class SettingChange(TopologyAgreement agreement, OperatorDecisio
         return new Edit(subject, limited, limited, settings => settings with { Caches = settings.Caches.With(mark) });
     }
 
-    // The meaning of an order.
-    private abstract record Wish;
+    // An order is parsed into either a problem or an edit of the settings.
+    private abstract record ParsedOrder;
 
-    private sealed record Invalid(string Problem) : Wish;
+    private sealed record Invalid(string Problem) : ParsedOrder;
 
     // Reports say "Subject can be Plan" or "Subject is Result".
-    private sealed record Edit(string Subject, string Plan, string Result, Func<ClusterSettings, ClusterSettings> Apply) : Wish;
+    private sealed record Edit(string Subject, string Plan, string Result, Func<ClusterSettings, ClusterSettings> Apply) : ParsedOrder;
 }

@@ -8,12 +8,13 @@ using Toystore.Storage;
 
 namespace Toystore.Node.Changes;
 
-/// <summary>
-/// Takes a running node from one topology to the next, in two steps. At once, requests use the new topology, and the node does not yet know
-/// the slots that it gains. A moment later, when all writes accepted under the old topology are visible in the store, exchanges, floors and
-/// reports use the new one, too. From then on, data copied from here contain every write that this owner has acknowledged, or ever will, to
-/// a coordinator that has not heard of the change (docs/protocols/moves.md, rule 12).
-/// </summary>
+/// <summary>Switches a running node to the next topology, without losing the writes that are in flight under the old one.</summary>
+/// <remarks>
+/// There are two steps. First (<see cref="Follow"/>), requests use the new topology at once, and the slots that the node gains count as
+/// incomplete. Second, when all writes accepted under the old topology are visible in the store, anti-entropy, floors and reports use the
+/// new one too. From then on, data copied from this node contain every write that it has acknowledged, or ever will, to a coordinator that
+/// has not heard of the change (docs/protocols/moves.md, rule 12).
+/// </remarks>
 internal sealed class Succession(
     CurrentCluster cluster,
     KnownSlots known,

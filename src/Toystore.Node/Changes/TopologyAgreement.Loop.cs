@@ -30,7 +30,7 @@ internal sealed partial class TopologyAgreement
                 Begin(isFirstStart);
             }
 
-            var pause = isReady ? await GossipAsync() : await FindAsync();
+            var pause = isReady ? await GossipAsync() : await FindTopologyAsync();
             await RestAsync(pause);
             Stopping.ThrowIfCancellationRequested();
         }
@@ -66,9 +66,9 @@ internal sealed partial class TopologyAgreement
     }
 
     // Returns the pause before the next try.
-    private async Task<TimeSpan> FindAsync()
+    private async Task<TimeSpan> FindTopologyAsync()
     {
-        var words = await _calls.WordsAsync(AskedNow(), tells: false, Stopping);
+        var words = await _calls.WordsAsync(MembersToAsk(), tells: false, Stopping);
         if (
             words.Where(word => _known.IsNews(word.Value.Newest)).OrderByDescending(word => word.Value.Newest.Number).FirstOrDefault() is
             { Key: var ahead, Value.Newest.Number: > 0 }
@@ -113,7 +113,7 @@ internal sealed partial class TopologyAgreement
 
     // A node whose disk has forgotten something asks all members, since any of them may know more. A node that is no member, or has left,
     // needs only one that answers.
-    private NodeId[] AskedNow()
+    private NodeId[] MembersToAsk()
     {
         if (_known.Newest is not { Edition.Topology: var topology })
         {
@@ -144,8 +144,9 @@ internal sealed partial class TopologyAgreement
                 HeardOf(other, word.Newest);
                 await _removal.LearnForcedRemovalAsync(other, word);
 
-                // The question has told the other node of this decree, and the other node asks for it. The decree is handed over only to
-                // nodes that cannot ask: they may look for this node at its old address, or know only members that have gone since.
+                // The question has named this decree, so a node that is behind normally fetches it. If that node is still behind after two
+                // gossip intervals, push the decree: the node may be looking for this one at an old address, or know only members that are
+                // gone.
                 if (
                     (word.Newest == default || KnownTopology.IsEarlier(word.Newest, decree.Epoch))
                     && _time.GetElapsedTime(_known.LearnedAt) > _timing.BetweenGossips * 2

@@ -16,6 +16,11 @@ namespace Toystore.Node.Changes;
 /// done under it, learns later decrees from other nodes, and spreads them.
 /// </summary>
 /// <remarks>
+/// <para>
+/// The topology lives in the <em>register</em>, a value that a few members (the <em>acceptors</em>) change by majority. A <em>decree</em>
+/// is one decision of the register. Its value is an <em>edition</em>: a topology with its history. A <em>word</em> is a node's brief report
+/// of its newest epoch and its disk id.
+/// </para>
 /// If its disk is in order, a node starts from the disk alone: a restart waits for no other node. A disk that is new, or may have forgotten
 /// what it knew, must read the register first (<see cref="RegisterReading"/>). This file wires the parts together, and passes calls to
 /// them; TopologyAgreement.Loop.cs decides which part runs when.
@@ -75,7 +80,7 @@ internal sealed partial class TopologyAgreement : BackgroundLoop
         {
             LevelOf = decree => _known.EditionOf(decree)?.Topology.Level.Number,
         };
-        Acceptor.Learned += Take;
+        Acceptor.Learned += ApplyDecree;
         _calls = new RegisterCalls(setup.Self, Acceptor, network.Peers, () => Epoch, time);
         _survey = new RegisterSurvey(setup, _known, Acceptor, _calls);
         _amendments = new AmendmentQueue(_calls, time, logger);
@@ -250,7 +255,7 @@ internal sealed partial class TopologyAgreement : BackgroundLoop
     }
 
     // Puts in force a decree that the acceptor has learned.
-    private void Take(Decree decree)
+    private void ApplyDecree(Decree decree)
     {
         if (_known.EditionOf(decree) is not { } edition)
         {

@@ -46,12 +46,12 @@ internal sealed class TopologyForcing(
         }
 
         var words = await calls.WordsAsync(newest.Edition.Topology.MemberIds(), tells: false, cancellationToken);
-        if (
+        var isForcedAlready =
             next is null
             && newest.Decree.Epoch != expected
             && newest.Decree.Epoch.Lineage != expected.Lineage
-            && newest.Edition.Notes.Any(note => note.Epoch == expected)
-        )
+            && newest.Edition.Notes.Any(note => note.Epoch == expected);
+        if (isForcedAlready)
         {
             return await TellAsync(newest, words, cancellationToken);
         }
@@ -62,7 +62,7 @@ internal sealed class TopologyForcing(
         }
 
         var disks = AcceptorPicker.DisksIn(words);
-        var epoch = new Epoch(Lineage(newest.Decree.Epoch.Lineage), newest.Decree.Epoch.Number + 1);
+        var epoch = new Epoch(DrawLineageOtherThan(newest.Decree.Epoch.Lineage), newest.Decree.Epoch.Number + 1);
         var gone = lost.Count == 0 ? "" : $"; lost: {string.Join(", ", lost.Order())}";
         var edition = newest.Edition.Next(
             next ?? newest.Edition.Topology,
@@ -127,13 +127,15 @@ internal sealed class TopologyForcing(
         var told = new List<NodeId> { self };
         foreach (var (member, word) in words)
         {
-            var reply =
-                word.Newest == forced.Decree.Epoch
-                    ? null
-                    : await calls.AskAsync(member, new RegisterRequest.Force(forced.Decree), cancellationToken);
+            if (word.Newest == forced.Decree.Epoch)
+            {
+                told.Add(member);
+                continue;
+            }
+
+            var reply = await calls.AskAsync(member, new RegisterRequest.Force(forced.Decree), cancellationToken);
             if (
-                word.Newest == forced.Decree.Epoch
-                || reply is RegisterReply.Learned
+                reply is RegisterReply.Learned
                 || (reply is RegisterReply.Overtaken(_, var later) && later.Epoch.Lineage == forced.Decree.Epoch.Lineage)
             )
             {
@@ -150,7 +152,7 @@ internal sealed class TopologyForcing(
         };
     }
 
-    private ulong Lineage(ulong other)
+    private ulong DrawLineageOtherThan(ulong other)
     {
         ulong drawn;
         do

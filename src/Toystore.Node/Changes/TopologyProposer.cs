@@ -70,7 +70,7 @@ internal sealed class TopologyProposer(
             async () =>
             {
                 var disks = await picker.DisksAsync(known.Newest!, cancellationToken);
-                return new Amendment(self, known.Newest!.Decree, decree => Judge(decree, what, change, disks), Chance());
+                return new Amendment(self, known.Newest!.Decree, decree => Judge(decree, what, change, disks), NewRandom());
             },
             cancellationToken
         );
@@ -82,7 +82,7 @@ internal sealed class TopologyProposer(
         SeedList seeds,
         Func<IReadOnlyList<AcceptorName>, Decree> first,
         CancellationToken cancellationToken
-    ) => amendments.RunAsync(() => Task.FromResult(new Amendment(self, seeds, first, Chance())), cancellationToken);
+    ) => amendments.RunAsync(() => Task.FromResult(new Amendment(self, seeds, first, NewRandom())), cancellationToken);
 
     private Verdict Judge(Decree decree, string what, Func<Edition, TopologyVerdict> change, Dictionary<NodeId, DiskId> disks)
     {
@@ -116,5 +116,5 @@ internal sealed class TopologyProposer(
         }
     }
 
-    private Random Chance() => new((int)random.Next());
+    private Random NewRandom() => new((int)random.Next());
 }

@@ -7,7 +7,7 @@ namespace Toystore.Node.Changes;
 internal sealed class TopologyWait(ILogger logger)
 {
     // A problem that is over in a moment, as when all members start together, needs no warning.
-    private const int WaitsInSilence = 5;
+    private const int WaitsBeforeWarning = 5;
 
     private readonly TaskCompletionSource<Topology> _first = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile string? _problem = "The node is starting.";
@@ -28,7 +28,7 @@ internal sealed class TopologyWait(ILogger logger)
     {
         _problem = problem;
         _waits++;
-        if (_waits > WaitsInSilence && _logged != problem)
+        if (_waits > WaitsBeforeWarning && _logged != problem)
         {
             _logged = problem;
             logger.Waits(problem);

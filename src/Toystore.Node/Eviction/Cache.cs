@@ -3,10 +3,14 @@ using Toystore.Core.Placement;
 
 namespace Toystore.Node.Eviction;
 
-/// <summary>One marked cache, as this node knows it. Only the <see cref="Evictor"/> changes its figures.</summary>
+/// <summary>
+/// One cache, as this node knows it. A cache is a database or prefix that an operator has <em>marked</em> with a size limit. Its figures
+/// come from <em>surveys</em> (polls of all members), and only the <see cref="Evictor"/> changes them.
+/// </summary>
 internal sealed class Cache(CacheMark mark, CacheIndex index, WriteGate gate)
 {
-    // A cache stays within 1.2 times its size: writers stop at 1.08, and all nodes together have another 0.1 unmeasured.
+    // A cache stays within 1.2 times its limit: writers are stopped at 1.08, and all nodes together may write another 0.1 that no survey
+    // has measured yet.
     private const double Ceiling = 1.08;
     private const double Unmeasured = 0.1;
 
@@ -72,7 +76,7 @@ internal sealed class Cache(CacheMark mark, CacheIndex index, WriteGate gate)
         var hasProgressed = Evicted > evictedBefore || freed > Mark.BytesMax / 100; // a few expiries are no progress
         StuckSince = Excess <= 0 || hasProgressed ? null : StuckSince ?? timestamp;
 
-        // A cache that is far too large, as after it was marked, still takes half as much as it loses.
+        // A cache that is far too large, as just after it was marked, still accepts writes: half as many bytes as it has freed.
         var allowance = AllowanceOf(Mark, shares.Count);
         return Bytes <= Ceiling * Mark.BytesMax ? allowance : Math.Min(allowance, freed / 2 / shares.Count);
     }

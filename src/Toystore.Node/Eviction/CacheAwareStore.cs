@@ -42,7 +42,7 @@ internal sealed class CacheAwareStore(IToystore inner, MarkedCaches caches) : De
         CancellationToken cancellationToken = default
     ) =>
         Begin(key, value.Bytes.Length, options) is { } ticket
-            ? InTurnAsync(ticket, key, value, options, cancellationToken)
+            ? WriteWhenAdmittedAsync(ticket, key, value, options, cancellationToken)
             : base.PutAsync(key, value, options, cancellationToken);
 
     /// <inheritdoc/>
@@ -52,7 +52,7 @@ internal sealed class CacheAwareStore(IToystore inner, MarkedCaches caches) : De
         CancellationToken cancellationToken = default
     ) =>
         options is not { OmitsContext: true } && caches.Purges.Enter(records: 1) is { } ticket
-            ? InTurnAsync(ticket, key, value: null, options, cancellationToken)
+            ? WriteWhenAdmittedAsync(ticket, key, value: null, options, cancellationToken)
             : base.DeleteAsync(key, options, cancellationToken);
 
     /// <inheritdoc/>
@@ -87,7 +87,7 @@ internal sealed class CacheAwareStore(IToystore inner, MarkedCaches caches) : De
     private WriteGate.Ticket? Begin(Key key, long bytes, WriteOptions? options) =>
         options is { OmitsContext: true } ? null : caches.BeginWrite(key, bytes);
 
-    private async ValueTask<WriteOutcome> InTurnAsync(
+    private async ValueTask<WriteOutcome> WriteWhenAdmittedAsync(
         WriteGate.Ticket ticket,
         Key key,
         Value? value,

@@ -31,7 +31,7 @@ internal sealed class CacheIndex(CacheMemory memory, RecentReads reads)
         {
             _changedInRead?.Add(id);
 
-            // A new write counts by this node's clock. An old one, which a repair brings, keeps its age.
+            // A fresh write is dated by this node's clock. An old write, which a repair brings, keeps its own time.
             Note(key, id, now - record.Written < ClockSkewMax ? record with { Written = now } : record, now);
         }
     }
@@ -54,7 +54,7 @@ internal sealed class CacheIndex(CacheMemory memory, RecentReads reads)
         var id = KeyId.Of(record.Key);
         lock (_lock)
         {
-            if (_changedInRead?.Contains(id) == false)
+            if (_changedInRead is { } changed && !changed.Contains(id))
             {
                 Note(key, id, record, now);
             }

@@ -7,8 +7,9 @@ using Toystore.Storage;
 namespace Toystore.Node.Eviction;
 
 /// <summary>
-/// Shows this node's stored records to the caches' indexes, going round the store page by page. A <em>full scan</em> follows a start, a new
-/// mark and a move, and finds the fields for which there was no timer left. Otherwise the scanner only refills partial pools. Not
+/// Feeds this node's stored records to the caches' indexes, page by page, wrapping around at the end of the store. A <em>full scan</em>
+/// runs after a start, a newly marked cache and a move of slots. It also finds the expiring hash fields whose timers were dropped.
+/// Otherwise the scanner only refills the pools of eviction candidates that are partial (<see cref="CandidatePool.IsPartial"/>). Not
 /// thread-safe.
 /// </summary>
 internal sealed class CacheScanner(CurrentCluster current, IStore store, TimeProvider time, ExpiryQueue fieldTimers)
@@ -30,27 +31,28 @@ internal sealed class CacheScanner(CurrentCluster current, IStore store, TimePro
     private Deadline _nextScanForFields;
     private int _slot;
     private Key? _after;
-    private long _owed; // the keys to find for partial pools
+    private long _keysToFind; // for partial pools
 
     /// <summary>True while a full scan is under way.</summary>
     public bool IsInFullScan { get; private set; }
 
-    /// <summary>Has a cache scanned from the start.</summary>
+    /// <summary>Requests a full scan for a cache.</summary>
     public void Rescan(Cache cache)
     {
         cache.IsScanned = false;
         _scanned = [];
     }
 
-    /// <summary>Asks for so many further keys of caches.</summary>
-    public void Refill(int keys) => _owed += keys;
+    /// <summary>Asks the next scan to find this many more keys for the pools.</summary>
+    public void Refill(int keys) => _keysToFind += keys;
 
     /// <summary>Reads the records that are due: the heads that samples lack, and some pages.</summary>
     public async Task AdvanceAsync(CacheSet set, CancellationToken cancellationToken)
     {
         var cluster = current.Now;
         var hasMoved = cluster.Topology.IsSettled && cluster.Ring.LastChange != _scannedMoves;
-        if (set.All.Except(_scanned).Any() || (!IsInFullScan && (hasMoved || _nextFullScan.HasPassed(time) || LacksFieldTimers())))
+        var hasNewCache = set.All.Except(_scanned).Any();
+        if (hasNewCache || (!IsInFullScan && (hasMoved || _nextFullScan.HasPassed(time) || LacksFieldTimers())))
         {
             _scannedMoves = cluster.Ring.LastChange;
             _nextFullScan = Deadline.After(BetweenFullScans, time);
@@ -61,13 +63,13 @@ internal sealed class CacheScanner(CurrentCluster current, IStore store, TimePro
         _scanned = set.All;
         if (IsInFullScan)
         {
-            _owed = Math.Max(_owed, 2 * PageKeysMin);
+            _keysToFind = Math.Max(_keysToFind, 2 * PageKeysMin);
         }
 
         do
         {
-            await ReadAsync(set, readsPage: _owed > 0, cancellationToken);
-        } while (_owed > 0);
+            await ReadAsync(set, readsPage: _keysToFind > 0, cancellationToken);
+        } while (_keysToFind > 0);
     }
 
     /// <summary>Lets go of the caches, since none is marked any more.</summary>
@@ -102,7 +104,7 @@ internal sealed class CacheScanner(CurrentCluster current, IStore store, TimePro
             _nextFullScan = Deadline.After(AfterFailure, time);
         }
 
-        _owed -= readsPage ? Math.Max(found, PageKeysMin) : 0;
+        _keysToFind -= readsPage ? Math.Max(found, PageKeysMin) : 0;
         var endsScan = _slot == Slot.Count;
         foreach (var cache in set.All)
         {
@@ -118,7 +120,7 @@ internal sealed class CacheScanner(CurrentCluster current, IStore store, TimePro
             }
 
             IsInFullScan = false;
-            _owed = 0;
+            _keysToFind = 0;
             MoveTo(0);
         }
 

@@ -60,7 +60,8 @@ internal sealed class CacheSurvey(
         var answers = new List<(NodeId Member, SurveyAnswer Answer)>();
         foreach (var peer in others)
         {
-            if (peer is { Standing: not Standing.Away, IsFarFollower: false } or { Call.IsCompleted: true })
+            var isWaitedFor = peer is { Standing: not Standing.Away, IsFarFollower: false };
+            if (isWaitedFor || peer.Call is { IsCompleted: true })
             {
                 var call = peer.Call!;
                 peer.Call = null;
@@ -189,7 +190,8 @@ internal sealed class CacheSurvey(
         }
     }
 
-    // A member of another region without voters has no share, only reads. Writers wait for surveys, so a survey does not wait for it.
+    // A "far follower" is a member of another region that has no voters. It has no share of a cache, and reports only reads. A survey does
+    // not wait for it, because writers wait for surveys.
     private Peer PeerOf(NodeId member, ClusterSnapshot cluster)
     {
         var isFarFollower = !cluster.IsNear(member) && !cluster.Ring.Involves(member);
@@ -200,11 +202,11 @@ internal sealed class CacheSurvey(
     {
         public readonly NodeId Id = id;
         public readonly bool IsFarFollower = isFarFollower;
-        public SurveyAnswer? Answer; // that of a far follower counts until its next one
+        public SurveyAnswer? Answer; // a far follower's answer is reused until its next one arrives
         public Standing Standing;
         public SlotSet Slots = new();
         public long ReadsFrom;
         public long AskedAt;
-        public Task<SurveyAnswer?>? Call; // one to a member that is away is not awaited, and may outlast several surveys
+        public Task<SurveyAnswer?>? Call; // a call to a member that is away is not awaited, and may outlast several surveys
     }
 }

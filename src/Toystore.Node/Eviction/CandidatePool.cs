@@ -127,13 +127,14 @@ internal sealed class CandidatePool(long bytesMax)
             bytesLeft -= candidate.Bytes;
         }
 
-        // Reads reach the order only here. A key that was read may still be older than those that the search has ended at.
-        var isAll = bytesLeft > 0 && oldest.Count < countMax * factor;
-        var until = isAll || oldest.Count == 0 ? ShownKeys.Never : oldest[^1].Used;
+        // Reads are applied to the order only here, lazily. A key that was read may still be older than the last key found, and is then
+        // included.
+        var hasSeenAll = bytesLeft > 0 && oldest.Count < countMax * factor;
+        var until = hasSeenAll || oldest.Count == 0 ? ShownKeys.Never : oldest[^1].Used;
         read.ForEach(candidate => Renew(candidate, reads.LastOf(candidate.Id)));
         oldest.AddRange(read.Where(candidate => candidate.Used < until));
         oldest.Sort(_byUse.Comparer);
-        return oldest[..Math.Min(countMax, isAll ? oldest.Count / factor : oldest.Count)];
+        return oldest[..Math.Min(countMax, hasSeenAll ? oldest.Count / factor : oldest.Count)];
     }
 
     private void NoteDropped()

@@ -9,8 +9,9 @@ using Toystore.Storage;
 namespace Toystore.Node.Eviction;
 
 /// <summary>
-/// Keeps the caches within their sizes (docs/protocols/eviction.md). Each node surveys the members, finds the oldest keys of the whole
-/// cache that make up its excess, and evicts those that are in its own slots.
+/// Keeps the caches within their size limits by deleting their least recently used keys (docs/protocols/eviction.md). Each node polls all
+/// members for their sizes and oldest keys (a <see cref="CacheSurvey"/>). It finds the oldest keys of the whole cache that add up to the
+/// excess, and evicts the ones in its own slots.
 /// </summary>
 internal sealed class Evictor(
     CurrentCluster current,
@@ -34,7 +35,7 @@ internal sealed class Evictor(
 
     private readonly CacheScanner _scanner = new(current, store, time, fields.Timers);
     private readonly Dictionary<KeyId, Task<Reply>> _underway = []; // the eviction of a large collection outlasts many surveys
-    private Task _removingFields = Task.CompletedTask; // beside the surveys, for which writers wait
+    private Task _removingFields = Task.CompletedTask; // runs in parallel to the surveys, because writers wait for those
     private long _tidiedAt;
     private string? _lastFailure;
 
@@ -74,13 +75,14 @@ internal sealed class Evictor(
     /// <summary>Returns this node's keys among the oldest ones of all shares that together have the excess bytes.</summary>
     internal static IEnumerable<Candidate> Choose(IReadOnlyList<CachePortion> shares, long excess)
     {
-        // A member's unlisted keys may be older than any key that comes after its last listed one.
-        var known = shares
+        // A member lists only its oldest keys. Stop at the end of the list that ends first, since that member's unlisted keys may be older
+        // than any key after it.
+        var orderKnownUntil = shares
             .Where(static share => share.HasMore)
             .Min(static share => share.Oldest is [.., var last] ? last.Used : (UnixTime?)default(UnixTime));
         foreach (var key in shares.SelectMany(static share => share.Oldest).OrderBy(static key => key.Used.Milliseconds))
         {
-            if (excess <= 0 || key.Used > known)
+            if (excess <= 0 || key.Used > orderKnownUntil)
             {
                 yield break;
             }
@@ -255,7 +257,7 @@ internal sealed class Evictor(
         cache.IsStalled = isStalled;
     }
 
-    // The caches that are too large share the evictions that may be under way. Those count towards the node's limit of requests.
+    // The caches that are too large share one budget of concurrent evictions, since evictions count towards the node's request limit.
     private List<Task<Reply>> BeginEvictions(Cache cache, List<CachePortion> shares, int overCount)
     {
         var underwayMax = Math.Clamp(limits.RequestsMax / 4, 1, CachePortion.KeysMax);

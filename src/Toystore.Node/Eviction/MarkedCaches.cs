@@ -12,8 +12,9 @@ using Toystore.Storage;
 namespace Toystore.Node.Eviction;
 
 /// <summary>
-/// The caches that the topology marks, and the place where requests and stored writes are reported to them. While none is marked, each
-/// call only finds that out. Writes pass the <see cref="PurgeGate"/> here too. Safe to call from any thread.
+/// The caches (databases or prefixes that the topology <em>marks</em> with a size limit), and the entry point that reports requests and
+/// stored writes to them. Without caches, each call returns after one check. Writes pass the <see cref="PurgeGate"/> here too. Safe to call
+/// from any thread.
 /// </summary>
 internal sealed class MarkedCaches(
     CurrentCluster current,
@@ -63,7 +64,8 @@ internal sealed class MarkedCaches(
             _now = SetOf(cluster.Topology, last);
             return (last, _now);
         });
-        foreach (var unmarked in before?.All.Except(now?.All ?? []) ?? [])
+        var unmarkedCaches = before?.All.Except(now?.All ?? []) ?? [];
+        foreach (var unmarked in unmarkedCaches)
         {
             unmarked.Gate.Open();
         }
@@ -94,7 +96,7 @@ internal sealed class MarkedCaches(
     /// <param name="isInTransaction">True if <see cref="BeginTransaction"/> passes the purge gate for it.</param>
     public WriteGate.Ticket? Begin(StoreCommand command, Words request, bool isNoTouch = false, bool isInTransaction = false)
     {
-        if (!WantsRequests || !command.Takes(request.Count) || OnlyLooks(command))
+        if (!WantsRequests || !command.Takes(request.Count) || IsMetadataRead(command))
         {
             return null;
         }
@@ -174,7 +176,7 @@ internal sealed class MarkedCaches(
         command.Takes(request.Count) && command.WaitsFor is null && command.Writes(request) ? Math.Max(1, (request.Count - 1) / 2) : 0;
 
     // As in Redis, these commands do not count as a use.
-    private static bool OnlyLooks(StoreCommand command) =>
+    private static bool IsMetadataRead(StoreCommand command) =>
         command.Name is "exists" or "type" or "ttl" or "pttl" or "expiretime" or "pexpiretime" or "object" or "memory";
 
     // Estimates the bytes that a request adds, as if each argument became a record.

@@ -35,7 +35,10 @@ internal sealed class PurgeGate(SlotTrees trees, TimeProvider time)
     /// <summary>The number of deleted and expired records that have not been purged.</summary>
     public long Backlog => trees.DeadAt(UnixTime.From(time.GetUtcNow()));
 
-    /// <summary>Lines up a write of so many records. Returns a ticket that includes <paramref name="other"/>, or else that one.</summary>
+    /// <summary>
+    /// Queues a write of this many records. Returns a ticket that includes <paramref name="other"/>; if the gate is open, returns
+    /// <paramref name="other"/> itself.
+    /// </summary>
     public WriteGate.Ticket? Enter(int records, WriteGate.Ticket? other = null)
     {
         if (_gate is not { } gate || time.GetElapsedTime(Volatile.Read(ref _steppedAt)) > StepMax)
@@ -52,7 +55,7 @@ internal sealed class PurgeGate(SlotTrees trees, TimeProvider time)
         return ticket;
     }
 
-    /// <summary>Takes a step of a sweep that is late, and admits writes in proportion.</summary>
+    /// <summary>Records a step of a sweep that is late, and admits writes in proportion to the records purged.</summary>
     public void NoteLateStep(int purged)
     {
         var allowance = Math.Max(AllowanceMin, purged / 2);

@@ -103,6 +103,7 @@ internal sealed class SizeSample(int recordsMax)
         }
     }
 
+    // Returns the bytes that a record counts for; 0 if it is not in the sample. BigMul scales the hash to the range [0, threshold).
     private long WeightOf(KeyId record, long bytes) =>
         (long)Math.BigMul(SplitMix.Mix(record.Value), (ulong)_threshold, out _) < bytes ? Math.Max(bytes, _threshold) : 0;
 

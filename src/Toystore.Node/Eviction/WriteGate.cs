@@ -3,15 +3,16 @@ using Toystore.Node.Runtime;
 namespace Toystore.Node.Eviction;
 
 /// <summary>
-/// Keeps this node's clients from outrunning the eviction of one cache. A write counts as <em>unmeasured</em> until a survey that began
-/// after its end. While the unmeasured bytes exceed an allowance, further writes wait in line. Safe to call from any thread.
+/// Keeps this node's clients from writing to one cache faster than keys are evicted. A write counts as <em>unmeasured</em> until a survey
+/// of the cache's size has run that began after the write ended. While the unmeasured bytes exceed an allowance, further writes wait in
+/// line. Safe to call from any thread.
 /// </summary>
 /// <param name="allowance">The allowance until the first survey, in bytes.</param>
 /// <param name="survey">The signal that starts a survey.</param>
 /// <param name="time">The node's clock.</param>
 internal sealed class WriteGate(long allowance, Signal survey, TimeProvider time)
 {
-    // The longest that a write waits, and that one which does not end holds up others.
+    // The longest time for which a write waits. An admitted write that takes longer counts as ended, so that it holds up no others.
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new(); // guards the fields, and the state of the tickets

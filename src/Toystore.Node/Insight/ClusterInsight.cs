@@ -72,7 +72,8 @@ internal sealed class ClusterInsight(CurrentCluster current, IPeers peers, TimeP
     private static InsightAnswer? AnswerOf(PeerReply reply) =>
         reply is PeerReply.Insight(var message) ? InsightJson.Parse(message, InsightJson.Default.InsightAnswer) : null;
 
-    // The scans of this node together read for half of the time. A busy member answers more slowly, and so gets longer pauses.
+    // Pauses after each page, so that all scans of this node together read for half of the time. A busy member answers more slowly, and so
+    // gets longer pauses.
     private async Task<PeerReply> AskAndPauseAsync(NodeId owner, InsightQuestion question, CancellationToken cancellationToken)
     {
         var scans = Interlocked.Increment(ref _scans);

@@ -107,7 +107,8 @@ internal class ObservedStore(IToystore store, ClientActivity activity, TimeProvi
     {
         var took = time.GetElapsedTime(call.Began);
         var selection = activity.Sampler.Select(requests: 1, call.Began);
-        if (!(selection.Has(0) || SlowLog.IsSlow(took)) || Summarize(call) is not { } request)
+        var isSampledOrSlow = selection.Has(0) || SlowLog.IsSlow(took);
+        if (!isSampledOrSlow || Summarize(call) is not { } request)
         {
             return;
         }

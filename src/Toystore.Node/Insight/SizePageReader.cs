@@ -39,7 +39,7 @@ internal sealed class SizePageReader(
     /// <summary>Reads the page.</summary>
     public async Task<SizePage> ReadAsync(CancellationToken cancellationToken)
     {
-        var slots = query.Slots.Select(static index => new Slot((ushort)index)).TakeWhile(HasWhole).ToList();
+        var slots = query.Slots.Select(static index => new Slot((ushort)index)).TakeWhile(HasAllDataOf).ToList();
         var finished = 0;
         var refusal = slots.Count == 0 ? "Their data is still being moved or repaired." : null;
         try
@@ -59,7 +59,7 @@ internal sealed class SizePageReader(
         }
 
         // A slot that has moved away meanwhile may have been half dropped. The sender asks again.
-        return slots.TrueForAll(HasWhole)
+        return slots.TrueForAll(HasAllDataOf)
             ? new SizePage(_totals.ToReport(finished, SizeTotals.PrefixesMax), _cursor, refusal)
             : new SizePage(new SizeTotals().ToReport(slotsScanned: 0, rows: 0), query.From, Refusal: null);
     }
@@ -67,7 +67,7 @@ internal sealed class SizePageReader(
     private static long SizeOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> record) =>
         (long)key.Length + record.Length + LargeRecord.MissingLengthOf(record);
 
-    private bool HasWhole(Slot slot) => current.Now.Whole.PositionToRead(slot) >= 0 && replica.Known?.Knows(slot) != false;
+    private bool HasAllDataOf(Slot slot) => current.Now.Whole.PositionToRead(slot) >= 0 && (replica.Known?.Knows(slot) ?? true);
 
     // Counts the next keys of a slot. Returns true at its end.
     private async ValueTask<bool> AdvanceAsync(Slot slot, CancellationToken cancellationToken)
@@ -109,7 +109,7 @@ internal sealed class SizePageReader(
         }
     }
 
-    // Counts a key if it is live. For a collection with element records, returns the start of these instead.
+    // Counts a key if it is live. For a collection whose elements have records of their own, returns a cursor at the first of them instead.
     private async ValueTask<CollectionCursor?> CountAsync(byte[] key, byte[] record, CancellationToken cancellationToken)
     {
         var place = StoreKey.Data(Key.From(key));
@@ -201,7 +201,8 @@ internal sealed class SizePageReader(
         }
     }
 
-    // The generation is part of the value. A large one is not read for it, and so counts until it is purged.
+    // An element is live if its generation is one that the collection's head lists. The generation is stored in the value, and a large
+    // value is not read just for that, so a large element counts until it is purged.
     private static bool IsLiveElement(in StoreKey place, ReadOnlySpan<byte> record, ulong[] generations)
     {
         if (!RecordFormat.TryDecode(place, record.ToArray(), out var container, out _))

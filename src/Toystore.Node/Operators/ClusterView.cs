@@ -90,7 +90,8 @@ internal sealed class ClusterView(
             {
                 var state = member.Id == snapshot.Self ? PeerState.Up : peers.Health(member.Id).State;
 
-                // All clients find their nodes here, so they stay in their region without knowing of regions (regions.md, rule 14).
+                // Omit the addresses of other regions' members. All clients find their nodes here, so they stay in their own region without
+                // knowing of regions (regions.md, rule 14).
                 var isNear = snapshot.IsNear(member.Id);
                 return new RingMember(
                     member.Id.ToString(),
@@ -160,6 +161,9 @@ internal sealed class ClusterView(
         );
         var (answers, unknown) = MemberCalls.Split<PeerReply.Repair>(replies);
         var members = answers.ConvertAll(static answer => answer.Node);
+
+        // The two Merkle hashes that each pair of members reports for their shared slots. A pair is listed once, under its lower id, or
+        // under the member that has answered.
         var pairs = members
             .SelectMany(member =>
                 member
@@ -277,7 +281,7 @@ internal sealed class ClusterView(
         var away = members.Where(member => !member.Reachable).Select(member => member.Id).ToList();
         var troubled = members.Where(member => member.Reachable && member.IsTroubled).Select(member => member.Id).ToList();
         var copies =
-            kept.Copies < wanted.Copies && members.TrueForAll(static member => member.Region is null) // small regions are problems
+            kept.Copies < wanted.Copies && members.TrueForAll(static member => member.Region is null) // ProblemRules reports small regions
                 ? $" It keeps {kept.Copies} of {wanted.Copies} copies, because it has {members.Count} member{(members.Count == 1 ? "" : "s")}."
                 : "";
         if (away.Count == 0 && troubled.Count == 0)

@@ -35,7 +35,7 @@ internal sealed class LoadHistory : IDisposable
         _process = process;
         _time = time;
         _last = Read();
-        _timer = time.CreateTimer(static events => ((LoadHistory)events!).Take(), this, Interval, Timeout.InfiniteTimeSpan);
+        _timer = time.CreateTimer(static self => ((LoadHistory)self!).TakeSample(), this, Interval, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Called with each sample, never twice at once.</summary>
@@ -61,7 +61,7 @@ internal sealed class LoadHistory : IDisposable
         _timer.Dispose();
     }
 
-    private void Take()
+    private void TakeSample()
     {
         var before = _last;
         var now = Read();

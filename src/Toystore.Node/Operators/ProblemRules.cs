@@ -45,7 +45,7 @@ internal static class ProblemRules
             $"Check the link and its nodes; it catches up by itself. If it is lost for good, stop its nodes, and run `toystore region remove {region.Name} --lost --stopped`."
         );
 
-    // Writes also wait for a single member that is down, which the status reports anyway.
+    // Only for regions whose members are all up: a member that is down causes lag too, and the status reports that member anyway.
     private static IEnumerable<ClusterProblem> LaggingRegions(ClusterStatus status) =>
         from region in status.Layout?.Regions ?? []
         where region.LagSeconds > LagSecondsMax && region.MembersUp == region.Members

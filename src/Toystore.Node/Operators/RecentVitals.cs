@@ -2,7 +2,10 @@ using Toystore.Core.Versions;
 
 namespace Toystore.Node.Operators;
 
-/// <summary>Turns a node's counters into the rates of the last minute, and times how long its lowest floor stands still.</summary>
+/// <summary>
+/// Turns a node's counters into the rates of the last minute, and times how long its lowest floor stands still. Tombstones are purged only
+/// below a floor, so a stalled floor wastes space.
+/// </summary>
 internal sealed class RecentVitals(Func<VitalCounts> read, TimeProvider time)
 {
     private static readonly int IntervalsMax = (int)(TimeSpan.FromMinutes(1) / LoadHistory.Interval);

@@ -1,8 +1,8 @@
 namespace Toystore.Node.Operators;
 
 /// <summary>
-/// Decides when a node that has just started has <em>settled</em>: it writes, and the others count on it again, so that another member may
-/// be stopped. Kubernetes takes every ready pod for such a node.
+/// Decides when a node that has just started has <em>settled</em>: it accepts writes, and the others count on it again, so that another
+/// member may be stopped. Kubernetes assumes this of every ready pod.
 /// </summary>
 /// <remarks>
 /// The time limit is for a node that cannot get there, such as the only one that runs. It would otherwise get no clients for its stale
