@@ -13,22 +13,22 @@ internal delegate void AppliedHandler(in AppliedChange change);
 /// <param name="Origin">The source of the change.</param>
 internal readonly record struct AppliedChange(Key Key, Dot Dot, ValueKind Kind, ChangeOrigin Origin)
 {
-    /// <summary>True if the record had the head of a collection before.</summary>
+    /// <summary>True if the record held a collection's head (the record under the collection's own key) before.</summary>
     public bool HadHead { get; init; }
 
     /// <summary>True if the record had only one version before: the head of a collection without element records.</summary>
     public bool WasWhollyPacked { get; init; }
 
-    /// <summary>The record before the change, if it had heads and a write that got its dot here has replaced all; otherwise null.</summary>
+    /// <summary>The record before the change, if a write that got its dot here has replaced all its heads; otherwise null.</summary>
     public Container? ReplacedHeads { get; init; }
 
     /// <summary>True if the record has the head of a collection now.</summary>
     public bool HasHead { get; init; }
 
-    /// <summary>The moment until which the record showed a value before (<see cref="Core.Healing.TreeChange.Showed"/>).</summary>
+    /// <summary>The time until which the old record had a visible value (<see cref="Core.Healing.TreeChange.Showed"/>).</summary>
     public UnixTime Showed { get; init; }
 
-    /// <summary>The moment until which the record shows a value now.</summary>
+    /// <summary>The time until which the new record has a visible value.</summary>
     public UnixTime Shows { get; init; }
 
     /// <summary>
@@ -40,7 +40,7 @@ internal readonly record struct AppliedChange(Key Key, Dot Dot, ValueKind Kind, 
     /// <summary>The expiry of the hash field that the record holds now; <c>default</c> if there is none.</summary>
     public UnixTime FieldExpiresAt { get; init; }
 
-    /// <summary>True if the record was written as a part of a set, as those of a round are.</summary>
+    /// <summary>True if the record was written in one batch with others, as the records of a round are.</summary>
     public bool IsOfSet { get; init; }
 
     /// <summary>The length of the record in bytes; 0 if it has only tombstones or is gone.</summary>

@@ -55,14 +55,15 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
             return Refused(refusal);
         }
 
-        RequireIn(held, write.Seen);
+        SwitchActorIfMissing(held, write.Seen);
         var applied = PutOn(held, write);
-        return applied.Refusal == CopyRefusal.None && write.Permit?.TryBegin() == false ? LocalWrite.Refused(CopyRefusal.TooLate) : applied;
+        var isTooLate = applied.Refusal == CopyRefusal.None && write.Permit is { } permit && !permit.TryBegin();
+        return isTooLate ? LocalWrite.Refused(CopyRefusal.TooLate) : applied;
     }
 
     /// <summary>
-    /// Puts a client's write on top of a plain copy, as <see cref="Apply"/> would. Returns false if it is refused, or leaves two values or
-    /// a context that is too long, or deletes a key without a version, which may need no tombstone.
+    /// Puts a client's write on top of a plain copy (one with at most one version), as <see cref="Apply"/> would. Returns false if it is
+    /// refused, or leaves two values or a context that is too long, or deletes a key without a version, which may need no tombstone.
     /// </summary>
     public bool TryApply(in StoreKey place, ref PlainContainer held, in PlainWrite write, ClusterSnapshot begun, UnixTime now)
     {
@@ -71,7 +72,7 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
             return false;
         }
 
-        RequireIn(held.View, write.Last);
+        SwitchActorIfMissing(held.View, write.Last);
         if ((write.Details is { } details && !TryReplace(ref held, details)) || !held.TryCover(write.Last) || !held.HasRoom)
         {
             return false;
@@ -113,7 +114,7 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
     // Adds what a client has seen to a plain copy. False if the copy's value would stay beside the new one.
     private bool TryReplace(ref PlainContainer held, WriteDetails write)
     {
-        RequireIn(held.View, write.Seen);
+        SwitchActorIfMissing(held.View, write.Seen);
         return (write.Covers != Coverage.Seen || !held.HasVersion || write.Seen.Covers(held.Dot)) && held.TryCover(write.Seen);
     }
 
@@ -154,7 +155,7 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
 
         if (place.Area == StoreArea.Data) // a hint has only what its owner missed, which need not be all that this node wrote
         {
-            RequireIn(held, incoming);
+            SwitchActorIfMissing(held, incoming);
         }
 
         return CopyRefusal.None;
@@ -162,7 +163,8 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
 
     private ulong SinceUnder(ClusterSnapshot begun, in StoreKey place) => Cluster?.SinceUnder(begun, place.Slot) ?? 0;
 
-    private bool IsCurrent(in StoreKey place, ulong since) => Cluster?.IsSince(place.Slot, since) != false;
+    // False if the slot's placement has changed since the topology that the sender knew.
+    private bool IsCurrent(in StoreKey place, ulong since) => Cluster is null || Cluster.IsSince(place.Slot, since);
 
     // A leaving member that has emptied its disk accepts no more hints.
     private bool MayKeep(in StoreKey place) => place.Area == StoreArea.Data || Cluster is null or { Now.StandsIn: true };
@@ -188,7 +190,7 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
 
         if (
             write.Replaces != default
-            && (!((VersionView)current).Holds(write.Replaces) || (write.Covers != Coverage.All && CoversOthers(current, write)))
+            && (!((VersionView)current).Holds(write.Replaces) || (write.Covers != Coverage.All && WouldEraseUnseen(current, write)))
         )
         {
             return LocalWrite.Refused(CopyRefusal.Superseded);
@@ -202,7 +204,7 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
         {
             // The new write replaces that dot, even if it comes from a clock that is far ahead.
             seen = seen.With(write.Last);
-            RequireIn(current, write.Last);
+            SwitchActorIfMissing(current, write.Last);
         }
 
         if (!limits.Admit(current, seen, write.Value?.Bytes.Length ?? 0, out var siblings))
@@ -237,8 +239,8 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
             : new Sibling(dot, default, requestId: write.RequestId, kind: ValueKind.Tombstone);
 
     // Switches to another actor if `seen` has dots of this node that `current` lacks. The next dot of an actor covers all its earlier ones
-    // for the key. So if others know a dot that is lost here, the next one must be another actor's, or it would erase theirs.
-    private void RequireIn(in VersionView current, in VersionView seen)
+    // for the key. So if other nodes hold a write that is lost here, the next dot must be another actor's, or it would erase that write.
+    private void SwitchActorIfMissing(in VersionView current, in VersionView seen)
     {
         var actor = mint.Actor;
         if (seen[actor] > seen.Floor && seen[actor] > current[actor])
@@ -250,7 +252,8 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
         }
     }
 
-    private void RequireIn(in VersionView current, in Dot seen) => RequireIn(current, new VersionView(default, new(in seen), default));
+    private void SwitchActorIfMissing(in VersionView current, in Dot seen) =>
+        SwitchActorIfMissing(current, new VersionView(default, new(in seen), default));
 
     // True if a copy holds a value that `read` has not seen, other than that of `ownFirstTry`.
     private static bool HasNewer(in VersionView copy, in VersionView read, Dot ownFirstTry = default)
@@ -277,7 +280,7 @@ internal sealed class CopyRules(DotMint mint, SiblingLimits limits, ILogger logg
 
     // True if replacing the first try would erase values that the client has not seen. A context that covers a dot also covers all earlier
     // dots of the same actor.
-    private static bool CoversOthers(Container current, ClientWrite write)
+    private static bool WouldEraseUnseen(Container current, ClientWrite write)
     {
         foreach (var sibling in current.Siblings)
         {

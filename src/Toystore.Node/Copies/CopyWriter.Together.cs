@@ -45,7 +45,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>
                 parts[index].Elsewhere = changes[index].IsNew ? await ReadElsewhereAsync(places[index]) : null;
             }
 
-            results = TakeAll(places, changes, parts, durability, out storing);
+            results = ApplyAndStoreAll(places, changes, parts, durability, out storing);
         }
         finally
         {
@@ -59,7 +59,8 @@ internal abstract partial class CopyWriter<THeld, TTrace>
     }
 
     /// <summary>
-    /// Adjusts the follow-up work of a write that the writer may already have cached (see <see cref="ChangeTogetherAsync"/>).
+    /// Returns the follow-up work of a batched write, adjusted for whether the writer's cache already has the change (see
+    /// <see cref="ChangeTogetherAsync"/>).
     /// </summary>
     protected virtual TTrace Knowing(in TTrace trace, Predicate<Key>? isKnown) => trace;
 
@@ -92,7 +93,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>
             {
                 Array.ForEach(order[..taken], index => Turns.Leave(parts[index].Turn, null));
                 Turns.Leave(await Turns.EnterAsync(places[order[taken]]), null); // waits until the bar is lifted
-                taken = -1;
+                taken = -1; // starts again with the first key
                 continue;
             }
 
@@ -103,8 +104,8 @@ internal abstract partial class CopyWriter<THeld, TTrace>
         return parts;
     }
 
-    // Like Take, for several copies. `storing` is null if nothing was handed to the store.
-    private LocalWrite[] TakeAll<TChange>(
+    // Like ApplyAndStore, for several copies. `storing` is null if nothing was handed to the store.
+    private LocalWrite[] ApplyAndStoreAll<TChange>(
         StoreKey[] places,
         TChange[] changes,
         Part[] parts,
@@ -195,6 +196,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>
         }
     }
 
+    // The state of one copy of the batch while it is being changed.
     private struct Part(KeyTurns<THeld>.Turn turn, THeld? underway)
     {
         public KeyTurns<THeld>.Turn Turn = turn;

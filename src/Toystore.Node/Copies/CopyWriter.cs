@@ -8,8 +8,8 @@ namespace Toystore.Node.Copies;
 
 /// <summary>
 /// The one path by which this node changes its copies of keys, whether they are its own (<see cref="Replica"/>) or hints that it keeps for
-/// owners (<see cref="HintStore"/>): take the copy's turn, read the copy, apply the change by <see cref="CopyRules"/>, hand the result to
-/// the store. The next change builds on that result without waiting for the disk.
+/// owners (<see cref="HintStore"/>): take the copy's turn (its per-key lock), read the copy, apply the change by <see cref="CopyRules"/>,
+/// hand the result to the store. The next change builds on that result without waiting for the disk.
 /// </summary>
 /// <remarks>
 /// The members marked <c>internal</c> are single steps of that path, for <see cref="WriteGroup"/> and <see cref="RecordSweep"/>, which take
@@ -71,7 +71,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
             }
 
             var elsewhere = change.IsNew ? await ReadElsewhereAsync(place) : null;
-            changed = Take(place, held, elsewhere, underway is not null, change, durability, out written, out trace);
+            changed = ApplyAndStore(place, held, elsewhere, underway is not null, change, durability, out written, out trace);
         }
         finally
         {
@@ -147,7 +147,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
         return IsRefusal(written) && !isLast ? StoreWrite.Failed : written;
     }
 
-    /// <summary>Notes that the store takes writes, if one has succeeded.</summary>
+    /// <summary>Remembers that the store is writable, if this write has succeeded.</summary>
     internal void NoteOutcome(StoreWrite written)
     {
         if (!_hasBeenWritable && written == StoreWrite.Done)
@@ -158,9 +158,9 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
 
     /// <summary>True if the copy is unchanged and already on disk, as durably as requested.</summary>
     protected bool IsOnDisk(in THeld held, in THeld next, Durability durability) =>
-        IsSame(held, next) && Vouches() && (durability == Durability.Os || !_anyOsWrites);
+        IsSame(held, next) && AreReadsDurable() && (durability == Durability.Os || !_anyOsWrites);
 
-    /// <summary>Notes that not all writes are synced, if one with this durability is about to begin.</summary>
+    /// <summary>Remembers that the store may hold unsynced data, if the write that is about to begin needs no fsync.</summary>
     internal void NoteUnsynced(Durability durability)
     {
         if (durability == Durability.Os && !_anyOsWrites) // not `|=`: another thread may have set it between reading and writing
@@ -186,7 +186,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
     protected abstract ValueTask<THeld> ReadToChangeAsync(StoreKey place);
 
     /// <summary>
-    /// Reads this node's other copies of a key, such as its hints; null if there are none. A new dot has to build on it
+    /// Reads this node's other copies of a key, such as its hints; null if there are none. A new dot has to build on them
     /// (docs/protocols/moves.md, rule 22).
     /// </summary>
     protected abstract ValueTask<Container?> ReadElsewhereAsync(StoreKey place);
@@ -221,7 +221,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
 
     // Applies a change to the current record, and hands the result to the store. It must not await: raising the mark waits for every thread
     // to leave this method.
-    private LocalWrite Take<TChange>(
+    private LocalWrite ApplyAndStore<TChange>(
         StoreKey place,
         in THeld held,
         Container? elsewhere,
@@ -318,7 +318,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
 
     // True if data read from the store can be trusted to be durable. A store that was opened on a full or read-only disk serves its log,
     // which may never have been synced.
-    private bool Vouches()
+    private bool AreReadsDurable()
     {
         var writable = store.Writable;
         _hasBeenWritable |= writable == StoreWrite.Done;

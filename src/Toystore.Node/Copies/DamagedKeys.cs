@@ -5,9 +5,9 @@ using Toystore.Core.Placement;
 namespace Toystore.Node.Copies;
 
 /// <summary>
-/// Keys with a damaged record on this node, and the state of each: lost, replaced by a record that says that something is missing, or about
-/// to be marked as whole because its slot is refilled. The replacement of a lost record can be lost as well; its slot then has to be
-/// refilled again. Not thread-safe.
+/// Keys with a damaged record on this node, and the state of each: lost, incomplete (replaced by a record that is marked as missing data),
+/// or completing (about to be marked as whole, because its slot has been refilled from other owners). The replacement of a lost record can
+/// be lost as well; its slot then has to be refilled again. Not thread-safe.
 /// </summary>
 internal sealed class DamagedKeys
 {
@@ -55,7 +55,7 @@ internal sealed class DamagedKeys
         return false;
     }
 
-    /// <summary>Returns the damaged keys of a refilled slot. They may be marked as whole unless they are lost again before.</summary>
+    /// <summary>Returns the damaged keys of a refilled slot. Each may be marked as whole unless it is lost again first.</summary>
     public IReadOnlyCollection<Key> BeginCompleting(Slot slot)
     {
         IReadOnlyCollection<Key> keys = _slots.TryGetValue(slot, out var damaged) ? damaged.Keys : [];
@@ -85,6 +85,7 @@ internal sealed class DamagedKeys
         _completing.RemoveWhere(key => refilled.Contains(Slot.Of(key)));
     }
 
+    // Returns the damaged keys of this key's slot; null unless the key is one of them.
     private Dictionary<Key, Damage>? Of(Key key) => _slots.TryGetValue(Slot.Of(key), out var keys) && keys.ContainsKey(key) ? keys : null;
 
     private void Add(Key key, Damage damage)

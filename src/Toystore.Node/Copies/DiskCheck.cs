@@ -36,7 +36,9 @@ internal sealed class DiskCheck
     /// <summary>Returns true if no node is likely to reach a member.</summary>
     public Func<NodeId, bool> IsDown { get; set; } = static _ => false;
 
-    /// <summary>The time from which comparisons count. The other owners have the last process's confirmed writes by then.</summary>
+    /// <summary>
+    /// The time from which comparisons count. By then, the other owners have every write that this node's previous process confirmed.
+    /// </summary>
     public Deadline From { get; }
 
     /// <summary>True while a member that is up may have a write that this disk has lost. Ask before reading the disk.</summary>
@@ -56,7 +58,9 @@ internal sealed class DiskCheck
         }
     }
 
-    /// <summary>Returns the slots that a member has yet to copy for a move. It has confirmed no write there that old owners lack.</summary>
+    /// <summary>
+    /// Returns the slots that a member has yet to copy for a move. The member has confirmed no write in them that the old owners lack.
+    /// </summary>
     public static SlotSet CopiedBy(Ring ring, NodeId member) =>
         new(ring.SlotsGainedBy(member).ToArray().Where(slot => ring.Placement(slot).Stage == MoveStage.ReadOld));
 
@@ -72,7 +76,9 @@ internal sealed class DiskCheck
         }
     }
 
-    /// <summary>Returns the slots that a member gains, and may not copy from this node yet: its disk may lack writes there.</summary>
+    /// <summary>
+    /// Returns the slots that a member gains, and must not copy from this node yet, because this node's disk may lack writes in them.
+    /// </summary>
     public SlotSet WithheldFrom(Ring ring, NodeId gaining)
     {
         var withheld = new SlotSet();
@@ -85,7 +91,10 @@ internal sealed class DiskCheck
         return withheld;
     }
 
-    /// <summary>Notes the slots that an exchange has settled, which began after <see cref="From"/>. Returns true if none is left.</summary>
+    /// <summary>
+    /// Notes the slots that an anti-entropy exchange has fully compared. The exchange must have begun after <see cref="From"/>. Returns
+    /// true if no slot is left to compare with the member.
+    /// </summary>
     public bool NoteSettled(NodeId member, IEnumerable<SlotSet> settled)
     {
         lock (_lock)
@@ -114,7 +123,7 @@ internal sealed class DiskCheck
         }
     }
 
-    /// <summary>Ends all comparisons, for a new disk: that answers nothing before it is refilled.</summary>
+    /// <summary>Ends all comparisons. A new disk needs none, because it answers no reads until it is refilled.</summary>
     public void EndAll() => Array.ForEach(_awaited, End);
 
     /// <summary>Forgets the slots that this node no longer shares with a member under a newer topology.</summary>

@@ -8,9 +8,10 @@ using Toystore.Storage;
 namespace Toystore.Node.Copies;
 
 /// <summary>
-/// The disk's record of its own history, used to detect older copies and lost writes. Its <em>tide</em> is a number that only grows: at
-/// every start, and while there are writes. Other members remember the highest tide that they were told, so a disk with a lower one is an
-/// older copy. The record also tells whether there were unsynced writes, which are lost if power has failed since.
+/// The disk's record of its own history, used to detect a rollback (an older copy of the disk) and lost writes. A <em>life</em> is one
+/// process of the node, identified by a number. Its <em>tide</em> is a number that only grows: at every start, and while there are writes.
+/// Other members remember the highest tide that they were told, so a disk with a lower one is an older copy. The record also tells whether
+/// there were unsynced writes, which are lost if power has failed since.
 /// </summary>
 /// <remarks>
 /// Stored under <c>healing/life</c>: u8 version 1, u64 tide, u8 flags (1: there are unsynced writes), 16 bytes that identify the boot of

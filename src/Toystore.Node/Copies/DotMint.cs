@@ -20,7 +20,7 @@ namespace Toystore.Node.Copies;
 /// </remarks>
 internal sealed class DotMint
 {
-    private static readonly TimeSpan BetweenComplaints = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan BetweenSkewWarnings = TimeSpan.FromSeconds(10);
 
     // Guards changes of all fields below. The actor and the last reading, which only rises, are read without it.
     private readonly Lock _lock = new();
@@ -30,8 +30,8 @@ internal sealed class DotMint
     private readonly TimeSpan _skewMax;
     private readonly ILogger _logger;
     private volatile HybridClock _clock;
-    private long _complainedAt;
-    private SlotSet? _forgotten; // replaced, never modified; null for none
+    private long _warnedOfSkewAt;
+    private SlotSet? _droppedSlots; // replaced, never modified; null for none
 
     public DotMint(NodeId self, TimeProvider time, NodeRandom random, TimeSpan skewMax, ILogger logger)
     {
@@ -41,7 +41,7 @@ internal sealed class DotMint
         _skewMax = skewMax;
         _logger = logger;
         _clock = new HybridClock(new ActorId(self, random.Next()), default, skewMax);
-        _complainedAt = time.GetTimestamp() - (long)(BetweenComplaints.TotalSeconds * time.TimestampFrequency);
+        _warnedOfSkewAt = time.GetTimestamp() - (long)(BetweenSkewWarnings.TotalSeconds * time.TimestampFrequency);
         Log.ActorTaken(logger, _clock.Actor);
     }
 
@@ -87,7 +87,7 @@ internal sealed class DotMint
         return dot with { Actor = VotedActorOf(dot.Actor) };
     }
 
-    /// <summary>Returns the actor under which a process mints the records that are voted on, given that of its other writes.</summary>
+    /// <summary>Returns the actor under which a process mints the records that are voted on, given the actor of its other writes.</summary>
     public static ActorId VotedActorOf(ActorId actor) => actor with { Generation = ~actor.Generation };
 
     /// <summary>
@@ -104,12 +104,12 @@ internal sealed class DotMint
         lock (_lock)
         {
             _clock.Raise(seen.Floor);
-            if (_clock.TryObserve(seen.Entries, now ?? Now) || _time.GetElapsedTime(_complainedAt) < BetweenComplaints)
+            if (_clock.TryObserve(seen.Entries, now ?? Now) || _time.GetElapsedTime(_warnedOfSkewAt) < BetweenSkewWarnings)
             {
                 return;
             }
 
-            _complainedAt = _time.GetTimestamp();
+            _warnedOfSkewAt = _time.GetTimestamp();
         }
 
         Log.ReadingFarAhead(_logger, seen.Entries.ToArray().Max());
@@ -143,17 +143,17 @@ internal sealed class DotMint
     {
         lock (_lock)
         {
-            Volatile.Write(ref _forgotten, slots.Union(_forgotten ?? new SlotSet()));
+            Volatile.Write(ref _droppedSlots, slots.Union(_droppedSlots ?? new SlotSet()));
         }
     }
 
     /// <summary>
-    /// Prepares the minting of dots in a slot; must be called before. Switches to another actor if dots of the current one were dropped
+    /// Prepares a slot for minting; call it before each new dot there. Switches to another actor if dots of the current one were dropped
     /// there (docs/protocols/moves.md, rule 22).
     /// </summary>
     public void BeginIn(Slot slot)
     {
-        if (Volatile.Read(ref _forgotten)?.Contains(slot) == true)
+        if (Volatile.Read(ref _droppedSlots)?.Contains(slot) == true)
         {
             Abandon(Actor, $"its writes in slot {slot} now belong to the new owners");
         }
@@ -175,7 +175,7 @@ internal sealed class DotMint
 
             actor = new ActorId(_self, _random.Next());
             _clock = new HybridClock(actor, _clock.Last, _skewMax);
-            Volatile.Write(ref _forgotten, null);
+            Volatile.Write(ref _droppedSlots, null);
         }
 
         Log.ActorAbandoned(_logger, reason, actor);

@@ -9,8 +9,9 @@ using Toystore.Storage;
 namespace Toystore.Node.Copies;
 
 /// <summary>
-/// This node's <see cref="KeyHolds"/>, safe to call from any thread (docs/protocols/holds.md). A free key costs at most a lookup, and no
-/// allocation.
+/// This node's <see cref="KeyHolds"/>, safe to call from any thread (docs/protocols/holds.md). They keep atomic operations and plain writes
+/// from overwriting each other: a round <em>holds</em> a key from its read to its store, and a plain write leaves a <em>notice</em> while
+/// it is under way. A free key costs at most a lookup, and no allocation.
 /// </summary>
 /// <remarks>
 /// Reads take no lock on their key, so callers bracket their use of a copy instead. A hold or a notice begins before the copy is read, and
@@ -18,8 +19,8 @@ namespace Toystore.Node.Copies;
 /// </remarks>
 internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom random, TimerWheel wheel, TimeProvider time)
 {
-    private const int WaitsMax = 5; // how often a new hold waits while this node's disk is busy with a write of its key
-    private const int SlowWriteWaitsMax = 4; // the age up to which a notice may be that of a slow write
+    private const int WaitsMax = 5; // the most waits of a new hold while this node's disk is busy with a write of its key
+    private const int SlowWriteWaitsMax = 4; // a notice younger than this many waits may belong to a write that is only slow
 
     private readonly Lock _lock = new(); // guards the holds and the waiters
     private readonly KeyHolds _holds = new();
@@ -50,11 +51,13 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
         _isLoaded = true;
     }
 
-    /// <summary>Holds the slots that are about to get other quorums, which need not overlap with the owners that hold a key.</summary>
+    /// <summary>
+    /// Holds the slots whose quorums are about to change, because a new quorum need not include an owner that holds a key.
+    /// </summary>
     public void Follow(ClusterSnapshot before, ClusterSnapshot next) =>
         HoldSlots(SlotsWithBallots(before).Where(slot => next.Ring.QuorumsOf(slot) != before.Ring.QuorumsOf(slot)));
 
-    /// <summary>Returns a name for a notice or a round. It is odd, and so never 0.</summary>
+    /// <summary>Returns a random id for a notice or a round. It is odd, and so never 0.</summary>
     public ulong NewName() => random.Next() | 1;
 
     /// <summary>Returns the state of a key at this moment.</summary>
@@ -111,9 +114,9 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
         var key = StoreOrder.HashOf(place.Key);
         lock (_lock)
         {
-            var hasStood = _holds.EndNotice(key, name);
+            var wasInPlace = _holds.EndNotice(key, name);
             WakeWaiters(round: null);
-            return hasStood;
+            return wasInPlace;
         }
     }
 
@@ -122,8 +125,8 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
         TryHoldForVote(place, hold) && !IsUnsure(place.Slot) && SurvivesRestart(place.Slot, hold);
 
     /// <summary>
-    /// Holds a key whose digest this node is about to check. Returns false if a plain write is under way, or the round has ended. The vote
-    /// stores the promise.
+    /// Holds a key whose digest this node is about to check. Returns false if a plain write is under way, or the round has ended. No
+    /// promise is stored here, because the vote stores it.
     /// </summary>
     public bool TryHoldForVote(in StoreKey place, in HoldName hold)
     {
@@ -241,6 +244,7 @@ internal sealed class HeldKeys(VoteLog votes, KnownSlots known, NodeRandom rando
 
     private bool IsUnsure(Slot slot) => !_isLoaded || known.Missing.Lost.Contains(slot);
 
+    // True if the hold needs nothing more on the disk: it has no ballot, or a stored promise makes the next process hold the slot.
     private bool SurvivesRestart(Slot slot, in HoldName hold) => hold.Ballot == default || votes.HasStoredPromise(slot);
 
     private IEnumerable<Slot> SlotsWithBallots(ClusterSnapshot cluster) =>

@@ -13,7 +13,7 @@ internal sealed class HintCounts
     // Guards everything below.
     private readonly Lock _lock = new();
     private readonly SortedDictionary<NodeId, TargetCount> _targets = [];
-    private NodeId[] _names = []; // the keys of the dictionary, readable without the lock
+    private NodeId[] _targetIds = []; // the keys of the dictionary, readable without the lock
 
     /// <summary>Returns the slots with hints for any owner: bit <c>slot % 64</c> of word <c>slot / 64</c>.</summary>
     public ulong[] SlotsWithHints()
@@ -52,10 +52,10 @@ internal sealed class HintCounts
     }
 
     /// <summary>True if there is a hint for any owner. Takes no lock.</summary>
-    public bool Any => Volatile.Read(ref _names).Length > 0;
+    public bool Any => Volatile.Read(ref _targetIds).Length > 0;
 
     /// <summary>True if there are hints for an owner. Takes no lock.</summary>
-    public bool Has(NodeId target) => Volatile.Read(ref _names).AsSpan().Contains(target);
+    public bool Has(NodeId target) => Volatile.Read(ref _targetIds).AsSpan().Contains(target);
 
     /// <summary>Returns the owners that have hints in a slot; null if there are none.</summary>
     public List<NodeId>? TargetsIn(Slot slot)
@@ -113,7 +113,7 @@ internal sealed class HintCounts
     {
         lock (_lock)
         {
-            Add(SlotOf(target, slot, since), 1, bytes);
+            Add(GetOrAddSlot(target, slot, since), 1, bytes);
         }
     }
 
@@ -122,7 +122,7 @@ internal sealed class HintCounts
     {
         lock (_lock)
         {
-            var here = SlotOf(target, slot, since);
+            var here = GetOrAddSlot(target, slot, since);
             here.Underway++;
             here.Version++;
             Add(here, count, bytes);
@@ -183,12 +183,12 @@ internal sealed class HintCounts
         }
     }
 
-    private SlotCount SlotOf(NodeId target, Slot slot, UnixTime since)
+    private SlotCount GetOrAddSlot(NodeId target, Slot slot, UnixTime since)
     {
         if (!_targets.TryGetValue(target, out var counts))
         {
             _targets.Add(target, counts = new TargetCount(target) { Oldest = since });
-            Volatile.Write(ref _names, [.. _targets.Keys]);
+            Volatile.Write(ref _targetIds, [.. _targets.Keys]);
         }
 
         if (!counts.Slots.TryGetValue(slot, out var here))
@@ -226,7 +226,7 @@ internal sealed class HintCounts
             if (here.Target.Slots.Count == 0)
             {
                 _targets.Remove(here.Target.Target);
-                Volatile.Write(ref _names, [.. _targets.Keys]);
+                Volatile.Write(ref _targetIds, [.. _targets.Keys]);
             }
         }
     }

@@ -22,7 +22,8 @@ internal sealed class HintPace(long bytesPerSecond, TimeProvider time, Foregroun
     /// <summary>The cost of merging and writing a hint, as a number of bytes that is added to its size.</summary>
     private const int BytesEach = 1024;
 
-    // A node with a backlog leads nothing and its copies lag, so its return must not take longer than its absence.
+    // The least share of the rate for a backlog. Until the backlog is delivered, this node leads no slot and its copies are stale, so
+    // catching up must not take longer than the absence did.
     private const double BacklogShareMin = 0.25;
 
     private static readonly TimeSpan AheadMax = TimeSpan.FromSeconds(2);
@@ -31,8 +32,8 @@ internal sealed class HintPace(long bytesPerSecond, TimeProvider time, Foregroun
     // Guards all fields below.
     private readonly Lock _lock = new();
     private long _bytesPerSecond = bytesPerSecond;
-    private long _next; // the end of all pages
-    private long _nextNear; // the end of those from near senders
+    private long _bookedUntil; // the timestamp at which all granted pages end
+    private long _nearBookedUntil; // the same, for the pages of near senders only
 
     /// <summary>The rate, in bytes per second; at least 1.</summary>
     public long BytesPerSecond
@@ -56,7 +57,7 @@ internal sealed class HintPace(long bytesPerSecond, TimeProvider time, Foregroun
     /// <summary>True if a page is part of the many hints that a near sender has kept while this node was away.</summary>
     public static bool IsBacklog(PeerRequest.AskRoom ask) => ask.Hints > WidePageHints;
 
-    /// <summary>Assigns a start time to a page of hints; refuses the page if too many are before it.</summary>
+    /// <summary>Assigns a start time to a page of hints; refuses the page if that time is too far ahead.</summary>
     public PeerReply.Room Ask(PeerRequest.AskRoom ask)
     {
         var bytes = Math.Max(0, Math.Min(ask.Bytes, long.MaxValue / 4)) + ((long)BytesEach * Math.Max(0, ask.Hints));
@@ -70,7 +71,7 @@ internal sealed class HintPace(long bytesPerSecond, TimeProvider time, Foregroun
         lock (_lock)
         {
             var isNear = IsBacklog(ask) || ask.Hints <= SmallPageHints;
-            var begin = Math.Max(now, isNear ? _nextNear : _next);
+            var begin = Math.Max(now, isNear ? _nearBookedUntil : _bookedUntil);
             var wait = time.GetElapsedTime(now, begin);
             if (wait > AheadMax)
             {
@@ -81,10 +82,10 @@ internal sealed class HintPace(long bytesPerSecond, TimeProvider time, Foregroun
             var seconds = Math.Min(bytes / (_bytesPerSecond * share), WaitMax.TotalSeconds);
             foreground?.Spend(bytes);
             var ticks = (long)(seconds * time.TimestampFrequency);
-            _next = Math.Max(now, _next) + ticks;
+            _bookedUntil = Math.Max(now, _bookedUntil) + ticks;
             if (isNear)
             {
-                _nextNear = begin + ticks;
+                _nearBookedUntil = begin + ticks;
             }
 
             return new PeerReply.Room(Granted: true, wait);

@@ -99,8 +99,9 @@ internal sealed partial class HintStore
         );
 
     /// <summary>
-    /// Drops the slots of some owners' hints that the disk has not returned for a long time, and which block the reading of all others.
-    /// Returns false if that failed as well. For this node the effect is that of a lost disk.
+    /// Finds the slots in which these owners' hints cannot be read, and drops the hints there, because they block every scan of the
+    /// remaining hints. Called once the disk has failed for a long time. Returns false if the salvage fails too. The dropped hints are
+    /// lost, as with a lost disk.
     /// </summary>
     public async Task<bool> SalvageAsync(IReadOnlyList<NodeId> targets, CancellationToken cancellationToken)
     {
@@ -213,7 +214,7 @@ internal sealed partial class HintStore
     private async ValueTask<bool> GiveUpAsync(NodeId target, Slot slot)
     {
         logger.Unreadable(target, slot);
-        ForgetDots(null);
+        SwitchActorIfRemoved(null);
         StoreWrite outcome;
         try
         {

@@ -11,7 +11,7 @@ namespace Toystore.Node.Copies;
 /// <summary>
 /// The hints that this node keeps for owners that missed a write (Dynamo §4.6). There is one merged hint per owner and key, so a key
 /// written a hundred thousand times while its owner is away is one hint. A hint can be read like any other copy. If its owner cannot be
-/// reached, the hint counts towards W; it is then marked, and never dropped before it is delivered. Changes of one hint take turns.
+/// reached, the hint counts towards W; it is then marked, and never dropped before it is delivered. Changes of one hint run one at a time.
 /// </summary>
 /// <remarks>
 /// If no owner of a key can be reached, this node coordinates writes of the key as a stand-in, on top of all hints that it keeps of the
@@ -30,8 +30,8 @@ internal sealed partial class HintStore(
 ) : CopyWriter<HeldHint, HintStore.WriteTrace>(store, mint, rules)
 {
     private readonly HintCounts _counts = new();
-    private readonly Lock _lock = new(); // guards the actor below
-    private ActorId _standingIn;
+    private readonly Lock _lock = new(); // guards _standInActor
+    private ActorId _standInActor; // the actor of this node's latest write as a stand-in
     private SlotSet? _inherited; // replaced, never modified; null for none
     private volatile bool _isLoaded;
 
@@ -133,7 +133,7 @@ internal sealed partial class HintStore(
             }
 
             var held = new HeldHint(HintFormat.Decode(place, record.Bytes), BytesOf(place, record.Bytes.Length));
-            ForgetDots(held.Hint?.Container);
+            SwitchActorIfRemoved(held.Hint?.Container);
             NoteUnsynced(Durability.Os);
             storing = Begin(place, held, default, Durability.Os, out trace);
             written = default(HeldHint);
@@ -178,7 +178,7 @@ internal sealed partial class HintStore(
         var held = await ReadAsync(place, CancellationToken.None);
         if (held.Trouble == RecordTrouble.Garbled)
         {
-            ForgetDots(null);
+            SwitchActorIfRemoved(null);
             Miss(place.Target, place.Slot);
         }
 
@@ -204,7 +204,7 @@ internal sealed partial class HintStore(
         {
             lock (_lock)
             {
-                _standingIn = changed.Newest.Actor;
+                _standInActor = changed.Newest.Actor;
             }
         }
 
@@ -273,8 +273,8 @@ internal sealed partial class HintStore(
 
     private UnixTime Now => UnixTime.From(time.GetUtcNow());
 
-    // The members of another region are cut off together, so their hints that do not count share one limit. That leaves the disk, and at
-    // least half of each member's limit, to hints that clients wait for.
+    // The members of another region are cut off together, so their hints that do not count towards W share one limit. That keeps disk
+    // space, and at least half of each member's limit, free for the hints that do count.
     private long BytesMaxFor(NodeId target, bool counts)
     {
         if (counts || Rules.Cluster?.Now is not { } cluster || cluster.IsNear(target))
@@ -296,12 +296,12 @@ internal sealed partial class HintStore(
 
     // Switches actors if a removed hint had dots of this node, since the next dot would cover them. `removed` is null if its content is
     // unknown.
-    private void ForgetDots(Container? removed)
+    private void SwitchActorIfRemoved(Container? removed)
     {
         ActorId actor;
         lock (_lock)
         {
-            actor = _standingIn;
+            actor = _standInActor;
         }
 
         if (actor != default && (removed is null || removed.Context[actor] != default))

@@ -43,8 +43,8 @@ internal enum Coverage : byte
     Read,
 
     /// <summary>
-    /// The values that its writer has seen, and all that this owner holds at the first try. Retries cover no more, since others may have
-    /// read the first try and built on it.
+    /// The values that its writer has seen, and all that this owner holds at the first try. Retries replace nothing further, since others
+    /// may have read the first try and built on it.
     /// </summary>
     Held,
 
@@ -92,7 +92,7 @@ internal readonly record struct ClientWrite(Value? Value, VersionVector Seen, Co
 
     int? ICopyChange.BytesOfOnlyValue => RequestId is null && Covers != Coverage.Seen ? Value?.Bytes.Length ?? 0 : null;
 
-    // The value of a head says which element records a plain write has replaced.
+    // A write over a collection needs the bytes of the head, which say which element records the write replaces.
     bool ICopyChange.Replaces(Container held) => Covers == Coverage.Read || !held.Has(ValueKind.Collection);
 
     LocalWrite ICopyChange.ApplyTo(CopyRules rules, StoreKey place, Container held) => rules.Apply(place, held, this);
@@ -152,7 +152,7 @@ internal readonly record struct Arrival(bool IsForeign, Dot Newest, ulong Stamp)
     /// <summary>True if the container comes from a former member, so that nobody vouches for it.</summary>
     public bool IsOffer { get; init; }
 
-    /// <summary>True if the container must be refused where there is a value that it has not seen.</summary>
+    /// <summary>True if the container must be refused when the copy holds a value that the container has not seen.</summary>
     public bool IsNext { get; init; }
 
     /// <summary>True if the container makes an incomplete copy whole.</summary>

@@ -39,10 +39,10 @@ internal sealed class KeyTurns<THeld>
         internal int Hash;
         internal Turn? Next; // in its chain
         internal bool Taken;
-        internal bool HasRotted;
+        internal bool HasRotted; // the record was found damaged (NoteRotted)
         internal int WritesUnderway;
-        internal long Writes;
-        internal long FirstFailed;
+        internal long Writes; // the number of the latest write
+        internal long FirstFailed; // the range of failed writes that later ones may build on; 0 for none
         internal long LastFailed;
         internal Queue<TaskCompletionSource<Turn>>? Waiting;
         internal THeld? Latest;
@@ -55,7 +55,10 @@ internal sealed class KeyTurns<THeld>
     /// <summary>The content of a write as its record. The bytes have to stay as they are until the write has ended.</summary>
     internal readonly record struct EncodedContent(ReadOnlyMemory<byte> Record, Func<ReadOnlyMemory<byte>, THeld> Decode);
 
-    /// <summary>True if nobody has asked for the turn of a key since <see cref="Asks"/> had some value. Rarely false although so.</summary>
+    /// <summary>
+    /// True if nobody has asked for the turn of a key since <see cref="Asks"/> had the given value. Keys share buckets, so the result is
+    /// occasionally false for an untouched key.
+    /// </summary>
     public bool IsUntouchedSince(in StoreKey place, long asks) =>
         Volatile.Read(ref _turns[place.GetHashCode() & (Buckets - 1)].LastAsk) <= asks;
 
@@ -138,7 +141,7 @@ internal sealed class KeyTurns<THeld>
     }
 
     /// <summary>
-    /// Blocks changes of the names that <paramref name="covers"/> selects, until <see cref="Lift"/>. Completes when none of them is being
+    /// Blocks changes of the keys that <paramref name="covers"/> selects, until <see cref="Lift"/>. Completes when none of them is being
     /// changed or written to the disk any more. They can then be removed all at once, and no change builds on what was there. Only one such
     /// block may exist at a time.
     /// </summary>
@@ -148,7 +151,7 @@ internal sealed class KeyTurns<THeld>
         {
             Invariant.Require(_bar is null, "one at a time bars changes");
             _bar = new Bar(covers);
-            LookAtBar();
+            SignalBarIfClear();
             return UntilClearAsync(_bar.Clear, cancellationToken);
         }
     }
@@ -174,7 +177,8 @@ internal sealed class KeyTurns<THeld>
     }
 
     /// <summary>
-    /// Notes that the record of a key is damaged. A write under way may have read it whole, and counts as one that follows a failure.
+    /// Notes that the record of a key is damaged. A write under way may have read the record before the damage, so that write is reported
+    /// as following a failure.
     /// </summary>
     public void NoteRotted(StoreKey place)
     {
@@ -231,8 +235,8 @@ internal sealed class KeyTurns<THeld>
     }
 
     /// <summary>
-    /// Ends a turn in which a write has begun and succeeded, while no other write of the key was under way. Returns true if it counts as
-    /// one that follows a failure (<see cref="NoteRotted"/>).
+    /// Ends a turn in which a write has begun and succeeded, while no other write of the key was under way. Returns true if the write
+    /// counts as following a failure (<see cref="NoteRotted"/>).
     /// </summary>
     public bool LeaveWritten(Turn turn)
     {
@@ -292,7 +296,9 @@ internal sealed class KeyTurns<THeld>
             turn.LastFailed = Math.Max(turn.LastFailed, number);
         }
 
-        if (turn.FirstFailed == 0 || (number <= turn.FirstFailed && (turn.WritesUnderway > 0 || turn.Writes == turn.FirstFailed)))
+        // A write up to the first failure has nothing to report if a pending write will report it, or if no write came after it.
+        var hasNothingToReport = number <= turn.FirstFailed && (turn.WritesUnderway > 0 || turn.Writes == turn.FirstFailed);
+        if (turn.FirstFailed == 0 || hasNothingToReport)
         {
             return false;
         }
@@ -389,7 +395,7 @@ internal sealed class KeyTurns<THeld>
         return await EnterAsync(place);
     }
 
-    private void LookAtBar()
+    private void SignalBarIfClear()
     {
         if (_bar is { } bar && !IsAnyUnder(bar))
         {
@@ -416,9 +422,10 @@ internal sealed class KeyTurns<THeld>
     private struct Chain
     {
         public Turn? First;
-        public long LastAsk; // the value of Asks after the last one for a key of this chain
+        public long LastAsk; // the value of Asks after the last request for a key of this chain
     }
 
+    // The block that BarAsync sets. Clear completes when no covered key is in use, and Lifted when changes may go on.
     private sealed record Bar(Func<StoreKey, bool> Covers)
     {
         public TaskCompletionSource Clear { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -445,7 +452,7 @@ internal sealed class KeyTurns<THeld>
         _count--;
         if (BarOver(turn.Place) is not null)
         {
-            LookAtBar();
+            SignalBarIfClear();
         }
 
         turn.Place = default;

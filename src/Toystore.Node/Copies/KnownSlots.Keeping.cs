@@ -49,7 +49,7 @@ internal sealed partial class KnownSlots
     }
 
     // Makes these slots known, on the disk first, unless they are lost again meanwhile.
-    private async ValueTask<bool> CommitAsync(SlotSet again)
+    private async ValueTask<bool> CommitAsync(SlotSet refilled)
     {
         using var turn = _turns.Take();
         await turn.Begun;
@@ -59,7 +59,7 @@ internal sealed partial class KnownSlots
         {
             known = SlotSet.OwnedBy(_ring, _self);
             document = _ring.Topology.Epoch.Number;
-            known.ExceptWith(Without(again));
+            known.ExceptWith(StillUnknown(refilled));
             known.ExceptWith(Missing.Without(OnlyPromoted()).All);
         }
 
@@ -71,14 +71,14 @@ internal sealed partial class KnownSlots
         lock (_lock)
         {
             var had = _unknown.Count;
-            _unknown.IntersectWith(Without(again));
+            _unknown.IntersectWith(StillUnknown(refilled));
             if (!HasBallots)
             {
                 _missing = _missing.Within(_unknown);
             }
 
             Publish();
-            if (had > 0 && _view is null)
+            if (had > 0 && _unreadable is null)
             {
                 Log.AllKnown(_logger);
             }
@@ -87,7 +87,8 @@ internal sealed partial class KnownSlots
         return true;
     }
 
-    private SlotSet Without(SlotSet again) => _unknown.Except(again.Except(_refilling.Lacking));
+    // Returns the slots that stay unknown: all but the refilled ones that were not lost again. Requires the lock.
+    private SlotSet StillUnknown(SlotSet refilled) => _unknown.Except(refilled.Except(_refilling.Lacking));
 
     private ValueTask<bool> WriteAsync(SlotSet known, ulong document) =>
         SystemWrites.SyncAsync(_store, new StoreBatch().Put(Place, Record(known, document)));

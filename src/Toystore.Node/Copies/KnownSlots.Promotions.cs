@@ -5,8 +5,9 @@ namespace Toystore.Node.Copies;
 
 /// <content>
 /// The slots in which this node is <em>promoted</em>: it owns them already, and becomes a voter (docs/protocols/regions.md, rule 10). It
-/// copies their votes in stage 1, as a gaining owner does. But the slots stay known, also on the disk, because local keys need them
-/// meanwhile. So each process copies the votes again, until stage 2 proves that one has reported them. All methods require the lock.
+/// copies their votes in stage 1 of the move, as a gaining owner does. But the slots stay known, also on the disk, because local keys need
+/// them meanwhile. So the disk does not show that the votes were copied, and each new process copies them again, until stage 2 proves that
+/// a process has reported the copy as done. All methods require the lock.
 /// </content>
 internal sealed partial class KnownSlots
 {
@@ -49,7 +50,8 @@ internal sealed partial class KnownSlots
         return slots;
     }
 
-    // A follower in doubt may really be a voter. If its disk called the slot known, the next process would vote there without a fence.
+    // While this node may have forgotten topologies, it may be a voter where it takes itself for a follower. So those slots are not
+    // refilled yet: if the disk marked one as known, the next process would vote there without first refusing old ballots (the fence).
     private SlotSet RefillableOf(SlotSet slots) => _ring.Topology.Regions.IsEmpty || !IsInDoubt() ? slots : slots.Except(FollowedIn(_ring));
 
     // Returns the slots that this node owns without voting.

@@ -6,8 +6,9 @@ using Toystore.Core.Voting;
 namespace Toystore.Node.Copies;
 
 /// <content>
-/// The slots whose votes this node has yet to copy (docs/protocols/atomic.md, rule 10). Reads may use a slot before that, once it is
-/// checked for open votes. But the disk does not say that it is known, so the next process begins again.
+/// The slots whose votes this node has yet to copy (docs/protocols/atomic.md, rule 10). Reads may use such a slot earlier, once it has been
+/// checked for open votes. But the slot is not marked as known on the disk until the votes are copied, so after a restart its refill begins
+/// again.
 /// </content>
 internal sealed partial class KnownSlots
 {
@@ -112,9 +113,9 @@ internal sealed partial class KnownSlots
 
             _unknown.UnionWith(refillAgain);
             _missing = advance(_missing, slots);
-            var hadUnreadable = _view is not null;
+            var hadUnreadable = _unreadable is not null;
             Publish();
-            if (hadUnreadable && _view is null)
+            if (hadUnreadable && _unreadable is null)
             {
                 Log.AllKnown(_logger);
             }

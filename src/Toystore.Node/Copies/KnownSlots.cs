@@ -16,13 +16,13 @@ namespace Toystore.Node.Copies;
 /// <remarks>
 /// Stored under <c>healing/known</c>: u8 version 2, u64 number of the topology that the record refers to, 2 KiB in which bit i of byte j is
 /// set if slot 8 j + i is known. The record is synced before it takes effect, so a loss that was noticed is not forgotten, and a disk
-/// without the record knows nothing. There is one exception: while a cluster is being founded there is nothing to know
-/// (<see cref="FoundAsync"/>). A slot with a damaged record is known except for that key; but to other owners it vouches for nothing until
-/// it is refilled as well.
+/// without the record knows nothing. There is one exception: while a cluster is being founded no data can be missing
+/// (<see cref="FoundAsync"/>). A slot with a damaged record is known except for that key; but other owners cannot rely on it as complete
+/// until it is refilled as well.
 /// <para>
 /// A slot that this node gains is unknown, too (docs/protocols/moves.md): a gaining owner is like one that has lost everything. Knowledge
-/// from an ownership that has ended does not count for the next one (rule 11), whether or not this process has seen the topologies between:
-/// an ownership that began after the topology of the record is a new one.
+/// from an ownership that has ended does not count for the next one (moves.md, rule 11), whether or not this process has seen the
+/// topologies between: an ownership that began after the topology of the record is a new one.
 /// </para>
 /// </remarks>
 internal sealed partial class KnownSlots
@@ -38,7 +38,7 @@ internal sealed partial class KnownSlots
     private readonly TurnOrder _turns = new();
     private volatile Ring _ring;
     private volatile SlotSet _shared; // slots with other owners, who may have what this node lacks; replaced, never modified
-    private SlotSet? _view; // the slots that answer no reads; replaced, never modified; null if there are none
+    private SlotSet? _unreadable; // the slots that answer no reads; replaced, never modified; null if there are none
 
     public KnownSlots(IStore store, Ring ring, NodeId self, TimeProvider time, ILogger logger)
     {
@@ -50,7 +50,7 @@ internal sealed partial class KnownSlots
         _shared = SharedIn(ring);
         _refilling = new Refilling(ring, self, _shared.Copy());
         _unknown = _shared.Copy();
-        _view = _shared.Copy();
+        _unreadable = _shared.Copy();
         _promoted = Promoted();
         _missing = MissingVotes.None.Losing(VotedOf(_shared));
     }
@@ -146,8 +146,8 @@ internal sealed partial class KnownSlots
     }
 
     /// <summary>
-    /// Notes which slots are held by members that do not own them, once all members have reported under topologies no older than this
-    /// number.
+    /// Notes the slots of which non-owners still hold data. Called once all members have reported; <paramref name="oldest"/> is the number
+    /// of the oldest topology under which one of them did.
     /// </summary>
     public void HearOfCopies(SlotSet held, ulong oldest)
     {
@@ -161,11 +161,11 @@ internal sealed partial class KnownSlots
     /// True if this node has not lost a slot as a whole. Ask before reading the store: if the slot is refilled in between, the store may
     /// have answered before that.
     /// </summary>
-    public bool Knows(Slot slot) => Volatile.Read(ref _view) is not { } unknown || !unknown.Contains(slot);
+    public bool Knows(Slot slot) => Volatile.Read(ref _unreadable) is not { } unknown || !unknown.Contains(slot);
 
     /// <summary>True if this node has lost neither this slot nor any after it.</summary>
     public bool KnowsFrom(Slot first) =>
-        Volatile.Read(ref _view) is not { } unknown || !unknown.Slots().Any(slot => slot.Index >= first.Index);
+        Volatile.Read(ref _unreadable) is not { } unknown || !unknown.Slots().Any(slot => slot.Index >= first.Index);
 
     /// <summary>Returns the given slots in which this node is missing no data.</summary>
     public SlotSet KnownOf(SlotSet slots)
@@ -284,7 +284,7 @@ internal sealed partial class KnownSlots
         var mayBeStoring = MayBeStoring(key);
         lock (_lock)
         {
-            if (!IsShared(key) || !LoseSlotIf(_damaged.Lose(key), key))
+            if (!HasOtherOwners(key) || !LoseSlotIf(_damaged.Lose(key), key))
             {
                 return false;
             }
@@ -306,7 +306,7 @@ internal sealed partial class KnownSlots
     {
         lock (_lock)
         {
-            _ = IsShared(key) && LoseSlotIf(_damaged.NoteIncomplete(key), key);
+            _ = HasOtherOwners(key) && LoseSlotIf(_damaged.NoteIncomplete(key), key);
         }
     }
 
@@ -356,11 +356,10 @@ internal sealed partial class KnownSlots
         lock (_lock)
         {
             var wanted = _refilling.Lacking.Union(_refilling.Staying).Intersect(RefillableOf(settled));
-            foreach (
-                var slot in wanted
-                    .Slots()
-                    .Where(slot => _ring.Topology.SinceOf(slot) <= document && _restartOf.GetValueOrDefault(slot) <= restarts)
-            )
+            var unchanged = wanted
+                .Slots()
+                .Where(slot => _ring.Topology.SinceOf(slot) <= document && _restartOf.GetValueOrDefault(slot) <= restarts);
+            foreach (var slot in unchanged)
             {
                 if (_refilling.Merged(from, slot, knowing.Contains(slot), stood.Contains(slot)))
                 {
@@ -408,7 +407,7 @@ internal sealed partial class KnownSlots
     }
 
     // A sole owner has no other copy to refill from.
-    private bool IsShared(Key key) => _ring.IsOwner(Slot.Of(key), _self) && _ring.Owners(Slot.Of(key)).Length > 1;
+    private bool HasOtherOwners(Key key) => _ring.IsOwner(Slot.Of(key), _self) && _ring.Owners(Slot.Of(key)).Length > 1;
 
     private bool LoseSlotIf(bool isLost, Key key)
     {
@@ -435,6 +434,7 @@ internal sealed partial class KnownSlots
         return shared;
     }
 
+    // Returns the slots that may lack data: those that answer no reads, are being refilled, or have a damaged key.
     private SlotSet Doubtful()
     {
         var doubtful = Unreadable();
@@ -453,6 +453,6 @@ internal sealed partial class KnownSlots
     private void Publish()
     {
         var unreadable = Unreadable();
-        Volatile.Write(ref _view, unreadable.Count == 0 ? null : unreadable);
+        Volatile.Write(ref _unreadable, unreadable.Count == 0 ? null : unreadable);
     }
 }

@@ -10,9 +10,10 @@ using Toystore.Storage;
 namespace Toystore.Node.Copies;
 
 /// <summary>
-/// This node's mark (docs/protocols/floors.md, rules 5 to 9): the clock reading up to which it refuses new writes. The mark is on the disk
-/// before other members hear of it, and never falls. Also the node's stamp, a number that changes whenever copies on their way here become
-/// too old to be accepted unchecked; and the decision whether this process accepts new writes at all.
+/// Keeps late writes and old copies from arriving below a floor, where they could bring purged data back (docs/protocols/floors.md, rules 5
+/// to 9). This node's <em>mark</em> is the clock reading up to which it refuses new writes. The mark is on the disk before other members
+/// hear of it, and never falls. The node's <em>stamp</em> is a number that changes whenever copies on their way here become too old to be
+/// accepted unchecked. This class also decides whether the process accepts new writes at all.
 /// </summary>
 /// <remarks>
 /// Stored under <c>healing/mark</c>: u8 version 1, u64 mark; synced. A disk without a mark is new, or was lost. Its process accepts no new
@@ -23,19 +24,19 @@ internal sealed class Marks(IStore store, DotMint mint, NodeRandom random, int m
 {
     private const byte Version = 1;
     private const int PayloadBytes = 9;
-    private const int LooksAtOnce = 100;
+    private const int YieldsBeforePause = 100;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(1);
     private static readonly StoreKey Place = StoreKey.System("healing/mark");
 
     private readonly TaskCompletionSource _heard = new(); // continuations run at once: only the start of the node waits for it
     private readonly Lock _lock = new(); // guards the members with new disks, and their clocks
-    private readonly Dictionary<NodeId, HybridTime> _new = [];
-    private readonly int[] _inside = new int[2];
+    private readonly Dictionary<NodeId, HybridTime> _clocksOfNewDisks = [];
+    private readonly int[] _writersInside = new int[2]; // by phase: the writers between Enter and Leave
     private readonly int[] _losses = new int[1024]; // index: the lower bits of a slot
     private readonly TurnOrder _turns = new();
     private ulong _mark;
     private ulong _stamp = random.Next();
-    private int _phase;
+    private int _phase; // its lowest bit flips at each wait, so that the wait ignores writers that enter later
     private volatile bool _isTold;
     private volatile bool _isLoaded;
 
@@ -121,13 +122,13 @@ internal sealed class Marks(IStore store, DotMint mint, NodeRandom random, int m
 
         lock (_lock)
         {
-            _new[from] = clock;
-            if (_isTold || !AreEnoughToFound(_new.Keys))
+            _clocksOfNewDisks[from] = clock;
+            if (_isTold || !AreEnoughToFound(_clocksOfNewDisks.Keys))
             {
                 return true;
             }
 
-            var fastest = _new.Values.Append(mint.Reading).Max();
+            var fastest = _clocksOfNewDisks.Values.Append(mint.Reading).Max();
             mark = FloorRounds.MarkFor(fastest, fastest, margin, default);
         }
 
@@ -170,7 +171,7 @@ internal sealed class Marks(IStore store, DotMint mint, NodeRandom random, int m
         using var turn = _turns.Take();
         await turn.Begun;
         Interlocked.Exchange(ref _stamp, random.Next());
-        await WaitForThoseInsideAsync();
+        await WaitForWritersAsync();
         return Stamp;
     }
 
@@ -218,24 +219,30 @@ internal sealed class Marks(IStore store, DotMint mint, NodeRandom random, int m
         while (true)
         {
             var phase = Volatile.Read(ref _phase) & 1;
-            Interlocked.Increment(ref _inside[phase]);
+            Interlocked.Increment(ref _writersInside[phase]);
             if ((Volatile.Read(ref _phase) & 1) == phase)
             {
                 return phase;
             }
 
-            Interlocked.Decrement(ref _inside[phase]);
+            Interlocked.Decrement(ref _writersInside[phase]);
         }
     }
 
     /// <summary>Leaves the section that <see cref="Enter"/> has entered.</summary>
-    public void Leave(int phase) => Interlocked.Decrement(ref _inside[phase]);
+    public void Leave(int phase) => Interlocked.Decrement(ref _writersInside[phase]);
 
     private async ValueTask<bool> RaiseAsync(HybridTime mark, bool isFirst)
     {
         using var turn = _turns.Take();
         await turn.Begun;
-        return mark <= Mark ? !isFirst || await WriteAsync(Mark) : await RaiseInTurnAsync(mark);
+        if (mark <= Mark)
+        {
+            // A new disk stores its first mark even if that does not rise.
+            return !isFirst || await WriteAsync(Mark);
+        }
+
+        return await RaiseInTurnAsync(mark);
     }
 
     private async ValueTask<bool> RaiseInTurnAsync(HybridTime mark)
@@ -247,18 +254,18 @@ internal sealed class Marks(IStore store, DotMint mint, NodeRandom random, int m
 
         mint.Raise(mark);
         Volatile.Write(ref _mark, mark.Value);
-        await WaitForThoseInsideAsync();
+        await WaitForWritersAsync();
         return true;
     }
 
     // A writer that has checked the old mark may still be about to hand its write over. That takes a few microseconds, or as long as the
-    // disk delays the write. Must be called in turn.
-    private async ValueTask WaitForThoseInsideAsync()
+    // disk delays the write. The caller holds a turn of _turns.
+    private async ValueTask WaitForWritersAsync()
     {
         var phase = Interlocked.Increment(ref _phase) - 1;
-        for (var looked = 0; Volatile.Read(ref _inside[phase & 1]) != 0; looked++)
+        for (var looked = 0; Volatile.Read(ref _writersInside[phase & 1]) != 0; looked++)
         {
-            if (looked < LooksAtOnce)
+            if (looked < YieldsBeforePause)
             {
                 await Task.Yield();
             }

@@ -7,8 +7,9 @@ using Toystore.Storage;
 namespace Toystore.Node.Copies;
 
 /// <summary>
-/// This node's memory of the other members' disks (<see cref="DiskWord"/>). A member that restarts is sent its entry, so that it can detect
-/// a disk that was replaced, or restored from an older copy.
+/// Remembers what each member last said of its disk (<see cref="DiskWord"/>), and tells the member when it restarts: a node cannot detect
+/// by itself that its disk was replaced, or restored from an older copy. A <em>life</em> is the number of one process of a member, and a
+/// <em>tide</em> is a number on its disk that only grows (<see cref="DiskLife"/>).
 /// </summary>
 /// <remarks>
 /// Stored under <c>healing/met</c>: u8 version 1, then for each member u64 id, u64 life, u64 tide, u8 1 if an earlier life had another
@@ -50,7 +51,7 @@ internal sealed class MetMembers(IStore store, TimeProvider time)
     {
         var all = new SortedDictionary<ulong, Met>();
         Read(record, all);
-        return all.TryGetValue(member.Value, out var met) ? Math.Max(met.Tide, met.Before) : 0;
+        return all.TryGetValue(member.Value, out var met) ? Math.Max(met.Tide, met.TideOfEarlierLives) : 0;
     }
 
     /// <summary>
@@ -66,14 +67,14 @@ internal sealed class MetMembers(IStore store, TimeProvider time)
         var next =
             !known ? new Met(word.Life, word.Tide, false, 0)
             : found.Life == word.Life ? found with { Tide = Math.Max(found.Tide, word.Tide) }
-            : new Met(word.Life, word.Tide, hadOtherDisk, Math.Max(found.Before, found.Tide));
+            : new Met(word.Life, word.Tide, hadOtherDisk, Math.Max(found.TideOfEarlierLives, found.Tide));
         if (!known || next != found)
         {
             _met[member.Value] = next;
             await WriteAsync();
         }
 
-        return new DiskMemory(next.HadOtherDisk, next.Before);
+        return new DiskMemory(next.HadOtherDisk, next.TideOfEarlierLives);
     }
 
     // If the disk does not store the record, the memory lasts as long as this process.
@@ -88,7 +89,7 @@ internal sealed class MetMembers(IStore store, TimeProvider time)
             BinaryPrimitives.WriteUInt64LittleEndian(at[8..], met.Life);
             BinaryPrimitives.WriteUInt64LittleEndian(at[16..], met.Tide);
             at[24] = met.HadOtherDisk ? (byte)1 : (byte)0;
-            BinaryPrimitives.WriteUInt64LittleEndian(at[25..], met.Before);
+            BinaryPrimitives.WriteUInt64LittleEndian(at[25..], met.TideOfEarlierLives);
             at = at[MemberBytes..];
         }
 
@@ -108,5 +109,5 @@ internal sealed class MetMembers(IStore store, TimeProvider time)
 
     private static ulong U64(ReadOnlyMemory<byte> bytes, int at) => BinaryPrimitives.ReadUInt64LittleEndian(bytes.Span[at..]);
 
-    private readonly record struct Met(ulong Life, ulong Tide, bool HadOtherDisk, ulong Before);
+    private readonly record struct Met(ulong Life, ulong Tide, bool HadOtherDisk, ulong TideOfEarlierLives);
 }

@@ -40,7 +40,7 @@ internal sealed class RangeReader(IStore store)
         var found = new List<StoreRecord>();
         if (_passed is var (passed, at) && Compare(slot, first, passed, at) <= 0)
         {
-            Drop();
+            DropPage();
         }
 
         while (_next < _records.Count && PlaceOf(_next) is var (before, key) && Compare(before, key, slot, first) < 0)
@@ -85,14 +85,14 @@ internal sealed class RangeReader(IStore store)
             _recordsMax = 2 * _taken >= _records.Count ? Math.Min(RecordsMax, 4 * _recordsMax) : Math.Max(RecordsMin, _recordsMax / 4);
         }
 
-        Drop();
+        DropPage();
         var page = await store.ScanAsync(StoreArea.Data, slot, start, until, _recordsMax, bytesMax, cancellationToken);
         _records = page.Records;
         _isLast = page.Complete;
         _until = until;
     }
 
-    private void Drop()
+    private void DropPage()
     {
         _records = [];
         _next = 0;

@@ -11,9 +11,9 @@ namespace Toystore.Node.Copies;
 
 /// <summary>Reads the records of this node's copy of the keys, and reports those that are damaged.</summary>
 /// <remarks>
-/// Every key is read under the floor of its slot (<see cref="SlotFloors"/>): a key that is absent here was deleted, as far as the floor
-/// reaches. The floor is taken before the store is asked, never after: a floor that rises in between rests on writes that the answer may
-/// not contain yet, and would make them look deleted. A record that is not whole has no floor but its own.
+/// Every key is read under the floor of its slot (<see cref="SlotFloors"/>): if a key is absent here, all its writes up to the floor count
+/// as deleted. The floor is taken before the store is asked, never after: a floor that rises in between rests on writes that the answer may
+/// not contain yet, and would make them look deleted. The slot's floor does not apply to a record that is marked as incomplete.
 /// </remarks>
 internal sealed class RecordReader(IStore store, SlotFloors floors, CurrentCluster? cluster, NodeCounters counters, ILogger logger)
 {
@@ -192,7 +192,8 @@ internal sealed class RecordReader(IStore store, SlotFloors floors, CurrentClust
     /// </summary>
     /// <remarks>
     /// Avoids copying the old value, which is assumed to be about as large as the new one. That is not possible if the disk has to be read,
-    /// or if the record may be large and has no head: large records have one only from <see cref="ClusterLevel.OfLargeRecords"/> on.
+    /// or if the record may be large and has no head: large records have a separate head only from
+    /// <see cref="ClusterLevel.OfLargeRecords"/> on.
     /// </remarks>
     [SkipLocalsInit]
     public bool TryReadToReplace(StoreKey place, int bytes, out HeldContainer held)

@@ -18,7 +18,7 @@ internal sealed class RecordSweep(
     Action? removed
 )
 {
-    private const int SweptAtOnce = 512; // clients' writes wait behind them, but on a busy node each batch waits for a sync
+    private const int SweptAtOnce = 512; // a larger batch delays clients' writes; smaller ones each wait for a sync on a busy node
 
     private readonly StoreWrite?[] _outcomes = new StoreWrite?[sweeps.Count];
 

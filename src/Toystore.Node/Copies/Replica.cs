@@ -10,12 +10,13 @@ using Toystore.Storage;
 namespace Toystore.Node.Copies;
 
 /// <summary>
-/// This node's copy of the keys: reads, merges, and the writes that the node coordinates. Changes of one key take turns
+/// This node's copy of the keys: reads, merges, and the writes that the node coordinates. Changes of one key run one at a time
 /// (<see cref="KeyTurns{THeld}"/>). Everything that is read is on the disk, at least as durably as its writer asked for.
 /// </summary>
 /// <remarks>
-/// Each write states its effect on the tree of its slot. That is a guess if the write was built on one that the disk then refused, or on a
-/// lost record. The slot is then suspect once the write has ended.
+/// Each write tells the store how it changes the hash tree of its slot, which anti-entropy compares. That change may be wrong if the write
+/// was built on a write that the disk then refused, or on a lost record. The slot is then marked as suspect, and scanned again, once the
+/// write has ended.
 /// </remarks>
 internal sealed partial class Replica(
     IStore store,
@@ -30,8 +31,8 @@ internal sealed partial class Replica(
     private readonly RecordReader _reader = new(store, floors, rules.Cluster, counters, logger);
 
     /// <summary>
-    /// Raised when a write of a copy has ended, and can be read. Also if it has failed: the disk may have it all the same. Runs on the
-    /// thread that has ended the write, and must be quick.
+    /// Raised when a write of a copy has ended, and can be read. Raised for a failed write too, since the disk may have stored it anyway.
+    /// Runs on the thread that has ended the write, and must be quick.
     /// </summary>
     public event AppliedHandler? Applied;
 
@@ -231,7 +232,8 @@ internal sealed partial class Replica(
 
         var before = held.Container;
         var after = next.Container;
-        if (after.Siblings.Length < before.Siblings.Length && (after.LastWrite is not { } last || before.Context.Covers(last.Dot)))
+        var losesVersions = after.Siblings.Length < before.Siblings.Length;
+        if (losesVersions && (after.LastWrite is not { } last || before.Context.Covers(last.Dot)))
         {
             Purging?.Invoke(place.Key, after.Context.Floor > floors[place.Slot] ? after.Context.Floor : floors[place.Slot]);
         }
@@ -244,10 +246,10 @@ internal sealed partial class Replica(
             Known?.NoteIncomplete(place.Key);
         }
 
-        var dropsRepair =
-            after.Siblings.Length < before.Siblings.Length && before.Has(ValueKind.Collection) && before.Context.Covers(after.Context);
+        var dropsRepair = losesVersions && before.Has(ValueKind.Collection) && before.Context.Covers(after.Context);
 
-        // The removal of an element writes the head of its collection again.
+        // A full disk still accepts these changes. They include a rewritten head that adds no packed element, because removing an element
+        // rewrites the head of its collection.
         makesRoom =
             isNothing
             || next.Container.IsTombstone
@@ -332,7 +334,7 @@ internal sealed partial class Replica(
     /// <param name="Slot">The slot of the key.</param>
     /// <param name="Hash">The hash of the key.</param>
     /// <param name="ReplacesUnknown">True if the replaced record's contribution to the tree is unknown.</param>
-    /// <param name="SweepableAt">The floor that makes a part of the record superfluous; null if none does.</param>
+    /// <param name="SweepableAt">The lowest floor at which something in the record can be swept; null if there is none.</param>
     /// <param name="Restores">True if the key was unknown here, and is known once the write has succeeded.</param>
     internal readonly record struct WriteTrace(Slot Slot, KeyHash Hash, bool ReplacesUnknown, HybridTime? SweepableAt, bool Restores)
     {

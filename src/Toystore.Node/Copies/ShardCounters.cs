@@ -6,8 +6,9 @@ using Toystore.Storage;
 namespace Toystore.Node.Copies;
 
 /// <summary>
-/// A counter in every shard of the store, which rises before floors do (docs/protocols/restarts.md, rule 6). The floors are in the first
-/// shard. If another shard's log loses writes below them, those writes would look deleted. Its counter is then lower than the first.
+/// Detects a shard of the store whose log has lost its end. Every shard has a counter, which rises before floors do
+/// (docs/protocols/restarts.md, rule 6). The floors are in the first shard. If another shard's log loses writes below the floors, those
+/// writes would look deleted. That shard's counter is then lower than the first shard's.
 /// </summary>
 /// <remarks>
 /// Stored under <c>healing/counter</c> in each of the first <see cref="StoreBarrier.WritersMax"/> slots: u8 version 1, u64 counter.

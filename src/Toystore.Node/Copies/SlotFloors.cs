@@ -8,9 +8,9 @@ using Toystore.Storage;
 namespace Toystore.Node.Copies;
 
 /// <summary>
-/// The floors of this node's slots (docs/protocols/floors.md). Up to the floor of a slot, every owner durably held each dot, or knew it to
-/// be superseded. Floors only rise, and are on the disk before they are visible: the next process must not mistake a purged write for a new
-/// one.
+/// The floors of this node's slots (docs/protocols/floors.md). A slot's <em>floor</em> is the clock reading up to which every owner durably
+/// held each write, or knew it to be superseded, so that older tombstones can be purged. Floors only rise, and are on the disk before they
+/// are visible: the next process must not mistake a purged write for a new one.
 /// </summary>
 /// <remarks>
 /// The disk stores 8 bytes for each slot. A floor that the disk has lost is unknown, not 0: what was purged under it would be absent
@@ -131,8 +131,9 @@ internal sealed class SlotFloors(IStore store, DotMint mint, TimeProvider time, 
 
     /// <summary>
     /// Removes the floors of slots that this node no longer owns and is about to drop: without its data, a floor would claim to know what
-    /// is not here. The disk comes first. Returns false if it did not store that. <paramref name="find"/>: selects the slots; called in
-    /// turn, so that a slot which this node has gained again meanwhile gets its floor after this.
+    /// is not here. They are removed from the disk first. Returns false if that write fails. <paramref name="find"/>: selects the slots;
+    /// called while no other change of floors can run, so that a slot which this node has gained again meanwhile gets its new floor after
+    /// the removal.
     /// </summary>
     public async ValueTask<bool> ForgetAsync(Func<SlotSet> find)
     {
@@ -186,7 +187,8 @@ internal sealed class SlotFloors(IStore store, DotMint mint, TimeProvider time, 
         return true;
     }
 
-    // A lower counter may be the only sign that the floors on the disk are void, so those go first.
+    // A shard's lower counter may be the only sign that the floors on the disk are invalid. So discarded floors are erased before the
+    // counters rise.
     private async ValueTask<bool> RaiseCountersAsync()
     {
         if (_hasStaleRows && !await WriteAsync(SlotSet.All(), _view))

@@ -25,7 +25,7 @@ internal sealed class SlotReader(IStore store, Replica replica, CurrentCluster c
         for (var i = 0; i < lists.Length; i++)
         {
             var leaf = leaves[i];
-            if (leaf.Slot.Index > until?.Index || until is null)
+            if (until is null || leaf.Slot.Index > until.Value.Index)
             {
                 until = EndOfRun(leaves, i, static leaf => leaf.Slot);
             }
@@ -65,7 +65,7 @@ internal sealed class SlotReader(IStore store, Replica replica, CurrentCluster c
         for (var bytes = 0L; found.Count < wanted.Count && bytes < bytesMax; )
         {
             var next = wanted[found.Count];
-            if (next.Slot.Index > until?.Index || until is null)
+            if (until is null || next.Slot.Index > until.Value.Index)
             {
                 until = EndOfRun(wanted, found.Count, static want => want.Slot);
             }
@@ -125,7 +125,8 @@ internal sealed class SlotReader(IStore store, Replica replica, CurrentCluster c
 
     private async Task<Container?> MergeAsync(HeldRecord record, Predicate<Slot> isMine)
     {
-        // Determined before the ownership is checked: if the slot changes before the merge, the merge is refused.
+        // Reads the number of the slot's last change before it checks the ownership: if the slot changes before the merge, the merge is
+        // refused.
         var slot = Slot.Of(record.Key);
         var since = cluster.Now.Topology.SinceOf(slot);
         if (!isMine(slot))

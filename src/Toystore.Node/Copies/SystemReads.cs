@@ -5,7 +5,7 @@ namespace Toystore.Node.Copies;
 /// <summary>Reads system records when a node starts.</summary>
 internal static class SystemReads
 {
-    private const int ReadsOfOne = 3;
+    private const int AttemptsMax = 3;
     private static readonly TimeSpan BetweenReads = TimeSpan.FromSeconds(1);
 
     /// <summary>Reads a record, with some retries if the disk does not return it. Returns unreadable as well if the node stops.</summary>
@@ -25,7 +25,7 @@ internal static class SystemReads
     public static async Task<StoreRead> ReadOrThrowAsync(IStore store, StoreKey key, TimeProvider time, CancellationToken cancellationToken)
     {
         var read = await store.GetAsync(key, cancellationToken);
-        for (var again = 1; read.Status == StoreReadStatus.Unreadable && again < ReadsOfOne; again++)
+        for (var attempts = 1; read.Status == StoreReadStatus.Unreadable && attempts < AttemptsMax; attempts++)
         {
             await Task.Delay(BetweenReads, time, cancellationToken);
             read = await store.GetAsync(key, cancellationToken);

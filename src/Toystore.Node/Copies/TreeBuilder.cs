@@ -9,9 +9,9 @@ using Toystore.Storage;
 namespace Toystore.Node.Copies;
 
 /// <summary>
-/// Scans the slots whose trees need it (<see cref="SlotTrees"/>): all of them after a start, while the node already serves requests; later
-/// those that have outgrown their size or are in doubt. Slots are scanned in lots, which are larger if the slots hold little. Each lot is
-/// read from one snapshot, which is released before it could hold up compaction.
+/// Builds the hash trees that anti-entropy compares (<see cref="SlotTrees"/>), by scanning slots: all of them after a start, while the node
+/// already serves requests; later those whose tree is outgrown or suspect. Slots are scanned in batches called <em>lots</em>, which are
+/// larger if the slots hold little. Each lot is read from one snapshot, which is released before it could hold up compaction.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -19,7 +19,7 @@ namespace Toystore.Node.Copies;
 /// builder               [scan 0-255]                          [scan 256-511]
 /// </code>
 /// Records are counted where the store shows them, on its own thread, without copying them. A slot that cannot be read (a damaged block)
-/// is left alone for a while; the others of its lot are scanned again without it.
+/// is skipped for a while; the others of its lot are scanned again without it.
 /// </remarks>
 internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider time, ILogger logger) : BackgroundLoop
 {
@@ -29,19 +29,19 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
     private const int PageRecords = 16 << 10;
     private const int PageBytes = 4 << 20;
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan AfterFirstFailure = TimeSpan.FromSeconds(15); // it may pass, and other owners may wait for the slot
+    private static readonly TimeSpan AfterFirstFailure = TimeSpan.FromSeconds(15); // the fault may pass, and others may need the slot
     private static readonly TimeSpan AfterFailure = TimeSpan.FromMinutes(1);
 
     private readonly TaskCompletionSource _built = new();
     private readonly Dictionary<Slot, long> _notBefore = []; // the next attempt for each slot that could not be read
-    private readonly ConcurrentQueue<Slot> _mended = []; // unreadable slots in which a record was given back since
-    private readonly HashSet<Slot> _alone = []; // slots to be scanned one by one: a lot with one of them could not be read
+    private readonly ConcurrentQueue<Slot> _repairedSlots = []; // unreadable slots in which a record was restored since
+    private readonly HashSet<Slot> _scanSingly = []; // slots to be scanned one by one: a lot with one of them could not be read
 
     // The lots (batches of slots) whose scans the next visit to the store finishes or abandons.
     private List<Lot> _ended = [];
     private int _slotsAtOnce = SlotsAtOnceMin; // more if there are few keys: each visit holds up all writers for a moment
     private int _from;
-    private int _soundAlone; // slots that were scanned one by one since the last failure
+    private int _scannedSingly; // slots that were scanned one by one since the last failure
     private long _keys;
     private long _nextTry; // the next attempt for any slot that could not be read
 
@@ -52,7 +52,7 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
     public Task Built => _built.Task;
 
     /// <summary>Notes that a record of a slot was repaired, so that the slot may be readable again.</summary>
-    public void TryAgain(Slot slot) => _mended.Enqueue(slot);
+    public void TryAgain(Slot slot) => _repairedSlots.Enqueue(slot);
 
     /// <inheritdoc/>
     protected override async Task WorkAsync()
@@ -62,10 +62,12 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
         while (true)
         {
             var calls = store.Trees.Calls;
-            var lot = _ended.Exists(of => of.IsAbandoned) ? new Lot([]) : NextLot(); // an abandoned lot wants scans only after its end
+
+            // The slots of an abandoned lot ask for a new scan only once a visit has ended that lot, so that visit gets an empty lot.
+            var lot = _ended.Exists(of => of.IsAbandoned) ? new Lot([]) : NextLot();
             if (lot.Slots.Count > 0 || _ended.Exists(of => of.Slots.Count > 0))
             {
-                await TurnAsync(lot);
+                await ScanLotAsync(lot);
                 continue;
             }
 
@@ -78,13 +80,13 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
             do
             {
                 await Task.Delay(BetweenLooks, time, Stopping);
-            } while (store.Trees.Calls == calls && time.GetTimestamp() < _nextTry && _mended.IsEmpty);
+            } while (store.Trees.Calls == calls && time.GetTimestamp() < _nextTry && _repairedSlots.IsEmpty);
         }
     }
 
     private Lot NextLot()
     {
-        while (_mended.TryDequeue(out var slot))
+        while (_repairedSlots.TryDequeue(out var slot))
         {
             _notBefore.Remove(slot);
         }
@@ -117,7 +119,7 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
                 continue;
             }
 
-            if (_alone.Count == 0 || !_alone.Contains(slot))
+            if (_scanSingly.Count == 0 || !_scanSingly.Contains(slot))
             {
                 lot.Add(slot);
             }
@@ -130,7 +132,7 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
         return lot;
     }
 
-    private async Task TurnAsync(Lot lot)
+    private async Task ScanLotAsync(Lot lot)
     {
         var ended = _ended;
         var visited = new SlotSet();
@@ -164,14 +166,14 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
                     await ScanAsync(snapshot, run, lot);
                 }
 
-                NoteSound(lot.Slots);
+                NoteReadable(lot.Slots);
                 lot.Slots.ForEach(slot => _notBefore.Remove(slot));
-                Adapt(lot.Slots.Count, _keys - before);
+                AdaptLotSize(lot.Slots.Count, _keys - before);
             }
             catch (StoreException problem)
             {
                 lot.IsAbandoned = true;
-                LeaveAlone(lot.Slots, problem);
+                IsolateFailure(lot.Slots, problem);
             }
         }
 
@@ -186,7 +188,7 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
         }
     }
 
-    private void Adapt(int slots, long keys)
+    private void AdaptLotSize(int slots, long keys)
     {
         if (slots > 0)
         {
@@ -202,18 +204,19 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
     }
 
     // A brief disk failure fails every lot. So go back to whole lots after a lot's worth of slots have been read one by one.
-    private void NoteSound(List<Slot> lot)
+    private void NoteReadable(List<Slot> lot)
     {
-        if (lot is [var only] && _alone.Remove(only) && ++_soundAlone == SlotsAtOnceMin)
+        if (lot is [var only] && _scanSingly.Remove(only) && ++_scannedSingly == SlotsAtOnceMin)
         {
-            _alone.RemoveWhere(slot => !_notBefore.ContainsKey(slot));
+            _scanSingly.RemoveWhere(slot => !_notBefore.ContainsKey(slot));
         }
     }
 
-    // One unreadable slot must not hold up its neighbours.
-    private void LeaveAlone(List<Slot> lot, StoreException problem)
+    // Narrows a failure down, so that one unreadable slot does not hold up its neighbours: first to a small lot, then to single slots. A
+    // slot that fails on its own is retried after a pause.
+    private void IsolateFailure(List<Slot> lot, StoreException problem)
     {
-        _soundAlone = 0;
+        _scannedSingly = 0;
         if (lot.Count > SlotsAtOnceMin)
         {
             _slotsAtOnce = SlotsAtOnceMin;
@@ -223,7 +226,7 @@ internal sealed class TreeBuilder(IStore store, UntidySlots untidy, TimeProvider
 
         if (lot.Count > 1)
         {
-            _alone.UnionWith(lot);
+            _scanSingly.UnionWith(lot);
             return;
         }
 

@@ -9,15 +9,16 @@ namespace Toystore.Node.Copies;
 
 /// <summary>
 /// Tracks where records have data that a higher floor will make obsolete: tombstones, values with an expiry, writes that lost, context
-/// entries that name no version. A sweep reads these places only. Each part of a slot (a 64th, a range of the store) has the lowest floor
-/// that lets anything in it be swept: half a KiB for a slot that has such records, 9 MiB at most. Records that go soon,
-/// such as new tombstones, are remembered by their keys while there is room, so that their sweep needs no scan.
+/// entries that name no version. A <em>floor</em> is the clock reading up to which every owner has all writes of a slot. A sweep reads only
+/// the tracked places, not the whole store. Each slot is divided by key hash into 64 <em>parts</em>, and each part remembers the lowest
+/// floor at which anything in it can be swept. That takes half a KiB for a slot with such records, and 9 MiB at most. Records that will be
+/// swept soon, such as new tombstones, are remembered by their keys while there is room, so that their sweep needs no scan.
 /// </summary>
 /// <remarks>
-/// A floor is a clock reading that the clocks of all members have passed, so it also decides which values have expired: a value is swept
-/// when the floor passes its expiry, and all owners agree on that. Nothing is taken back when a record is written again: the next sweep of
-/// its part finds nothing to do. Rejected: a count or one floor for each slot (with a key that expires in each slot, all keys with an
-/// expiry would be read whenever the floors rise), and a list of all keys (no bound).
+/// The clocks of all members have passed a floor, so it also decides which values have expired: a value is swept when the floor passes its
+/// expiry, and all owners agree on that. A note stays when its record is written again: the next sweep of its part finds nothing to do.
+/// Rejected: a count or one floor for each slot (with a key that expires in each slot, all keys with an expiry would be read whenever the
+/// floors rise), and a list of all keys (no bound).
 /// </remarks>
 /// <param name="lastWriteWins">Returns true if the last write wins under a key.</param>
 /// <param name="keyBytesMax">The memory for the keys that are remembered.</param>
@@ -44,7 +45,7 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins, long keyBytesMa
     public static ulong PartOf(KeyHash key) => 1UL << key.Leaf(PartBits);
 
     /// <summary>
-    /// Returns the lowest floor under which a part of a scanned record may be swept; null if there is none. Most records are judged without
+    /// Returns the lowest floor at which anything in a scanned record may be swept; null if there is none. Most records are judged without
     /// being decoded.
     /// </summary>
     public HybridTime? SweepableAt(in StorePlace place, ReadOnlySpan<byte> key, ReadOnlySpan<byte> bytes, in RecordGlance glance)
@@ -58,26 +59,26 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins, long keyBytesMa
         return RecordFormat.TryDecodeWithoutValues(whole, bytes, out var container, out _) ? SweepableAt(whole.Key, container) : null;
     }
 
-    /// <summary>Returns the lowest floor under which a part of a record may be swept; null if there is none.</summary>
+    /// <summary>Returns the lowest floor at which anything in a record may be swept; null if there is none.</summary>
     /// <param name="key">The key of the record.</param>
     /// <param name="container">The content of the record on the disk.</param>
     public HybridTime? SweepableAt(Key key, Container container)
     {
-        var listed = container.Context.Floor;
+        var latestInContext = container.Context.Floor;
         var isStale = container.Siblings.IsEmpty || (!container.Packed.IsEmpty && !container.Has(ValueKind.Collection));
         foreach (var entry in container.Context.Entries)
         {
-            if (entry.Time > listed)
+            if (entry.Time > latestInContext)
             {
-                listed = entry.Time;
+                latestInContext = entry.Time;
             }
 
-            isStale |= !Names(container, entry.Actor);
+            isStale |= !HasVersionBy(container, entry.Actor);
         }
 
         if (isStale)
         {
-            return listed;
+            return latestInContext;
         }
 
         if (container.Siblings.Length == 1 && container.Siblings[0] is { Kind: not ValueKind.Tombstone, ExpiresAt: null })
@@ -85,11 +86,11 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins, long keyBytesMa
             return null;
         }
 
-        var known = container.Under(listed);
+        var known = container.Under(latestInContext);
         var wins = container.Siblings.Length > 1 && lastWriteWins(key);
-        if (IsSweptAt(listed))
+        if (IsSweptAt(latestInContext))
         {
-            return listed;
+            return latestInContext;
         }
 
         HybridTime? lowest = null;
@@ -101,7 +102,8 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins, long keyBytesMa
             }
 
             var end = HybridTime.At(expiry);
-            if (end > listed && !(end > lowest) && IsSweptAt(end))
+            var isLowestSoFar = lowest is null || end <= lowest.Value;
+            if (end > latestInContext && isLowestSoFar && IsSweptAt(end))
             {
                 lowest = end;
             }
@@ -112,7 +114,7 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins, long keyBytesMa
         bool IsSweptAt(HybridTime floor) => known.Swept(floor.Physical, wins).Siblings.Length < container.Siblings.Length;
     }
 
-    /// <summary>Returns the lowest floor under which a part of a plain container with a version may be swept; null for none.</summary>
+    /// <summary>Returns the lowest floor at which anything in a plain container with a version may be swept; null for none.</summary>
     public static HybridTime? SweepableAt(in PlainContainer container)
     {
         var view = container.View;
@@ -134,10 +136,7 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins, long keyBytesMa
     /// record do not count, so a busy key is not remembered again and again.
     /// </summary>
     public static bool BeginsShortLife(in TreeChange change, HybridTime written) =>
-        change.Tombstones > 0
-        || (
-            change.Keys > 0 && change.Shows != default && change.Shows.Milliseconds <= written.Physical.Milliseconds + ShortLifeMilliseconds
-        );
+        change.Tombstones > 0 || (change.Keys > 0 && ExpiresSoon(change.Shows, written));
 
     /// <summary>Notes that a record may be swept once the floor has reached <paramref name="at"/>: by its key, if there is room.</summary>
     public void NoteKey(Slot slot, Key key, HybridTime at)
@@ -154,7 +153,9 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins, long keyBytesMa
         Note(slot, StoreOrder.HashOf(key), at);
     }
 
-    /// <summary>Notes that a part of a record may be swept once the floor has reached <paramref name="at"/>.</summary>
+    /// <summary>
+    /// Notes, for the part of the slot that contains a key, that something may be swept once the floor has reached <paramref name="at"/>.
+    /// </summary>
     public void Note(Slot slot, KeyHash key, HybridTime at) => NotePart(slot, key.Leaf(PartBits), at);
 
     /// <summary>Notes that something in these parts, a bit each, may be swept once the floor has reached <paramref name="at"/>.</summary>
@@ -237,7 +238,10 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins, long keyBytesMa
         }
     }
 
-    /// <summary>Forgets the notes of a slot whose records have been dropped. No floor will rise here that would take them.</summary>
+    /// <summary>
+    /// Forgets the notes of a slot whose records have been dropped. The slot's floor will not rise here again, so no sweep would remove
+    /// them.
+    /// </summary>
     public void Forget(Slot slot)
     {
         lock (_lock)
@@ -246,6 +250,9 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins, long keyBytesMa
             _ = Take(slot, new HybridTime(Tidy));
         }
     }
+
+    private static bool ExpiresSoon(UnixTime visibleUntil, HybridTime written) =>
+        visibleUntil != default && visibleUntil.Milliseconds <= written.Physical.Milliseconds + ShortLifeMilliseconds;
 
     private IEnumerable<Key> DueAmong(List<KeyChunk> chunks, Slot slot, HybridTime floor)
     {
@@ -310,7 +317,7 @@ internal sealed class UntidySlots(Func<Key, bool> lastWriteWins, long keyBytesMa
     }
 
     // True if a version has this actor. Sweeping its context entry would save nothing, since the version would then store the actor.
-    private static bool Names(Container container, ActorId actor)
+    private static bool HasVersionBy(Container container, ActorId actor)
     {
         foreach (var sibling in container.Siblings)
         {

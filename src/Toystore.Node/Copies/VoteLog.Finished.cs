@@ -6,7 +6,7 @@ namespace Toystore.Node.Copies;
 /// <content>Spares a new leader the recovery of a proposal that has finished, for which it may need many other slots.</content>
 internal sealed partial class VoteLog
 {
-    /// <summary>Returns a vote that another owner has shown, as a dropped one if this node knows that its proposal has finished.</summary>
+    /// <summary>Returns another owner's vote unchanged, or marked as dropped if this node knows that its proposal has finished.</summary>
     public SlotVote DropIfFinished(Slot slot, SlotVote vote)
     {
         lock (_lock)

@@ -66,8 +66,8 @@ internal sealed partial class VoteLog
     }
 
     /// <summary>
-    /// Returns the slots whose vote has been open for longer than <paramref name="age"/>, and returns them again after that time. The
-    /// votes of slots that this node no longer owns are forgotten instead.
+    /// Returns the slots whose vote has been open for longer than <paramref name="age"/>, and restarts their age, so that they are returned
+    /// again if they stay open. The votes of slots that this node no longer owns are forgotten instead.
     /// </summary>
     public List<Slot> TakeOld(TimeSpan age)
     {
@@ -86,7 +86,7 @@ internal sealed partial class VoteLog
                     }
 
                     EntryOf(slot).Acceptor.Forget(EntryOf(slot).Dropped);
-                    Keep(EntryOf(slot), null);
+                    SetRecord(EntryOf(slot), null);
                 }
             }
         }

@@ -17,9 +17,9 @@ namespace Toystore.Node.Copies;
 /// round costs one write however many slots it has. A record is deleted when all its votes are dropped. Safe to call from any thread.
 /// </summary>
 /// <remarks>
-/// A promise binds from the moment it is made, and is answered once it is on the disk. A vote is cast once it is on the disk, if its ballot
-/// still stands then. So a record may have votes that were never cast, or were dropped long ago. The next process treats them as open,
-/// which is no different from a proposal that arrives late.
+/// A promise binds from the moment it is made, and is answered once it is on the disk. A vote is cast once it is on the disk, unless its
+/// ballot is outdated then. So a record may have votes that were never cast, or were dropped long ago. The next process treats them as
+/// open, which is no different from a proposal that arrives late.
 /// </remarks>
 internal sealed partial class VoteLog(
     IStore store,
@@ -64,7 +64,7 @@ internal sealed partial class VoteLog(
         }
     }
 
-    /// <summary>Returns a number for new ballots. From now on an owner that is being refilled hears of it (rule 10).</summary>
+    /// <summary>Returns a number for new ballots. It counts as <see cref="Highest"/> at once, so a refilling owner fences it off.</summary>
     public ulong NextNumber()
     {
         lock (_lock)
@@ -213,7 +213,7 @@ internal sealed partial class VoteLog(
         promised.ForEach(index => _entries![request.Each[index].Slot.Index]!.HasStoredPromise = true);
     }
 
-    /// <summary>Votes for the proposals of the unanswered questions that may use the reserve, or may not. Fills in their answers.</summary>
+    /// <summary>Votes on the unanswered questions whose use of the disk reserve matches the argument, and fills in their answers.</summary>
     [AsyncMethodBuilder(typeof(PooledBuilder))]
     public async ValueTask VoteAsync(PeerRequest.Votes request, bool usesReserve, SlotAnswer?[] answers)
     {
@@ -338,7 +338,8 @@ internal sealed partial class VoteLog(
     }
 
     /// <summary>
-    /// Returns the slots with a vote on the disk that a floor up to this mark could pass. They count as undelivered copies (rule 9).
+    /// Returns the slots with a vote on the disk that a floor up to this mark could pass. They count as undelivered copies (atomic.md, rule
+    /// 9).
     /// </summary>
     public SlotSet SlotsBelow(HybridTime mark)
     {
@@ -367,8 +368,8 @@ internal sealed partial class VoteLog(
         : question.Vote.Lowest <= marks.Mark ? SlotAnswer.Of(VoteVerdict.TooLow)
         : null;
 
-    // A vote that is on the disk and is not cast may be found by the next process, so this is no refusal. A recovery concludes
-    // nothing from a refusal, though, and has to learn that it has met a rival. Otherwise its jobs would fall back.
+    // Casts a stored vote. If its ballot is outdated, the answer is Unsure, not a refusal: the next process may still find the vote. But a
+    // recovery gets Outvoted. It infers nothing from a refusal, and must learn of its rival, or its jobs would fall back.
     private VoteVerdict Cast(PeerRequest.Votes request, int index, Record record)
     {
         var slot = request.Each[index].Slot;
@@ -381,7 +382,7 @@ internal sealed partial class VoteLog(
 
         entry.Leader = request.Leader;
         _highest = Math.Max(_highest, vote.Ballot.Number);
-        Keep(entry, record);
+        SetRecord(entry, record);
         return VoteVerdict.Yes;
     }
 
@@ -389,7 +390,7 @@ internal sealed partial class VoteLog(
     {
         var entry = EntryOf(slot);
         entry.Acceptor.Finish(ballot, number);
-        Keep(entry, entry.Record);
+        SetRecord(entry, entry.Record);
     }
 
     private void Adopt(Slot slot, SlotVote vote, Record? record)
@@ -398,11 +399,11 @@ internal sealed partial class VoteLog(
         var before = entry.Acceptor.Vote;
         entry.Acceptor.Adopt(vote);
         _highest = Math.Max(_highest, vote.Ballot.Number);
-        Keep(entry, entry.Acceptor.Vote == before ? entry.Record : record);
+        SetRecord(entry, entry.Acceptor.Vote == before ? entry.Record : record);
     }
 
     // Keeps a record from being deleted while the entry's vote in it is open.
-    private static void Keep(Entry entry, Record? record)
+    private static void SetRecord(Entry entry, Record? record)
     {
         entry.Record?.Users -= 1;
         entry.Record = entry.Acceptor.Vote.Open is null ? null : record;

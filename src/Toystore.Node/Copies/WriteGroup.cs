@@ -12,10 +12,11 @@ using Turn = Toystore.Node.Copies.KeyTurns<Toystore.Node.Copies.HeldContainer>.T
 namespace Toystore.Node.Copies;
 
 /// <summary>
-/// Writes that replace the value of a plain copy (<see cref="PlainContainer"/>) and are handed to the store together, by the
-/// <see cref="CopyRules"/> of a single change. Only writes that need not wait can join. Nothing may be awaited between the first one
-/// and <see cref="WriteAsync"/>: until then the group holds the turns of its copies, and no mark rises. Not thread-safe. Can be used
-/// again once a write has ended, and nobody needs the bytes that <see cref="TryChanged"/> has returned.
+/// A batch of writes that are handed to the store together, without allocating containers. Each replaces the value of a plain copy (one
+/// with at most one version, <see cref="PlainContainer"/>), by the <see cref="CopyRules"/> of a single change. Only writes that need not
+/// wait can join. Nothing may be awaited between the first one and <see cref="WriteAsync"/>: until then the group holds the turns (per-key
+/// locks) of its copies, and no mark rises. Not thread-safe. Can be used again once a write has ended, and nobody needs the bytes that
+/// <see cref="TryChanged"/> has returned.
 /// </summary>
 internal sealed class WriteGroup(
     Replica replica,
@@ -32,7 +33,7 @@ internal sealed class WriteGroup(
 
     private const int RecordsBytesMax = 64 * 1024;
 
-    private readonly bool _reuses = store.CopiesBatches;
+    private readonly bool _reusesMemory = store.CopiesBatches;
     private readonly List<Member> _members = [];
     private readonly List<Part> _parts = [];
     private readonly Stack<StoreBatch> _spareBatches = [];
@@ -160,7 +161,7 @@ internal sealed class WriteGroup(
         {
             using (GatheredWrites.Pause()) // these are gathered already
             {
-                Follow(ref part, replica.Write(part.Batch, durability));
+                TrackOutcome(ref part, replica.Write(part.Batch, durability));
             }
 
             areOver &= part.IsOver;
@@ -211,7 +212,7 @@ internal sealed class WriteGroup(
     /// <summary>Resets the group, once all outcomes are known.</summary>
     public void Clear()
     {
-        if (_reuses)
+        if (_reusesMemory)
         {
             KeepMemory();
         }
@@ -262,6 +263,7 @@ internal sealed class WriteGroup(
 
         if (!turns.TryEnter(place, out _turn, out _latest))
         {
+            // The turn is taken. The write can still join if this group holds the turn, for an earlier write of the same key.
             _earlier = _turn?.InGroup ?? _members.Count;
             return _earlier < _members.Count && _members[_earlier].Turn == _turn;
         }
@@ -386,7 +388,7 @@ internal sealed class WriteGroup(
         return _parts.Count - 1;
     }
 
-    private void Follow(ref Part part, ValueTask<StoreWrite> storing)
+    private void TrackOutcome(ref Part part, ValueTask<StoreWrite> storing)
     {
         part.IsOver = IsOver(storing, out part.Outcome);
         _storing.Add(part.IsOver ? default : storing);
@@ -467,6 +469,7 @@ internal sealed class WriteGroup(
         Refused,
     }
 
+    // One write of the group.
     private struct Member(Turn turn, ReadOnlyMemory<byte> record, Dot newest, int part)
     {
         public readonly Turn Turn = turn;
@@ -476,11 +479,12 @@ internal sealed class WriteGroup(
         public Replica.WriteTrace Trace;
         public long Number;
         public int ReplacedBy; // the number of the next write of the key in this group; 0 for none
-        public bool FollowsWrite; // that was under way when this one joined
+        public bool FollowsWrite; // a write of the key from outside this group was under way when this one joined
         public State State;
         public StoreWrite Outcome;
     }
 
+    // The batch for one part of the store (IStore.PartOf), and its outcome.
     private struct Part(int number, StoreBatch batch)
     {
         public readonly int Number = number;

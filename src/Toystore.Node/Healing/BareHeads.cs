@@ -6,8 +6,8 @@ using Toystore.Storage;
 namespace Toystore.Node.Healing;
 
 /// <summary>
-/// Finds the heads of collections without elements among records that come slot by slot. A stand-in stores records one by one, so a write
-/// that broke off there may have left such a head. A slot with very many collections is passed over.
+/// Finds collections that have a head (the record under their own key) but no elements, among records that come slot by slot. A stand-in
+/// stores records one by one, so a write that broke off there may have left such a head. A slot with very many collections is skipped.
 /// </summary>
 /// <param name="found">Told of the key of each such head, once its slot has ended.</param>
 internal sealed class BareHeads(Action<Key> found)

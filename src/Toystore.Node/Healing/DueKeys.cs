@@ -39,7 +39,8 @@ internal sealed class DueKeys(SlotFloors floors, UntidySlots untidy)
         Found.Add(new DueKey(whole.Key, seen, sweepableAt));
     }
 
-    // Each part of a busy slot has young tombstones. If they noted their part, it would be scanned at every sweep.
+    // A record that waits for no expiry is noted by its key. Every part of a busy slot has recent tombstones, so noting their parts would
+    // have the whole slot scanned at every sweep.
     private void NoteAgain(in StorePlace place, ReadOnlySpan<byte> key, KeyHash hash, HybridTime at, bool awaitsExpiry)
     {
         if (awaitsExpiry)

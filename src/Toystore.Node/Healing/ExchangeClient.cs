@@ -12,7 +12,9 @@ using Toystore.Storage;
 namespace Toystore.Node.Healing;
 
 /// <summary>
-/// Asks other members the questions that <see cref="RepairService"/> answers, and carries out the exchanges that this node begins.
+/// Asks other members the questions that <see cref="RepairService"/> answers, and carries out the <em>exchanges</em> that this node begins:
+/// anti-entropy sessions, in which two owners compare slots and repair the differences. A slot is <em>settled</em> once it has been
+/// compared and repaired to the end.
 /// </summary>
 /// <remarks>
 /// An <see cref="Exchange"/> has one page in flight, so a long link would limit it to 64 records a round trip. There the differing slots
@@ -39,7 +41,9 @@ internal sealed class ExchangeClient(
     private static readonly ExchangeLimits Limits = new();
     private static readonly ExchangeLimits RowsOnly = new(SlotsMax: 0);
     private static readonly ExchangeLimits RefillLimits = new(ContainerBytes: 16 << 20);
-    private static readonly ExchangeLimits RefillLimitsAlone = new(ContainerBytes: 256 << 20, MessageBytes: 1 << 20, MessageItems: 512); // where no client waits behind such a message
+
+    // Larger messages, for when no client would wait behind them.
+    private static readonly ExchangeLimits RefillLimitsAlone = new(ContainerBytes: 256 << 20, MessageBytes: 1 << 20, MessageItems: 512);
 
     /// <summary>
     /// The number of exchanges at a time with one owner for slots that this node does not know: while one merges, others fetch.
@@ -95,16 +99,14 @@ internal sealed class ExchangeClient(
         taken.IntersectWith(slots);
         taken = rounds.Unchanged(taken, mine, begun.Terms);
         var settled = (await ExchangeAsync(other, begun.Number, taken, ExchangeManner.Gives, cancellationToken)).Settled;
-        return
-            settled.Count > 0
-            && await AskAsync(
-                other,
-                new RoundsRequest.End(begun.Number, new OwnerRow(ProcessSet.None, settled, new SlotReadings()), new SlotSet()),
-                cancellationToken
-            )
-                is RoundsAnswer.Ended ended
-            ? rounds.Unchanged(ended.Row.Slots, mine, begun.Terms)
-            : new SlotSet();
+        if (settled.Count == 0)
+        {
+            return new SlotSet();
+        }
+
+        var end = new RoundsRequest.End(begun.Number, new OwnerRow(ProcessSet.None, settled, new SlotReadings()), new SlotSet());
+        var answer = await AskAsync(other, end, cancellationToken);
+        return answer is RoundsAnswer.Ended ended ? rounds.Unchanged(ended.Row.Slots, mine, begun.Terms) : new SlotSet();
     }
 
     /// <summary>
@@ -212,7 +214,8 @@ internal sealed class ExchangeClient(
         var reply = await links.CallAsync(to, cluster().Epoch, call, deadline, cancellationToken);
         Count(to, -1);
 
-        // A link without room for all conversations would refuse the same ones in every exchange, and their slots would never be repaired.
+        // Retries a step that a long link refused as overloaded. A link without capacity for all conversations would otherwise refuse the
+        // same ones in every exchange, and their slots would never be repaired.
         if (reply is PeerReply.Overloaded && request is RoundsRequest.Step && IsFar(to) && retries < RetriesMax)
         {
             pace.Slow();
@@ -229,7 +232,7 @@ internal sealed class ExchangeClient(
         var took = time.GetElapsedTime(sentAt);
         _roundTrips.AddOrUpdate(to, took, (_, shortest) => took < shortest ? took : shortest);
 
-        // Requests of clients may be waiting for a greeting.
+        // A greeting is not paced, because requests of clients may be waiting for it.
         if (request is not RoundsRequest.Hello)
         {
             await pace.SpendAsync(buffer.WrittenCount + message.Length, cancellationToken);

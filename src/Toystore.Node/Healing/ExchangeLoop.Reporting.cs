@@ -52,14 +52,14 @@ internal sealed partial class ExchangeLoop
 
     private async Task RaiseTideAsync()
     {
-        _tideFrom = Later(timing.BetweenTides);
+        _nextTide = Jittered(timing.BetweenTides);
         if (await life.RaiseTideAsync())
         {
             await GreetAsync(_others.Where(other => health(other).State != PeerState.Refusing));
         }
     }
 
-    // A member that does not answer makes the round void, so none begins while one is away.
+    // Asks all members for their reports. One missing answer makes the survey useless, so no survey begins while a member is away.
     private async Task ReportAsync()
     {
         if (_others.Any(other => health(other).State == PeerState.Refusing))
@@ -94,7 +94,7 @@ internal sealed partial class ExchangeLoop
         }
     }
 
-    // Exchanges look after the slots that this node shares with others.
+    // Raises the floors of the slots that only this node owns. Exchanges raise those of the shared slots.
     private async Task RaiseAloneAsync()
     {
         var alone = rounds.OwnedAlone();
@@ -112,6 +112,6 @@ internal sealed partial class ExchangeLoop
     private bool IsQuietAlone()
     {
         var alone = rounds.OwnedAlone();
-        return (alone.Count == 0 ? _courses.Count > 0 : stillness.Holds(alone, _aloneSeen));
+        return (alone.Count == 0 ? _schedules.Count > 0 : stillness.Holds(alone, _aloneSeen));
     }
 }

@@ -10,10 +10,11 @@ using Toystore.Node.Runtime;
 namespace Toystore.Node.Healing;
 
 /// <summary>
-/// Keeps this node's copies like those of the other owners: hears a mark before it takes writes, asks all members for reports, and compares
-/// its slots with every other owner, one after the other, for ever. An owner that comes back is compared at once (after the hints that are
-/// on their way to it), and so are slots in which something was dropped or found damaged. Every interval is jittered, so that nodes which
-/// start together drift apart.
+/// The anti-entropy loop, which keeps this node's copies equal to those of the other owners. At the start it greets the members, since the
+/// node accepts no writes until it has heard a mark (<see cref="Marks"/>). Then it keeps asking all members for the reports that let floors
+/// rise, and runs an <em>exchange</em> (a comparison and repair of the shared slots) with each other owner in turn. An owner that comes
+/// back is compared at once (after the hints that are on their way to it), and so are slots in which something was dropped or found
+/// damaged. Every interval is jittered, so that nodes which start together drift apart.
 /// </summary>
 internal sealed partial class ExchangeLoop(
     Func<ClusterSnapshot> cluster,
@@ -35,19 +36,19 @@ internal sealed partial class ExchangeLoop(
     ILogger logger
 ) : BackgroundLoop
 {
-    private const int InVainMax = 5;
+    private const int FruitlessRefillsMax = 5;
 
-    private readonly Lock _lock = new(); // guards the fields of the courses, and their replacement
+    private readonly Lock _lock = new(); // guards the fields of the schedules, and their replacement
     private volatile NodeId[] _others = OthersIn(cluster());
-    private volatile IReadOnlyDictionary<NodeId, Course> _courses = exchanges.Others.ToDictionary(
+    private volatile IReadOnlyDictionary<NodeId, PeerSchedule> _schedules = exchanges.Others.ToDictionary(
         each => each.Other,
-        each => new Course { Shared = each.Shared }
+        each => new PeerSchedule { Shared = each.Shared }
     ); // replaced, never changed
     private readonly TaskCompletionSource _introduced = new(); // only the start of the node waits for it, and goes on at once
     private volatile bool _isLoaded;
-    private Deadline _reportFrom;
-    private Deadline _greetFrom;
-    private Deadline _tideFrom;
+    private Deadline _nextReport;
+    private Deadline _nextGreeting;
+    private Deadline _nextTide;
     private Sighting _aloneSeen; // of the slots that this node owns alone
 
     /// <summary>Completes when this process takes new writes, and knows whether its disk is an older copy of itself.</summary>
@@ -64,13 +65,13 @@ internal sealed partial class ExchangeLoop(
     {
         hints.Missed += Miss;
         replica.FoundGarbled += FoundGarbled;
-        _reportFrom = Later(timing.BetweenReports);
-        foreach (var (other, course) in _courses)
+        _nextReport = Jittered(timing.BetweenReports);
+        foreach (var (other, schedule) in _schedules)
         {
-            course.From = Later(timing.BetweenExchanges);
-            if (Check.Awaits(other) && Check.From.Timestamp < course.From.Timestamp)
+            schedule.From = Jittered(timing.BetweenExchanges);
+            if (Check.Awaits(other) && Check.From.Timestamp < schedule.From.Timestamp)
             {
-                course.From = Check.From;
+                schedule.From = Check.From;
             }
         }
 
@@ -85,29 +86,29 @@ internal sealed partial class ExchangeLoop(
         Check.Follow(cluster.Whole.Ring);
         lock (_lock)
         {
-            var courses = new Dictionary<NodeId, Course>();
+            var schedules = new Dictionary<NodeId, PeerSchedule>();
             foreach (var (other, shared) in exchanges.Others)
             {
-                if (!_courses.TryGetValue(other, out var course))
+                if (!_schedules.TryGetValue(other, out var schedule))
                 {
-                    course = new Course { Shared = shared, From = Later(timing.Soon) };
+                    schedule = new PeerSchedule { Shared = shared, From = Jittered(timing.Soon) };
                 }
-                else if (course.Shared != shared)
+                else if (schedule.Shared != shared)
                 {
-                    course.Shared = shared;
-                    course.Seen = default;
-                    course.InVain = 0;
-                    course.WasInVain = false;
+                    schedule.Shared = shared;
+                    schedule.Seen = default;
+                    schedule.FruitlessRefills = 0;
+                    schedule.HasGivenUpRefill = false;
                     if (known.WantedFrom(other, shared).Count > 0)
                     {
-                        course.From = Deadline.After(TimeSpan.Zero, time);
+                        schedule.From = Deadline.After(TimeSpan.Zero, time);
                     }
                 }
 
-                courses.Add(other, course);
+                schedules.Add(other, schedule);
             }
 
-            _courses = courses;
+            _schedules = schedules;
             _others = OthersIn(cluster);
         }
 
@@ -117,9 +118,9 @@ internal sealed partial class ExchangeLoop(
     /// <summary>Compares with all other owners soon, so that they learn of the floors that have risen here.</summary>
     public void Spread()
     {
-        foreach (var other in _courses.Keys)
+        foreach (var other in _schedules.Keys)
         {
-            Soon(other);
+            ScheduleSoon(other);
         }
     }
 
@@ -134,33 +135,33 @@ internal sealed partial class ExchangeLoop(
     private static NodeId[] OthersIn(ClusterSnapshot cluster) =>
         [.. cluster.Topology.Members.ToArray().Select(member => member.Id).Where(id => id != cluster.Self)];
 
-    private void Miss(NodeId owner, Slot slot) => Soon(owner);
+    private void Miss(NodeId owner, Slot slot) => ScheduleSoon(owner);
 
     private void FoundGarbled(Key key)
     {
         foreach (var owner in cluster().Ring.AllOwners(Slot.Of(key)))
         {
-            Soon(owner);
+            ScheduleSoon(owner);
         }
     }
 
-    private void Soon(NodeId other)
+    private void ScheduleSoon(NodeId other)
     {
         lock (_lock)
         {
-            if (_courses.TryGetValue(other, out var course))
+            if (_schedules.TryGetValue(other, out var schedule))
             {
-                course.IsWanted = true;
-                if (course.From.Remaining(time) > timing.Soon)
+                schedule.IsWanted = true;
+                if (schedule.From.Remaining(time) > timing.Soon)
                 {
-                    course.From = Later(timing.Soon);
+                    schedule.From = Jittered(timing.Soon);
                 }
             }
         }
     }
 
     // A time between half of the span and all of it from now.
-    private Deadline Later(TimeSpan span) => Deadline.After(span * (0.5 + (random.Below(1024) / 2048.0)), time);
+    private Deadline Jittered(TimeSpan span) => Deadline.After(span * (0.5 + (random.Below(1024) / 2048.0)), time);
 
     /// <inheritdoc/>
     protected override async Task WorkAsync()
@@ -179,32 +180,32 @@ internal sealed partial class ExchangeLoop(
             {
                 await BeginAsync();
             }
-            else if (await TurnAsync())
+            else if (await RunDueWorkAsync())
             {
                 continue;
             }
 
-            using var timer = time.CreateTimer(static wake => ((Signal)wake!).Set(), Wakeup, Rest(), Timeout.InfiniteTimeSpan);
+            using var timer = time.CreateTimer(static wake => ((Signal)wake!).Set(), Wakeup, TimeToNextCheck(), Timeout.InfiniteTimeSpan);
             await Wakeup.WaitAsync();
             Stopping.ThrowIfCancellationRequested();
         }
     }
 
     // True if an exchange brought data that this node lacked: there may be more, so the loop goes on without a pause.
-    private async Task<bool> TurnAsync()
+    private async Task<bool> RunDueWorkAsync()
     {
-        if (life.HasWrittenSinceTide && _tideFrom.HasPassed(time))
+        if (life.HasWrittenSinceTide && _nextTide.HasPassed(time))
         {
             await RaiseTideAsync();
         }
 
         if (
-            _greetFrom.HasPassed(time)
+            _nextGreeting.HasPassed(time)
             && _others.Where(other => !introductions.HasAnswered(other) && health(other).State != PeerState.Refusing).ToList()
                 is { Count: > 0 } strangers
         )
         {
-            _greetFrom = Later(timing.AfterFailure);
+            _nextGreeting = Jittered(timing.AfterFailure);
             await GreetAsync(strangers);
         }
 
@@ -213,9 +214,9 @@ internal sealed partial class ExchangeLoop(
             return false;
         }
 
-        if (_reportFrom.HasPassed(time))
+        if (_nextReport.HasPassed(time))
         {
-            _reportFrom = Later(timing.BetweenReports);
+            _nextReport = Jittered(timing.BetweenReports);
             if (!IsQuiet())
             {
                 await ReportAsync();
@@ -224,36 +225,37 @@ internal sealed partial class ExchangeLoop(
 
         // Other regions wait while this one brings missing data, so that little is left to cross a long link.
         var now = cluster();
-        var courses = _courses;
-        return await ExchangeDueAsync(courses.Where(each => now.IsNear(each.Key)))
-            || await ExchangeDueAsync(courses.Where(each => !now.IsNear(each.Key)));
+        var schedules = _schedules;
+        return await ExchangeDueAsync(schedules.Where(each => now.IsNear(each.Key)))
+            || await ExchangeDueAsync(schedules.Where(each => !now.IsNear(each.Key)));
     }
 
-    private async Task<bool> ExchangeDueAsync(IEnumerable<KeyValuePair<NodeId, Course>> courses)
+    private async Task<bool> ExchangeDueAsync(IEnumerable<KeyValuePair<NodeId, PeerSchedule>> schedules)
     {
         var isFetching = false;
-        foreach (var (other, course) in courses)
+        foreach (var (other, schedule) in schedules)
         {
-            if (IsDue(other, course))
+            if (IsDue(other, schedule))
             {
-                isFetching |= await ExchangeAsync(other, course);
+                isFetching |= await ExchangeAsync(other, schedule);
             }
 
-            await ExchangeOrderedAsync(other, course);
+            await ExchangeOrderedAsync(other, schedule);
         }
 
         return isFetching;
     }
 
-    private TimeSpan Rest()
+    private TimeSpan TimeToNextCheck()
     {
         lock (_lock)
         {
-            // An owner whose time has come and that was not asked is away, or hints are on their way to it: every tick checks that.
+            // Only the quick retry of a fruitless refill shortens the wait. An owner that is overdue is away or still receiving hints, and
+            // the next tick checks it again.
             var rest = timing.Tick;
-            foreach (var course in _courses.Values.Where(course => course.InVain is > 0 and <= InVainMax))
+            foreach (var schedule in _schedules.Values.Where(schedule => schedule.IsRetryingRefill))
             {
-                var left = course.From.Remaining(time);
+                var left = schedule.From.Remaining(time);
                 if (left > TimeSpan.Zero && left < rest)
                 {
                     rest = left;
@@ -264,79 +266,80 @@ internal sealed partial class ExchangeLoop(
         }
     }
 
-    private bool IsDue(NodeId other, Course course)
+    private bool IsDue(NodeId other, PeerSchedule schedule)
     {
         var isAway = health(other).State == PeerState.Refusing;
         lock (_lock)
         {
             if (isAway)
             {
-                course.WasAway = true;
+                schedule.WasAway = true;
                 return false;
             }
 
-            if (course.WasAway)
+            if (schedule.WasAway)
             {
-                course.WasAway = false;
-                course.IsWanted = true;
-                course.From = Later(timing.Soon);
+                schedule.WasAway = false;
+                schedule.IsWanted = true;
+                schedule.From = Jittered(timing.Soon);
             }
 
-            if (course.OrderFrom.HasPassed(time) && exchanges.IsOrdered(other))
+            if (schedule.OrderFrom.HasPassed(time) && exchanges.IsOrdered(other))
             {
-                course.IsWanted = true;
-                course.From = course.OrderFrom;
+                schedule.IsWanted = true;
+                schedule.From = schedule.OrderFrom;
             }
 
             // Slots that this node does not know do not wait for their turn.
-            if (!course.From.HasPassed(time))
+            if (!schedule.From.HasPassed(time))
             {
-                return course.InVain == 0 && course.From.Remaining(time) > timing.Soon && IsWanted(other);
+                return schedule.FruitlessRefills == 0 && schedule.From.Remaining(time) > timing.Soon && WantsRefillFrom(other);
             }
 
-            if (!IsQuiet(course))
+            if (!IsQuiet(schedule))
             {
-                return !IsBehindHints(other, course);
+                return !IsBehindHints(other, schedule);
             }
 
-            course.Rested++;
-            course.From = Later(timing.BetweenExchanges);
+            schedule.SkippedTurns++;
+            schedule.From = Jittered(timing.BetweenExchanges);
             return false;
         }
     }
 
-    // True while an exchange should wait for hints or for purging. It would look key by key for what hints bring, and send that a second
-    // time; and it would bring back what this node has purged before the others. The wait is limited, since there may always be some hints.
-    private bool IsBehindHints(NodeId other, Course course)
+    // True while an exchange should wait for hints or for purging. Otherwise the exchange would search key by key for the writes that hints
+    // are delivering, and send them a second time. It would also bring back records that this node has purged before the other owners. The
+    // wait is limited, since there may always be some hints.
+    private bool IsBehindHints(NodeId other, PeerSchedule schedule)
     {
-        if (exchanges.IsOrdered(other) || IsWanted(other) || Check.Awaits(other) || !isBringing(other))
+        if (exchanges.IsOrdered(other) || WantsRefillFrom(other) || Check.Awaits(other) || !isBringing(other))
         {
             return false;
         }
 
-        course.HintsUntil ??= Deadline.After(timing.BehindHints, time);
-        return !course.HintsUntil.Value.HasPassed(time);
+        schedule.HintsUntil ??= Deadline.After(timing.BehindHints, time);
+        return !schedule.HintsUntil.Value.HasPassed(time);
     }
 
     private bool IsQuiet()
     {
         lock (_lock)
         {
-            return _courses.Values.All(IsQuiet) && IsQuietAlone();
+            return _schedules.Values.All(IsQuiet) && IsQuietAlone();
         }
     }
 
-    private bool IsQuiet(Course course) =>
-        !course.IsWanted && course.Rested < timing.QuietTurns - 1 && stillness.Holds(course.Shared, course.Seen);
+    private bool IsQuiet(PeerSchedule schedule) =>
+        !schedule.IsWanted && schedule.SkippedTurns < timing.QuietTurns - 1 && stillness.Holds(schedule.Shared, schedule.Seen);
 
     // Compares the slots that operators have ordered, one after the other.
-    private async Task ExchangeOrderedAsync(NodeId other, Course course)
+    private async Task ExchangeOrderedAsync(NodeId other, PeerSchedule schedule)
     {
-        while (!course.WasAway && course.OrderFrom.HasPassed(time) && exchanges.OrderedSlot(other) is { } slot)
+        while (!schedule.WasAway && schedule.OrderFrom.HasPassed(time) && exchanges.OrderedSlot(other) is { } slot)
         {
             if (await RunAsync(other, slot) is not { Problem: null, Unfinished.Count: 0 })
             {
-                course.OrderFrom = Later(timing.Soon);
+                schedule.OrderFrom = Jittered(timing.Soon);
             }
         }
     }
@@ -349,9 +352,10 @@ internal sealed partial class ExchangeLoop(
     }
 
     // True if the exchange brought some of the data that this node lacked.
-    private async Task<bool> ExchangeAsync(NodeId other, Course course)
+    private async Task<bool> ExchangeAsync(NodeId other, PeerSchedule schedule)
     {
-        // The other owner may be refilling from this one, and must not count an older disk for that.
+        // Greets first, to learn whether this disk is an older copy: the other owner may be refilling from it, and must not rely on such a
+        // disk.
         if (introductions.MayRevealOlderDisk(other))
         {
             await GreetAsync([other]);
@@ -359,57 +363,65 @@ internal sealed partial class ExchangeLoop(
             {
                 lock (_lock)
                 {
-                    course.From = Later(timing.Soon);
-                    course.OrderFrom = course.From;
+                    schedule.From = Jittered(timing.Soon);
+                    schedule.OrderFrom = schedule.From;
                 }
 
                 return false;
             }
         }
 
-        var now = stillness.Look(course.Shared);
+        var now = stillness.Look(schedule.Shared);
         var mayVerify = Check.From.HasPassed(time);
         lock (_lock)
         {
-            course.IsWanted = false;
-            course.Rested = 0;
-            course.HintsUntil = null;
+            schedule.IsWanted = false;
+            schedule.SkippedTurns = 0;
+            schedule.HintsUntil = null;
         }
 
         // Slots that this node does not know come first, and alone.
-        var wanted = known.LacksAny && !course.WasInVain ? known.WantedFrom(other, rounds.SharedWith(other)) : new SlotSet();
-        IReadOnlyList<ExchangeResult> results =
-            wanted.Count > 0 ? await run.RefillAsync(other, wanted, Stopping)
-            : await RunAsync(other, null) is { } one ? [one]
-            : [];
+        var wanted = known.LacksAny && !schedule.HasGivenUpRefill ? known.WantedFrom(other, rounds.SharedWith(other)) : new SlotSet();
+        var isRefill = wanted.Count > 0;
+        IReadOnlyList<ExchangeResult> results;
+        if (isRefill)
+        {
+            results = await run.RefillAsync(other, wanted, Stopping);
+        }
+        else
+        {
+            results = await RunAsync(other, null) is { } one ? [one] : [];
+        }
+
         if (mayVerify && Check.Awaits(other))
         {
-            await VerifyAsync(other, results, isRefill: wanted.Count > 0);
+            await VerifyAsync(other, results, isRefill);
         }
 
         var isWhole =
             results.Count > 0 && results.All(result => result.Problem is null && result.Unfinished.Count == 0) && !Check.Awaits(other);
-        var isNext = wanted.Count > 0 || IsWanted(other);
+        var needsRefill = isRefill || WantsRefillFrom(other);
         lock (_lock)
         {
-            // An owner that has what this node has just gained may not have heard of the change yet: that takes a moment, no more.
-            var hasBrought = wanted.Count > 0 && results.Any(result => result.Settled.Count > 0);
-            course.InVain = wanted.Count == 0 || hasBrought ? 0 : course.InVain + 1;
-            course.WasInVain = course.InVain > InVainMax;
-            if (wanted.Count > 0 || !isWhole || results[0].Repairs.Any(repair => repair.IsPhantom))
+            // A fruitless refill is retried quickly a few times: the other owner may not have heard yet that this node has gained the
+            // slots.
+            var hasBrought = isRefill && results.Any(result => result.Settled.Count > 0);
+            schedule.FruitlessRefills = !isRefill || hasBrought ? 0 : schedule.FruitlessRefills + 1;
+            schedule.HasGivenUpRefill = schedule.FruitlessRefills > FruitlessRefillsMax;
+            if (isRefill || !isWhole || results[0].Repairs.Any(repair => repair.IsPhantom))
             {
-                course.Seen = default;
+                schedule.Seen = default;
             }
-            else if (now.Sum != course.Seen.Sum)
+            else if (now.Sum != schedule.Seen.Sum)
             {
-                course.Seen = now;
+                schedule.Seen = now;
             }
 
-            course.OrderFrom = Later(results.Count == 0 && !isNext ? timing.AfterFailure : timing.Soon);
-            course.From = Later(
+            schedule.OrderFrom = Jittered(results.Count == 0 && !needsRefill ? timing.AfterFailure : timing.Soon);
+            schedule.From = Jittered(
                 hasBrought ? TimeSpan.Zero
-                : course.InVain is > 0 and <= InVainMax ? timing.Soon / (1 << (InVainMax - course.InVain + 1))
-                : isNext ? timing.Soon
+                : schedule.IsRetryingRefill ? timing.Soon / (1 << (FruitlessRefillsMax - schedule.FruitlessRefills + 1))
+                : needsRefill ? timing.Soon
                 : results.Count == 0 ? timing.AfterFailure
                 : isWhole ? timing.BetweenExchanges
                 : timing.Soon
@@ -427,13 +439,15 @@ internal sealed partial class ExchangeLoop(
             Log.Repaired(logger, other, repairs.Sum(repair => repair.KeysSent), repairs.Sum(repair => repair.KeysReceived), repairs.Count);
         }
 
-        // An owner whose disk cannot sync settles slots that never count, and must not keep the other regions waiting.
-        return wanted.Count > 0
+        // With regions, only a slot that is no longer wanted counts as progress. An owner whose disk cannot sync settles slots without ever
+        // refilling them, and must not keep the other regions waiting.
+        return isRefill
             && results.Any(result => result.Settled.Count > 0)
             && (cluster().Region is null || known.WantedFrom(other, wanted).Count < wanted.Count);
     }
 
-    // An owner whose disk stores nothing settles no slot in which it lacks a write. Its data is all that the check needs, though.
+    // Advances the check of this node's disk after a restart. An owner whose disk refuses writes cannot settle a slot in which it lacks a
+    // write. The check needs only that owner's data, so such slots are fetched one way instead.
     private async Task VerifyAsync(NodeId other, IReadOnlyList<ExchangeResult> results, bool isRefill)
     {
         var isSettled = Check.NoteSettled(other, results.Select(static result => result.Settled));
@@ -448,20 +462,22 @@ internal sealed partial class ExchangeLoop(
         }
     }
 
-    private bool IsWanted(NodeId other) => known.LacksAny && known.WantedFrom(other, rounds.SharedWith(other)).Count > 0;
+    private bool WantsRefillFrom(NodeId other) => known.LacksAny && known.WantedFrom(other, rounds.SharedWith(other)).Count > 0;
 
     /// <summary>The state of the exchanges with one owner.</summary>
-    private sealed class Course
+    private sealed class PeerSchedule
     {
-        public Deadline From;
-        public Deadline OrderFrom; // ordered comparisons are not tried again before
+        public Deadline From; // the time of the next exchange
+        public Deadline OrderFrom; // the earliest retry of a comparison that an operator has ordered
         public Deadline? HintsUntil; // the end of the wait for hints
         public bool WasAway;
-        public bool IsWanted; // for another reason than its turn
-        public int Rested; // turns in a row at which there was nothing to do
+        public bool IsWanted; // an exchange is needed, even if nothing seems to have changed
+        public int SkippedTurns; // turns in a row at which there was nothing to do
         public Sighting Seen; // the state when everything was last compared to the end
         public required SlotSet Shared; // replaced, never changed
-        public int InVain; // tries in a row that brought nothing of what this node lacks
-        public bool WasInVain; // the last tries could not bring what this node lacks
+        public int FruitlessRefills; // tries in a row that brought nothing of what this node lacks
+        public bool HasGivenUpRefill; // too many of those tries, so the next exchange is an ordinary one
+
+        public bool IsRetryingRefill => FruitlessRefills is > 0 and <= FruitlessRefillsMax;
     }
 }

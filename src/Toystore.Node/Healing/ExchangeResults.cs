@@ -7,7 +7,7 @@ namespace Toystore.Node.Healing;
 
 /// <summary>
 /// The results of the exchanges that this node began, and the comparisons that operators have ordered. An order is done once an exchange
-/// that began after it has compared everything to the end. For single slots, they include the last few that were ordered.
+/// that began after it has compared everything to the end. Results for single slots are kept only for the last few slots that were ordered.
 /// </summary>
 internal sealed class ExchangeResults
 {
@@ -15,10 +15,10 @@ internal sealed class ExchangeResults
 
     private readonly TimeProvider _time;
     private readonly Lock _lock = new(); // guards all entries
-    private readonly SortedDictionary<NodeId, Page> _pages = [];
-    private long _numbers;
+    private readonly SortedDictionary<NodeId, PeerResults> _peers = [];
+    private long _lastOrderNumber;
 
-    /// <summary>Creates the results, with a page for each other owner and the slots that this node owns together with it.</summary>
+    /// <summary>Creates the results, given each other owner and the slots that this node shares with it.</summary>
     public ExchangeResults(TimeProvider time, IEnumerable<(NodeId Other, SlotSet Shared)> others)
     {
         _time = time;
@@ -31,20 +31,20 @@ internal sealed class ExchangeResults
         lock (_lock)
         {
             var now = others.ToDictionary(each => each.Other, each => each.Shared);
-            foreach (var gone in _pages.Keys.Where(other => !now.ContainsKey(other)).ToList())
+            foreach (var gone in _peers.Keys.Where(other => !now.ContainsKey(other)).ToList())
             {
-                _pages.Remove(gone);
+                _peers.Remove(gone);
             }
 
             foreach (var (other, shared) in now)
             {
-                if (_pages.TryGetValue(other, out var page))
+                if (_peers.TryGetValue(other, out var peer))
                 {
-                    page.Shared = shared;
+                    peer.Shared = shared;
                 }
                 else
                 {
-                    _pages.Add(other, new Page(shared));
+                    _peers.Add(other, new PeerResults(shared));
                 }
             }
         }
@@ -72,7 +72,7 @@ internal sealed class ExchangeResults
         {
             lock (_lock)
             {
-                return [.. _pages.Select(page => (page.Key, page.Value.Shared))];
+                return [.. _peers.Select(peer => (peer.Key, peer.Value.Shared))];
             }
         }
     }
@@ -82,15 +82,15 @@ internal sealed class ExchangeResults
     {
         lock (_lock)
         {
-            foreach (var page in _pages.Values)
+            foreach (var peer in _peers.Values)
             {
                 if (slot is not { } one)
                 {
-                    page.All.Order(++_numbers);
+                    peer.All.Order(++_lastOrderNumber);
                 }
-                else if (page.Shared.Contains(one))
+                else if (peer.Shared.Contains(one))
                 {
-                    page.Of(one).Order(++_numbers);
+                    peer.Of(one).Order(++_lastOrderNumber);
                 }
             }
         }
@@ -101,7 +101,7 @@ internal sealed class ExchangeResults
     {
         lock (_lock)
         {
-            return _pages.TryGetValue(other, out var page) && page.All.IsOrdered;
+            return _peers.TryGetValue(other, out var peer) && peer.All.IsOrdered;
         }
     }
 
@@ -110,12 +110,12 @@ internal sealed class ExchangeResults
     {
         lock (_lock)
         {
-            if (!_pages.TryGetValue(other, out var page))
+            if (!_peers.TryGetValue(other, out var peer))
             {
                 return null;
             }
 
-            var slots = page.Slots;
+            var slots = peer.Slots;
             var at = slots.FindIndex(each => each.Entry.IsOrdered);
             return at >= 0 ? slots[at].Slot : null;
         }
@@ -126,9 +126,9 @@ internal sealed class ExchangeResults
     {
         lock (_lock)
         {
-            if (_pages.TryGetValue(other, out var page) && page.Shared.Contains(slot))
+            if (_peers.TryGetValue(other, out var peer) && peer.Shared.Contains(slot))
             {
-                var missed = page.Missed ??= new MissedWrites(_time.GetTimestamp());
+                var missed = peer.Missed ??= new MissedWrites(_time.GetTimestamp());
                 missed.Count++;
                 missed.Last = _time.GetTimestamp();
                 missed.Slots.Add(slot);
@@ -143,10 +143,10 @@ internal sealed class ExchangeResults
         {
             return
             [
-                .. from page in _pages
-                let missed = page.Value.Missed
+                .. from peer in _peers
+                let missed = peer.Value.Missed
                 where missed is not null
-                select new OwedWrites(page.Key, missed.Count, _time.GetElapsedTime(missed.First)),
+                select new OwedWrites(peer.Key, missed.Count, _time.GetElapsedTime(missed.First)),
             ];
         }
     }
@@ -156,15 +156,15 @@ internal sealed class ExchangeResults
     {
         lock (_lock)
         {
-            if (!_pages.TryGetValue(other, out var page))
+            if (!_peers.TryGetValue(other, out var peer))
             {
                 return new SlotSet();
             }
 
-            var entry = slot is { } one ? page.Of(one) : page.All;
+            var entry = slot is { } one ? peer.Of(one) : peer.All;
             entry.Underway = _time.GetTimestamp();
             entry.OrdersSeen = entry.Orders;
-            return slot is { } only ? new SlotSet([only]) : page.Shared.Copy();
+            return slot is { } only ? new SlotSet([only]) : peer.Shared.Copy();
         }
     }
 
@@ -174,23 +174,23 @@ internal sealed class ExchangeResults
         var unfinished = result is null ? 0 : result.Compared.Count - result.Settled.Count;
         lock (_lock)
         {
-            if (!_pages.TryGetValue(other, out var page))
+            if (!_peers.TryGetValue(other, out var peer))
             {
                 return; // the other node no longer owns anything together with this one
             }
 
-            var entry = slot is { } one ? page.Of(one) : page.All;
+            var entry = slot is { } one ? peer.Of(one) : peer.All;
             entry.End(_time, result, unfinished);
-            if (result is not null && page.Missed is { } missed && missed.Last < entry.Underway)
+            if (result is not null && peer.Missed is { } missed && missed.Last < entry.Underway)
             {
                 missed.Slots.ExceptWith(result.Settled);
-                missed.Slots.IntersectWith(page.Shared);
-                page.Missed = missed.Slots.Count == 0 ? null : missed;
+                missed.Slots.IntersectWith(peer.Shared);
+                peer.Missed = missed.Slots.Count == 0 ? null : missed;
             }
 
             if (slot is { } done && !entry.IsOrdered)
             {
-                page.Forget(SlotsRemembered, done);
+                peer.Forget(SlotsRemembered, done);
             }
         }
     }
@@ -212,8 +212,8 @@ internal sealed class ExchangeResults
     {
         lock (_lock)
         {
-            var page = _pages.GetValueOrDefault(other) ?? new Page(new SlotSet());
-            var entry = slot is not { } one ? page.All : page.Slots.FirstOrDefault(each => each.Slot == one).Entry ?? new Entry();
+            var peer = _peers.GetValueOrDefault(other) ?? new PeerResults(new SlotSet());
+            var entry = slot is not { } one ? peer.All : peer.Slots.FirstOrDefault(each => each.Slot == one).Entry ?? new Entry();
             return new PeerRepair(
                 other.ToString(),
                 isAway,
@@ -233,7 +233,7 @@ internal sealed class ExchangeResults
     }
 
     /// <summary>The entries for one other owner.</summary>
-    private sealed class Page(SlotSet shared)
+    private sealed class PeerResults(SlotSet shared)
     {
         public SlotSet Shared = shared; // replaced, never changed
         public readonly Entry All = new();
@@ -277,9 +277,9 @@ internal sealed class ExchangeResults
     /// <summary>The last exchange about everything, or about one slot.</summary>
     private sealed class Entry
     {
-        public long Underway;
-        public long OrdersSeen;
-        public long Orders;
+        public long Underway; // the timestamp at which the latest exchange began
+        public long OrdersSeen; // the value of Orders at that time
+        public long Orders; // the number of the latest order
         public bool IsOrdered;
         public long? Began;
         public TimeSpan Took;
@@ -309,6 +309,8 @@ internal sealed class ExchangeResults
             Problem = result.Problem;
             Compared = result.Compared.Count;
             Unfinished = unfinished;
+
+            // The order stays open if the exchange was incomplete, or if a newer order came while it ran.
             IsOrdered &= result.Problem is not null || unfinished > 0 || OrdersSeen != Orders;
         }
     }

@@ -17,9 +17,9 @@ namespace Toystore.Node.Healing;
 /// groups in which this node can have acknowledged writes.
 /// </summary>
 /// <remarks>
-/// <b>Order.</b> A floor claims that everything older is known here. So it is taken back on the disk before the data go: data without a
-/// floor are a copy like any other, but a floor without data would be a false claim. From then on this node mints nothing in that slot
-/// under its former actor, whose next dot would claim to have seen what was dropped.
+/// <b>Order.</b> A floor claims that everything older is known here. So the floor is removed from the disk before the data are: data
+/// without a floor are a copy like any other, but a floor without data would be a false claim. From then on this node mints nothing in that
+/// slot under its former actor, whose next dot would claim to have seen what was dropped.
 /// </remarks>
 internal sealed class FormerCopies(
     CurrentCluster cluster,
@@ -36,7 +36,7 @@ internal sealed class FormerCopies(
 ) : BackgroundLoop
 {
     private readonly Dictionary<NodeId, SlotSet> _confirmed = []; // what each owner has confirmed; touched by the loop only
-    private ulong _document; // the topology under which they confirmed
+    private ulong _confirmedUnder; // the number of the topology under which they confirmed
     private long _dropped;
 
     /// <summary>The number of slots that this process has dropped.</summary>
@@ -86,8 +86,8 @@ internal sealed class FormerCopies(
     private async Task GiveAsync(SlotSet slots)
     {
         var now = cluster.Now;
-        var changed = SlotSet.ChangedAfter(now.Topology, _document);
-        _document = now.Epoch.Number;
+        var changed = SlotSet.ChangedAfter(now.Topology, _confirmedUnder);
+        _confirmedUnder = now.Epoch.Number;
         foreach (var confirmed in _confirmed.Values)
         {
             confirmed.ExceptWith(changed);
@@ -120,7 +120,8 @@ internal sealed class FormerCopies(
         }
     }
 
-    // True if W owners of each of a group's sets have all of the slot, or all owners that are left. One set may be lost with its region.
+    // True if enough of the slot's old owners, and enough of its new ones, have confirmed it: W, or all that are still members. One of the
+    // two sets may have been removed with its region.
     private bool IsGiven(Ring ring, Slot slot)
     {
         var placement = ring.Placement(slot);
@@ -165,5 +166,5 @@ internal sealed class FormerCopies(
 
     // False for a slot that this node has gained since the owners confirmed, as it may have new writes, and for one that it has gained and
     // lost again, as that has not been given yet.
-    private bool IsFormer(ClusterSnapshot now, Slot slot) => !now.Whole.Owns(slot) && now.Topology.SinceOf(slot) <= _document;
+    private bool IsFormer(ClusterSnapshot now, Slot slot) => !now.Whole.Owns(slot) && now.Topology.SinceOf(slot) <= _confirmedUnder;
 }

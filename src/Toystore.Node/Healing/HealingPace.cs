@@ -5,15 +5,15 @@ namespace Toystore.Node.Healing;
 /// <summary>
 /// The speed of healing, in bytes a second. It rises a little with every answer, and halves when a member does not answer or is overloaded
 /// (additive increase, multiplicative decrease, as in TCP). It starts at 4 MiB/s, and stays between 256 KiB/s and 64 MiB/s. Healing uses
-/// the share of it that clients leave (<see cref="Foreground"/>), but 2 MiB/s in any case, a few percent of a core, or a node that joins
-/// busy ones would take days. Where no client waits for this node, healing runs 16 times as fast.
+/// the share of it that clients leave (<see cref="Foreground"/>), but at least 2 MiB/s, which costs a few percent of a core. Otherwise a
+/// node would take days to join a busy cluster. Where no client waits for this node, healing runs 16 times as fast.
 /// </summary>
 internal sealed class HealingPace(TimeProvider time, Foreground foreground, double howeverBusy = HealingPace.HoweverBusy)
 {
-    private const double Least = 256 << 10;
-    private const double Most = 64 << 20;
-    private const double More = 128 << 10;
-    private const int TimesAlone = 16;
+    private const double BytesPerSecondMin = 256 << 10;
+    private const double BytesPerSecondMax = 64 << 20;
+    private const double IncreasePerAnswer = 128 << 10;
+    private const int SpeedupWithoutClients = 16;
 
     /// <summary>The bytes a second that clients leave to healing, however busy they are.</summary>
     public const double HoweverBusy = 2 << 20;
@@ -21,7 +21,7 @@ internal sealed class HealingPace(TimeProvider time, Foreground foreground, doub
     private readonly Lock _lock = new(); // guards all fields
     private double _bytesPerSecond = 4 << 20;
     private double _share = 1;
-    private long _free;
+    private long _bookedUntil;
 
     /// <summary>The clients' load, to which healing gives way.</summary>
     public Foreground Foreground => foreground;
@@ -33,7 +33,7 @@ internal sealed class HealingPace(TimeProvider time, Foreground foreground, doub
         {
             lock (_lock)
             {
-                return Shared(_share);
+                return RateAt(_share);
             }
         }
     }
@@ -43,7 +43,7 @@ internal sealed class HealingPace(TimeProvider time, Foreground foreground, doub
     {
         lock (_lock)
         {
-            _bytesPerSecond = Math.Max(Least, _bytesPerSecond / 2);
+            _bytesPerSecond = Math.Max(BytesPerSecondMin, _bytesPerSecond / 2);
         }
     }
 
@@ -53,7 +53,7 @@ internal sealed class HealingPace(TimeProvider time, Foreground foreground, doub
         var share = foreground.Spend(bytes);
         if (foreground.IsAlone)
         {
-            share = TimesAlone;
+            share = SpeedupWithoutClients;
         }
 
         TimeSpan wait;
@@ -61,9 +61,9 @@ internal sealed class HealingPace(TimeProvider time, Foreground foreground, doub
         {
             _share = share;
             var now = time.GetTimestamp();
-            _free = Math.Max(_free, now) + (long)(bytes / Shared(share) * time.TimestampFrequency);
-            _bytesPerSecond = Math.Min(Most, _bytesPerSecond + More);
-            wait = time.GetElapsedTime(now, _free);
+            _bookedUntil = Math.Max(_bookedUntil, now) + (long)(bytes / RateAt(share) * time.TimestampFrequency);
+            _bytesPerSecond = Math.Min(BytesPerSecondMax, _bytesPerSecond + IncreasePerAnswer);
+            wait = time.GetElapsedTime(now, _bookedUntil);
         }
 
         // A wait below a timer's tick is not worth a timer: it adds up until it is.
@@ -74,5 +74,5 @@ internal sealed class HealingPace(TimeProvider time, Foreground foreground, doub
     }
 
     // To be called with the lock held.
-    private double Shared(double share) => Math.Max(_bytesPerSecond * share, Math.Min(_bytesPerSecond, howeverBusy));
+    private double RateAt(double share) => Math.Max(_bytesPerSecond * share, Math.Min(_bytesPerSecond, howeverBusy));
 }

@@ -21,7 +21,7 @@ internal sealed partial class HintDelivery
     }
 
     // Drops hints that are too old, unless they count towards W.
-    private async Task<PageEnd> SweepAsync(NodeId target, Course course, IReadOnlyList<StoreRecord> page)
+    private async Task<PageEnd> SweepAsync(NodeId target, DeliveryState state, IReadOnlyList<StoreRecord> page)
     {
         foreach (var record in page)
         {
@@ -46,16 +46,16 @@ internal sealed partial class HintDelivery
         }
     }
 
-    private async Task<PageEnd> DeliverAsync(NodeId target, Course course, IReadOnlyList<StoreRecord> page)
+    private async Task<PageEnd> DeliverAsync(NodeId target, DeliveryState state, IReadOnlyList<StoreRecord> page)
     {
         var snapshot = cluster().Whole;
-        if (!await HaveRoomAsync(snapshot, target, page, course.Window))
+        if (!await WaitForGrantsAsync(snapshot, target, page, state.Window))
         {
             return PageEnd.Stop;
         }
 
-        var ends = await Task.WhenAll(page.Select(record => DeliverAsync(snapshot, record, course.Window.IsWide)).ToList());
-        Interlocked.Add(ref course.Delivered, ends.Count(end => end == PageEnd.Done));
+        var ends = await Task.WhenAll(page.Select(record => DeliverAsync(snapshot, record, state.Window.IsWide)).ToList());
+        Interlocked.Add(ref state.Delivered, ends.Count(end => end == PageEnd.Done));
         return ends.Max();
     }
 
@@ -72,7 +72,7 @@ internal sealed partial class HintDelivery
         {
             IsBackground = isBackground,
         };
-        var end = IsForOneOnly(snapshot, record.Key.Slot, target, hint)
+        var end = IsForTargetOnly(snapshot, record.Key.Slot, target, hint)
             ? await GiveAsync(snapshot, target, store, record)
             : await RerouteAsync(snapshot, store, hint, record);
         if (end == PageEnd.Done && await hintStore.RemoveAsync(record))
@@ -83,9 +83,9 @@ internal sealed partial class HintDelivery
         return end;
     }
 
-    // A hint that counts was kept for an owner that was away, and it is enough if that owner has it. But where owners have changed, it may
-    // have been kept in the place of a removed member (docs/protocols/moves.md, rule 23).
-    private static bool IsForOneOnly(ClusterSnapshot snapshot, Slot slot, NodeId target, HintRecord hint) =>
+    // True if delivering the hint to its target is enough, as it usually is. But if owners have changed, a hint that counts towards W may
+    // have been kept in place of a removed member, and has to go to the current owners (docs/protocols/moves.md, rule 23).
+    private static bool IsForTargetOnly(ClusterSnapshot snapshot, Slot slot, NodeId target, HintRecord hint) =>
         snapshot.IsMember(target)
         && snapshot.Ring.IsOwner(slot, target)
         && (!hint.Counts || (snapshot.Topology.Former.IsEmpty && snapshot.Topology.SinceOf(slot) == 1));
@@ -96,7 +96,8 @@ internal sealed partial class HintDelivery
         var end = PageEnd.Done;
         var target = record.Key.Target;
 
-        // Only the pass for a member of another region waits for other regions. Any other pass leaves the hint to those.
+        // Only a pass whose target is in another region calls other regions. Any other pass keeps a new hint for each distant owner, which
+        // that owner's own pass delivers.
         var staysNear = snapshot.IsNear(target) || snapshot.Ring.Member(target) is null;
         foreach (var owner in ReceiversOf(snapshot, record.Key))
         {
@@ -105,10 +106,13 @@ internal sealed partial class HintDelivery
                 continue;
             }
 
-            if (
-                await GiveAsync(snapshot, owner, store, record) != PageEnd.Done
-                && (owner == snapshot.Self || owner == target || await (await KeepForAsync(owner)).Stored != StoreWrite.Done)
-            )
+            if (await GiveAsync(snapshot, owner, store, record) == PageEnd.Done)
+            {
+                continue;
+            }
+
+            var canKeepNewHint = owner != snapshot.Self && owner != target;
+            if (!canKeepNewHint || await (await KeepForAsync(owner)).Stored != StoreWrite.Done)
             {
                 end = PageEnd.Failed;
             }
@@ -144,8 +148,8 @@ internal sealed partial class HintDelivery
         var reply = await links.CallAsync(owner, epoch, store, Deadline.After(CallTimeout, time), _stopping.Token);
         if (reply is PeerReply.Stale(var stamp))
         {
-            // A record that was read before the owner was last asked to report may have been dropped since. One that is still here,
-            // unchanged, has not.
+            // The owner refuses copies that were read before its stamp changed, since such a hint may have been dropped meanwhile. So the
+            // hint is read again, and resent with the new stamp if it is still here, unchanged.
             if (await hintStore.RecordAsync(record.Key, _stopping.Token) is not { } now || !now.Bytes.Span.SequenceEqual(record.Bytes.Span))
             {
                 return PageEnd.Failed;
@@ -165,7 +169,7 @@ internal sealed partial class HintDelivery
 
     // Waits until the receiver is ready. A page for a target that is no longer a member goes to several owners, and each is asked for room
     // for all of it.
-    private async Task<bool> HaveRoomAsync(ClusterSnapshot snapshot, NodeId target, IReadOnlyList<StoreRecord> page, HintWindow window)
+    private async Task<bool> WaitForGrantsAsync(ClusterSnapshot snapshot, NodeId target, IReadOnlyList<StoreRecord> page, HintWindow window)
     {
         var receivers = snapshot.Ring.Member(target) is not null
             ? [target]
@@ -174,7 +178,7 @@ internal sealed partial class HintDelivery
         var ask = new PeerRequest.AskRoom(page.Count, bytes, (byte)Math.Ceiling(foreground.Spend(bytes) * 64));
         foreach (var receiver in receivers.Where(receiver => receiver != snapshot.Self))
         {
-            if (!await HasRoomAsync(snapshot, receiver, ask, window) && receiver == target)
+            if (!await WaitForGrantAsync(snapshot, receiver, ask, window) && receiver == target)
             {
                 return false;
             }
@@ -183,7 +187,7 @@ internal sealed partial class HintDelivery
         return true;
     }
 
-    private async Task<bool> HasRoomAsync(ClusterSnapshot snapshot, NodeId receiver, PeerRequest.AskRoom ask, HintWindow window)
+    private async Task<bool> WaitForGrantAsync(ClusterSnapshot snapshot, NodeId receiver, PeerRequest.AskRoom ask, HintWindow window)
     {
         while (true)
         {

@@ -15,10 +15,11 @@ namespace Toystore.Node.Healing;
 /// many pages at a time (<see cref="HintWindow"/>).
 /// </summary>
 /// <remarks>
-/// Each owner has at most one pass at a time. A check every second begins the passes that are due; there are no checks while there are no
-/// hints. All members with hints for an owner that comes back would begin at the same moment, so each one waits for a random time first. A
-/// pass in which something failed is followed by a pause, which doubles as long as nothing is delivered. The calls use the links whatever
-/// membership says of the owner: no client waits for them.
+/// A <em>pass</em> is one walk through all hints for an owner, and each owner has at most one at a time. A check every second begins the
+/// passes that are due; there are no checks while there are no hints. All members with hints for an owner that comes back would begin at
+/// the same moment, so each one waits for a random time first. A pass in which something failed is followed by a pause, which doubles as
+/// long as nothing is delivered. The calls go straight to the links, whatever the failure detector says of the owner, since no client waits
+/// for them.
 /// </remarks>
 internal sealed partial class HintDelivery(
     HintStore hintStore,
@@ -44,9 +45,9 @@ internal sealed partial class HintDelivery(
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _loaded = new();
     private readonly Lock _lock = new(); // guards all fields below
-    private readonly Dictionary<NodeId, Course> _courses = [];
+    private readonly Dictionary<NodeId, DeliveryState> _states = [];
     private ITimer? _timer;
-    private Task _turn = Task.CompletedTask;
+    private Task _check = Task.CompletedTask;
     private bool _isArmed;
     private long _unreadableSince;
 
@@ -75,7 +76,7 @@ internal sealed partial class HintDelivery(
         {
             _timer?.Dispose();
             _timer = null;
-            underway = [_turn, .. _courses.Values.Select(course => course.Pass)];
+            underway = [_check, .. _states.Values.Select(state => state.Pass)];
         }
 
         await Task.WhenAll(underway);
@@ -95,7 +96,7 @@ internal sealed partial class HintDelivery(
 
         lock (_lock)
         {
-            return _courses.TryGetValue(target, out var course) && course.Failures == 0;
+            return _states.TryGetValue(target, out var state) && state.Failures == 0;
         }
     }
 
@@ -117,12 +118,12 @@ internal sealed partial class HintDelivery(
         {
             if (_timer is not null)
             {
-                _turn = TurnAsync();
+                _check = CheckAsync();
             }
         }
     }
 
-    private async Task TurnAsync()
+    private async Task CheckAsync()
     {
         await Task.Yield();
         try
@@ -132,7 +133,7 @@ internal sealed partial class HintDelivery(
                 _loaded.TrySetResult();
                 foreach (var tally in hintStore.Tallies())
                 {
-                    Look(tally);
+                    BeginPassIfDue(tally);
                 }
             }
         }
@@ -147,14 +148,13 @@ internal sealed partial class HintDelivery(
 
         lock (_lock)
         {
-            foreach (
-                var gone in _courses
-                    .Where(each => each.Value.Pass.IsCompleted && hintStore.TallyOf(each.Key).Count == 0)
-                    .Select(each => each.Key)
-                    .ToList()
-            )
+            var finished = _states
+                .Where(each => each.Value.Pass.IsCompleted && hintStore.TallyOf(each.Key).Count == 0)
+                .Select(each => each.Key)
+                .ToList();
+            foreach (var gone in finished)
             {
-                _courses.Remove(gone);
+                _states.Remove(gone);
             }
 
             _isArmed = !hintStore.IsLoaded || hintStore.Any;
@@ -177,47 +177,47 @@ internal sealed partial class HintDelivery(
     }
 
     // Begins a pass for an owner if there is a reason to.
-    private void Look(HintTally tally)
+    private void BeginPassIfDue(HintTally tally)
     {
         var isMember = cluster().Ring.Member(tally.Target) is not null;
         var isAway = isMember && tally.Target != cluster().Self && health(tally.Target).State == PeerState.Refusing;
         lock (_lock)
         {
-            if (!_courses.TryGetValue(tally.Target, out var course))
+            if (!_states.TryGetValue(tally.Target, out var state))
             {
-                _courses.Add(tally.Target, course = new Course());
+                _states.Add(tally.Target, state = new DeliveryState());
             }
 
-            if (!course.Pass.IsCompleted || _timer is null)
+            if (!state.Pass.IsCompleted || _timer is null)
             {
                 return;
             }
 
-            course.HasBeenAway |= isAway;
-            var mustSweep = UnixTime.From(time.GetUtcNow()) - tally.Oldest > limits.AgeMax && course.SweepFrom.HasPassed(time);
+            state.HasBeenAway |= isAway;
+            var mustSweep = UnixTime.From(time.GetUtcNow()) - tally.Oldest > limits.AgeMax && state.SweepFrom.HasPassed(time);
             if (isAway && !mustSweep && hintStore.Doubted(tally.Target).Count == 0)
             {
                 // Remembered, so that the owner's return is noticed.
-                course.WasAway = true;
+                state.WasAway = true;
                 return;
             }
 
-            if (!isAway && course.WasAway)
+            if (!isAway && state.WasAway)
             {
-                course.WasAway = false;
-                course.Failures = 0;
-                course.From = Deadline.After(StartSpread * (random.Below(1024) / 1024.0), time);
+                state.WasAway = false;
+                state.Failures = 0;
+                state.From = Deadline.After(StartSpread * (random.Below(1024) / 1024.0), time);
             }
 
-            if (isAway || course.From.HasPassed(time))
+            if (isAway || state.From.HasPassed(time))
             {
-                course.SweepFrom = Deadline.After(limits.AgeMax / 16, time);
-                course.Pass = PassAsync(tally, course, isAway);
+                state.SweepFrom = Deadline.After(limits.AgeMax / 16, time);
+                state.Pass = PassAsync(tally, state, isAway);
             }
         }
     }
 
-    private async Task PassAsync(HintTally tally, Course course, bool isAway)
+    private async Task PassAsync(HintTally tally, DeliveryState state, bool isAway)
     {
         await Task.Yield();
         try
@@ -227,9 +227,9 @@ internal sealed partial class HintDelivery(
                 await hintStore.RecountAsync(tally.Target, slot, _stopping.Token);
             }
 
-            if (!isAway && !course.IsTold)
+            if (!isAway && !state.HasLoggedStart)
             {
-                course.IsTold = true;
+                state.HasLoggedStart = true;
                 if (cluster().Ring.Member(tally.Target) is null)
                 {
                     logger.Reroutes(tally.Target, tally.Count);
@@ -240,29 +240,29 @@ internal sealed partial class HintDelivery(
                 }
             }
 
-            var delivered = course.Delivered;
-            course.Window = new HintWindow();
-            var isDone = isAway ? await WalkAsync(tally.Target, course, SweepAsync) : await WalkAsync(tally.Target, course, DeliverAsync);
+            var delivered = state.Delivered;
+            state.Window = new HintWindow();
+            var isDone = isAway ? await WalkAsync(tally.Target, state, SweepAsync) : await WalkAsync(tally.Target, state, DeliverAsync);
             if (isDone && !isAway)
             {
-                course.Failures = 0;
+                state.Failures = 0;
                 await RecountRestAsync(tally.Target);
                 if (hintStore.TallyOf(tally.Target).Count == 0)
                 {
-                    course.IsTold = false;
-                    logger.Delivered(tally.Target, course.Delivered);
-                    course.Delivered = 0;
+                    state.HasLoggedStart = false;
+                    logger.Delivered(tally.Target, state.Delivered);
+                    state.Delivered = 0;
                 }
             }
             else if (!isAway)
             {
-                if (course.Delivered > delivered)
+                if (state.Delivered > delivered)
                 {
-                    course.Failures = 0;
+                    state.Failures = 0;
                 }
 
-                var pause = PauseMin * Math.Pow(2, Math.Min(course.Failures++, 5));
-                course.From = Deadline.After((pause < PauseMax ? pause : PauseMax) * (0.5 + (random.Below(1024) / 2048.0)), time);
+                var pause = PauseMin * Math.Pow(2, Math.Min(state.Failures++, 5));
+                state.From = Deadline.After((pause < PauseMax ? pause : PauseMax) * (0.5 + (random.Below(1024) / 2048.0)), time);
             }
         }
         catch (Exception end)
@@ -272,7 +272,8 @@ internal sealed partial class HintDelivery(
         }
     }
 
-    // Runs after a pass without failures: the hints that are left came meanwhile, and their age is known only roughly.
+    // Recounts the hints that are left after a pass without failures. They arrived during the pass, and the counts know their age only
+    // roughly.
     private async Task RecountRestAsync(NodeId target)
     {
         foreach (var slot in hintStore.SlotsOf(target))
@@ -282,7 +283,11 @@ internal sealed partial class HintDelivery(
     }
 
     // Visits all hints for an owner, page by page. True if nothing failed.
-    private async Task<bool> WalkAsync(NodeId target, Course course, Func<NodeId, Course, IReadOnlyList<StoreRecord>, Task<PageEnd>> visit)
+    private async Task<bool> WalkAsync(
+        NodeId target,
+        DeliveryState state,
+        Func<NodeId, DeliveryState, IReadOnlyList<StoreRecord>, Task<PageEnd>> visit
+    )
     {
         StoreKey? after = null;
         var underway = new Queue<(Task<PageEnd> End, long Bytes)>();
@@ -291,17 +296,17 @@ internal sealed partial class HintDelivery(
         {
             while (!_stopping.IsCancellationRequested)
             {
-                var hints = course.Window.PageHints(backlog: course.HasBeenAway ? hintStore.TallyOf(target).Count : 0);
+                var hints = state.Window.PageHints(backlog: state.HasBeenAway ? hintStore.TallyOf(target).Count : 0);
                 var page = await hintStore.PageAsync(target, after, hints, HintWindow.PageBytes, _stopping.Token);
-                course.UnreadableSince = 0;
+                state.UnreadableSince = 0;
                 if (page.Records.Count > 0)
                 {
                     after = page.Records[^1].Key;
-                    underway.Enqueue((visit(target, course, page.Records), page.Records.Sum(static record => (long)record.Bytes.Length)));
+                    underway.Enqueue((visit(target, state, page.Records), page.Records.Sum(static record => (long)record.Bytes.Length)));
                 }
 
                 while (
-                    underway.Count > 0 && (page.Complete || course.Window.IsFull(underway.Count, underway.Sum(static each => each.Bytes)))
+                    underway.Count > 0 && (page.Complete || state.Window.IsFull(underway.Count, underway.Sum(static each => each.Bytes)))
                 )
                 {
                     var end = await underway.Dequeue().End;
@@ -320,7 +325,7 @@ internal sealed partial class HintDelivery(
         }
         catch (StoreException)
         {
-            if (IsUnreadableForLong(ref course.UnreadableSince))
+            if (IsUnreadableForLong(ref state.UnreadableSince))
             {
                 await hintStore.SalvageAsync([target], _stopping.Token);
             }
@@ -346,17 +351,17 @@ internal sealed partial class HintDelivery(
     }
 
     /// <summary>The state of the delivery to one owner. Only its pass, and the check that begins it, touch this.</summary>
-    private sealed class Course
+    private sealed class DeliveryState
     {
         public Task Pass = Task.CompletedTask;
         public HintWindow Window = new(); // of the current pass
-        public Deadline From;
-        public Deadline SweepFrom;
+        public Deadline From; // the earliest start of the next pass
+        public Deadline SweepFrom; // the earliest time to drop expired hints while the owner is away
         public long Delivered;
         public int Failures;
         public long UnreadableSince;
         public bool WasAway = true;
         public bool HasBeenAway; // unlike WasAway, only if this node has seen that, and until all hints are delivered
-        public bool IsTold;
+        public bool HasLoggedStart;
     }
 }

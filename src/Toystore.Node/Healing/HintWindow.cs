@@ -51,7 +51,7 @@ internal sealed class HintWindow
                 _shortest = roundTrip;
             }
 
-            // Pages that are booked far ahead would keep the old pace after clients have come or gone.
+            // A long wait shrinks the window: pages that are booked far ahead would keep the old pace after the clients' load has changed.
             var wanted = wait > WaitMax ? _pages - 1 : _pages + 1;
             var isDistant = _samples >= SamplesMin && _shortest >= DistantMin;
             _pages = isDistant ? Math.Clamp(wanted, 2, (int)Math.Min(_shortest / RoundTripPerPage, PagesMax)) : 1;

@@ -7,9 +7,9 @@ using Toystore.Node.Copies;
 namespace Toystore.Node.Healing;
 
 /// <summary>
-/// The greetings between members when one starts: the members' marks (<see cref="Marks"/>), and what their disks say and remember. From
-/// these a node learns whether its own disk is an older copy of itself, or an empty one in the place of another; or whether the cluster is
-/// just being founded, and there is nothing to know.
+/// Finds out at the start whether this node's disk was rolled back to an older copy, was replaced by an empty one, or is new because the
+/// cluster is just being founded. A node cannot tell that alone, so members exchange <em>greetings</em>. These carry the sender's mark
+/// (<see cref="Marks"/>) and the state of its disk (<see cref="DiskLife"/>), and the answers say what is remembered of that disk.
 /// </summary>
 /// <remarks>
 /// <b>Founding.</b> A node takes part in founding the cluster if its disk is new, no reachable member has heard of an earlier process of
@@ -28,15 +28,15 @@ internal sealed class Introductions(
 )
 {
     private readonly Lock _lock = new(); // guards all fields below
-    private readonly HashSet<NodeId> _new = [];
+    private readonly HashSet<NodeId> _membersWithNewDisks = [];
     private readonly HashSet<NodeId> _answered = [];
     private readonly TaskCompletionSource _greeted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _isRoundOver;
-    private bool _wasHere;
+    private bool _isRemembered; // a member remembers an earlier process of this node
     private bool _hadOtherDisk;
     private bool _isDecided;
     private volatile bool _isOpen;
-    private volatile bool _isEmptyingUnnoted; // the disk did not take the note that it was emptied
+    private volatile bool _isEmptyingUnnoted; // the disk was emptied, and storing that fact has failed
     private volatile bool _isInDoubt; // another member remembers more of this disk, and that is not noted on the disk yet
 
     /// <summary>Completes when the disk has been read, so that this node can greet others.</summary>
@@ -87,7 +87,7 @@ internal sealed class Introductions(
     public bool MayServe => _isOpen && !IsInDoubt;
 
     /// <summary>The greeting that this node sends.</summary>
-    public RoundsRequest.Hello Hello => new(marks.IsTold, marks.Mark, mint.Reading, Word);
+    public RoundsRequest.Hello Hello => new(marks.IsTold, marks.Mark, mint.Reading, OwnDisk);
 
     /// <summary>True if any member has answered this process.</summary>
     public bool HasAnyAnswer
@@ -101,7 +101,7 @@ internal sealed class Introductions(
         }
     }
 
-    private DiskWord Word => new(life.Life, life.Tide, known.IsNew && !life.HasWritten);
+    private DiskWord OwnDisk => new(life.Life, life.Tide, known.IsNew && !life.HasWritten);
 
     /// <summary>True if another member has answered this process.</summary>
     public bool HasAnswered(NodeId other)
@@ -115,7 +115,7 @@ internal sealed class Introductions(
     /// <summary>True if this node relies on the disk of an earlier process, and a member has yet to say what it remembers of it.</summary>
     public bool MayRevealOlderDisk(NodeId other) => !known.IsNew && !HasFoundOlderDisk && !HasAnswered(other);
 
-    /// <summary>Ends the moment in which other members may say what they remember of this disk.</summary>
+    /// <summary>Ends the brief wait at the start for other members to say what they remember of this disk.</summary>
     public void Open() => _isOpen = true;
 
     /// <summary>Answers the greeting of another member.</summary>
@@ -127,10 +127,10 @@ internal sealed class Introductions(
         }
 
         var memory = await met.MeetAsync(from, hello.Disk);
-        Count(from, hello.Disk);
+        NoteIfNewDisk(from, hello.Disk);
         await marks.HearAsync(from, hello.IsTold, hello.Mark, hello.Clock);
         await DecideAsync();
-        return new RoundsAnswer.Marked(marks.IsTold, marks.Mark, mint.Reading, marks.Stamp, Word, memory);
+        return new RoundsAnswer.Marked(marks.IsTold, marks.Mark, mint.Reading, marks.Stamp, OwnDisk, memory);
     }
 
     /// <summary>Handles another member's answer to this node's greeting.</summary>
@@ -142,7 +142,7 @@ internal sealed class Introductions(
         }
 
         await met.MeetAsync(from, answer.Disk);
-        Count(from, answer.Disk);
+        NoteIfNewDisk(from, answer.Disk);
         if (answer.Memory == default || await CompareAsync(from, answer.Memory))
         {
             lock (_lock)
@@ -166,18 +166,19 @@ internal sealed class Introductions(
         return DecideAsync();
     }
 
-    private void Count(NodeId from, DiskWord word)
+    private void NoteIfNewDisk(NodeId from, DiskWord word)
     {
         lock (_lock)
         {
             if (word.IsNew)
             {
-                _new.Add(from);
+                _membersWithNewDisks.Add(from);
             }
         }
     }
 
-    // False if there is something to note, and the disk did not take it: then the member is asked again.
+    // Compares a member's memory of this disk with the disk itself. Returns false if that shows a loss that could not be stored; the member
+    // is then greeted again.
     private async ValueTask<bool> CompareAsync(NodeId from, DiskMemory memory)
     {
         var (hadOtherDisk, remembered) = memory;
@@ -186,7 +187,7 @@ internal sealed class Introductions(
         {
             isEmptied = (hadOtherDisk && known.IsNew && !_hadOtherDisk) || _isEmptyingUnnoted;
             _hadOtherDisk |= hadOtherDisk;
-            _wasHere = true;
+            _isRemembered = true;
         }
 
         if (!isEmptied && remembered <= life.TideAtStart)
@@ -194,7 +195,7 @@ internal sealed class Introductions(
             return true;
         }
 
-        // This is on the disk before the tide is: until then, the next process would notice the loss as well.
+        // The loss is stored before the tide rises, so that after a crash in between the next process still detects it.
         var hasServed = MayServe && !known.IsNew && !HasFoundOlderDisk;
         _isInDoubt = true;
         if (hasServed)
@@ -227,15 +228,25 @@ internal sealed class Introductions(
                 return;
             }
 
-            founds = known.IsNew && !_wasHere && marks.AreEnoughToFound(_new);
+            founds = known.IsNew && !_isRemembered && marks.AreEnoughToFound(_membersWithNewDisks);
             _isDecided = true;
         }
 
-        if (!(founds ? await known.FoundAsync() : !known.IsNew || await known.KeepAsync()))
+        var isStored = true;
+        if (founds)
+        {
+            isStored = await known.FoundAsync();
+        }
+        else if (known.IsNew)
+        {
+            isStored = await known.KeepAsync();
+        }
+
+        if (!isStored)
         {
             lock (_lock)
             {
-                _isDecided = false; // the disk did not take it: decided again with the next greeting
+                _isDecided = false; // the write failed, so the next greeting decides again
             }
         }
     }

@@ -84,7 +84,8 @@ internal sealed class OlderDiskGate(
         return true;
     }
 
-    // The calls of a request share its deadline, which identifies a request with a longer timeout than the default.
+    // True if a request may have read the older disk. All calls of a request share its deadline, so _deadlines identifies the requests
+    // whose timeout is longer than the default.
     private bool IsStale(Deadline deadline)
     {
         if (!IsRolledBack)
@@ -98,7 +99,7 @@ internal sealed class OlderDiskGate(
         }
     }
 
-    private async ValueTask<PeerReply> CountAsync(NodeId from, ValueTask<PeerReply> call, Deadline deadline)
+    private async ValueTask<PeerReply> GateReplyAsync(NodeId from, ValueTask<PeerReply> call, Deadline deadline)
     {
         Track(deadline, 1);
         var reply = await call;
@@ -193,7 +194,7 @@ internal sealed class OlderDiskGate(
             var passes = (gate.IsCleared(to) && !gate.IsStale(deadline)) || !ReliesOnDisk(request);
             return passes
                 ? peers.CallAsync(to, epoch, request, deadline, cancellationToken)
-                : gate.CountAsync(to, peers.CallAsync(to, epoch, request, deadline, cancellationToken), deadline);
+                : gate.GateReplyAsync(to, peers.CallAsync(to, epoch, request, deadline, cancellationToken), deadline);
         }
 
         public PeerHealth Health(NodeId node) => peers.Health(node);
@@ -226,10 +227,10 @@ internal sealed class OlderDiskGate(
 
         private ValueTask<PeerReply> PassAsync(in PeerCall call, CancellationToken cancellationToken) =>
             check.IsUnverified && ReliesOnDisk(call.Request)
-                ? MarkAsync(handler.HandleAsync(call, cancellationToken))
+                ? MarkUnverifiedAsync(handler.HandleAsync(call, cancellationToken))
                 : handler.HandleAsync(call, cancellationToken);
 
-        private static async ValueTask<PeerReply> MarkAsync(ValueTask<PeerReply> answering)
+        private static async ValueTask<PeerReply> MarkUnverifiedAsync(ValueTask<PeerReply> answering)
         {
             var reply = await answering;
             return reply is PeerReply.OfCopy or PeerReply.Many or PeerReply.Votes or PeerReply.Keys

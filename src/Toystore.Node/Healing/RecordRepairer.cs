@@ -16,9 +16,9 @@ namespace Toystore.Node.Healing;
 
 /// <summary>
 /// Restores damaged records from the other owners, whatever found them: a scrub, an exchange, a sweep, or a read whose coordinator does not
-/// restore them first. Tries again, at growing intervals, as long as too few of the other owners can be reached. With W = 1 no other owner
-/// need have had the record (N - W + 1 others are more than there are): then an exchange brings what the others have, and the record stays
-/// marked as incomplete. The record of a slot's only owner is lost until it is written anew.
+/// restore them first. Tries again, at growing intervals, as long as too few of the other owners can be reached. A restore needs N - W + 1
+/// other owners. With W = 1 there are not that many, and this node may have had the only copy: then an exchange brings what the others
+/// have, and the record stays marked as incomplete. The record of a slot's only owner is lost until it is written anew.
 /// </summary>
 internal sealed class RecordRepairer(
     Func<ClusterSnapshot> cluster,
@@ -116,7 +116,7 @@ internal sealed class RecordRepairer(
             {
                 foreach (var name in names.Where(name => slots.Contains(Slot.Of(name))))
                 {
-                    await LookAtAsync(name);
+                    await AddIfDamagedAsync(name);
                 }
 
                 from = [.. names[^1].Span, 0];
@@ -129,13 +129,14 @@ internal sealed class RecordRepairer(
     }
 
     /// <summary>
-    /// Adds a damaged record that a scan has found. Its tree is right already, so a record that no other owner need have had is left alone.
+    /// Adds a damaged record that a scan has found. With W = 1 and other owners it is skipped: it cannot be restored, and the scan has
+    /// already corrected the slot's tree.
     /// </summary>
     public void AddScanned(Key key)
     {
         var ring = cluster().Ring;
         var slot = Slot.Of(key);
-        if (CanBeGivenBack(ring, slot) || ring.AllOwners(slot).Length == 1)
+        if (CanBeRestored(ring, slot) || ring.AllOwners(slot).Length == 1)
         {
             Add(key);
         }
@@ -146,7 +147,8 @@ internal sealed class RecordRepairer(
     {
         lock (_lock)
         {
-            if (_damaged.Count < KeysMax && _damaged.Add(key) && _damaged.Count == 1 && !_stopping.IsCancellationRequested)
+            var isAdded = _damaged.Count < KeysMax && _damaged.Add(key);
+            if (isAdded && _damaged.Count == 1 && !_stopping.IsCancellationRequested)
             {
                 _work = WorkAsync(_work);
             }
@@ -154,14 +156,13 @@ internal sealed class RecordRepairer(
     }
 
     // N - W + 1 other owners have to be asked, and there are N - 1. Regions have W = 2.
-    private static bool CanBeGivenBack(Ring ring, Slot slot) => !ring.Topology.Regions.IsEmpty || ring.QuorumsOf(slot).Writes > 1;
+    private static bool CanBeRestored(Ring ring, Slot slot) => !ring.Topology.Regions.IsEmpty || ring.QuorumsOf(slot).Writes > 1;
 
     private async Task SearchAsync(Slot slot, ReadOnlyMemory<byte> prefix)
     {
         var snapshot = cluster();
-        foreach (
-            var owner in snapshot.Ring.Owners(slot).ToArray().Where(owner => owner != snapshot.Self && snapshot.PositionOfSelf(slot) >= 0)
-        )
+        var others = snapshot.Ring.Owners(slot).ToArray().Where(owner => owner != snapshot.Self && snapshot.PositionOfSelf(slot) >= 0);
+        foreach (var owner in others)
         {
             Key? after = null;
             while (
@@ -177,7 +178,7 @@ internal sealed class RecordRepairer(
             {
                 foreach (var held in page.Page.Where(held => Slot.Of(held.Key) == slot))
                 {
-                    await LookAtAsync(held.Key);
+                    await AddIfDamagedAsync(held.Key);
                 }
 
                 if (page.Covered is not { } covered || covered.Slot != slot)
@@ -190,7 +191,7 @@ internal sealed class RecordRepairer(
         }
     }
 
-    private async ValueTask LookAtAsync(Key key)
+    private async ValueTask AddIfDamagedAsync(Key key)
     {
         if (await replica.ReadRecordAsync(key, _stopping.Token) is { Unknowing: true, Trouble: not RecordTrouble.Unreadable })
         {
@@ -270,7 +271,7 @@ internal sealed class RecordRepairer(
         }
 
         var isOnly = snapshot.Ring.AllOwners(slot).Length == 1;
-        if (!isOnly && !CanBeGivenBack(snapshot.Ring, slot))
+        if (!isOnly && !CanBeRestored(snapshot.Ring, slot))
         {
             store.Trees.Suspect(slot);
             return true;

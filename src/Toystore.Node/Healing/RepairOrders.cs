@@ -93,7 +93,7 @@ internal sealed class RepairOrders(
         {
             var floor = floors[slot];
             without += floor == default ? 1 : 0;
-            if (floor != default && !(floor.Physical >= lowest))
+            if (floor != default && (lowest is null || floor.Physical < lowest.Value))
             {
                 lowest = floor.Physical;
             }
@@ -102,16 +102,15 @@ internal sealed class RepairOrders(
         return (lowest is { } oldest ? UnixTime.From(time.GetUtcNow()) - oldest : null, without);
     }
 
-    private string? TreesOf(SlotSet shared, Slot? slot) =>
-        store.Trees.TryReadSum(
+    private string? TreesOf(SlotSet shared, Slot? slot)
+    {
+        var slots =
             slot is not { } one ? shared
-                : shared.Contains(one) ? new SlotSet([one])
-                : new SlotSet(),
-            out var sum
-        )
-            ? sum.ToString("x16", CultureInfo.InvariantCulture)
-            : null;
+            : shared.Contains(one) ? new SlotSet([one])
+            : new SlotSet();
+        return store.Trees.TryReadSum(slots, out var sum) ? sum.ToString("x16", CultureInfo.InvariantCulture) : null;
+    }
 }
 
-/// <summary>The work behind clients' requests, and its limits.</summary>
+/// <summary>The background work that yields to clients' requests, and its limits.</summary>
 internal sealed record BackgroundWork(HealingPace Pace, Foreground Foreground, RecordRepairer Repairer, Scrubber Scrubber);

@@ -14,14 +14,20 @@ namespace Toystore.Node.Healing;
 /// Answers members that ask for this node's mark and report, and takes the other side in the exchanges that they begin. Keeps what both
 /// sides have proven together (<see cref="FloorRounds"/>).
 /// </summary>
+/// <remarks>
+/// Each side of an exchange (an anti-entropy session) begins by naming its <em>terms</em>: its slots, its floors and its tickets. A
+/// <em>ticket</em> is the clock reading up to which only owners can still have copies of a slot. A side ends by sending its <em>row</em>:
+/// for each slot, the reading up to which it has agreed with all other owners. The lowest row becomes the floor. A <em>gift</em> is a
+/// one-way exchange, in which a former owner hands over its data (<see cref="FormerCopies"/>).
+/// </remarks>
 internal sealed class RepairService
 {
     private const int AnswerBytes = 64 << 10;
-    private const int SessionsOfEach = ExchangeClient.AtOnce + 1; // one may be a gift
+    private const int SessionsPerMemberMax = ExchangeClient.AtOnce + 1; // one may be a gift
     private const int RefillBytes = 1 << 20; // a node that does not know the slot is in a hurry
 
     private readonly IStore _store;
-    private readonly HintStore _results;
+    private readonly HintStore _hints;
     private readonly SlotFloors _floors;
     private readonly Marks _marks;
     private readonly DotMint _mint;
@@ -34,7 +40,7 @@ internal sealed class RepairService
     private Dictionary<NodeId, SlotSet> _shared; // the slots that this node owns together with each other owner
     private readonly FloorRounds _rounds;
     private readonly List<Session> _sessions = []; // in the order in which they began
-    private ulong _numbers; // the number of the last exchange; two processes never use the same ones
+    private ulong _lastExchangeNumber; // two processes never use the same numbers
 
     public RepairService(
         CurrentCluster cluster,
@@ -51,7 +57,7 @@ internal sealed class RepairService
     {
         _cluster = cluster;
         _store = store;
-        _results = results;
+        _hints = results;
         _floors = floors;
         _marks = marks;
         _mint = mint;
@@ -61,7 +67,7 @@ internal sealed class RepairService
         _introductions = introductions;
         _rounds = new FloorRounds(cluster.Now.Whole.Ring, cluster.Now.Self, mint.Actor, marks.Margin);
         _shared = _rounds.Sharing().ToDictionary(each => each.Other, each => each.Shared);
-        _numbers = mint.Actor.Generation;
+        _lastExchangeNumber = mint.Actor.Generation;
     }
 
     /// <summary>The data that this node still has of slots that it does not own.</summary>
@@ -96,7 +102,7 @@ internal sealed class RepairService
         }
     }
 
-    /// <summary>Returns this node's standing: its progress with moving slots, and the members that it holds dead.</summary>
+    /// <summary>Returns this node's standing: its progress with moving slots, and the members that it has declared dead.</summary>
     public Func<RoundsAnswer> Standing { get; set; } = static () => RoundsAnswer.Void.Instance;
 
     /// <summary>Counts the keys of some slots.</summary>
@@ -151,7 +157,7 @@ internal sealed class RepairService
         // since a vote that is dropped meanwhile may have records that the sync misses.
         var slots = Votes.SlotsBelow(_marks.Mark);
         slots.UnionWith(_known.Missing.All);
-        if (!await StoreBarrier.PassAsync(_store) || _results.SlotsWithHints() is not { } held)
+        if (!await StoreBarrier.PassAsync(_store) || _hints.SlotsWithHints() is not { } held)
         {
             return null;
         }
@@ -270,9 +276,10 @@ internal sealed class RepairService
     }
 
     /// <summary>
-    /// Concludes an exchange once both sides are synced: records what it proves, and what the other node's row adds. The objects are here,
-    /// so the floor that the other node had at the beginning holds here, too, if that node had lost nothing (rule 14).
-    /// <paramref name="stood"/>: the slots in which the other node's floor did not move meanwhile. Returns the number of floors that rose.
+    /// Concludes an exchange once both sides are synced: records what it proves, and what the other node's row adds. This node now has the
+    /// other node's data, so it adopts the floors that the other node had at the beginning, where that node had lost nothing
+    /// (docs/protocols/floors.md, rule 14). <paramref name="stood"/>: the slots in which the other node's floor did not move meanwhile.
+    /// Returns the number of floors that rose.
     /// </summary>
     public async ValueTask<int> AgreeAsync(ExchangeTerms mine, ExchangeTerms theirs, SlotSet settled, OwnerRow row, SlotSet stood)
     {
@@ -302,10 +309,16 @@ internal sealed class RepairService
         );
         risen.UnionWith(refilled.Intersect(_floors.Lost));
 
-        // A floor was below every member's mark when it was proven, but a member that lost its disk may have begun with a lower mark.
+        // The mark rises first. A floor was below every member's mark when it was proven, but a member that lost its disk may have begun
+        // with a lower mark.
         var highest = floors.Within(risen).Highest;
-        var isRaised =
-            risen.Count == 0 || ((highest <= _marks.Mark || await _marks.RaiseAsync(highest)) && await _floors.RaiseAsync(risen, floors));
+        var isRaised = true;
+        if (risen.Count > 0)
+        {
+            var isMarkHighEnough = highest <= _marks.Mark || await _marks.RaiseAsync(highest);
+            isRaised = isMarkHighEnough && await _floors.RaiseAsync(risen, floors);
+        }
+
         if (refilled.Count > 0)
         {
             await _known.KnowAsync(refilled, isRaised ? await _reader.CompleteAsync(damaged) : [], isRaised);
@@ -375,8 +388,8 @@ internal sealed class RepairService
 
         lock (_lock)
         {
-            var session = new Session(++_numbers, mine, theirs, isGift);
-            if (_sessions.Count(each => each.Theirs.Process.Node == from) == SessionsOfEach)
+            var session = new Session(++_lastExchangeNumber, mine, theirs, isGift);
+            if (_sessions.Count(each => each.Theirs.Process.Node == from) == SessionsPerMemberMax)
             {
                 _sessions.RemoveAt(_sessions.FindIndex(each => each.Theirs.Process.Node == from)); // the oldest has been given up
             }

@@ -14,7 +14,7 @@ internal sealed class SweepScan
     private const int PageRecordsMin = 4;
     private const int PageRecordsMax = 256;
     private const int PageBytes = 1 << 20;
-    private const int RecordsForScan = 16; // a scan passes about so many records in the time that starting another one takes
+    private const int RecordsForScan = 16; // starting another scan costs about as much as skipping this many records
 
     private readonly IStore _store;
     private readonly DueKeys _due;

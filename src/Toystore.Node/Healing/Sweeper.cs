@@ -33,8 +33,8 @@ internal sealed class Sweeper(
 {
     private const int SlotsAtOnce = 256;
     private const int RecordsAtOnce = 1024; // other scans wait behind them
-    private const int PauseAfterScans = 1; // times the work
-    private const int PauseAfterKeys = 3; // a queue's tombstones of a minute are due together, and would take a third of its rate
+    private const int PauseAfterScans = 1; // as a multiple of the time worked
+    private const int PauseAfterKeys = 3; // longer: a minute of a queue's tombstones is due at once, and would cost a third of its rate
     private static readonly TimeSpan PauseWhenAhead = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan WithoutPause = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan LateAfter = TimeSpan.FromSeconds(5); // floors rise every 30 s, and a sweep should end well before
@@ -276,7 +276,7 @@ internal sealed class Sweeper(
         return removed;
     }
 
-    // Pauses for a multiple of the time that it has worked, which is left to clients.
+    // Pauses for a multiple of the time worked, to leave that time to clients.
     private async ValueTask PauseAsync(TimeSpan worked, int factor)
     {
         _worked += worked;
