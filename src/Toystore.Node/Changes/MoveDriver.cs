@@ -111,7 +111,7 @@ internal sealed class MoveDriver(
         var reports = await AskAllAsync(current);
         if (lost.Count > 0 && await RemoveAsync(current, lost, reports))
         {
-            return timing.BetweenDocuments;
+            return timing.BetweenTopologies;
         }
 
         return isMoving ? await AdvanceAsync(current, reports) : timing.Idle;
@@ -124,8 +124,7 @@ internal sealed class MoveDriver(
         return _lastDecided is { } decided && KnownTopology.IsEarlier(current.Epoch, decided.Epoch) ? decided : current;
     }
 
-    private static bool HasLeaving(Topology current) =>
-        current.Members.ToArray().Any(static member => member.Phase == MemberPhase.Leaving);
+    private static bool HasLeaving(Topology current) => current.Members.ToArray().Any(static member => member.Phase == MemberPhase.Leaving);
 
     // The number of reachable members that come before this node; null if this node never drives.
     private int? PlaceInLine(Topology current)
@@ -174,14 +173,14 @@ internal sealed class MoveDriver(
 
         var steps = MoveSteps.Between(current, next);
         var age = time.GetElapsedTime(_changedAt);
-        if (age < timing.BetweenDocuments)
+        if (age < timing.BetweenTopologies)
         {
-            return timing.BetweenDocuments - age;
+            return timing.BetweenTopologies - age;
         }
 
         // A new topology costs the same for one slot as for thousands, and all members receive it. So wait a while until half of the moving
         // slots can take a step, unless a member is ready to leave.
-        var waitsForMoreSteps = steps.Count * 2 < current.MovingCount && steps.Gone.Count == 0 && age < timing.AnswerSignal;
+        var waitsForMoreSteps = steps.Count * 2 < current.MovingCount && steps.Gone.Count == 0 && age < timing.WaitForMoreSteps;
         if (waitsForMoreSteps)
         {
             return PollInterval(current);
@@ -193,7 +192,7 @@ internal sealed class MoveDriver(
                 ? new TopologyVerdict.Next(next) { IsProgress = steps.Gone.Count == 0 }
                 : TopologyVerdict.Settled.Instance
         );
-        return _problem is null ? timing.BetweenDocuments : timing.Slow;
+        return _problem is null ? timing.BetweenTopologies : timing.Slow;
     }
 
     // The longer a move has lasted, the less it matters if its end is noticed late.

@@ -15,12 +15,12 @@ internal sealed record MoveTiming
     public TimeSpan Idle { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>The shortest time between two topologies ("documents") that the driver proposes. Default 200 ms.</summary>
-    public TimeSpan BetweenDocuments { get; init; } = TimeSpan.FromMilliseconds(200);
+    public TimeSpan BetweenTopologies { get; init; } = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
     /// The time for which a new topology waits for more steps, as long as fewer than half of the moving slots would take one. Default 10 s.
     /// </summary>
-    public TimeSpan AnswerSignal { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan WaitForMoreSteps { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// The time without a change after which the next member steps in, in case the first one cannot drive; twice as long for the member

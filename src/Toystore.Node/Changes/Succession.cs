@@ -19,7 +19,7 @@ internal sealed class Succession(
     CurrentCluster cluster,
     KnownSlots known,
     HeldKeys holds,
-    HintStore results,
+    HintStore hints,
     Marks marks,
     IStore store,
     RepairService rounds,
@@ -50,7 +50,7 @@ internal sealed class Succession(
         var next = new ClusterSnapshot(before.Self, topology, new Ring(topology));
         known.Follow(next.Whole.Ring);
         holds.Follow(before, next);
-        results.Inherit(SlotSet.OwnedBy(next.Whole.Ring, next.Self).Except(SlotSet.OwnedBy(before.Whole.Ring, before.Self)));
+        hints.Inherit(SlotSet.OwnedBy(next.Whole.Ring, next.Self).Except(SlotSet.OwnedBy(before.Whole.Ring, before.Self)));
         cluster.Follow(next);
         Wakeup.Set();
         return true;

@@ -26,7 +26,7 @@ internal sealed class ExchangeClient(
     IPeers links,
     IStore store,
     SlotReader reader,
-    RepairService rounds,
+    RepairService repair,
     ExchangeResults results,
     HealingPace pace,
     HealingTiming timing,
@@ -86,7 +86,7 @@ internal sealed class ExchangeClient(
     /// </summary>
     public async Task<SlotSet> GiveAsync(NodeId other, SlotSet slots, CancellationToken cancellationToken)
     {
-        var mine = rounds.TermsFor(slots) with { Processes = ProcessSet.None, Tickets = new SlotReadings(), Knowing = new SlotSet() };
+        var mine = repair.TermsFor(slots) with { Processes = ProcessSet.None, Tickets = new SlotReadings(), Knowing = new SlotSet() };
         if (
             await AskAsync(other, new RoundsRequest.Begin(mine) { IsGift = true }, cancellationToken) is not RoundsAnswer.Begun begun
             || begun.Terms.Process.Node != other
@@ -97,7 +97,7 @@ internal sealed class ExchangeClient(
 
         var taken = begun.Terms.Slots;
         taken.IntersectWith(slots);
-        taken = rounds.Unchanged(taken, mine, begun.Terms);
+        taken = repair.Unchanged(taken, mine, begun.Terms);
         var settled = (await ExchangeAsync(other, begun.Number, taken, ExchangeManner.Gives, cancellationToken)).Settled;
         if (settled.Count == 0)
         {
@@ -106,7 +106,7 @@ internal sealed class ExchangeClient(
 
         var end = new RoundsRequest.End(begun.Number, new OwnerRow(ProcessSet.None, settled, new SlotReadings()), new SlotSet());
         var answer = await AskAsync(other, end, cancellationToken);
-        return answer is RoundsAnswer.Ended ended ? rounds.Unchanged(ended.Row.Slots, mine, begun.Terms) : new SlotSet();
+        return answer is RoundsAnswer.Ended ended ? repair.Unchanged(ended.Row.Slots, mine, begun.Terms) : new SlotSet();
     }
 
     /// <summary>
@@ -115,7 +115,7 @@ internal sealed class ExchangeClient(
     /// </summary>
     public async Task<SlotSet> TakeAsync(NodeId other, SlotSet slots, CancellationToken cancellationToken)
     {
-        var mine = rounds.TermsFor(slots) with { Processes = ProcessSet.None, Tickets = new SlotReadings() };
+        var mine = repair.TermsFor(slots) with { Processes = ProcessSet.None, Tickets = new SlotReadings() };
         if (
             mine.Slots.Count == 0
             || await AskAsync(other, new RoundsRequest.Begin(mine), cancellationToken) is not RoundsAnswer.Begun begun
@@ -125,21 +125,21 @@ internal sealed class ExchangeClient(
             return new SlotSet();
         }
 
-        var offered = rounds.Unchanged(begun.Terms.Slots, mine, begun.Terms);
+        var offered = repair.Unchanged(begun.Terms.Slots, mine, begun.Terms);
         offered.IntersectWith(mine.Slots);
         var result = await ExchangeAsync(other, begun.Number, offered, ExchangeManner.Takes, cancellationToken);
-        return rounds.Unchanged(result.Settled, mine, begun.Terms);
+        return repair.Unchanged(result.Settled, mine, begun.Terms);
     }
 
     /// <summary>Carries out one exchange with another owner about slots that both own; null if it did not begin.</summary>
     public async Task<ExchangeResult?> RunAsync(NodeId other, SlotSet slots, CancellationToken cancellationToken)
     {
-        var mine = rounds.TermsFor(slots);
+        var mine = repair.TermsFor(slots);
         if (
             mine.Slots.Count == 0
             || await AskAsync(other, new RoundsRequest.Begin(mine), cancellationToken) is not RoundsAnswer.Begun begun
             || begun.Terms.Process.Node != other
-            || !await rounds.ReadyAsync(mine, begun.Terms)
+            || !await repair.ReadyAsync(mine, begun.Terms)
         )
         {
             results.Count(null);
@@ -149,7 +149,7 @@ internal sealed class ExchangeClient(
         var theirs = begun.Terms;
         var compared = theirs.Slots;
         compared.IntersectWith(mine.Slots);
-        compared = rounds.Unchanged(compared, mine, theirs);
+        compared = repair.Unchanged(compared, mine, theirs);
         compared.ExceptWith(FetchedBy(other, mine.Knowing));
         var result = await ExchangeAsync(
             other,
@@ -159,15 +159,15 @@ internal sealed class ExchangeClient(
             cancellationToken
         );
         _phantoms.Look(other, result);
-        var settled = rounds.Unchanged(result.Settled, mine, theirs);
-        var stood = rounds.StoodSince(mine, settled);
+        var settled = repair.Unchanged(result.Settled, mine, theirs);
+        var stood = repair.StoodSince(mine, settled);
         if (
             settled.Count > 0
-            && await rounds.CloseAsync(mine, theirs, settled) is { } row
+            && await repair.CloseAsync(mine, theirs, settled) is { } row
             && await AskAsync(other, new RoundsRequest.End(begun.Number, row, stood), cancellationToken) is RoundsAnswer.Ended ended
         )
         {
-            await rounds.AgreeAsync(mine, theirs, settled, ended.Row, ended.Stood);
+            await repair.AgreeAsync(mine, theirs, settled, ended.Row, ended.Stood);
         }
 
         return result;

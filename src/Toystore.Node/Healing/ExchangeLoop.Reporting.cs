@@ -42,7 +42,7 @@ internal sealed partial class ExchangeLoop
         await Task.WhenAll(
             others.Select(async other =>
             {
-                if (await run.AskAsync(other, hello, Stopping) is RoundsAnswer.Marked marked)
+                if (await client.AskAsync(other, hello, Stopping) is RoundsAnswer.Marked marked)
                 {
                     await introductions.HearAsync(other, marked);
                 }
@@ -68,13 +68,13 @@ internal sealed partial class ExchangeLoop
         }
 
         var round = new ReportRound(cluster().Topology);
-        var goal = rounds.Goal;
+        var goal = repair.Goal;
         var reports = await Task.WhenAll(
             _others.Select(async other =>
-                (From: other, Answer: await run.AskAsync(other, new RoundsRequest.Report(goal), Stopping) as RoundsAnswer.Reported)
+                (From: other, Answer: await client.AskAsync(other, new RoundsRequest.Report(goal), Stopping) as RoundsAnswer.Reported)
             )
         );
-        if (await rounds.ReportAsync(goal) is { } own)
+        if (await repair.ReportAsync(goal) is { } own)
         {
             round.Add(cluster().Self, own.Report);
         }
@@ -89,7 +89,7 @@ internal sealed partial class ExchangeLoop
 
         if (round.IsComplete)
         {
-            rounds.Complete(round);
+            repair.Complete(round);
             await RaiseAloneAsync();
         }
     }
@@ -97,11 +97,11 @@ internal sealed partial class ExchangeLoop
     // Raises the floors of the slots that only this node owns. Exchanges raise those of the shared slots.
     private async Task RaiseAloneAsync()
     {
-        var alone = rounds.OwnedAlone();
+        var alone = repair.OwnedAlone();
         if (alone.Count > 0)
         {
             var now = stillness.Look(alone);
-            await rounds.RaiseAloneAsync(alone);
+            await repair.RaiseAloneAsync(alone);
             if (now.Sum != _aloneSeen.Sum)
             {
                 _aloneSeen = now;
@@ -111,7 +111,7 @@ internal sealed partial class ExchangeLoop
 
     private bool IsQuietAlone()
     {
-        var alone = rounds.OwnedAlone();
+        var alone = repair.OwnedAlone();
         return (alone.Count == 0 ? _schedules.Count > 0 : stillness.Holds(alone, _aloneSeen));
     }
 }

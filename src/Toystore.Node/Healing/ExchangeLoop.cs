@@ -18,8 +18,8 @@ namespace Toystore.Node.Healing;
 /// </summary>
 internal sealed partial class ExchangeLoop(
     Func<ClusterSnapshot> cluster,
-    ExchangeClient run,
-    RepairService rounds,
+    ExchangeClient client,
+    RepairService repair,
     Marks marks,
     Introductions introductions,
     KnownSlots known,
@@ -346,7 +346,7 @@ internal sealed partial class ExchangeLoop(
 
     private async Task<ExchangeResult?> RunAsync(NodeId other, Slot? slot)
     {
-        var result = await run.RunAsync(other, exchanges.Begin(other, slot), Stopping);
+        var result = await client.RunAsync(other, exchanges.Begin(other, slot), Stopping);
         exchanges.End(other, slot, result);
         return result;
     }
@@ -381,12 +381,12 @@ internal sealed partial class ExchangeLoop(
         }
 
         // Slots that this node does not know come first, and alone.
-        var wanted = known.LacksAny && !schedule.HasGivenUpRefill ? known.WantedFrom(other, rounds.SharedWith(other)) : new SlotSet();
+        var wanted = known.LacksAny && !schedule.HasGivenUpRefill ? known.WantedFrom(other, repair.SharedWith(other)) : new SlotSet();
         var isRefill = wanted.Count > 0;
         IReadOnlyList<ExchangeResult> results;
         if (isRefill)
         {
-            results = await run.RefillAsync(other, wanted, Stopping);
+            results = await client.RefillAsync(other, wanted, Stopping);
         }
         else
         {
@@ -453,7 +453,7 @@ internal sealed partial class ExchangeLoop(
         var isSettled = Check.NoteSettled(other, results.Select(static result => result.Settled));
         if (!isSettled && !isRefill && results.Count > 0)
         {
-            isSettled = Check.NoteSettled(other, [await run.TakeAsync(other, Check.UnsettledWith(other), Stopping)]);
+            isSettled = Check.NoteSettled(other, [await client.TakeAsync(other, Check.UnsettledWith(other), Stopping)]);
         }
 
         if (isSettled && await CopyVotes(other))
@@ -462,7 +462,7 @@ internal sealed partial class ExchangeLoop(
         }
     }
 
-    private bool WantsRefillFrom(NodeId other) => known.LacksAny && known.WantedFrom(other, rounds.SharedWith(other)).Count > 0;
+    private bool WantsRefillFrom(NodeId other) => known.LacksAny && known.WantedFrom(other, repair.SharedWith(other)).Count > 0;
 
     /// <summary>The state of the exchanges with one owner.</summary>
     private sealed class PeerSchedule

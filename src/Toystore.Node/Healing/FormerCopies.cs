@@ -27,7 +27,7 @@ internal sealed class FormerCopies(
     Replica replica,
     SlotFloors floors,
     DotMint mint,
-    ExchangeClient run,
+    ExchangeClient client,
     Func<NodeId, PeerHealth> health,
     HealingTiming timing,
     NodeRandom random,
@@ -109,7 +109,7 @@ internal sealed class FormerCopies(
 
             if (wanted.Count > 0 && member.Id != now.Self && health(member.Id).State != PeerState.Refusing)
             {
-                has.UnionWith(await run.GiveAsync(member.Id, wanted, Stopping));
+                has.UnionWith(await client.GiveAsync(member.Id, wanted, Stopping));
             }
         }
 

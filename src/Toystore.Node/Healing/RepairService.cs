@@ -45,7 +45,7 @@ internal sealed class RepairService
     public RepairService(
         CurrentCluster cluster,
         IStore store,
-        HintStore results,
+        HintStore hints,
         SlotFloors floors,
         Marks marks,
         DotMint mint,
@@ -57,7 +57,7 @@ internal sealed class RepairService
     {
         _cluster = cluster;
         _store = store;
-        _hints = results;
+        _hints = hints;
         _floors = floors;
         _marks = marks;
         _mint = mint;

@@ -65,9 +65,7 @@ internal sealed partial class WorkQueues : ISlotQueues
 
         lock (_lock)
         {
-            return IsBorrowed(slot)
-                && time.GetElapsedTime(_usedAt![slot.Index]) >= span
-                && !IsAwaitedByHubWork(slot);
+            return IsBorrowed(slot) && time.GetElapsedTime(_usedAt![slot.Index]) >= span && !IsAwaitedByHubWork(slot);
         }
     }
 

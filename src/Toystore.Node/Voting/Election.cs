@@ -107,7 +107,8 @@ internal sealed class Election(ElectionServices services, ClusterSnapshot cluste
 
     private Task AskRivalsAsync(bool isGuess) =>
         Task.WhenAll(
-            Undecided.Where(each => each.Rival != default && each.Rival != leader && each.Rival != cluster.Self)
+            Undecided
+                .Where(each => each.Rival != default && each.Rival != leader && each.Rival != cluster.Self)
                 .GroupBy(static each => (each.Rival, each.Via))
                 .ToList()
                 .Select(group => AskToYieldAsync(group.Key.Rival, group.Key.Via, [.. group], isGuess))

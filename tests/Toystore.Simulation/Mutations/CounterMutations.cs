@@ -6,7 +6,6 @@ namespace Toystore.Simulation.Mutations;
 internal static class CounterMutations
 {
     private const string Counter = "src/Toystore.Abstractions/Rules/MergingCounter.cs";
-    private const string Counting = "src/Toystore.Node/Requests/Plain/Coordinator.Counting.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
     [

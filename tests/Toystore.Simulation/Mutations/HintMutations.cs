@@ -3,7 +3,7 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>Mistakes in standing in for owners, and in keeping what they missed.</summary>
 internal static class HintMutations
 {
-    private const string AnswerSignal = "src/Toystore.Node/Requests/QuorumCalls/QuorumWriteCall.cs";
+    private const string WriteCall = "src/Toystore.Node/Requests/QuorumCalls/QuorumWriteCall.cs";
     private const string StandIns = "src/Toystore.Node/Requests/QuorumCalls/QuorumWriteCall.StandIns.cs";
     private const string Read = "src/Toystore.Core/Quorum/ReadQuorum.cs";
     private const string Delivery = "src/Toystore.Node/Healing/HintDelivery.Giving.cs";
@@ -43,7 +43,7 @@ internal static class HintMutations
             "slow-is-gone",
             "An owner that has not answered lately counts as one that cannot be reached: another member is counted in its place.",
             new Edit(
-                AnswerSignal,
+                WriteCall,
                 "        var reply = refusal ?? await _services.Peers.CallAsync(node, _epoch, request, _deadline, CancellationToken.None);\n        if (reply is PeerReply.Lost &&",
                 "        var reply = IsPlanted && _services.Peers.Health(node).State == Toystore.Node.Peers.PeerState.Suspect\n            ? new PeerReply.Unreachable(\"it is slow\")\n            : refusal ?? await _services.Peers.CallAsync(node, _epoch, request, _deadline, CancellationToken.None);\n        if (reply is PeerReply.Lost &&"
             )

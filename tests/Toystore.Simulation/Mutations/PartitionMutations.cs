@@ -7,7 +7,6 @@ internal static class PartitionMutations
 {
     private const string Update = "src/Toystore.Abstractions/Typed/ObjectUpdate.cs";
     private const string Reach = "src/Toystore.Node/Requests/Owners/Reach.cs";
-    private const string Stale = "src/Toystore.Node/Requests/Plain/Coordinator.Stale.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
     [

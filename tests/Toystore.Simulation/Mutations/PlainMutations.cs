@@ -9,10 +9,7 @@ internal static class PlainMutations
     private const string Order = "src/Toystore.Node/Requests/QuorumCalls/PlainOrder.cs";
     private const string Ordered = "src/Toystore.Node/Requests/QuorumCalls/OrderedWrite.cs";
     private const string Batch = "src/Toystore.Node/Requests/Plain/RequestBatch.cs";
-    private const string Coordinator = "src/Toystore.Node/Requests/Plain/Coordinator.cs";
-    private const string Spreading = "src/Toystore.Node/Requests/Plain/Coordinator.Spreading.cs";
     private const string Reader = "src/Toystore.Node/Requests/QuorumCalls/QuorumReader.cs";
-    private const string Router = "src/Toystore.Node/Requests/Router.Ordering.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
     [

@@ -6,7 +6,7 @@ namespace Toystore.Simulation.Mutations;
 internal static class ReadMutations
 {
     private const string Reader = "src/Toystore.Node/Requests/QuorumCalls/QuorumReader.cs";
-    private const string AnswerSignal = "src/Toystore.Node/Requests/QuorumCalls/QuorumReadCall.cs";
+    private const string ReadCall = "src/Toystore.Node/Requests/QuorumCalls/QuorumReadCall.cs";
     private const string Presentation = "src/Toystore.Abstractions/Rules/Presentation.cs";
     private const string Healing = "src/Toystore.Node/Requests/QuorumCalls/RecordHealing.cs";
 
@@ -32,7 +32,7 @@ internal static class ReadMutations
         new(
             "read-shows-late-answers",
             "An answer that comes after a read is decided is shown with it, and is written back to nobody.",
-            new Edit(AnswerSignal, "case PeerReply when _decided:", "case PeerReply when _decided && !IsPlanted:")
+            new Edit(ReadCall, "case PeerReply when _decided:", "case PeerReply when _decided && !IsPlanted:")
         )
         {
             MayEscape = "the answer has to come between two statements, and a world has one thread; ReadTests has the case",
@@ -40,7 +40,7 @@ internal static class ReadMutations
         new(
             "unknowing-counts",
             "The answer of an owner that does not know counts towards R.",
-            new Edit(AnswerSignal, "        if (unknowing)", "        if (unknowing && !IsPlanted)")
+            new Edit(ReadCall, "        if (unknowing)", "        if (unknowing && !IsPlanted)")
         ),
         new(
             "heals-from-too-few",

@@ -5,7 +5,6 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>Mistakes about global keys outside their voters (docs/protocols/regions.md, rules 1 and 3).</summary>
 internal static class RegionFallbackMutations
 {
-    private const string Router = "src/Toystore.Node/Requests/Router.Regions.cs";
     private const string Fallback = "src/Toystore.Node/Requests/Owners/Reach.cs";
     private const int Plain = (int)Shape.FirstInRegions + 500_000;
     private const int Ordered = (int)Shape.FirstOrderedInRegions + 500_000;

@@ -5,7 +5,6 @@ internal static class ReplaceMutations
 {
     private const int From = 7_000_000;
     private const string Escaped = "not in forty seeds from 7000000 on: ReplaceTests has the case";
-    private const string Coordinator = "src/Toystore.Node/Requests/Plain/Coordinator.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
     [

@@ -5,7 +5,6 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>Mistakes of a leader that runs the jobs of many slots as one proposal (docs/protocols/rounds.md).</summary>
 internal static class SharedBatchMutations
 {
-    private const string Shared = "src/Toystore.Node/Voting/Leads.Shared.cs";
     private const string Skipped = "src/Toystore.Node/Rounds/SkippedJobs.cs";
     private const string Work = "src/Toystore.Node/Rounds/CommandWork.cs";
     private const string Proposal = "src/Toystore.Node/Voting/Proposal.cs";

@@ -16,8 +16,6 @@ internal static class VotingMutations
     private const string Proposer = "src/Toystore.Node/Voting/Proposer.cs";
     private const string Storing = "src/Toystore.Node/Voting/Proposer.Storing.cs";
     private const string Needed = "src/Toystore.Node/Requests/Owners/OwnersNeeded.cs";
-    private const string Yielding = "src/Toystore.Node/Voting/Leads.Yielding.cs";
-    private const string Ahead = "src/Toystore.Node/Voting/Leads.Ahead.cs";
     private const string Refill = "src/Toystore.Node/Voting/VoteRefill.cs";
     private const string Authority = "src/Toystore.Node/Rounds/Authority.cs";
     private const string Commit = "src/Toystore.Node/Rounds/PendingCommit.cs";
@@ -108,8 +106,9 @@ internal static class VotingMutations
                 new Edit(
                     "src/Toystore.Node/Voting/BallotsAhead.cs",
                     "using var hold = queues.TryHold(slots);",
-                    "using var hold = queues.TryHold(slots); if (IsPlanted) { var election = ElectionFor(cluster, hold.Slots, cluster.Self, false, Deadline.After(ClaimTimeout, time)); await election.RunAsync(); foreach (var (won, claim) in election.Claims) { claim.Lead?.Finish(0); Replace(won, claim.Lead); } }"
-                )
+                    "using var hold = queues.TryHold(slots); if (IsPlanted) { var election = leadClaims.ElectionFor(cluster, hold.Slots, cluster.Self, false, Deadline.After(leadClaims.ClaimTimeout, time)); await election.RunAsync(); foreach (var (won, claim) in election.Claims) { claim.Lead?.Finish(0); leads.Replace(won, claim.Lead); } }"
+                ),
+                new Edit("src/Toystore.Node/Voting/LeadClaims.cs", "private Election ElectionFor(", "public Election ElectionFor(")
             ),
             new(
                 "no-empty-proposal",

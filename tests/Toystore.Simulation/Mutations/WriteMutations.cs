@@ -3,13 +3,9 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>Mistakes in coordinating writes.</summary>
 internal static class WriteMutations
 {
-    private const string Coordinator = "src/Toystore.Node/Requests/Plain/Coordinator.cs";
-    private const string Ordering = "src/Toystore.Node/Requests/Plain/Coordinator.Ordering.cs";
     private const string Conditional = "src/Toystore.Node/Rounds/ConditionalWork.cs";
-    private const string Spreading = "src/Toystore.Node/Requests/Plain/Coordinator.Spreading.cs";
-    private const string AnswerSignal = "src/Toystore.Node/Requests/QuorumCalls/QuorumWriteCall.cs";
+    private const string WriteCall = "src/Toystore.Node/Requests/QuorumCalls/QuorumWriteCall.cs";
     private const string Router = "src/Toystore.Node/Requests/Router.cs";
-    private const string Forwarding = "src/Toystore.Node/Requests/Router.Forwarding.cs";
     private const string Queues = "src/Toystore.Node/Rounds/WorkQueues.cs";
     private const string Digests = "src/Toystore.Node/Requests/Plain/DigestReads.cs";
     private const string Service = "src/Toystore.Node/Engine/PeerService.Storing.cs";
@@ -38,7 +34,7 @@ internal static class WriteMutations
             "failed-disk-counts",
             "An owner whose disk failed to write counts as one that holds the write.",
             new Edit(
-                AnswerSignal,
+                WriteCall,
                 "            case StoreWrite.Failed:\n                _fold.AddLost(owner);",
                 "            case StoreWrite.Failed when IsPlanted:\n                _fold.AddStored(owner);\n                break;\n            case StoreWrite.Failed:\n                _fold.AddLost(owner);"
             )

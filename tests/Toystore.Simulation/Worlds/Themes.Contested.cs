@@ -146,7 +146,7 @@ internal static partial class Themes
             FaultLasts = chance.Between(TimeSpan.FromMilliseconds(500), TimeSpan.FromMilliseconds(1500)),
             HintBytesMax = 1,
             Healing = Quick(chance) with { Margin = TimeSpan.FromSeconds(10), BetweenExchanges = TimeSpan.FromSeconds(20) },
-            Moves = Hasty(chance) with { BetweenDocuments = chance.Between(TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(1.5)) },
+            Moves = Hasty(chance) with { BetweenTopologies = chance.Between(TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(1.5)) },
         };
 
     // Members begin to leave and stay after all, so that they lose slots and have them again a moment later, while everybody writes without

@@ -239,8 +239,8 @@ internal static partial class Themes
             Quick = TimeSpan.FromMilliseconds(100),
             Slow = TimeSpan.FromSeconds(1),
             Idle = TimeSpan.FromSeconds(1),
-            BetweenDocuments = TimeSpan.FromMilliseconds(200),
-            AnswerSignal = chance.Between(TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(3)),
+            BetweenTopologies = TimeSpan.FromMilliseconds(200),
+            WaitForMoreSteps = chance.Between(TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(3)),
             StepIn = TimeSpan.FromSeconds(4),
             Answer = TimeSpan.FromMilliseconds(500),
         };

@@ -244,8 +244,9 @@ internal sealed partial class BatchedWrites
                 : _group is null ? write.WithContext(LateHere)
                 : _group[write.IndexInGroup] switch
                 {
-                    StoreWrite.Done when write.Notice != 0 && _notices![write.OwnNotice] == CopyCounts.No =>
-                        write.WithContext(UnorderedHere),
+                    StoreWrite.Done when write.Notice != 0 && _notices![write.OwnNotice] == CopyCounts.No => write.WithContext(
+                        UnorderedHere
+                    ),
                     StoreWrite.Done => write.WithContext(_doneHere),
                     StoreWrite.Failed => write.WithContext(LateHere),
                     _ => null, // it left nothing behind

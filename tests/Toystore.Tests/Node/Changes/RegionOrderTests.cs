@@ -118,7 +118,7 @@ public sealed class RegionOrderTests
                     note.What.Contains("gets its share", StringComparison.Ordinal)
                 );
             },
-            new Shape { Moves = new() { BetweenDocuments = TimeSpan.FromHours(1) } }
+            new Shape { Moves = new() { BetweenTopologies = TimeSpan.FromHours(1) } }
         );
 
     [Fact]
