@@ -12,7 +12,7 @@ internal static class Headline
         string[] commands = ["--requests", "100000", .. Commands.SelectMany(static name => new[] { "--only", name })];
         (string Title, Func<Task<int>> RunAsync)[] tables =
         [
-            ("Real programs", () => ProgramRates.RunAsync(output, ["--jobs", "1000"])),
+            ("Real programs", () => SustainedRates.RunAsync(output, ["--warm-up", "3", "--redis-steps", "3"])),
             ("Redis commands", () => RedisCommandRates.RunAsync(output, commands)),
             ("Failover", () => Failover.RunAsync(output)),
             ("Regions", () => RegionLatencies.RunAsync(output, [])),

@@ -154,8 +154,8 @@ internal static class VotingMutations
                 "A leader goes on using a ballot that it has lent to the hub.",
                 new Edit(
                     "src/Toystore.Node/Voting/LeadYielding.cs",
-                    "Return(slot); voteLog.NoteLeader(slot, to);",
-                    "if (!IsPlanted || queues.IsBorrowed(slot)) { Return(slot); voteLog.NoteLeader(slot, to); }"
+                    "leads.Return(slot); voteLog.NoteLeader(slot, to);",
+                    "if (!IsPlanted || queues.IsBorrowed(slot)) { leads.Return(slot); voteLog.NoteLeader(slot, to); }"
                 )
             ),
             new(

@@ -45,7 +45,7 @@ internal static class WriteMutations
             new Edit(
                 "src/Toystore.Node/Requests/WriteRouter.cs",
                 "            PeerReply.Unreachable or PeerReply.StaleEpoch =>",
-                "            PeerReply.Lost or PeerReply.Failed when IsPlanted => new WriteOutcome.NotDone(NotDoneReason.Unavailable, $\"{node}: {Describe(reply)}\"),\n            PeerReply.Unreachable or PeerReply.StaleEpoch =>"
+                "            PeerReply.Lost or PeerReply.Failed when IsPlanted => new WriteOutcome.NotDone(NotDoneReason.Unavailable, $\"{node}: {FailedCalls.Describe(reply)}\"),\n            PeerReply.Unreachable or PeerReply.StaleEpoch =>"
             )
         ),
         new(
