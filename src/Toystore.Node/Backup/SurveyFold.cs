@@ -23,7 +23,7 @@ internal sealed record SlotImages(SlotSnapshot Snapshot, SnapshotRecords? Record
 /// <remarks>
 /// An acknowledged write is at W members, each an owner or a stand-in, and any member may have stood in. So no write is missing while fewer
 /// than W members are <em>lacking</em>: they do not answer, or own the slot without having all of its data. With regions, that must hold in
-/// each group that serves the prefix.
+/// each group that serves the prefix. An owner that has answered, and has all of the slot's data, is a <em>knower</em>.
 /// </remarks>
 internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots request, MemberAnswer[] answers, UnixTime now)
 {
@@ -111,7 +111,8 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
         var voters = Array.FindAll(knowers, knower => ring.IsOwner(slot, knower.Owner));
         var strictWrites = ring.QuorumsOf(slot).Strict.Writes;
 
-        // Members that do not answer may have stood in, and a write may need fewer owners than a strict quorum has.
+        // True if an acknowledged write may be at fewer owners than a strict quorum. Either W is smaller than that quorum, or a
+        // member that does not answer may have stood in for an owner.
         var mayHaveFewOwners = ring.QuorumsOf(slot).Writes < strictWrites || SilentIn(ring, slot).Except(ring.Owners(slot).ToArray()).Any();
         if (request.Detail == SlotDetail.Hashes)
         {
@@ -128,8 +129,10 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
         }
 
         ulong? hash = 0;
-        for (var count = 1; !records.IsEmpty; records = records[count..], count = 1)
+        while (!records.IsEmpty)
         {
+            // The records are sorted by key. Each pass takes those of one key, of which the image, if there is one, is the last.
+            var count = 1;
             while (count < records.Length && records[count].At.Key == records[0].At.Key)
             {
                 count++;
@@ -143,13 +146,26 @@ internal sealed class SurveyFold(ClusterSnapshot cluster, PeerRequest.ScanSlots 
             // Drop the hash if the backup may lack this version of the record. Otherwise later backups would skip the slot as soon as all
             // owners have that version.
             hash = mayBeMissed || image is not null ? null : hash ^ VersionsHash.Of(records[0].At.Hash, merged).Value;
-            doubt ??=
-                lacking.Length + damaged >= quorums.Writes ? "a record is damaged, and too few other members have answered"
-                : mayBeMissed && (mayHaveFewOwners || IsHinted(copies)) ? "writes of a collection have not reached enough owners"
-                : image is not null && images!.Snapshot.MayMissWrites && HasUnseenWrite(slot, merged, image, images.Records!.Leader)
-                    ? "the slot's leader has not seen all writes of a key that it has changed"
-                : null;
+
+            // A slot keeps its first doubt.
+            if (doubt is null)
+            {
+                if (lacking.Length + damaged >= quorums.Writes)
+                {
+                    doubt = "a record is damaged, and too few other members have answered";
+                }
+                else if (mayBeMissed && (mayHaveFewOwners || IsHinted(copies)))
+                {
+                    doubt = "writes of a collection have not reached enough owners";
+                }
+                else if (image is not null && images!.Snapshot.MayMissWrites && HasUnseenWrite(slot, merged, image, images.Records!.Leader))
+                {
+                    doubt = "the slot's leader has not seen all writes of a key that it has changed";
+                }
+            }
+
             AddEntry(records[0].At.Key, image ?? merged);
+            records = records[count..];
         }
 
         return new SlotState(slot.Index, hash, doubt, knowers.Length == 0) { HasLostSnapshot = images is { Records: null } };

@@ -10,6 +10,7 @@ namespace Toystore.Node.Cluster;
 /// which shows only some of a slot's owners (docs/protocols/regions.md). A request picks a view once, and quorum code sees nothing else.
 /// Without regions, all views are one object.
 /// </summary>
+/// <remarks>The cluster's <em>level</em> is the version of the storage and message formats that its members have agreed to use.</remarks>
 internal sealed class ClusterSnapshot
 {
     private readonly ulong[] _owned; // one bit per slot: 2 KiB, which stay in the processor's cache, unlike the ring
@@ -149,7 +150,10 @@ internal sealed class ClusterSnapshot
     /// <summary>True while the cluster is at an old level. The node then serves nothing (docs/protocols/levels.md).</summary>
     public bool AwaitsRaise => Topology.Level.Number < ClusterLevel.Newest;
 
-    /// <summary>True if plain requests in this view respect the holds of rounds. Only voters have holds.</summary>
+    /// <summary>
+    /// True if plain requests in this view respect <em>holds</em>: the marks that a round puts on the keys that it works on, so that no
+    /// plain request comes between its read and its write. Only voters have holds.
+    /// </summary>
     public bool UsesHolds => View == OwnerView.Voters;
 
     /// <summary>True if commands of several keys are atomic, and a connection's commands ordered, across slots.</summary>
@@ -174,7 +178,7 @@ internal sealed class ClusterSnapshot
     public int PositionToRead(Slot slot) => Ring.Owners(slot).IndexOf(Self);
 
     /// <summary>True if an owner is still a member of the cluster. A removed owner gets no requests, and nothing is kept for it.</summary>
-    public bool IsMember(NodeId owner) => !NamesRemoved || Ring.Member(owner) is not null;
+    public bool IsMember(NodeId owner) => !HasRemovedOwners || Ring.Member(owner) is not null;
 
     /// <summary>Encodes a context as a token for clients.</summary>
     public ContextToken TokenOf(Slot slot, VersionVector seen) => new(new CausalContext(slot, seen).ToToken(ClusterId));
@@ -186,7 +190,7 @@ internal sealed class ClusterSnapshot
     public OwnerSet RemovedOf(Slot slot)
     {
         var removed = default(OwnerSet);
-        if (NamesRemoved)
+        if (HasRemovedOwners)
         {
             var owners = Ring.AllOwners(slot);
             for (var owner = 0; owner < owners.Length; owner++)
@@ -215,5 +219,5 @@ internal sealed class ClusterSnapshot
     }
 
     // The nodes of a topology are its members and any removed nodes that it still names as owners.
-    private bool NamesRemoved => Topology.Owners.Nodes.Length > Topology.Members.Length;
+    private bool HasRemovedOwners => Topology.Owners.Nodes.Length > Topology.Members.Length;
 }

@@ -15,14 +15,17 @@ internal interface ICopyChange
     /// <summary>True if the change makes an incomplete copy whole.</summary>
     bool Completes { get; }
 
-    /// <summary>True if a hint with this change counts towards W.</summary>
+    /// <summary>
+    /// True if the change, when this node stores it as a hint for an owner, counts as one of the W copies that the write needs.
+    /// </summary>
     bool Counts { get; }
 
     /// <summary>True if the change may use the reserve of the disk, although it needs room.</summary>
     bool UsesReserve { get; }
 
     /// <summary>
-    /// The size of the value that may replace all others, whose bytes then need not be read; null if the change has to see them.
+    /// The size of the new value, if it may become the key's only one; null if the change has to see the old values. With a size, the node
+    /// tries to skip reading the old values' bytes, and asks <see cref="Replaces"/> whether it can do without them.
     /// </summary>
     int? BytesOfOnlyValue { get; }
 
@@ -57,7 +60,7 @@ internal enum Coverage : byte
 /// <param name="Seen">The versions that the client had seen.</param>
 /// <param name="Covers">The versions that the write replaces.</param>
 /// <param name="RequestId">The client's identifier of the write; null if there is none.</param>
-/// <param name="Above">The reading that the write's dot must exceed; 0 if any dot will do.</param>
+/// <param name="Above">The clock reading that the write's dot must exceed; 0 if any dot will do.</param>
 internal readonly record struct ClientWrite(Value? Value, VersionVector Seen, Coverage Covers, Guid? RequestId, HybridTime Above)
     : ICopyChange
 {
@@ -65,8 +68,9 @@ internal readonly record struct ClientWrite(Value? Value, VersionVector Seen, Co
     public Dot Last { get; init; }
 
     /// <summary>
-    /// The dot of an earlier try that was too low for other owners; none for a first try. If the dot is still live here, this write
-    /// replaces it. If not, the earlier try has taken effect, and must not do so twice.
+    /// The dot of an earlier try of this write, which was too low for other owners; none for a first try. If the dot is still live here,
+    /// this write replaces it. If not, the earlier try has taken effect, and must not do so twice. Unrelated to
+    /// <see cref="ICopyChange.Replaces"/>.
     /// </summary>
     public Dot Replaces { get; init; }
 
@@ -92,7 +96,8 @@ internal readonly record struct ClientWrite(Value? Value, VersionVector Seen, Co
 
     int? ICopyChange.BytesOfOnlyValue => RequestId is null && Covers != Coverage.Seen ? Value?.Bytes.Length ?? 0 : null;
 
-    // A write over a collection needs the bytes of the head, which say which element records the write replaces.
+    // Coverage.Read replaces all values or is refused. Any other write over a collection needs the bytes of its head (the key's own
+    // record), which say which element records the write replaces.
     bool ICopyChange.Replaces(Container held) => Covers == Coverage.Read || !held.Has(ValueKind.Collection);
 
     LocalWrite ICopyChange.ApplyTo(CopyRules rules, StoreKey place, Container held) => rules.Apply(place, held, this);
@@ -152,7 +157,9 @@ internal readonly record struct Arrival(bool IsForeign, Dot Newest, ulong Stamp)
     /// <summary>True if the container comes from a former member, so that nobody vouches for it.</summary>
     public bool IsOffer { get; init; }
 
-    /// <summary>True if the container must be refused when the copy holds a value that the container has not seen.</summary>
+    /// <summary>
+    /// True if the container has to be the next version of the copy: it is refused if the copy holds a value that it has not seen.
+    /// </summary>
     public bool IsNext { get; init; }
 
     /// <summary>True if the container makes an incomplete copy whole.</summary>

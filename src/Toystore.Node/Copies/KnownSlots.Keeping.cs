@@ -4,7 +4,7 @@ using Toystore.Storage;
 
 namespace Toystore.Node.Copies;
 
-/// <summary>Stores the known slots on the disk.</summary>
+/// <summary>Stores on the disk which slots are <em>known</em>: those of which this node has all the data.</summary>
 internal sealed partial class KnownSlots
 {
     private const byte Version = 2;
@@ -18,7 +18,7 @@ internal sealed partial class KnownSlots
     /// <summary>
     /// Returns the slots that a record marks as known, and the number of the topology that it refers to; null if the record is invalid.
     /// </summary>
-    public static (SlotSet Known, ulong Document)? Read(ReadOnlyMemory<byte> record)
+    public static (SlotSet Known, ulong TopologyNumber)? Read(ReadOnlyMemory<byte> record)
     {
         if (!SystemRecord.TryDecode(Place, record, out var payload) || payload.Length != PayloadBytes || payload.Span[0] != Version)
         {
@@ -35,11 +35,11 @@ internal sealed partial class KnownSlots
     }
 
     /// <summary>Encodes a record that marks these slots as known, under the topology of that number.</summary>
-    public static byte[] Record(SlotSet known, ulong document)
+    public static byte[] Record(SlotSet known, ulong topologyNumber)
     {
         var payload = new byte[PayloadBytes];
         payload[0] = Version;
-        BinaryPrimitives.WriteUInt64LittleEndian(payload.AsSpan(1), document);
+        BinaryPrimitives.WriteUInt64LittleEndian(payload.AsSpan(1), topologyNumber);
         for (var row = 0; row < SlotSet.RowLength; row++)
         {
             BinaryPrimitives.WriteUInt128LittleEndian(payload.AsSpan(HeadBytes + (row * RowBytes)), known[row]);
@@ -54,23 +54,25 @@ internal sealed partial class KnownSlots
         using var turn = _turns.Take();
         await turn.Begun;
         SlotSet known;
-        ulong document;
+        ulong topologyNumber;
         lock (_lock)
         {
             known = SlotSet.OwnedBy(_ring, _self);
-            document = _ring.Topology.Epoch.Number;
+            topologyNumber = _ring.Topology.Epoch.Number;
             known.ExceptWith(StillUnknown(refilled));
+            // A slot whose votes are missing is stored as unknown too, unless they are missing only because this node was promoted to a
+            // voter.
             known.ExceptWith(Missing.Without(OnlyPromoted()).All);
         }
 
-        if (!await WriteAsync(known, document))
+        if (!await WriteAsync(known, topologyNumber))
         {
             return false;
         }
 
         lock (_lock)
         {
-            var had = _unknown.Count;
+            var hadUnknownSlots = _unknown.Count > 0;
             _unknown.IntersectWith(StillUnknown(refilled));
             if (!HasBallots)
             {
@@ -78,7 +80,7 @@ internal sealed partial class KnownSlots
             }
 
             Publish();
-            if (had > 0 && _unreadable is null)
+            if (hadUnknownSlots && _unreadable is null)
             {
                 Log.AllKnown(_logger);
             }
@@ -90,6 +92,6 @@ internal sealed partial class KnownSlots
     // Returns the slots that stay unknown: all but the refilled ones that were not lost again. Requires the lock.
     private SlotSet StillUnknown(SlotSet refilled) => _unknown.Except(refilled.Except(_refilling.Lacking));
 
-    private ValueTask<bool> WriteAsync(SlotSet known, ulong document) =>
-        SystemWrites.SyncAsync(_store, new StoreBatch().Put(Place, Record(known, document)));
+    private ValueTask<bool> WriteAsync(SlotSet known, ulong topologyNumber) =>
+        SystemWrites.SyncAsync(_store, new StoreBatch().Put(Place, Record(known, topologyNumber)));
 }

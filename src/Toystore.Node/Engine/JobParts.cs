@@ -64,7 +64,7 @@ internal sealed class JobParts
         var snapshots = new SlotSnapshots(keyspaceLimits.CollectionBytesMax, basis.Random, seams.Time);
 
         // The dependency is circular: the queues start rounds, and the rounds' ballots need the queues. So the lambdas capture `leader`
-        // before it is assigned. The first lambda links step 3 of an INCR (WorkQueues.Add) to step 4 (Round.Run).
+        // before it is assigned. The first lambda links step 3a of an INCR (WorkQueues.Add) to step 3b (Round.Run).
         LeaderParts leader = null!;
         var queues = new WorkQueues(
             work => Round.Run(leader.RoundServices, work),

@@ -8,8 +8,9 @@ using Toystore.Node.Peers.Messages;
 namespace Toystore.Node.Eviction;
 
 /// <summary>
-/// Asks all members for their shares of the caches, and for the keys that their clients have read. The asking node assigns each slot to
-/// one owner, so no key is counted twice. One survey runs at a time; <see cref="Answer"/> is safe to call from any thread.
+/// Finds out how large the caches are across the cluster, and which keys clients have read, so that keys can be evicted. The asking node
+/// assigns each slot to one owner, so no key is counted twice. A member's <em>share</em> of a cache is the part in the slots assigned to
+/// it. One survey runs at a time; <see cref="Answer"/> is safe to call from any thread.
 /// </summary>
 internal sealed class CacheSurvey(
     CurrentCluster current,
@@ -48,8 +49,9 @@ internal sealed class CacheSurvey(
         Assign(cluster);
         var slots = _peers.GetValueOrDefault(cluster.Self)?.Slots ?? new SlotSet();
         Array.ForEach(set.All, cache => cache.Index.Assign(slots));
-        var isOver = Array.Exists(set.All, static cache => cache.Excess > 0);
-        var question = new SurveyQuestion(set.Fingerprint, isOver, 0, slots, Array.ConvertAll(set.All, static cache => cache.WantedBytes));
+        var isAnyTooLarge = Array.Exists(set.All, static cache => cache.Excess > 0);
+        var wantedBytes = Array.ConvertAll(set.All, static cache => cache.WantedBytes);
+        var question = new SurveyQuestion(set.Fingerprint, isAnyTooLarge, 0, slots, wantedBytes);
         var others = _peers.Values.Where(peer => peer.Id != cluster.Self).ToList();
         foreach (var peer in others.Where(peer => peer.Standing != Standing.Away || time.GetElapsedTime(peer.AskedAt) >= BetweenProbes))
         {
@@ -82,7 +84,8 @@ internal sealed class CacheSurvey(
         answers.Add((cluster.Self, AnswerOf(set, question))); // last, so that it knows the others' reads
         answers.Sort(static (one, other) => one.Member.CompareTo(other.Member));
         UpdateStandings(answers);
-        return _assignedUnder is null ? null : answers;
+        var mustReassign = _assignedUnder is null; // UpdateStandings clears it when the standing of a member changes
+        return mustReassign ? null : answers;
     }
 
     /// <summary>Answers another member's question.</summary>

@@ -51,10 +51,12 @@ internal sealed class JobQueries(JobQueriesServices services, Job job, Deadline 
                     await listing.ExtendAsync(count, ListAsync);
                     return null;
                 case Query.AllKeys(var listings):
+                    // The script went on as if the first listing were complete, so the later ones may follow from a wrong guess. Only the
+                    // first is completed; a count of 1 gets each of the others the smallest extension.
                     await listings[0].ExtendAsync(long.MaxValue, ListAsync);
                     foreach (var some in listings.Skip(1).Chunk(ListingsAtOnce))
                     {
-                        await Task.WhenAll(some.Select(guessed => guessed.ExtendAsync(count: 1, ListAsync)));
+                        await Task.WhenAll(some.Select(later => later.ExtendAsync(count: 1, ListAsync)));
                     }
 
                     return null;
@@ -102,7 +104,8 @@ internal sealed class JobQueries(JobQueriesServices services, Job job, Deadline 
         Task WaitAsync(Task answers) => Alarm.EndsBeforeAsync(answers, giveUpAt, services.Wheel).AsTask();
     }
 
-    // False in any doubt. A read sees one group of owners, so it cannot tell with regions or during a move.
+    // True if this node has every write that any member holds of a key and of the given elements, so that the job may skip a write that
+    // changes nothing. False in any doubt. A read sees one group of owners, so it cannot tell with regions or during a move.
     private async Task<bool> IsUpToDateAsync(Query.UpToDate query)
     {
         var cluster = services.Cluster.Now;

@@ -15,7 +15,8 @@ namespace Toystore.Node.Rounds;
 
 /// <summary>
 /// Brings each job of a <see cref="CommandWork"/> to its outcome, in one round. It checks that the job's keys were read with the quorum
-/// that it needs, and runs the job again whenever it has missed keys, the result of a query, or another thread.
+/// that it needs. A run may stop because it needs keys that are not open, the result of a query, or a thread for long work. The runner then
+/// supplies that, and runs the job again.
 /// </summary>
 /// <param name="services">The node's services that it uses.</param>
 /// <param name="authority">The authority under which the jobs run.</param>
@@ -49,7 +50,9 @@ internal sealed class JobRunner(
 
     private Keyspace Keys => opened.Keys;
 
-    private ulong? ScoutSeed => _attempts.IsLong ? null : _attempts.Seed; // a long job must not run on a thread that serves sockets
+    // The seed for a KeyScout, which runs the job on trial to find more of the keys that it will need. Null, for no scout, if the job is
+    // long: it must not run on a thread that serves sockets.
+    private ulong? ScoutSeed => _attempts.IsLong ? null : _attempts.Seed;
 
     private JobExecution Execution => new(services.Cluster, services.Counters, services.Watched, authority, Keys, changes);
 
@@ -131,14 +134,18 @@ internal sealed class JobRunner(
             var before = Keys.Journal.Count;
             var run = _attempts.IsLong ? await RunOnLongWorkThreadAsync(job) : RunHere(request, job);
             await opened.FinishOpeningAsync();
-            // An arm that returns Runnable has supplied what the job lacked, and the loop runs the job again.
+            // The first arm that matches wins. An arm that returns Runnable has supplied what the job lacked, and the loop runs the job
+            // again. Discard drops the refusals that the run has noted, and returns its argument.
             outcome = run.Kind switch
             {
                 // Running this job here would hold up all slots of the batch.
                 JobOutcomeKind.NeedsThread or JobOutcomeKind.NeedsQuery when request.IsShared => Discard(JobOutcome.NextRound),
                 JobOutcomeKind.NeedsThread => MarkAsLong(),
+
+                // These two undo a run whose keys were not read with the quorum that it has turned out to need.
                 _ when Keys.HasTurnedAtomic && !reads.CanBeVoted => UndoAtomic(job, before),
                 JobOutcomeKind.Replied when reads.IsBlindWrite && !await MayMergeAsync(request, job, before) => UndoBlindWrite(before),
+
                 JobOutcomeKind.Replied => Accept(job, run, reads),
                 JobOutcomeKind.NeedsQuery => await RunQueryAsync(request, job, Discard(run).Needed),
                 JobOutcomeKind.NeedsKeys => await Missed.OpenAsync(request, job, Discard(run).Missing, ScoutSeed),
@@ -252,7 +259,8 @@ internal sealed class JobRunner(
 
         if (Fallbacks.RedirectOf(job, refusal, authority.Cluster.Self) is { } redirect)
         {
-            authority.DistrustOwnCopies(); // a saved read would commit the next round to a vote
+            // The next round must not skip its quorum read, since keys from this node's copies alone can be checked only by a vote.
+            authority.DistrustOwnCopies();
             return authority.NeedsOwners ? JobOutcome.NextRound : JobOutcome.Redirected(redirect);
         }
 

@@ -165,7 +165,7 @@ internal sealed partial class Leader(
             return new(new JobResult([], Redirect.ToOwners));
         }
 
-        // Step 3 of an INCR (ARCHITECTURE.md): the jobs wait for the next round that their slot is in. Next: WorkQueues.BeginAsync calls
+        // Step 3a of an INCR (ARCHITECTURE.md): the jobs wait for the next round that their slot is in. Next: WorkQueues.BeginAsync calls
         // Round.Run, through the delegate that Engine/JobParts.cs has given it.
         var waiting = new JobRequest(slot, request.Batch, request.Since, request.Deadline);
         queues.Add(waiting);

@@ -30,6 +30,8 @@ internal sealed partial class Round(RoundServices services, OwnerView view = Own
             Begin(services, inRegion, OwnerView.Fallback);
         }
 
+        // Step 3b of an INCR: Claim gives each work the ballot of its slot. It removes from `all` the work that first has to win or borrow
+        // ballots, or to ask who leads; that work gets a later round. Next: Round.RunAsync, through Begin, for the work that is left.
         new Round(services).Claim(all);
         Begin(services, all);
     }

@@ -81,6 +81,8 @@ internal abstract class RoundWork(Slot slot) : WheelEntry, ICommitListener
     /// <inheritdoc/>
     public void Committed(WriteAttempt attempt)
     {
+        // Step 7b of an INCR, the way back: Conclude takes the outcome, and End frees the slot and answers the batch. Next: Leader.RunAsync
+        // returns the replies to BatchSender.SendAsync, and that returns them to JobDispatcher.
         Exception? failure = null;
         try
         {

@@ -42,7 +42,7 @@ internal sealed partial class WorkQueues : ISlotQueues
         // The slot may be given back at this moment, and must not count as borrowed again.
         if (_usedAt is { } usedAt && Volatile.Read(ref usedAt[slot.Index]) is not 0 and var last)
         {
-            Interlocked.CompareExchange(ref usedAt[slot.Index], time.GetTimestamp() | 1, last);
+            Interlocked.CompareExchange(ref usedAt[slot.Index], NonZeroTimestamp(), last);
         }
     }
 
@@ -85,7 +85,8 @@ internal sealed partial class WorkQueues : ISlotQueues
         lock (_lock)
         {
             // Work of the hub is not waited for, since it may be waiting for this loan.
-            if (_busy.GetValueOrDefault(slot) is not { Holder.IsAtHub: false } line)
+            var line = _busy.GetValueOrDefault(slot);
+            if (line?.Holder is null || line.Holder.IsAtHub)
             {
                 Borrow(slot);
                 return;
@@ -124,7 +125,7 @@ internal sealed partial class WorkQueues : ISlotQueues
             var line = IsBorrowed(slot) ? null : _busy.GetValueOrDefault(slot);
             var passesHub = line is not null && (line.Holder is { IsAtHub: true } || line.Waiting.Exists(static work => work.IsAtHub));
             var passes = passesHub || (passesUnopened && line is not null);
-            if (passes && (line!.Holder is not { IsAtHub: false } holder || (passesUnopened && holder.Authority is null)))
+            if (passes && MayActAheadOf(line!.Holder, passesUnopened))
             {
                 return act();
             }
@@ -132,7 +133,7 @@ internal sealed partial class WorkQueues : ISlotQueues
             Register(pause, toHub: false);
             if (passes)
             {
-                pause.Number = 0;
+                pause.Number = 0; // lines are sorted by this number, and the pause goes to the front
                 pause.Lines.Add(line!);
                 line!.Waiting.Insert(0, pause);
             }
@@ -159,6 +160,13 @@ internal sealed partial class WorkQueues : ISlotQueues
         }
     }
 
+    // True if an action need not wait for the work that holds a slot which is not borrowed. Work has no authority until a round opens it.
+    private static bool MayActAheadOf(RoundWork? holder, bool passesUnopened) =>
+        holder is null || holder.IsAtHub || (passesUnopened && holder.Authority is null);
+
+    // Sets the lowest bit, so that the timestamp is never 0, which in _usedAt means "not borrowed".
+    private long NonZeroTimestamp() => time.GetTimestamp() | 1;
+
     private bool IsAwaitedByHubWork(Slot slot) =>
         _busy.GetValueOrDefault(slot) is { } line && line.Waiting.Exists(static work => work is { IsAtHub: true, MayGoToOwners: false });
 
@@ -179,7 +187,7 @@ internal sealed partial class WorkQueues : ISlotQueues
     {
         if (!IsBorrowed(slot))
         {
-            (_usedAt ??= new long[Slot.Count])[slot.Index] = time.GetTimestamp() | 1;
+            (_usedAt ??= new long[Slot.Count])[slot.Index] = NonZeroTimestamp();
             _borrowed = _borrowed + 1;
         }
     }
@@ -194,6 +202,7 @@ internal sealed partial class WorkQueues : ISlotQueues
 
         public override void Open(RoundStart round) => _result = act();
 
+        // The action has run in Open. RunAgain is the ending that stores nothing; Conclude ignores it, so the pause does not run again.
         public override ValueTask<Ending> RunAsync() => new(Ending.RunAgain);
 
         protected override void Conclude(WriteAttempt attempt) { }

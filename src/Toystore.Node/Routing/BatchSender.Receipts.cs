@@ -53,8 +53,9 @@ internal sealed partial class BatchSender
         return true;
     }
 
-    // A leader that was deposed in the middle of a proposal does not know its outcome, but its successor does.
-    private static bool MayLearnMore(JobBatch batch, IReadOnlyList<Reply> replies) =>
+    // True if a reply says that its outcome is unknown, and the batch's receipt may tell. A leader that was deposed in the middle of a
+    // proposal does not know its outcome, but its successor does.
+    private static bool MayResolveUnknown(JobBatch batch, IReadOnlyList<Reply> replies) =>
         batch is { Receipt: not null, Jobs: [{ IsOrdered: true }, ..] } && replies.Any(Errors.IsUnknown);
 
     // The replies of a batch that is void. A job is not sent again if a later one of its client may have run.

@@ -37,7 +37,7 @@ internal sealed partial class BatchSender(
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
     private async ValueTask<IReadOnlyList<Reply>> SendAsync(Sending sending, Deadline deadline)
     {
-        // Step 2 of an INCR ends: the batch goes to its leader. Next: Leader.RunAsync, on this node or through the PeerService of another.
+        // Step 2c of an INCR: the batch goes to its leader. Next: Leader.RunAsync, on this node or through the PeerService of another.
         var cluster = current.Now;
         var jobs = sending.Jobs;
         var slot = sending.IsForHub ? default : sending.Slot;
@@ -65,7 +65,7 @@ internal sealed partial class BatchSender(
             {
                 NoteLeader(sending, choice, attempt.Replies);
                 var isLeaderChanging = !sending.IsShared && jobs[0].IsOrdered && attempt.Replies is [.., Reply.Skipped];
-                return isLeaderChanging ? await SendRestAgainAsync(jobs, [.. attempt.Replies], Refusals.NoLeader) : attempt.Replies;
+                return isLeaderChanging ? await MarkRestForResendAsync(jobs, [.. attempt.Replies], Refusals.NoLeader) : attempt.Replies;
             }
 
             var reply = attempt.Refusal;
@@ -89,8 +89,9 @@ internal sealed partial class BatchSender(
     // Returns the first jobs, as far as they are of one kind.
     private Job[] FirstOfOneKind(Job[] jobs) => [jobs[0], .. jobs.Skip(1).TakeWhile(job => KindOf(job) == KindOf(jobs[0]))];
 
-    // While the leader changes or the owners are slow, the jobs that have not run try again as long as they have time.
-    private async Task<Reply[]> SendRestAgainAsync(Job[] jobs, Reply[] replies, WriteOutcome.NotDone obstacle)
+    // Pauses, and then gives the jobs that have not run the reply SendAgain, on which their queue resends them as long as they have time.
+    // Used while the leader changes or the owners are slow.
+    private async Task<Reply[]> MarkRestForResendAsync(Job[] jobs, Reply[] replies, WriteOutcome.NotDone obstacle)
     {
         await Task.Delay(BetweenQuestions, time);
         var again = new Reply.SendAgain(obstacle.Detail);
@@ -111,7 +112,7 @@ internal sealed partial class BatchSender(
 
         if (refusal == Refusals.NoLeader || refusal == Refusals.SlowOwners)
         {
-            return await SendRestAgainAsync(sending.Jobs, replies: [], refusal);
+            return await MarkRestForResendAsync(sending.Jobs, replies: [], refusal);
         }
 
         // The hub may have refused for a slot that the later jobs do not use.
@@ -156,7 +157,7 @@ internal sealed partial class BatchSender(
         }
 
         var attempt = Attempt.Of(await ownLeader.RunAsync(slot, batch, cluster.Topology.SinceOf(slot), deadline));
-        return attempt.IsTaken && MayLearnMore(batch, attempt.Replies)
+        return attempt.IsTaken && MayResolveUnknown(batch, attempt.Replies)
             ? Attempt.Answered(await RepliesOfUnknownAsync(batch, cluster.Self, [.. attempt.Replies]))
             : attempt;
     }
@@ -179,6 +180,8 @@ internal sealed partial class BatchSender(
 
         switch (reply)
         {
+            // The leader has run the batch. Extract moves the jobs' footprints out of the replies. Replies that cannot be decoded, or are
+            // too many, count as lost, and go to the default case.
             case PeerReply.Ran(var bytes) { Times: var times }
                 when Footprint.Extract(batch.Jobs, JobCodec.DecodeReplies(bytes)) is { } replies && replies.Length <= batch.Jobs.Length:
                 if (batch is { IsWrite: true, Receipt: { } receipt } && replies is [var only] && receipt.IsRefusedAsTooOld(only))
@@ -187,7 +190,10 @@ internal sealed partial class BatchSender(
                     return await CallAsync(search, slot, batch with { Receipt = null }, deadline, isPoll);
                 }
 
-                return Attempt.Answered(MayLearnMore(batch, replies) ? await RepliesOfUnknownAsync(batch, node, replies) : replies, times);
+                return Attempt.Answered(
+                    MayResolveUnknown(batch, replies) ? await RepliesOfUnknownAsync(batch, node, replies) : replies,
+                    times
+                );
             case var _ when LeaderSearch.IsNotTaken(reply):
                 return await search.IsOvertakenAsync(reply) ? Attempt.Postponed : Attempt.NotRun(reply);
             default:
@@ -247,7 +253,8 @@ internal sealed partial class BatchSender(
     // The result of asking one node. Unless it has taken the batch, nothing was changed, and the search for a leader goes on.
     private readonly struct Attempt
     {
-        // The jobs line up again, and are routed by the topology that this node has just learned.
+        // Counts as taken, with no replies, which ends the search. The jobs line up again, and are routed by the topology that this node
+        // has just learned.
         public static Attempt Postponed => Answered([]);
 
         [MemberNotNullWhen(false, nameof(Refusal))]

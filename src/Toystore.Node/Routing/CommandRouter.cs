@@ -94,7 +94,7 @@ internal sealed partial class CommandRouter(
     /// <summary>Runs a job as <see cref="RunAsync(Job, bool, string?, bool, bool)"/> does, and gives its reply to a list.</summary>
     public void Run(Job job, JobList list, int number)
     {
-        // Step 1 of an INCR ends: the node admits and measures the job. An INCR takes the last branch, which needs no task; the others pass
+        // Step 1e of an INCR: the node admits and measures the job. An INCR takes the last branch, which needs no task; the others pass
         // the result of a task on to the list. Next: JobRouter.Run.
         job.Order = Order; // the path depends on it
         if (Spans.AreWanted || LocalPrefixOf(job) is not null || WayOf(job) != Way.Leader)

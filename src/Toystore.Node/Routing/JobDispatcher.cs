@@ -68,7 +68,7 @@ internal sealed class JobDispatcher
             await Task.Yield();
         }
 
-        // Step 2 of an INCR goes on: the jobs that are ready for this route become batches. Next: BatchSender.SendAsync.
+        // Step 2b of an INCR: the jobs that are ready for this route become batches. Next: BatchSender.SendAsync.
         do
         {
             // The window admits several jobs at a time, which may go in one batch or in many.
@@ -116,7 +116,7 @@ internal sealed class JobDispatcher
         var hasSucceeded = shareOfTime < 1 && IndicateSuccess(replies);
         _window.Leave(place, hasSucceeded);
 
-        // The way back of an INCR: the queue gives each reply to its JobList, which wakes the connection.
+        // Step 7c of an INCR, back at the node that sent the batch: the queue gives each reply to its JobList, which wakes the connection.
         Queue.Answer(batch, replies, shareOfTime, hasSucceeded);
     }
 

@@ -28,7 +28,7 @@ internal sealed class JobRouter(CurrentCluster current, LeaderCalls leaders, Rea
 
     /// <summary>Runs a job that names keys as <see cref="RunAsync"/> does, and gives its reply to a list.</summary>
     public void Run(Job job, IFollowUp followUp, JobList list, int number) =>
-        // Step 2 of an INCR (ARCHITECTURE.md): the job waits for its slot, and then for a batch to its leader. Next:
+        // Step 2a of an INCR (ARCHITECTURE.md): the job waits for its slot, and then for a batch to its leader. Next:
         // JobDispatcher.SendAllAsync, which the queue starts when a route gets jobs.
         queue.Add(
             new PendingJob(job, job.OnlySlot, RouteOf(job, job.OnlySlot))

@@ -30,8 +30,9 @@ internal readonly struct PathChooser(ClientState client, FindCommands findComman
     /// </summary>
     public CommandPath PathOf(StoreCommand command, Words request, bool followsJobs = false)
     {
-        // Step 1 of an INCR (ARCHITECTURE.md): it depends on what it reads, so PrefersJob, at the end of this method, makes it a job. Next:
-        // SessionKeys.Run.
+        // Step 1b of an INCR: this only returns the path, Leader. INCR is declared with WritesAnywhere, so it could take either path: a
+        // merging counter needs the one through any owner. For other keys PrefersJob, at the end, chooses the job. Next: CommandChoice
+        // returns the command's queued form, which RequestStarter.StartAsync passes to QueueJobAsync.
         if (command.Waits(request))
         {
             return CommandPath.Waiting;
@@ -72,7 +73,8 @@ internal readonly struct PathChooser(ClientState client, FindCommands findComman
     public bool MisusesLocalKey(StoreCommand command, Words request) =>
         findCommands(writes: false, out _)?.KindsOfKeys(command, request).HasLocal == true && !command.IsPlainReadOrWrite(request);
 
-    // Decides for a request that could take either path.
+    // Decides for a request that could take either path. A read is a job only if it follows jobs. A write is a job unless it is a plain
+    // write of one key that follows no jobs, or has a key that is a merging counter, or has no valid key.
     private static bool PrefersJob(CommandRouter commands, StoreCommand command, Words request, bool followsJobs)
     {
         if (!command.IsWrite)

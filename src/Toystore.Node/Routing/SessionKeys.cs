@@ -84,7 +84,7 @@ internal sealed partial class SessionKeys(
     /// <summary>Runs the job of one command in the same way, and gives its reply to a list.</summary>
     public void Run(Job job, JobList list, int number)
     {
-        // Step 1 of an INCR goes on: its job gets its client, and enters the node. Next: CommandRouter.Run.
+        // Step 1d of an INCR: its job gets its client, and enters the node. Next: CommandRouter.Run.
         job.Client = client;
         if (findCommands(job.IsWrite, out var problem) is { } commands)
         {

@@ -13,7 +13,7 @@ internal sealed partial class Proposer
 {
     private async Unawaited StoreAsync(SlotCalls votes, List<Proposal> chosen)
     {
-        // Step 7 of an INCR (ARCHITECTURE.md): the owners store the chosen records, and then the client is answered. Next:
+        // Step 7a of an INCR (ARCHITECTURE.md): the owners store the chosen records, and then the client is answered. Next:
         // RoundWork.Committed, the proposal's listener.
         var open = new List<Proposal>(chosen);
         try

@@ -97,6 +97,8 @@ internal sealed partial class Proposer(ProposerServices services, ClusterSnapsho
     // Ends a proposal, and returns false, if one of its ballots has ended or has a proposal under way.
     private bool TryBegin(Proposal proposal)
     {
+        // IsVoted means "is put to a vote", not "has its votes". Any other proposal has no records, and only checks its ballots. The rules
+        // are those of docs/protocols/atomic.md.
         Invariant.Require(proposal.IsVoted || !proposal.HasRecords, "all changes of a round are voted on (rule 5)");
         Invariant.Require(!(proposal.IsRecovery && proposal.NeedsRoom), "a recovery needs no free space (rule 12)");
         var begun = 0;
@@ -193,6 +195,8 @@ internal sealed partial class Proposer(ProposerServices services, ClusterSnapsho
                     continue;
                 }
 
+                // TryAdvance acts on the votes so far: it ends a proposal, starts its recovery, or adds it to _chosen. Only the proposals
+                // that wait for more votes stay in _open.
                 Keep(_open, new CallsSnapshot(this, calls, areOver, now), static (proposal, at) =>
                     !at.Self.TryAdvance(at.Calls, proposal, at.MayWait(proposal))
                 );
@@ -211,8 +215,10 @@ internal sealed partial class Proposer(ProposerServices services, ClusterSnapsho
         }
     }
 
-    // In some slots this node votes only after another owner has, since a recovery could choose a proposal on its vote alone. Its own
-    // digests prove nothing, and its vote under a stale ballot would make the outcome unknown.
+    // Prepares the calls for votes. A recovery could choose a proposal on this node's vote alone, so in two cases this node votes only
+    // after another owner has. If the keys were read from this node's copies alone, only another owner can check their digests: here they
+    // would be compared with the copies that they came from. And if the ballot may be stale, this node's vote would make the outcome
+    // unknown.
     private SlotCalls AskToVote()
     {
         var table = TableFor(_open);
@@ -247,6 +253,9 @@ internal sealed partial class Proposer(ProposerServices services, ClusterSnapsho
     // True if a rival may have replaced a ballot that no quorum has confirmed lately. Such an idle ballot is still trusted if another
     // ballot of the proposal has been valid from the idle one's last confirmation until lately, since a rival would have taken the busy
     // slot first. That does not apply to a shared proposal, whose slots a rival may take one by one.
+    //
+    // For example, the ballot of the idle slot B was last confirmed at 10:05, and that of the busy slot A just now. If A's ballot was first
+    // confirmed at 10:00, B's is trusted. If it was first confirmed at 10:06, a rival may have led both slots in between.
     private bool MayHaveStaleBallot(Proposal proposal)
     {
         var leadingSince = long.MaxValue;
@@ -323,6 +332,7 @@ internal sealed partial class Proposer(ProposerServices services, ClusterSnapsho
         }
         else if (proposal.IsHurried && !mayWait)
         {
+            // An owner's refusal had shortened the wait for the other votes (IsHurried), and that wait is over.
             NoteQuietOwners(calls, proposal);
         }
 
@@ -387,7 +397,7 @@ internal sealed partial class Proposer(ProposerServices services, ClusterSnapsho
 
         if (!tally.EndsBallots && proposal is { IsVoted: true, Parts.Count: > 1 })
         {
-            AnnounceFinished(proposal); // the votes in its other slots can never be chosen (rule 8)
+            AnnounceFinished(proposal); // the votes in its other slots can never be chosen (atomic.md, rule 8)
         }
 
         foreach (var (part, row) in proposal.Parts.Zip(proposal.Rows))

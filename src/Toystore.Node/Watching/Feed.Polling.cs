@@ -6,7 +6,10 @@ using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Watching;
 
-/// <content>The streams from the members.</content>
+/// <content>
+/// Polls each member for changes of the watched keys. A <em>stream</em> is an unbroken series of polls of one member; when it breaks, a new
+/// one is opened. Polls and replies are ordered by a counter, the <em>serial</em>, and not by time.
+/// </content>
 internal sealed partial class Feed
 {
     private const int PrefixBytesMax = 256 << 10; // beyond that, owners are asked for all keys
@@ -65,8 +68,15 @@ internal sealed partial class Feed
         await Task.Yield(); // out of the lock
         while (Open(owner, source) is { } stream)
         {
-            for (var number = 0UL; await HasRoomAsync() && BeginPoll(stream, number) is var (poll, version); number++)
+            for (var number = 0UL; await HasRoomAsync(); number++)
             {
+                var begun = BeginPoll(stream, number);
+                if (begun is null)
+                {
+                    break; // the member is no longer wanted
+                }
+
+                var (poll, version) = begun.Value;
                 if (!EndPoll(source, stream, version, await PollWithoutLossAsync(source, stream, poll) as WatchReply.Polled))
                 {
                     await PauseAsync(ReopenPause);
@@ -81,7 +91,7 @@ internal sealed partial class Feed
         }
     }
 
-    // The reply to a poll that has failed may have had events. So that poll is repeated before the next stream opens (rule 11).
+    // The reply to a poll that has failed may have had events. So that poll is repeated before the next stream opens (watch.md, rule 11).
     private async ValueTask<WatchReply?> PollWithoutLossAsync(Source source, FeedStream stream, WatchRequest.Poll poll)
     {
         if (source.Unanswered is { } unanswered && poll.Interests is { WantsEvents: true } interests)
@@ -140,6 +150,7 @@ internal sealed partial class Feed
         }
     }
 
+    // Tells the listeners that a stream has opened or ended, or covers other slots now.
     private void NotifyListeners(FeedStream stream) => ListenersOf(stream).ForEach(listener => listener.Follow(stream));
 
     private List<FeedListener> ListenersOf(FeedStream stream) =>
@@ -172,7 +183,7 @@ internal sealed partial class Feed
     {
         lock (Lock)
         {
-            stream.PollingSince = ++Keys.Serial;
+            stream.PollingSince = ++Keys.Serial; // a serial, not a time
             stream.IsWoken = false;
             return IsWanted(stream.Owner)
                 ? (new(stream.Id, number, stream.Version == _interestsVersion ? null : InterestsFor(stream)), _interestsVersion)
@@ -229,6 +240,8 @@ internal sealed partial class Feed
         TakeChanges(stream, reply, owners);
         if (reply.Report is { Floors: var floors } && stream.Rising is null && floors.Above(stream.Floors).Count > 0)
         {
+            // The owner has higher floors (clock readings up to which every owner has all writes of a slot). They wait in Rising until
+            // RaiseFloors passes them on.
             stream.Rising = (floors, Keys.Serial);
         }
 
@@ -316,7 +329,7 @@ internal sealed partial class Feed
             {
                 stream.Floors = floors;
                 stream.Rising = null;
-                _listeners.ForEach(listener => listener.Pass(stream));
+                _listeners.ForEach(listener => listener.Pass(stream)); // tells each that the stream's floors have risen
             }
         }
     }

@@ -33,7 +33,8 @@ internal sealed class RequestStarter(
     [AsyncMethodBuilder(typeof(PooledBuilder))]
     public async ValueTask BeginAsync(RespRequest request)
     {
-        // Step 1 of an INCR (ARCHITECTURE.md): the request becomes a job. Next: PathChooser.PathOf, through CommandChoice.Find.
+        // Step 1a of an INCR (ARCHITECTURE.md): Choose finds the command and its path, and StartAsync begins it when its turn has come.
+        // Next: PathChooser.PathOf, through CommandChoice.Find.
         order.EndRunIfIdle();
         var start = await WaitForTurnAsync(Choose(request));
         if (start.When == Moment.Never)
@@ -170,6 +171,8 @@ internal sealed class RequestStarter(
 
     private ValueTask QueueJobAsync(in Start start)
     {
+        // Step 1c of an INCR: the request becomes a job, and ReplyQueue.AddJobAsync gives it a place among the connection's replies.
+        // Next: SessionKeys.Run, which AddJobAsync calls.
         var command = start.Command!;
         Job? job;
         try
