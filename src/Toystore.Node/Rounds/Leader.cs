@@ -166,7 +166,7 @@ internal sealed partial class Leader(
         }
 
         // Step 3a of an INCR (ARCHITECTURE.md): the jobs wait for the next round that their slot is in. Next: WorkQueues.BeginAsync calls
-        // Round.Run, through the delegate that Engine/JobParts.cs has given it.
+        // Round.Run, through the delegate that the engine has given it.
         var waiting = new JobRequest(slot, request.Batch, request.Since, request.Deadline);
         queues.Add(waiting);
         return waiting.Result;
