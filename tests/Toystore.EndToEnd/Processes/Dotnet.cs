@@ -16,14 +16,17 @@ internal static class Dotnet
     /// <summary>The variable for builds: the compilers end before it pays off to optimize more than their hottest methods.</summary>
     public static KeyValuePair<string, string> ForBuilds { get; } = new("DOTNET_TC_CallCountThreshold", "0x1000");
 
-    /// <summary>The command line as it was built with this test, and as ./toystore runs it.</summary>
-    public static string ToystoreDll { get; } = Built("ToystoreDll");
+    /// <summary>The command line as ./toystore runs it, or the one that <c>./check platforms</c> has built for another system.</summary>
+    public static string ToystoreDll { get; } = Environment.GetEnvironmentVariable("CHECK_TOYSTORE_DLL") ?? Built("ToystoreDll");
 
     /// <summary>The sample application.</summary>
     public static string ShopDll { get; } = Built("ShopDll");
 
     /// <summary>The sample with a work queue.</summary>
     public static string OrdersDll { get; } = Built("OrdersDll");
+
+    /// <summary>The order program of the README.</summary>
+    public static string ReadmeProgramDll { get; } = Built("ReadmeProgramDll");
 
     /// <summary>The worker that records which jobs it holds.</summary>
     public static string QueueHostDll { get; } = Built("QueueHostDll");
