@@ -131,7 +131,7 @@ public sealed class DevTests : LocalClusterTests
             await ShowsBothSidesAsync(node);
         }
 
-        dev.Interrupt();
+        (await ToystoreAsync("dev", "stop", "--data", Data)).Expect(0);
         (await dev.EndAsync(Cancel)).Expect(0);
     }
 

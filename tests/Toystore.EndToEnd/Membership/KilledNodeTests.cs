@@ -79,6 +79,7 @@ public sealed class KilledNodeTests : RealProcessTests
     [Fact]
     public async Task A_node_that_is_asked_to_stop_ends_with_code_0_and_keeps_what_it_has()
     {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no SIGTERM.");
         var cluster = await StartClusterAsync(new ClusterShape(1) { Durability = "os" });
         (await cluster[1].RunAsync("put", "key", "value")).Expect(0);
 

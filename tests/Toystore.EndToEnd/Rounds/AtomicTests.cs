@@ -67,7 +67,7 @@ public sealed class AtomicTests : LocalClusterTests
 
         await bank.UntilProgressAsync();
         await bank.CheckAsync(RedisAddressOf(3));
-        dev.Interrupt();
+        (await ToystoreAsync("dev", "stop", "--data", Data)).Expect(0);
         (await dev.EndAsync(Cancel)).Expect(0);
     }
 
