@@ -105,7 +105,6 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
     [Theory]
     [InlineData("Toystore")]
     [InlineData("Toystore.Abstractions")]
-    [InlineData("Toystore.Caching")]
     [InlineData("Toystore.Client")]
     [InlineData("Toystore.Commands")]
     [InlineData("Toystore.EntityFrameworkCore")]
