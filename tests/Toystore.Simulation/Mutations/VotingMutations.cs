@@ -106,9 +106,13 @@ internal static class VotingMutations
                 new Edit(
                     "src/Toystore.Node/Voting/BallotsAhead.cs",
                     "using var hold = queues.TryHold(slots);",
-                    "using var hold = queues.TryHold(slots); if (IsPlanted) { var election = leadClaims.ElectionFor(cluster, hold.Slots, cluster.Self, false, Deadline.After(leadClaims.ClaimTimeout, time)); await election.RunAsync(); foreach (var (won, claim) in election.Claims) { claim.Lead?.Finish(0); leads.Replace(won, claim.Lead); } }"
+                    "using var hold = queues.TryHold(slots); if (IsPlanted) { var election = leadClaims.PlantedElection(cluster, hold.Slots,  Deadline.After(leadClaims.ClaimTimeout, time)); await election.RunAsync(); foreach (var (won, claim) in election.Claims) { claim.Lead?.Finish(0); leads.Replace(won, claim.Lead); } }"
                 ),
-                new Edit("src/Toystore.Node/Voting/LeadClaims.cs", "private Election ElectionFor(", "public Election ElectionFor(")
+                new Edit(
+                    "src/Toystore.Node/Voting/LeadClaims.cs",
+                    "private Election ElectionFor(",
+                    "public Election PlantedElection(ClusterSnapshot cluster, IEnumerable<Slot> slots, Deadline deadline) => ElectionFor(cluster, slots, cluster.Self, isForHub: !IsPlanted, deadline); private Election ElectionFor("
+                )
             ),
             new(
                 "no-empty-proposal",
