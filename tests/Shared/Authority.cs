@@ -8,7 +8,7 @@ namespace Toystore.Testing;
 internal sealed class Authority : IDisposable
 {
     private readonly string _directory;
-    private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+    private readonly ECDsa _key = NewKey();
     private readonly X509Certificate2 _own;
     private readonly string _chain; // what follows an issued certificate in its file: the intermediates above it
 
@@ -29,6 +29,13 @@ internal sealed class Authority : IDisposable
     /// <summary>Its own certificate, without the key.</summary>
     public string CertificateFile { get; }
 
+    /// <summary>Creates a key for a certificate.</summary>
+    public static ECDsa NewKey()
+    {
+        Machine.SkipIfKeysCannotBeCreated();
+        return ECDsa.Create(ECCurve.NamedCurves.nistP256);
+    }
+
     /// <summary>An authority below this one, in the same directory. Without <paramref name="isAuthority"/> it only acts as one.</summary>
     public Authority Intermediate(string name, DateTimeOffset until, bool isAuthority = true) =>
         new(_directory, name, this, until, isAuthority);
@@ -36,7 +43,7 @@ internal sealed class Authority : IDisposable
     /// <summary>A certificate for this machine, in a file of this name; the file's path.</summary>
     public string Issue(string name, DateTimeOffset until)
     {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var key = NewKey();
         var request = new CertificateRequest("CN=" + name, key, HashAlgorithmName.SHA256);
         var names = new SubjectAlternativeNameBuilder();
         names.AddIpAddress(IPAddress.Loopback);

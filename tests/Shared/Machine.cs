@@ -20,6 +20,9 @@ internal static class Machine
             "toystore"
         );
 
+    /// <summary>True if the tests run as Windows programs in <c>./check platforms</c>.</summary>
+    public static bool IsWine { get; } = OperatingSystem.IsWindows() && Environment.GetEnvironmentVariable("WINEPREFIX") is not null;
+
     /// <summary>Returns the path of the first of these programs that is installed, or null.</summary>
     public static string? Find(params string[] programs) =>
         (
@@ -46,6 +49,10 @@ internal static class Machine
             "This test mounts a file system or creates a network namespace. Run it as root; a container needs --privileged."
         );
     }
+
+    /// <summary>Skips a test that creates keys for certificates, if it runs under Wine.</summary>
+    public static void SkipIfKeysCannotBeCreated() =>
+        Assert.SkipWhen(IsWine, "Wine cannot create the elliptic-curve keys of certificates.");
 
     /// <summary>Ends the test with this reason unless the machine has what it needs.</summary>
     public static void Require([DoesNotReturnIf(false)] bool isAvailable, string reason)

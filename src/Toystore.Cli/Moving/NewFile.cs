@@ -53,7 +53,6 @@ internal sealed class NewFile : IDisposable
     /// <summary>Deletes the file, unless it was committed.</summary>
     public void Dispose()
     {
-        File.Delete(_temporary);
         try
         {
             Stream.Dispose();
@@ -62,5 +61,7 @@ internal sealed class NewFile : IDisposable
         {
             // The disk is full: the write that found that has said so, and nobody wants the bytes in the buffer.
         }
+
+        File.Delete(_temporary); // Windows deletes only a closed file
     }
 }

@@ -286,5 +286,9 @@ internal sealed class Archive(IBackupPlace place, string cluster, BackupKey key)
     private Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken) =>
         WrapFailureAsync(place, "read", place.GetAsync($"{cluster}/{name}", cancellationToken));
 
-    private string PathOf(string name) => $"{place}/{cluster}/{name}";
+    private string PathOf(string name)
+    {
+        var path = $"{place}/{cluster}/{name}";
+        return place is DirectoryPlace ? path.Replace('/', Path.DirectorySeparatorChar) : path;
+    }
 }

@@ -71,7 +71,7 @@ public sealed class ClientAccessTests : IDisposable
 
     private static X509Certificate2 Certificate()
     {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var key = Authority.NewKey();
         return new CertificateRequest("CN=test", key, HashAlgorithmName.SHA256).CreateSelfSigned(
             DateTimeOffset.UnixEpoch,
             DateTimeOffset.UnixEpoch.AddYears(100)

@@ -7,8 +7,8 @@ namespace Toystore.Tests.Cli;
 /// <summary>A terminal that a test reads, and a command line typed into it.</summary>
 internal sealed class TestTerminal : IDisposable
 {
-    private readonly StringWriter _output = new();
-    private readonly StringWriter _error = new();
+    private readonly StringWriter _output = new() { NewLine = "\n" };
+    private readonly StringWriter _error = new() { NewLine = "\n" };
     private readonly MemoryStream _bytes = new();
 
     public Dictionary<string, string> Environment { get; } = [];
@@ -18,7 +18,10 @@ internal sealed class TestTerminal : IDisposable
 
     public byte[] Input { get; set; } = [];
 
-    public string Output => _output + System.Text.Encoding.UTF8.GetString(_bytes.ToArray());
+    // Tables end their lines as the system does.
+    public string Output =>
+        _output.ToString().Replace(System.Environment.NewLine, "\n", StringComparison.Ordinal)
+        + System.Text.Encoding.UTF8.GetString(_bytes.ToArray());
 
     public string Error => _error.ToString();
 
@@ -43,8 +46,15 @@ internal sealed class TestTerminal : IDisposable
 
     public Task<int> RunAsync(params string[] args) => RunAsync(TestContext.Current.CancellationToken, args);
 
-    public Task<int> RunAsync(CancellationToken cancellationToken, params string[] args) =>
-        ToystoreCommandLine.RunAsync(args, Open(), StartNode, cancellationToken);
+    public Task<int> RunAsync(CancellationToken cancellationToken, params string[] args)
+    {
+        if (args is ["certificates", "make" or "renew", ..] || args.Contains("--tls"))
+        {
+            Machine.SkipIfKeysCannotBeCreated();
+        }
+
+        return ToystoreCommandLine.RunAsync(args, Open(), StartNode, cancellationToken);
+    }
 
     /// <summary>The terminal, as commands see it.</summary>
     public Terminal Open()

@@ -27,7 +27,7 @@ public sealed class CronScheduleTests
     [InlineData("Australia/Lord_Howe")]
     [InlineData("America/Santiago")]
     public void Occurrences_are_right_around_clock_changes_and_the_ends_of_months(string zone) =>
-        Check(TimeZoneInfo.FindSystemTimeZoneById(zone));
+        Check(Toystore.Server.TimeZones.Find(zone)!);
 
     [Fact]
     [Slow]

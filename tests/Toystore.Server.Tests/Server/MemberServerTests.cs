@@ -125,7 +125,8 @@ public sealed class MemberServerTests : IDisposable
             builder.Services.AddToystoreRedis();
         });
         var refused = await Assert.ThrowsAnyAsync<OptionsValidationException>(() => app.StartAsync(Cancel));
-        Assert.StartsWith(problem, refused.Message, StringComparison.Ordinal);
+        var expected = problem.Replace("/nowhere.pem", Path.GetFullPath("/nowhere.pem"), StringComparison.Ordinal);
+        Assert.StartsWith(expected, refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -42,7 +42,8 @@ public sealed class StoredDirectoryTests : IDisposable
         var there = Directory
             .EnumerateFiles(Folder, "*", SearchOption.AllDirectories)
             .Where(file => Path.GetFileName(file) != List)
-            .Select(file => $"{Convert.ToHexStringLower(SHA256.HashData(File.ReadAllBytes(file)))}  ./{Path.GetRelativePath(Folder, file)}")
+            .Select(static file => (Hash: SHA256.HashData(File.ReadAllBytes(file)), Name: Path.GetRelativePath(Folder, file)))
+            .Select(static file => $"{Convert.ToHexStringLower(file.Hash)}  ./{file.Name.Replace(Path.DirectorySeparatorChar, '/')}")
             .Order(StringComparer.Ordinal);
         Assert.True(
             there.SequenceEqual(File.ReadAllLines(Path.Combine(Folder, List)).Order(StringComparer.Ordinal)),

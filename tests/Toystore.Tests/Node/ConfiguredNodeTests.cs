@@ -109,7 +109,6 @@ public sealed class ConfiguredNodeTests
     [InlineData("""{ "PeerTls": "always" }""", "Toystore:PeerTls must be Accept or Prefer or Require")]
     [InlineData("""{ "PeerTls": "require" }""", "Toystore:PeerCertificate (--peer-certificate) must name ")]
     [InlineData("""{ "PeerCertificate": "n1.pem" }""", "Toystore:PeerAuthority (--peer-ca) must name ")]
-    [InlineData("""{ "DataDirectory": "/proc/nowhere" }""", "Toystore:DataDirectory is /proc/nowhere: ")]
     [InlineData("""{ "Store": "RocksDb" }""", "Toystore:DataDirectory must name the directory for this node's data; it is empty.")]
     public void An_invalid_setting_is_named_by_its_key_without_a_stack(string section, string problem)
     {
@@ -117,6 +116,16 @@ public sealed class ConfiguredNodeTests
         Assert.Contains(refused.Failures, found => found.StartsWith(problem, StringComparison.Ordinal));
         Assert.Contains(problem, refused.ToString(), StringComparison.Ordinal);
         Assert.DoesNotContain("   at ", refused.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_data_directory_that_cannot_be_created_is_named_by_its_key()
+    {
+        var belowAFile = Path.Combine(typeof(ConfiguredNodeTests).Assembly.Location, "data");
+        An_invalid_setting_is_named_by_its_key_without_a_stack(
+            $$"""{ "DataDirectory": {{System.Text.Json.JsonSerializer.Serialize(belowAFile)}} }""",
+            $"Toystore:DataDirectory is {belowAFile}: "
+        );
     }
 
     [Fact]

@@ -17,7 +17,7 @@ public sealed class PlacesTests : IDisposable
     [Fact]
     public async Task A_directory_keeps_files_for_its_user_alone()
     {
-        await KeepsFilesAsync(Places.Of($"file://{_folder}/new/a%20b")!);
+        await KeepsFilesAsync(Places.Of($"{new Uri(_folder.FullName).AbsoluteUri}/new/a%20b")!);
         Assert.True(OperatingSystem.IsWindows() || File.GetUnixFileMode($"{_folder}/new/a b") == (UnixFileMode)0b111_000_000);
         await Assert.ThrowsAnyAsync<IOException>(() => Places.Of($"{_folder}/new/a b/c/1")!.PutAsync("x/y", default, Cancel));
     }

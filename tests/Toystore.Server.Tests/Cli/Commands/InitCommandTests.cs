@@ -72,6 +72,7 @@ public sealed class InitCommandTests : IDisposable
     [UnsupportedOSPlatform("windows")]
     public async Task Only_the_owner_can_read_the_secrets_and_they_stand_in_no_other_file()
     {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no file modes.");
         await InitAsync(0, "--for", "kubernetes");
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(In("toystore.env")));
         var secrets = File.ReadLines(In("toystore.env")).Where(line => line[0] != '#').Select(line => line.Split('=', 2)[1]).ToList();
@@ -298,6 +299,7 @@ public sealed class InitCommandTests : IDisposable
     [UnsupportedOSPlatform("windows")]
     public async Task The_secrets_of_TLS_are_private_and_are_not_printed(string flags, string key, string mode)
     {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no file modes.");
         using var terminal = NewTerminal();
         Assert.Equal(0, await terminal.RunAsync(["init", _directory, "--tls", .. flags.Split(' ')]));
         string[] files = ["app.secret", "certs", "certs/ca.key", $"certs/{key}"];

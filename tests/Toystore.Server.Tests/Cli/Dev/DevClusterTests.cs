@@ -63,6 +63,12 @@ public sealed class DevClusterTests : IDisposable
     {
         var layout = new DevLayout(_directory);
         DevLayout.WritePid(layout.PidFile("n1"), Environment.ProcessId);
+        if (!OperatingSystem.IsLinux())
+        {
+            // Without /proc, the other process is known by having started after the file was written.
+            File.SetLastWriteTimeUtc(layout.PidFile("n1"), DateTime.UtcNow.AddDays(-1));
+        }
+
         Assert.Equal(Environment.ProcessId, DevLayout.ReadPid(layout.PidFile("n1")));
         Assert.Null(layout.RunningNode("n1"));
     }

@@ -11,7 +11,6 @@ public sealed class FileNamesTests
     [InlineData("a", "a", false)]
     [InlineData("a/b c/ä€😀", "a/b c/ä€😀", false)]
     [InlineData("100%", "100%", false)]
-    [InlineData("a:b\\c\n", "a:b\\c\n", false)]
     [InlineData("...", "...", false)]
     [InlineData("..", "%2E%2E", true)]
     [InlineData(".", "%2E", true)]
@@ -25,6 +24,13 @@ public sealed class FileNamesTests
     {
         Assert.Equal(path, FileNames.PathOf(key, 0, out var wasEscaped, out _)?.Replace(Path.DirectorySeparatorChar, '/'));
         Assert.Equal(escaped, wasEscaped);
+    }
+
+    [Fact]
+    public void Characters_that_Windows_forbids_are_escaped_only_there()
+    {
+        Assert.Equal(OperatingSystem.IsWindows() ? "a%3Ab%5Cc%0A" : "a:b\\c\n", FileNames.PathOf("a:b\\c\n", 0, out var wasEscaped, out _));
+        Assert.Equal(OperatingSystem.IsWindows(), wasEscaped);
     }
 
     [Fact]

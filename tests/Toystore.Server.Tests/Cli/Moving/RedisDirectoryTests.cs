@@ -33,8 +33,9 @@ public sealed class RedisDirectoryTests : IDisposable
     {
         WriteLog(Commands);
         Assert.Equal(ExitCode.Usage, await ImportAsync(path));
+        var directory = OperatingSystem.IsWindows() ? $"'{_directory}'" : _directory; // its backslashes need quotes
         Assert.Contains(
-            $"redis-server --dir {_directory} --appendonly yes --appenddirname appendonlydir --appendfilename appendonly.aof ",
+            $"redis-server --dir {directory} --appendonly yes --appenddirname appendonlydir --appendfilename appendonly.aof ",
             _terminal.Error,
             StringComparison.Ordinal
         );
@@ -69,7 +70,7 @@ public sealed class RedisDirectoryTests : IDisposable
         Write("dump.rdb", Snapshot);
         Write("nodes-6379.conf", "vars currentEpoch 0");
         Assert.Equal(ExitCode.Usage, await ImportAsync(""));
-        Assert.Contains($"toystore import {_directory}/dump.rdb", _terminal.Error, StringComparison.Ordinal);
+        Assert.Contains($"toystore import {Path.Join(_directory, "dump.rdb")}", _terminal.Error, StringComparison.Ordinal);
         Assert.Empty(_keys);
 
         Assert.Equal(ExitCode.Done, await ImportAsync("", "--files"));

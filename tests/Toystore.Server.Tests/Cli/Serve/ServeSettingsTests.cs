@@ -56,7 +56,7 @@ public sealed class ServeSettingsTests
     {
         var settings = Read(File, [], ("id", "n2"), ("data", "/d/n2"));
         Assert.Equal(
-            ("n2", "/d/n2", "00112233-4455-6677-8899-aabbccddeeff"),
+            ("n2", Path.GetFullPath("/d/n2"), "00112233-4455-6677-8899-aabbccddeeff"),
             (settings.Id.ToString(), settings.DataDirectory, settings.Cluster.ToString())
         );
         Assert.Equal((3, 1, 3, WriteDurability.Os), (settings.N, settings.R, settings.W, settings.Options().Durability));

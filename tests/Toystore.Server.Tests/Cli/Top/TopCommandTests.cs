@@ -228,6 +228,6 @@ public sealed class TopCommandTests
         console.Profile.Width = width;
         IRenderable picture = TopPicture.Of(seen, before, width);
         console.Write(picture);
-        return output.ToString().Split('\n');
+        return output.ToString().Split(Environment.NewLine);
     }
 }

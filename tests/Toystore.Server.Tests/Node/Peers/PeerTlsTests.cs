@@ -418,7 +418,11 @@ public sealed class PeerTlsTests : IDisposable
                 AllowsPlain = mode != Require,
             };
 
-    private CertificateFolder Folder(string name, DateTimeOffset now) => new(_files[name], now);
+    private CertificateFolder Folder(string name, DateTimeOffset now)
+    {
+        Machine.SkipIfKeysCannotBeCreated();
+        return new CertificateFolder(_files[name], now);
+    }
 
     // The file gets another time, however coarse the clock of its file system is.
     private void Replace(string file, string with) => File.WriteAllText(_files[file], File.ReadAllText(_files[with]));
@@ -427,7 +431,7 @@ public sealed class PeerTlsTests : IDisposable
     private string Issue(string name, X509Extension extension)
     {
         using var authority = X509Certificate2.CreateFromPemFile(_files["ours/ca.pem"], _files["ours/ca.key"]);
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var key = Authority.NewKey();
         var request = new CertificateRequest("CN=n1", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(extension);
         using var issued = request.Create(authority, _time.GetUtcNow() - Day, _time.GetUtcNow() + Day, [1]);

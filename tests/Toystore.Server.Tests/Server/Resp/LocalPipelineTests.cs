@@ -71,6 +71,7 @@ public sealed class LocalPipelineTests : IAsyncLifetime
             await mixed.SendAsync("INCR g\r\nSET local/k 1\r\nBITCOUNT local/k\r\nDEL local/k\r\nGET local/k\r\n");
             await large.SendAsync(LargeSet("large"));
             await busy.SendAsync(string.Concat(Enumerable.Repeat("INCR busy\r\n", 50)));
+            await RedisServer.UntilAsync("a connection is paused", () => Task.FromResult(commands.Pipelines.Pauses > 0));
             var pauses = commands.Pipelines.Pauses;
             await local.SendAsync(string.Concat(Enumerable.Repeat("GET local/k\r\n", 50)) + LargeSet("local/large"));
             await ExpectAsync(local, [.. Enumerable.Repeat("0", 50), "+OK"]);

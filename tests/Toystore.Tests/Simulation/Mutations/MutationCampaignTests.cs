@@ -9,7 +9,7 @@ public sealed class MutationCampaignTests : IDisposable
 {
     private static readonly Mutation Early = new("found-early", "It is found early.");
     private static readonly Mutation Never = new("found-never", "It is found never.");
-    private readonly StringWriter _output = new(CultureInfo.InvariantCulture);
+    private readonly StringWriter _output = new(CultureInfo.InvariantCulture) { NewLine = "\n" };
 
     private string Output => _output.ToString();
 

@@ -6,7 +6,7 @@ namespace Toystore.Tests.Simulation.Mutations;
 
 public sealed class SeedHuntTests : IDisposable
 {
-    private readonly StringWriter _output = new(CultureInfo.InvariantCulture);
+    private readonly StringWriter _output = new(CultureInfo.InvariantCulture) { NewLine = "\n" };
 
     public void Dispose() => _output.Dispose();
 

@@ -12,8 +12,8 @@ namespace Toystore.Tests.Simulation.Programs;
 
 public sealed partial class ProgramTests : IDisposable
 {
-    private readonly StringWriter _output = new();
-    private readonly StringWriter _error = new();
+    private readonly StringWriter _output = new() { NewLine = "\n" };
+    private readonly StringWriter _error = new() { NewLine = "\n" };
     private readonly FakeTimeProvider _time = new();
     private readonly CancellationTokenSource _interrupt = CancellationTokenSource.CreateLinkedTokenSource(
         TestContext.Current.CancellationToken
