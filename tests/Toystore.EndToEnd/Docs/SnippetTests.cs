@@ -15,7 +15,7 @@ public sealed partial class SnippetTests
         Toystore.Client Toystore.Locks Toystore.Node Toystore.Server Toystore.Storage.Redis Aspire.Hosting DotNet.Testcontainers.Builders
         StackExchange.Redis Microsoft.Extensions.Caching.StackExchangeRedis ZiggyCreatures.Caching.Fusion RedLockNet.SERedis
         ZiggyCreatures.Caching.Fusion.Backplane.StackExchangeRedis ZiggyCreatures.Caching.Fusion.Serialization.SystemTextJson
-        RedLockNet.SERedis.Configuration Hangfire Hangfire.Redis.StackExchange Orleans.Hosting
+        RedLockNet.SERedis.Configuration Hangfire Hangfire.Redis.StackExchange Orleans.Hosting Microsoft.AspNetCore.Http
         """;
 
     // The names that the text around a snippet has introduced.

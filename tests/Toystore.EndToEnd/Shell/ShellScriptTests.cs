@@ -36,6 +36,7 @@ public sealed partial class ShellScriptTests : RealProcessTests
         }
 
         Write("tests/install-tools", "#!/bin/sh\necho install-tools >>calls");
+        Write("tests/platforms", "check_windows() { echo Wine >>calls; }\ncheck_arm64() { echo QEMU >>calls; }");
     }
 
     private string Clone => Path.Combine(Root, "src", "my clone");
@@ -74,6 +75,17 @@ public sealed partial class ShellScriptTests : RealProcessTests
         FakeDotnet(PassingTests);
         Assert.EndsWith($"\n{passed} passed, 0 failed\n", (await RunAsync("check", form)).Expect(0).Output, StringComparison.Ordinal);
         Assert.Equal(installs, Calls.Contains("install-tools", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("rest", false)]
+    [InlineData("platforms", true)]
+    [InlineData("full", true)]
+    public async Task The_full_check_includes_the_other_platforms(string form, bool includes)
+    {
+        FakeDotnet(PassingTests);
+        (await RunAsync("check", form)).Expect(0);
+        Assert.Equal(includes, Calls.EndsWith("Wine\nQEMU\n", StringComparison.Ordinal));
     }
 
     [Theory]
