@@ -22,6 +22,7 @@ internal sealed class Election(ElectionServices services, ClusterSnapshot cluste
 {
     private const int TriesMax = 5;
     private const int BackoffMaxMs = 20;
+    private const int LikelyHubsMax = 3;
     private static readonly TimeSpan IdleLeaderTimeout = TimeSpan.FromMilliseconds(400);
 
     private readonly List<Candidate> _candidates = [];
@@ -82,7 +83,11 @@ internal sealed class Election(ElectionServices services, ClusterSnapshot cluste
     /// <summary>
     /// Asks the last leaders to yield. A slot that its leader keeps gets a redirect as its result. The other slots stay undecided.
     /// </summary>
-    public Task AskRivalsAsync() => AskRivalsAsync(isGuess: false);
+    public Task AskRivalsAsync()
+    {
+        var questions = Undecided.Select(static each => new YieldQuestion(each, each.Rival, each.Via)).ToList();
+        return AskToYieldAsync(questions, isGuess: false);
+    }
 
     // A silent node may only be behind a cut link, and lead the slot. If it lost its ballot unasked, it would propose under it, and could
     // not tell whether this node had voted for that. So it is asked through another owner.
@@ -95,22 +100,26 @@ internal sealed class Election(ElectionServices services, ClusterSnapshot cluste
             return Task.CompletedTask;
         }
 
+        var likelyHubs = silent.OrderBy(node => Leadership.RankAsHub(cluster, node)).Take(LikelyHubsMax).ToList();
+        var questions = new List<YieldQuestion>();
         foreach (var each in Undecided.Where(each => !services.VoteLog.IsUnused(each.Slot)))
         {
             var owners = cluster.Ring.Owners(each.Slot).ToArray();
-            each.Rival = silent.Contains(each.LastLeader) ? each.LastLeader : Array.Find(owners, silent.Contains);
-            each.Via = Array.Find(owners, owner => owner != cluster.Self && leaders.CanReach(owner));
+            var via = Array.Find(owners, owner => owner != cluster.Self && leaders.CanReach(owner));
+
+            // A silent owner may have lent the slot to a silent hub, and this node has then heard nothing of it.
+            NodeId[] rivals = Array.Exists(owners, silent.Contains) ? [each.LastLeader, .. owners, .. likelyHubs] : [each.LastLeader];
+            questions.AddRange(rivals.Intersect(silent).Select(rival => new YieldQuestion(each, rival, via)));
         }
 
-        return AskRivalsAsync(isGuess: true);
+        return AskToYieldAsync(questions, isGuess: true);
     }
 
-    private Task AskRivalsAsync(bool isGuess) =>
+    private Task AskToYieldAsync(List<YieldQuestion> questions, bool isGuess) =>
         Task.WhenAll(
-            Undecided
+            questions
                 .Where(each => each.Rival != default && each.Rival != leader && each.Rival != cluster.Self)
-                .GroupBy(static each => (each.Rival, each.Via))
-                .ToList()
+                .GroupBy(static each => (each.Rival, each.Via), static each => each.Candidate)
                 .Select(group => AskToYieldAsync(group.Key.Rival, group.Key.Via, [.. group], isGuess))
         );
 
@@ -143,6 +152,11 @@ internal sealed class Election(ElectionServices services, ClusterSnapshot cluste
         var answers = reply is PeerReply.Votes votes && votes.Each.Length == slots.Count ? votes.Each : [];
         foreach (var (each, answer) in slots.Zip(answers))
         {
+            if (each.Claim != default)
+            {
+                continue; // another node keeps the slot
+            }
+
             if (answer.Verdict == VoteVerdict.Yes)
             {
                 each.Released = rival;
@@ -289,6 +303,8 @@ internal sealed class Election(ElectionServices services, ClusterSnapshot cluste
         public int Row;
         public Claim Claim;
     }
+
+    private readonly record struct YieldQuestion(Candidate Candidate, NodeId Rival, NodeId Via);
 }
 
 /// <summary>The services that every <see cref="Election"/> of a node uses.</summary>

@@ -135,6 +135,14 @@ public sealed class SeedTests
     public void A_ballot_that_a_slow_leader_lends_is_not_taken_by_the_next_owner_unasked() =>
         AssertPasses(21_660_121, reaches: ["A write to this node's disk has taken"], faults: []);
 
+    [Fact]
+    public void A_request_goes_to_the_next_hub_of_last_resort_if_the_first_is_behind_a_cut_link() =>
+        AssertPasses(21_660_021, reaches: ["n1>n2  cut"], faults: []);
+
+    [Fact]
+    public void An_owner_that_is_cut_off_from_the_hub_and_its_lender_does_not_take_the_slot_unasked() =>
+        AssertPasses(21_660_097, reaches: ["n1>n4  cut", "n1>n2  cut"], faults: []);
+
     // A campaign proves little unless every kind of outcome occurs.
     [Fact]
     [FullCheck]

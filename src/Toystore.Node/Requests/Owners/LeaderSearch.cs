@@ -33,6 +33,7 @@ internal struct LeaderSearch
     private readonly Deadline _deadline;
     private Func<NodeId, CandidateState> _stateOf;
     private NodeId _relay; // the node that can reach the chosen one, if this node turns out not to
+    private NodeId _unreachedLastResort;
     private int _redirects;
     private WriteOutcome.NotDone _refusal = NoOwner;
     private NodeId[] _withoutMajority = []; // the owners that found no majority to vote on the request
@@ -208,11 +209,30 @@ internal struct LeaderSearch
         }
 
         _stateOf = _stateOf.With(node, state);
-        Choice =
-            asked.IsLastResort || _deadline.HasPassed(_services.Time) ? default
-            : !wasReached && asked.Via == default && _relay != default ? asked with { Via = _relay }
-            : Choose(toHub: asked.Role == LeaderRole.Borrower);
+        if (asked.IsLastResort && !wasReached)
+        {
+            _unreachedLastResort = node;
+        }
+
+        Choice = _deadline.HasPassed(_services.Time) ? default : ChooseAfter(asked, wasReached);
         _relay = default;
+    }
+
+    // A last resort that refuses ends the search. One that cannot be reached is replaced, but only by another last resort.
+    private readonly LeaderChoice ChooseAfter(LeaderChoice asked, bool wasReached)
+    {
+        if (asked.IsLastResort && wasReached)
+        {
+            return default;
+        }
+
+        if (!wasReached && asked.Via == default && _relay != default)
+        {
+            return asked with { Via = _relay };
+        }
+
+        var next = Choose(toHub: asked.Role == LeaderRole.Borrower);
+        return asked.IsLastResort && !next.IsLastResort ? default : next;
     }
 
     private void Follow(Redirect to)
@@ -258,7 +278,7 @@ internal struct LeaderSearch
             Node = to.Leader,
             Role = _slot is null ? LeaderRole.Borrower : to.Role,
             Via = _services.Leaders.CanReach(to.Leader) ? default : _services.Leaders.RelayTo(to.Leader) ?? _relay,
-            IsLastResort = IsUnfit(_stateOf(to.Leader)), // it has refused, but has kept the slot
+            IsLastResort = IsUnfit(_stateOf(to.Leader)) || to.Leader == _unreachedLastResort, // it has refused, but has kept the slot
         };
     }
 

@@ -1,6 +1,8 @@
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
+using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Routing;
 using Toystore.Tests.Node.Collections;
@@ -284,6 +286,32 @@ public sealed class HubTests
                 }
 
                 Assert.Equal("2", await cluster.AskAsync(4, $"get {a}"));
+            }
+        );
+
+    // Node 2 has never heard of the loan. If it took a ballot with node 3, node 1 would still vote for the hub's next proposal.
+    [Fact]
+    public void An_owner_that_is_cut_off_from_the_hub_and_its_lender_leaves_the_slot_to_the_hub() =>
+        Run(
+            static async (cluster, _, b) =>
+            {
+                var a = cluster.KeyWhere(static owners => owners is [1, 2, 3]);
+                await cluster.AskAsync(1, $"incr {a}");
+                foreach (var node in (int[])[0, 1])
+                {
+                    cluster.Link(node, 2).Rule = static _ => Passage.Refuse;
+                    cluster.Link(2, node).Rule = static _ => Passage.LoseRequest;
+                    cluster.Link(2, node).Believed = PeerState.Suspect;
+                }
+
+                Assert.Equal("[2 1]", await cluster.ExecAsync(0, $"incr {a}", $"incr {b}"));
+                Assert.Equal("3", await cluster.AskAsync(1, $"incr {a}")); // node 1 now remembers the hub
+                await cluster.PassAsync(600);
+                Assert.Equal("4", await cluster.AskAsync(2, $"incr {a}"));
+
+                var lastWrite = new WriteOptions { Policy = ConflictPolicy.LastWriteWins };
+                Assert.IsType<WriteOutcome.Done>(await cluster[1].UpdateAsync(a, new Update.Add(1), lastWrite));
+                Assert.Equal("5", await cluster.AskAsync(3, $"get {a}"));
             }
         );
 

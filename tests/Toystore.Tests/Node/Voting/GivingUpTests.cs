@@ -105,6 +105,23 @@ public sealed class GivingUpTests
             }
         });
 
+    [Fact]
+    public void The_next_hub_of_last_resort_is_asked_if_the_first_has_refused_and_then_cannot_be_reached() =>
+        Run(3, async (cluster, work) =>
+        {
+            await cluster.ExecAsync(0, $"rpush {work.A}list x", $"rpush {work.B}list y");
+            await cluster.PassAsync(10);
+            SetDisk(cluster, StoreWrite.Full, 0, 1, 2);
+            var asked = 0;
+            cluster.Link(2, 0).Rule = request =>
+            {
+                asked += request is PeerRequest.ToLeader { Role: LeaderRole.Borrower } ? 1 : 0;
+                return asked > 1 ? Passage.Refuse : Passage.Deliver;
+            };
+            Assert.Equal("[x y]", await cluster.ExecAsync(2, $"lpop {work.A}list", $"lpop {work.B}list"));
+            Assert.True(asked > 1);
+        });
+
     [Theory]
     [InlineData(3, 0)]
     [InlineData(3, 1)]
