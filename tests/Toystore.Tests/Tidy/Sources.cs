@@ -26,7 +26,7 @@ internal static class Sources
 
     private static string FindRoot([CallerFilePath] string here = "")
     {
-        var folder = Path.GetDirectoryName(here)!;
+        var folder = Path.GetDirectoryName(Path.GetFullPath(here))!;
         while (!File.Exists(Path.Combine(folder, "Toystore.slnx")))
         {
             folder = Path.GetDirectoryName(folder)

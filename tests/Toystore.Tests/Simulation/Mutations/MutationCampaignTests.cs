@@ -29,7 +29,7 @@ public sealed class MutationCampaignTests : IDisposable
     {
         await RunAsync([Early], Scripted);
 
-        Assert.Contains("found-early: Session, reader: it saw less" + Environment.NewLine, Output, StringComparison.Ordinal);
+        Assert.Contains("found-early: Session, reader: it saw less\n", Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -38,7 +38,7 @@ public sealed class MutationCampaignTests : IDisposable
         var code = await RunAsync([Early, Never], Scripted);
 
         Assert.Equal(MutationCampaign.SomeNotFound, code);
-        Assert.EndsWith("1 planted bugs found, 1 not" + Environment.NewLine, Output, StringComparison.Ordinal);
+        Assert.EndsWith("1 planted bugs found, 1 not\n", Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed class MutationCampaignTests : IDisposable
         var code = await RunAsync([Early, Never with { MayEscape = "it is nowhere" }], Scripted);
 
         Assert.Equal(MutationCampaign.AllFound, code);
-        Assert.Contains("found-never does not count: it is nowhere" + Environment.NewLine, Output, StringComparison.Ordinal);
+        Assert.Contains("found-never does not count: it is nowhere\n", Output, StringComparison.Ordinal);
     }
 
     [Fact]

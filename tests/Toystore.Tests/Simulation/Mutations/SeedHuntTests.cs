@@ -46,7 +46,7 @@ public sealed class SeedHuntTests : IDisposable
         Assert.Equal([found], verdicts);
     }
 
-    private string[] Lines => _output.ToString().Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries);
+    private string[] Lines => _output.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
     private static RunResult Result(ulong seed, FailureKind kind) =>
         new(seed, kind, "reader", "it saw less\nthan before", [], seed, TimeSpan.Zero, default, "", []);
