@@ -1,5 +1,3 @@
-using System.Runtime.CompilerServices;
-
 namespace Toystore.Tests.Tidy;
 
 /// <summary>The files of this repository, as the tidy tests read them.</summary>
@@ -24,13 +22,13 @@ internal static class Sources
     /// <summary>The text of one of them.</summary>
     public static string Text(string path) => File.ReadAllText(Path.Combine(Root, path));
 
-    private static string FindRoot([CallerFilePath] string here = "")
+    private static string FindRoot()
     {
-        var folder = Path.GetDirectoryName(Path.GetFullPath(here))!;
+        var folder = AppContext.BaseDirectory;
         while (!File.Exists(Path.Combine(folder, "Toystore.slnx")))
         {
             folder = Path.GetDirectoryName(folder)
-                ?? throw new InvalidOperationException("Run the tests from a checkout: Toystore.slnx is not above " + here);
+                ?? throw new InvalidOperationException("Run the tests from a checkout: Toystore.slnx is not above " + AppContext.BaseDirectory);
         }
 
         return folder;
