@@ -28,7 +28,9 @@ internal static class Sources
         while (!File.Exists(Path.Combine(folder, "Toystore.slnx")))
         {
             folder = Path.GetDirectoryName(folder)
-                ?? throw new InvalidOperationException("Run the tests from a checkout: Toystore.slnx is not above " + AppContext.BaseDirectory);
+                ?? throw new InvalidOperationException(
+                    "Run the tests from a checkout: Toystore.slnx is not above " + AppContext.BaseDirectory
+                );
         }
 
         return folder;

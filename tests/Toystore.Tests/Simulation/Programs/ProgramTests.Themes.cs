@@ -94,7 +94,7 @@ public sealed partial class ProgramTests
         Assert.Equal(ExitCode.Of(FailureKind.LostWrite), await RunAsync("--check quick --threads 1 --shrink 0".Split(' ')));
         Assert.Equal(
             ["4 passed, 0 failed", "0 passed, 1 failed", "2 passed, 0 failed"],
-            _output.ToString().Split(Environment.NewLine).Where(static line => line.EndsWith(" failed", StringComparison.Ordinal))
+            _output.ToString().Split('\n').Where(static line => line.EndsWith(" failed", StringComparison.Ordinal))
         );
     }
 
