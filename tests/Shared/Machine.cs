@@ -54,6 +54,10 @@ internal static class Machine
     public static void SkipIfKeysCannotBeCreated() =>
         Assert.SkipWhen(IsWine, "Wine cannot create the elliptic-curve keys of certificates.");
 
+    /// <summary>Skips a test that resets a connection while the other end is sending, if it runs under Wine.</summary>
+    public static void SkipIfResetsLeaveSendsPending() =>
+        Assert.SkipWhen(IsWine, "Wine may never complete a send if the other end resets the connection.");
+
     /// <summary>Ends the test with this reason unless the machine has what it needs.</summary>
     public static void Require([DoesNotReturnIf(false)] bool isAvailable, string reason)
     {

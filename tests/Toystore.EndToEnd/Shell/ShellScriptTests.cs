@@ -26,6 +26,7 @@ public sealed partial class ShellScriptTests : RealProcessTests
         ".ci/run",
         "tests/install-tools",
         "tests/Released/record",
+        "tests/Released/sample",
     ];
 
     public ShellScriptTests()

@@ -150,6 +150,7 @@ public sealed class PeerLinksTests
     [Fact]
     public async Task A_request_still_queued_when_its_connection_breaks_is_known_not_to_have_arrived()
     {
+        Machine.SkipIfResetsLeaveSendsPending();
         using var peer = new RawPeer();
         await using var both = new Neighbours { Address = peer.Endpoint };
         var first = both.AskAsync(Large('x', 32 << 20)).AsTask(); // more than the sockets' buffers hold: its sending cannot end
@@ -371,6 +372,7 @@ public sealed class PeerLinksTests
     [Fact]
     public async Task Beyond_the_bound_of_bytes_the_answer_is_overloaded_at_once()
     {
+        Machine.SkipIfResetsLeaveSendsPending();
         using var peer = new RawPeer();
         await using var both = new Neighbours
         {
@@ -411,6 +413,7 @@ public sealed class PeerLinksTests
     [Fact]
     public async Task A_small_request_does_not_wait_behind_a_large_one()
     {
+        Machine.SkipIfResetsLeaveSendsPending();
         using var peer = new RawPeer();
         await using var both = new Neighbours { Address = peer.Endpoint };
         var large = both.AskAsync(Large('x', 32 << 20)).AsTask();
