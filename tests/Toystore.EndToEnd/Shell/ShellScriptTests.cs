@@ -90,6 +90,19 @@ public sealed partial class ShellScriptTests : RealProcessTests
     }
 
     [Theory]
+    [InlineData("", 0, "64 passed, 0 failed, 2 skipped")]
+    [InlineData(@"\033[0m\033[37m", 0, "64 passed, 0 failed, 2 skipped")]
+    [InlineData("", 3, "61 passed, 3 failed, 2 skipped")]
+    public async Task The_tests_under_an_emulator_are_counted_with_or_without_colours(string colour, int failed, string total)
+    {
+        FakeDotnet(PassingTests);
+        var summary = $@"{colour}   Tests  Total: 66, Errors: 0, Failed: {failed}, Skipped: 2, Not Run: 0, Time: 9.2s\r\n";
+        Write("tests/platforms", $"check_windows() {{ run_tests Windows printf '{summary}'; }}\ncheck_arm64() {{ :; }}");
+        var result = (await RunAsync("check", "platforms")).Expect(failed == 0 ? 0 : 1);
+        Assert.EndsWith($"\n{total}\n", result.Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("nothing", 0, "70 passed, 0 failed")]
     [InlineData("--filter-trait Category=Smoke", 1, "67 passed, 2 failed, 1 skipped")]
     [InlineData("csharpier", 1, "35 passed, 1 failed")]
