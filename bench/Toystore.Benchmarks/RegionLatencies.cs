@@ -14,6 +14,7 @@ internal static class RegionLatencies
 {
     private const int DelayMilliseconds = 80;
     private const int Pipeline = 100;
+    private const int WarmUpRounds = 40;
 
     private static readonly string Payload = new('x', 100);
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
@@ -37,6 +38,9 @@ internal static class RegionLatencies
         using var alone = new InlineConnection(single.RedisPortOf(1), counts);
         using var east = new InlineConnection(regions.RedisPortOf(1), counts);
         using var west = new InlineConnection(regions.RedisPortOf(4), counts);
+
+        // Otherwise the first row would measure code that the runtime has not optimized yet.
+        InTurns($"SET carts/a {Payload}", WarmUpRounds, alone, east, west);
 
         await output.WriteLineAsync("| | one region | east (home) | west |\n|---|---|---|---|");
         foreach (var (name, request) in new[] { ("SET", $"SET carts/a {Payload}"), ("GET", "GET carts/a") })
