@@ -289,29 +289,41 @@ public sealed class HubTests
             }
         );
 
-    // Node 2 has never heard of the loan. If it took a ballot with node 3, node 1 would still vote for the hub's next proposal.
-    [Fact]
-    public void An_owner_that_is_cut_off_from_the_hub_and_its_lender_leaves_the_slot_to_the_hub() =>
+    // The candidate has never heard of the loan. If it took a ballot with the third owner, the lender would still vote for the hub's next
+    // proposal.
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)] // node 0 hangs, and is silent too
+    public void An_owner_that_is_cut_off_from_the_hub_and_its_lender_leaves_the_slot_to_the_hub(int hub) =>
         Run(
-            static async (cluster, _, b) =>
+            async (cluster, _, b) =>
             {
-                var a = cluster.KeyWhere(static owners => owners is [1, 2, 3]);
-                await cluster.AskAsync(1, $"incr {a}");
-                foreach (var node in (int[])[0, 1])
+                var lender = hub + 1;
+                var candidate = hub + 2;
+                var third = hub + 3;
+                var a = cluster.KeyWhere(owners => owners.SequenceEqual([lender, candidate, third]));
+                await cluster.AskAsync(lender, $"incr {a}");
+                for (var node = 1; hub > 0 && node < cluster.Nodes.Count; node++)
                 {
-                    cluster.Link(node, 2).Rule = static _ => Passage.Refuse;
-                    cluster.Link(2, node).Rule = static _ => Passage.LoseRequest;
-                    cluster.Link(2, node).Believed = PeerState.Suspect;
+                    cluster.Cut(node, 0, Passage.LoseRequest);
+                    cluster.Link(node, 0).Believed = PeerState.Suspect;
                 }
 
-                Assert.Equal("[2 1]", await cluster.ExecAsync(0, $"incr {a}", $"incr {b}"));
-                Assert.Equal("3", await cluster.AskAsync(1, $"incr {a}")); // node 1 now remembers the hub
+                foreach (var node in (int[])[hub, lender])
+                {
+                    cluster.Link(node, candidate).Rule = static _ => Passage.Refuse;
+                    cluster.Link(candidate, node).Rule = static _ => Passage.LoseRequest;
+                    cluster.Link(candidate, node).Believed = PeerState.Suspect;
+                }
+
+                Assert.Equal("[2 1]", await cluster.ExecAsync(hub, $"incr {a}", $"incr {b}"));
+                Assert.Equal("3", await cluster.AskAsync(lender, $"incr {a}")); // the lender now remembers the hub
                 await cluster.PassAsync(600);
-                Assert.Equal("4", await cluster.AskAsync(2, $"incr {a}"));
+                Assert.Equal("4", await cluster.AskAsync(candidate, $"incr {a}"));
 
                 var lastWrite = new WriteOptions { Policy = ConflictPolicy.LastWriteWins };
-                Assert.IsType<WriteOutcome.Done>(await cluster[1].UpdateAsync(a, new Update.Add(1), lastWrite));
-                Assert.Equal("5", await cluster.AskAsync(3, $"get {a}"));
+                Assert.IsType<WriteOutcome.Done>(await cluster[lender].UpdateAsync(a, new Update.Add(1), lastWrite));
+                Assert.Equal("5", await cluster.AskAsync(third, $"get {a}"));
             }
         );
 
