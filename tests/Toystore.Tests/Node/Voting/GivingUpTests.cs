@@ -122,6 +122,21 @@ public sealed class GivingUpTests
             Assert.True(asked > 1);
         });
 
+    [Fact]
+    public void No_stand_in_takes_the_place_of_a_last_resort_that_cannot_be_reached() => Run(5, async (cluster, work) =>
+        {
+            SetDisk(cluster, StoreWrite.Full, 0, 1, 2);
+            cluster.Crash(2);
+            var asked = 0;
+            cluster.Link(3, 0).Rule = request =>
+            {
+                asked += request is PeerRequest.RunJobs ? 1 : 0;
+                return asked > 1 ? Passage.Refuse : Passage.Deliver;
+            };
+            Assert.Equal("CLUSTERDOWN", await cluster.AskAsync(3, $"sadd {work.Own}set member"));
+            Assert.True(asked > 1);
+        });
+
     [Theory]
     [InlineData(3, 0)]
     [InlineData(3, 1)]
