@@ -1,8 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Toystore.Commands;
-using Toystore.Node.Peers.Messages;
-using Toystore.Node.Publishing;
 using static System.FormattableString;
 
 namespace Toystore.Server.Resp;
@@ -22,8 +20,6 @@ internal sealed class SentinelCommands(SentinelSurvey survey, string self, strin
 
     private const int NamesMax = 64;
     private const int NameBytesMax = 256;
-
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(250);
 
     private readonly ConcurrentDictionary<string, bool> _names = new(StringComparer.Ordinal) { [name] = true };
 
@@ -66,38 +62,8 @@ internal sealed class SentinelCommands(SentinelSurvey survey, string self, strin
                 or "unsubscribe"
                 or "punsubscribe";
 
-    /// <summary>
-    /// Announces each switch of a client's master until it has left. The master depends on the client, so it gets channels of its own.
-    /// </summary>
-    public async Task AnnounceAsync(RespSession session, Task left)
-    {
-        var channels = new Listeners();
-        session.Subscriptions = new Subscriptions(channels, session);
-        SentinelView.Servers? last = null;
-        do
-        {
-            if (last is null)
-            {
-                // The master may have changed since the client was told of it.
-                var current = await survey.ViewAsync(session);
-                last = session.FirstSentinelView ?? current as SentinelView.Servers;
-            }
-            else if (session.Subscriptions.Count > 0 && await NextViewAsync(session, last) is SentinelView.Servers now)
-            {
-                if (last.Master.Id != now.Master.Id)
-                {
-                    await survey.ReferAsync(session, [now.Master], now.Master);
-                }
-
-                foreach (var (channel, message) in Names.SelectMany(each => EventsBetween(last, now, each)))
-                {
-                    channels.Deliver(ChannelKind.Channel, Encoding.UTF8.GetBytes(channel), Encoding.UTF8.GetBytes(message));
-                }
-
-                last = now;
-            }
-        } while (await Task.WhenAny(left, Task.Delay(BetweenLooks, time)) != left);
-    }
+    /// <summary>Announces each change of a client's servers until it has left.</summary>
+    public Task AnnounceAsync(RespSession session, Task left) => new SentinelAnnouncer(session, survey, () => Names, time).RunAsync(left);
 
     /// <summary>Returns the lines of <c>INFO sentinel</c>.</summary>
     public async Task<string[]> InfoAsync(RespSession session)
@@ -113,39 +79,6 @@ internal sealed class SentinelCommands(SentinelSurvey survey, string self, strin
                 .ToList()
             : [];
         return [Invariant($"sentinel_masters:{masters.Count}"), "sentinel_tilt:0", .. masters];
-    }
-
-    private async Task<SentinelView> NextViewAsync(RespSession session, SentinelView.Servers last)
-    {
-        var view = await survey.ViewAsync(session);
-        var isSwitch = view is SentinelView.Servers now && now.Master.Id != last.Master.Id;
-        return isSwitch ? await survey.ConfirmedViewAsync(session) : view;
-    }
-
-    private static IEnumerable<(string Channel, string Message)> EventsBetween(
-        SentinelView.Servers last,
-        SentinelView.Servers now,
-        string named
-    )
-    {
-        var master = now.Master;
-        if (last.Master.Id != master.Id)
-        {
-            yield return ("+switch-master", Invariant($"{named} {last.Master.Host} {last.Master.Port} {master.Host} {master.Port}"));
-        }
-
-        foreach (var lost in last.Replicas.Append(last.Master).Except(now.Replicas).Where(each => each.Id != master.Id))
-        {
-            yield return ("+sdown", Describe(lost));
-        }
-
-        foreach (var added in now.Replicas.Except(last.Replicas))
-        {
-            yield return ("+slave", Describe(added));
-        }
-
-        string Describe(RedisNode replica) =>
-            Invariant($"slave {replica.Host}:{replica.Port} {replica.Host} {replica.Port} @ {named} {master.Host} {master.Port}");
     }
 
     private static Reply.Map MasterOf(SentinelView.Servers view, string named) =>

@@ -20,6 +20,9 @@ internal sealed class SentinelSurvey(string self, ServerRole role, ToystoreNode?
     private long _startedAt = long.MinValue;
     private volatile Findings? _findings;
 
+    /// <summary>True if a master is this node, and cannot write. Another master may be working with the majority.</summary>
+    public bool IsKnownDown(RedisNode master) => master.Id == self && role.WriteProblem is not null;
+
     /// <summary>Returns the servers as a client is to see them.</summary>
     public async Task<SentinelView> ViewAsync(RespSession session)
     {

@@ -67,8 +67,10 @@ public sealed class SentinelFailoverTests : LocalClusterTests
         RunningProcess[] StartPrograms() =>
             [
                 Keep(RunningProcess.Start(python, ["sentinel.py", .. ports], directory: folder)),
-                Keep(RunningProcess.Start("node", ["sentinel.js", "ioredis", .. ports], directory: folder)),
-                Keep(RunningProcess.Start("node", ["sentinel.js", "node-redis", .. ports], directory: folder)),
+                Keep(RunningProcess.Start("node", ["sentinel.js", "ioredis", "20", .. ports], directory: folder)),
+                Keep(RunningProcess.Start("node", ["sentinel.js", "node-redis", "20", .. ports], directory: folder)),
+                // It is usually idle when its node disconnects it, and then reconnects without asking a Sentinel.
+                Keep(RunningProcess.Start("node", ["sentinel.js", "node-redis", "700", .. ports], directory: folder)),
             ];
     }
 

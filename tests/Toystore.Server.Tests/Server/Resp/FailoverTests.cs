@@ -83,6 +83,38 @@ public sealed class FailoverTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_master_announces_each_time_that_it_loses_and_regains_its_write_quorum()
+    {
+        _masterIsHub = true;
+        await using var sentinel = Sentinel(0).Connect();
+        Assert.Equal("[127.0.0.1 7101]", await sentinel.AskAsync("SENTINEL GET-MASTER-ADDR-BY-NAME mymaster"));
+        await sentinel.AskAsync("PSUBSCRIBE [-+]sdown");
+        for (var outage = 0; outage < 2; outage++)
+        {
+            await StopAllButAsync(0);
+            Assert.Equal("[pmessage [-+]sdown +sdown master mymaster 127.0.0.1 7101]", await NextAboutMasterAsync(sentinel));
+            await Task.WhenAll(StartAsync(1), StartAsync(2));
+            Assert.Equal("[pmessage [-+]sdown -sdown master mymaster 127.0.0.1 7101]", await NextAboutMasterAsync(sentinel));
+            await UntilHealthyAsync();
+        }
+    }
+
+    [Fact]
+    public async Task A_node_without_a_write_quorum_does_not_announce_that_another_master_is_down()
+    {
+        _masterIsHub = true;
+        await using var sentinel = Sentinel(1).Connect();
+        await sentinel.AskAsync("HELLO 3");
+        Assert.Equal("[127.0.0.1 7101]", await sentinel.AskAsync("SENTINEL GET-MASTER-ADDR-BY-NAME mymaster"));
+        await StopAllButAsync(1);
+        await sentinel.AskAsync("SUBSCRIBE +sdown");
+
+        // An announcement would be read in place of the reply.
+        await Task.Delay(TimeSpan.FromSeconds(1), Cancel);
+        Assert.Equal("+PONG", await sentinel.AskAsync("PING"));
+    }
+
+    [Fact]
     public async Task The_other_nodes_are_Sentinels_and_replicas_which_confirm_their_role()
     {
         await using var sentinel = Sentinel(0).Connect();
@@ -189,6 +221,17 @@ public sealed class FailoverTests : IAsyncLifetime
         await StopAllButAsync(0);
         Assert.Equal(":0", await usual.AskAsync("WAIT 1 1"));
         Assert.Equal("[:1 :0]", await usual.AskAsync("WAITAOF 1 1 1"));
+    }
+
+    private static async Task<string> NextAboutMasterAsync(RespClient sentinel)
+    {
+        string message;
+        do
+        {
+            message = await sentinel.ReplyAsync();
+        } while (message.Contains("sdown slave", StringComparison.Ordinal));
+
+        return message;
     }
 
     private Task StartAsync(int node, RedisMode mode = RedisMode.Standalone)
