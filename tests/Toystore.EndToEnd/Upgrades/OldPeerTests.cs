@@ -69,9 +69,9 @@ public sealed class OldPeerTests : RealProcessTests
             async () => (await cluster[1].RunAsync("cluster", "upgrade", "--finish", "--without", gone.Id)).ExitCode == 0,
             Cancel
         );
+        await Task.WhenAll(upgraded.Select(static node => node.ReadyAsync(Cancel))); // without n3, each read needs both
         foreach (var node in upgraded)
         {
-            await node.ReadyAsync(Cancel);
             await Copies.CheckAsync(node, _history, r: null);
             await steps.CheckAsync(node);
         }
