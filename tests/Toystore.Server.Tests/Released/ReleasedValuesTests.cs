@@ -20,6 +20,7 @@ public sealed class ReleasedValuesTests
     [InlineData("f0b1760", false)]
     [InlineData("cecd115", false)]
     [InlineData("0.8.0", false)]
+    [InlineData("0.9.0", false)]
     public async Task Values_are_stored_as_a_release_stores_them_and_both_read_them(string release, bool stringsAsJson)
     {
         var old = new ReleasedLibraries(release);
@@ -54,6 +55,7 @@ public sealed class ReleasedValuesTests
     [InlineData("f0b1760")]
     [InlineData("cecd115")]
     [InlineData("0.8.0")]
+    [InlineData("0.9.0")]
     public async Task Strings_with_a_converter_are_read_in_both_directions(string release)
     {
         var old = new ReleasedLibraries(release);
@@ -84,6 +86,7 @@ public sealed class ReleasedValuesTests
     [InlineData("f0b1760")]
     [InlineData("cecd115")]
     [InlineData("0.8.0")]
+    [InlineData("0.9.0")]
     public void Cache_entries_are_read_in_both_directions(string release)
     {
         var old = new ReleasedLibraries(release);
