@@ -80,11 +80,17 @@ internal sealed class CallHistory(CancellationTokenRegistration whenDisposed) : 
 
     /// <summary>Returns the result of a call that gives up: a node's own explanation, or else what went wrong at each node.</summary>
     /// <param name="silent">The nodes that get no calls.</param>
-    public Sent Failure(IEnumerable<NodeLink> silent)
+    /// <param name="context">Tells a node's silence from that of DNS.</param>
+    public Sent Failure(IEnumerable<NodeLink> silent, ClientContext context)
     {
         foreach (var node in silent)
         {
             _troubles.TryAdd(node, Sent.Unreached.Silent);
+        }
+
+        foreach (var node in _troubles.Keys.Where(node => context.Hosts.IsAwaited(node.Address.IdnHost)).ToList())
+        {
+            _troubles[node] = Sent.Unreached.Unresolved;
         }
 
         var troubles = _troubles.Values;

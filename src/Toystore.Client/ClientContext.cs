@@ -15,12 +15,14 @@ internal sealed class ClientContext : IDisposable
     /// <summary>The time for a TLS handshake. The first one of a process takes a busy machine more than a second.</summary>
     public static readonly TimeSpan HandshakeMax = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan FirstLookupMax = TimeSpan.FromSeconds(12); // glibc waits 5 s for each silent name server
     private static readonly TimeSpan ConnectionLifetime = TimeSpan.FromMinutes(5); // so that a busy client sees changes of DNS too
 
     private readonly ILogger _logger;
     private readonly SslClientAuthenticationOptions _tls;
     private readonly AuthenticationHeaderValue? _authorization;
     private readonly CancellationTokenSource _disposed = new();
+    private readonly Lazy<Task> _firstLookup;
     private readonly long _createdAt;
     private int _calls;
 
@@ -32,6 +34,8 @@ internal sealed class ClientContext : IDisposable
         _logger = logger;
         _tls = ClientTls.Of(options);
         _createdAt = Time.GetTimestamp();
+        Hosts = new HostAddresses(Time, Seams.LookUp, RunInBackground);
+        _firstLookup = new Lazy<Task>(LookUpListedNodes);
         _authorization = options switch
         {
             { User: not null } or { Secret: not null } => Basic(options.Secret),
@@ -45,6 +49,12 @@ internal sealed class ClientContext : IDisposable
 
     /// <summary>The ways to the outside world.</summary>
     public ClientSeams Seams => Options.Seams;
+
+    /// <summary>The addresses of the nodes' host names.</summary>
+    public HostAddresses Hosts { get; }
+
+    /// <summary>Completes when DNS has answered for one of the listed nodes, or has had its time. Never fails.</summary>
+    public Task FirstLookup => _firstLookup.Value;
 
     /// <summary>The clock.</summary>
     public TimeProvider Time => Options.TimeProvider;
@@ -106,6 +116,9 @@ internal sealed class ClientContext : IDisposable
             MaxConnectionsPerServer = Options.ConnectionsPerNodeMax,
         };
 
+    /// <summary>Returns the result for a node that has not answered, which may be the fault of DNS.</summary>
+    public Sent.Unreached SilenceOf(Uri node) => Hosts.IsAwaited(node.IdnHost) ? Sent.Unreached.Unresolved : Sent.Unreached.Silent;
+
     /// <summary>Writes to the log, unless the client was disposed of. Never throws, since timers call it.</summary>
     public void Log(Action<ILogger> write)
     {
@@ -134,6 +147,12 @@ internal sealed class ClientContext : IDisposable
 
     /// <summary>Ends the calls, streams and probes that are under way.</summary>
     public void Dispose() => _disposed.CancelSafely();
+
+    private Task LookUpListedNodes()
+    {
+        var first = Task.WhenAny([.. Options.Nodes.Select(node => Hosts.RefreshAsync(node.IdnHost))]);
+        return first.IsCompleted ? first : Task.WhenAny(first, Task.Delay(FirstLookupMax, Time, Disposed));
+    }
 
     private async Task RunAsync(Func<Task> work)
     {
@@ -164,13 +183,14 @@ internal sealed class ClientContext : IDisposable
         }
         catch (OperationCanceledException) when (limit.IsCancellationRequested)
         {
-            throw new TimeoutException(FormattableString.Invariant($"no connection within {Options.ConnectTimeout.TotalSeconds:0.###} s"));
+            var seconds = FormattableString.Invariant($"{Options.ConnectTimeout.TotalSeconds:0.###}");
+            throw new TimeoutException(Hosts.IsAwaited(node.Host) ? HostAddresses.NoAnswerYet : $"no connection within {seconds} s");
         }
 
         async Task<IPAddress[]> LookUpAsync(string host, CancellationToken token)
         {
-            var addresses = await Seams.LookUp(host, token);
-            var first = (int)((uint)firstAddress % Math.Max(1, addresses.Length));
+            var addresses = await Hosts.ResolveAsync(host, token);
+            var first = (int)((uint)firstAddress % addresses.Length);
             return [.. addresses[first..], .. addresses[..first]];
         }
     }

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 
 namespace Toystore.Client;
 
@@ -31,17 +30,14 @@ internal sealed class NameWatch(string host, ClientContext context, Action whenC
     {
         try
         {
-            var addresses = await context.Seams.LookUp(host, context.Disposed);
+            await context.Hosts.RefreshAsync(host);
+            var addresses = context.Hosts.Find(host);
             if (_addresses.Except(addresses).Any())
             {
                 whenChanged();
             }
 
             _addresses = addresses;
-        }
-        catch (SocketException)
-        {
-            // The connections outlast a failure of DNS.
         }
         finally
         {

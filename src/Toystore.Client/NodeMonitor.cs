@@ -140,7 +140,7 @@ internal sealed class NodeMonitor : IDisposable
     {
         var wasSilent = _state == NodeState.Silent;
         Enter(NodeState.Silent, probesAtOnce: !wasSilent);
-        Report(Sent.Unreached.Silent.Reason);
+        Report(_context.SilenceOf(_node).Reason);
         if (!wasSilent)
         {
             _events?.OnSilent();

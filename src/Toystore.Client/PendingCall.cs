@@ -18,7 +18,7 @@ internal sealed class PendingCall(CallRouter router, Call call) : IDisposable
     private readonly Call _call = call;
     private readonly CallSignal _signal = new(router.Context.Time);
     private readonly List<Attempt> _attempts = new(capacity: 1); // the ones under way
-    private readonly TimeSpan _beganAt = router.Context.Now;
+    private TimeSpan _beganAt = router.Context.Now;
     private CallHistory? _history; // null until the call meets a problem
 
     /// <summary>The call as its caller has described it.</summary>
@@ -46,6 +46,14 @@ internal sealed class PendingCall(CallRouter router, Call call) : IDisposable
         Context.CountCall(SharingWeight);
         using var owned = this;
         using var cancelling = cancellationToken.UnsafeRegister(WakeCall, this);
+
+        // A slow name server would use up the time of a new client's first calls, which may be all the calls that it makes.
+        if (!Context.FirstLookup.IsCompleted && !_call.FailsFast && !FailFast.IsActive)
+        {
+            await Context.FirstLookup.WaitAsync(cancellationToken);
+            _beganAt = Context.Now;
+        }
+
         while (true)
         {
             var now = Context.Now;
@@ -164,7 +172,7 @@ internal sealed class PendingCall(CallRouter router, Call call) : IDisposable
         return _call.Kind == CallKind.Read ? _history?.Refusal ?? timeout : timeout;
     }
 
-    private Sent Failure() => History.Failure(router.SilentNodes(_call));
+    private Sent Failure() => History.Failure(router.SilentNodes(_call), Context);
 
     // Returns the result of the call if no attempt is left to make.
     private Sent? BeginAttemptIfDue(TimeSpan now)

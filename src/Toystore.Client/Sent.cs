@@ -45,6 +45,13 @@ internal abstract record Sent
         /// <summary>The result of an attempt that had not been sent yet when its node was found silent.</summary>
         public static readonly Unreached Silent = new("it does not answer") { IsSilent = true };
 
+        /// <summary>The result for a node whose address is not known yet.</summary>
+        public static readonly Unreached Unresolved = new(Sockets.HostAddresses.NoAnswerYet)
+        {
+            IsSilent = true,
+            Remedy = "Check this machine's name servers.",
+        };
+
         /// <summary>True if the node has not refused the connection, but ignored it.</summary>
         public bool IsSilent { get; init; }
 

@@ -21,7 +21,7 @@ public sealed record ToystoreHttpOptions
     /// <summary>
     /// The time limit of a read or write whose own options name none, including all nodes tried. A write that has waited for a node has
     /// that long again for its answer. 5 s by default; longer than the cluster's own limit (2 s), so that the cluster can report what
-    /// happened.
+    /// happened. The first calls of a client wait up to 12 s for DNS before their time begins.
     /// </summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(5);
 

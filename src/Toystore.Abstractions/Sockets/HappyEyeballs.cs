@@ -13,8 +13,8 @@ internal static class HappyEyeballs
     private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(250); // RFC 8305, section 8
 
     /// <summary>
-    /// Returns a connected socket that sends without delay. <paramref name="lookUp"/> finds the addresses of a name; null for the system's
-    /// resolver. <paramref name="connect"/> connects a socket to one of them; null for .NET's way.
+    /// Returns a connected socket that sends without delay. <paramref name="lookUp"/> finds the addresses of a name.
+    /// <paramref name="connect"/> connects a socket to one of them; null for .NET's way.
     /// </summary>
     /// <exception cref="SocketException">
     /// The name has no address, or none of its addresses accepts a connection: <see cref="SocketError.ConnectionRefused"/> only if all
@@ -23,7 +23,7 @@ internal static class HappyEyeballs
     /// <exception cref="OperationCanceledException">No address answered in time.</exception>
     public static async Task<Socket> ConnectAsync(
         EndPoint endpoint,
-        Func<string, CancellationToken, Task<IPAddress[]>>? lookUp,
+        Func<string, CancellationToken, Task<IPAddress[]>> lookUp,
         TimeProvider time,
         CancellationToken cancellationToken,
         Func<Socket, EndPoint, CancellationToken, ValueTask>? connect = null
@@ -34,9 +34,7 @@ internal static class HappyEyeballs
             return await TryAsync((IPEndPoint)endpoint, connect, cancellationToken);
         }
 
-        var addresses = IPAddress.TryParse(name.Host, out var address)
-            ? [address]
-            : await (lookUp ?? Dns.GetHostAddressesAsync)(name.Host, cancellationToken);
+        var addresses = IPAddress.TryParse(name.Host, out var address) ? [address] : await lookUp(name.Host, cancellationToken);
         return addresses.Length == 1
             ? await TryAsync(new IPEndPoint(addresses[0], name.Port), connect, cancellationToken) // the general way costs a new process time to compile
             : await ConnectAsync(InTurn(addresses), name.Port, time, cancellationToken, connect);

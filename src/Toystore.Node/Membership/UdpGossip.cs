@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Toystore.Core.Placement;
 using Toystore.Node.Runtime;
+using Toystore.Sockets;
 
 namespace Toystore.Node.Membership;
 
@@ -35,7 +36,7 @@ internal sealed class UdpGossip(
     private readonly List<Socket> _sockets = [];
     private readonly List<Task> _loops = [];
     private readonly CancellationTokenSource _stopping = new();
-    private readonly HostAddresses _hosts = new(time, lookUp ?? Dns.GetHostAddressesAsync);
+    private readonly HostAddresses _hosts = new(time, lookUp ?? Dns.GetHostAddressesAsync, Detached.Run);
 
     /// <inheritdoc/>
     public SynchronizationContext? Home => null;
@@ -90,7 +91,6 @@ internal sealed class UdpGossip(
         }
 
         await Task.WhenAll(_loops);
-        _hosts.Dispose();
         _stopping.Dispose();
     }
 

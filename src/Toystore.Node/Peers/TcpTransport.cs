@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
+using Toystore.Node.Runtime;
 using Toystore.Node.Sockets;
 using Toystore.Sockets;
 
@@ -12,6 +13,8 @@ namespace Toystore.Node.Peers;
 internal sealed class TcpTransport(ILoggerFactory loggers, Func<string, CancellationToken, Task<IPAddress[]>>? lookUp = null)
     : IPeerTransport
 {
+    private readonly HostAddresses _hosts = new(TimeProvider.System, lookUp ?? Dns.GetHostAddressesAsync, Detached.Run);
+
     /// <summary>The loops that serve the sockets; null for .NET's own threads.</summary>
     public SocketLoops? Loops { get; init; }
 
@@ -25,12 +28,16 @@ internal sealed class TcpTransport(ILoggerFactory loggers, Func<string, Cancella
         {
             var socket = await HappyEyeballs.ConnectAsync(
                 endpoint,
-                lookUp,
+                _hosts.ResolveAsync,
                 TimeProvider.System,
                 cancellationToken,
                 Loops is null ? null : Loops.ConnectAsync
             );
             return Loops is null ? new SocketWire(socket, endpoint) : new LoopWire(Loops.Serve(socket));
+        }
+        catch (OperationCanceledException) when (endpoint is DnsEndPoint name && _hosts.IsAwaited(name.Host))
+        {
+            throw new IOException(HostAddresses.NoAnswerYet);
         }
         catch (SocketException e) when (e.SocketErrorCode is SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain)
         {

@@ -6,6 +6,9 @@ namespace Toystore.Node.Runtime;
 /// </summary>
 internal static class Detached
 {
+    /// <summary>Starts work that nobody waits for, and that goes on in the thread pool.</summary>
+    public static void Run(Func<Task> work) => _ = Start(work, home: null);
+
     /// <param name="loop">The loop to start.</param>
     /// <param name="home">The context that the loop belongs to; null for the thread pool.</param>
     public static Task Start(Func<Task> loop, SynchronizationContext? home)

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Toystore.Client;
 using Toystore.Tests.Abstractions.Sockets;
 
@@ -32,6 +33,35 @@ public sealed class NodeSenderTests
             TestContext.Current.CancellationToken
         );
         Assert.Equal(HttpStatusCode.OK, Assert.IsType<Sent.Answered>(sent).Answer.Status);
+    }
+
+    [Fact]
+    public async Task The_first_call_succeeds_though_every_lookup_takes_longer_than_its_time_limit()
+    {
+        await using var node = await ScriptedNode.StartAsync(200, "here");
+        var time = new FakeTimeProvider();
+        var isAsked = new TaskCompletionSource();
+        var options = new ToystoreHttpOptions
+        {
+            Nodes = [new UriBuilder(node.Address) { Host = "slow" }.Uri],
+            RingInterval = null,
+            TimeProvider = time,
+            Seams = new ClientSeams { LookUp = LookUpAsync },
+        };
+        using var sender = new NodeSender(options, NullLogger.Instance);
+        var cancel = TestContext.Current.CancellationToken;
+        var sending = sender.SendAsync(CallKind.Read, uri => new HttpRequestMessage(HttpMethod.Get, uri), options.Timeout, cancel);
+        await isAsked.Task;
+        time.Advance(2 * options.Timeout);
+        Assert.Equal(HttpStatusCode.OK, Assert.IsType<Sent.Answered>(await sending).Answer.Status);
+
+        async Task<IPAddress[]> LookUpAsync(string host, CancellationToken cancellationToken)
+        {
+            var answered = Task.Delay(2 * TimeSpan.FromSeconds(5), time, cancellationToken);
+            isAsked.TrySetResult();
+            await answered;
+            return [IPAddress.Loopback];
+        }
     }
 
     [Fact]

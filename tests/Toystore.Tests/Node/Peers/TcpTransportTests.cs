@@ -23,4 +23,23 @@ public sealed class TcpTransportTests
         using var accepted = await member.AcceptSocketAsync(timeout.Token);
         Assert.Equal(both[1], ((IPEndPoint)accepted.LocalEndPoint!).Address);
     }
+
+    [Fact]
+    public async Task A_member_is_reached_though_each_lookup_takes_longer_than_a_connection_may()
+    {
+        using var member = new TcpListener(IPAddress.Loopback, 0);
+        member.Start();
+        var name = new DnsEndPoint("slow", ((IPEndPoint)member.LocalEndpoint).Port);
+        var firstLookup = new TaskCompletionSource<IPAddress[]>();
+        var lookups = new Queue<Task<IPAddress[]>>([firstLookup.Task, new TaskCompletionSource<IPAddress[]>().Task]);
+        var transport = new TcpTransport(NullLoggerFactory.Instance, (_, _) => lookups.Dequeue());
+
+        var problem = await Assert.ThrowsAsync<IOException>(async () => await transport.ConnectAsync(name, new(canceled: true)));
+        Assert.Contains("DNS", problem.Message, StringComparison.Ordinal);
+
+        firstLookup.SetResult([IPAddress.Loopback]);
+        using var wire = await transport.ConnectAsync(name, TestContext.Current.CancellationToken);
+        using var accepted = await member.AcceptSocketAsync(TestContext.Current.CancellationToken);
+        Assert.True(accepted.Connected);
+    }
 }
