@@ -42,6 +42,19 @@ internal static class LossRule
         return neighbours.Count(other => isUp(other.Id)) * 2 > neighbours.Length;
     }
 
+    /// <summary>
+    /// Returns the reason to keep a dead member that may only be cut off, together with enough others to take writes; null if there are too
+    /// few of those. A removed member's records are refused when it comes back, so such writes would be lost.
+    /// </summary>
+    public static string? MayTakeWrites(Topology topology, NodeId member, Func<NodeId, bool> isUp)
+    {
+        var region = topology.RegionOf(member);
+        var away = Array.FindAll(topology.MemberIds(), other => !isUp(other) && topology.RegionOf(other) == region);
+        return away.Length >= topology.Quorums.Writes
+            ? $"{string.Join(" and ", away)} may only be cut off, and be taking writes that no other member has. If {member} is lost for good, run `toystore cluster remove {member}`."
+            : null;
+    }
+
     /// <summary>Returns the number of members whose reports say that this member has been dead for the required time.</summary>
     public static int Agreeing(NodeId member, IEnumerable<RoundsAnswer.Standing> words, TimeSpan after) =>
         words.Count(word => word.Absent.Any(absent => absent.Member == member && TimeSpan.FromSeconds(absent.Seconds) >= after));

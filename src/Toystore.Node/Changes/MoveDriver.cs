@@ -247,7 +247,10 @@ internal sealed class MoveDriver(
                 continue;
             }
 
-            if (JudgeRemoval(current, member) is TopologyVerdict.Refuse(var reason))
+            var reason = JudgeRemoval(current, member) is TopologyVerdict.Refuse(var refusal)
+                ? refusal
+                : LossRule.MayTakeWrites(current, member, reports.ContainsKey);
+            if (reason is not null)
             {
                 if (_removalRefusals.GetValueOrDefault(member) != reason)
                 {

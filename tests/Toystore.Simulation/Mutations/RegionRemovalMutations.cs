@@ -10,7 +10,8 @@ internal static class RegionRemovalMutations
         new(
             "cut-off-members-removed",
             "The members of a region that is cut off for a day are removed like any dead ones.",
-            new Edit("src/Toystore.Node/Changes/Absence.cs", "return neighbours.Count(", "return IsPlanted || neighbours.Count(")
+            new Edit("src/Toystore.Node/Changes/Absence.cs", "return neighbours.Count(", "return IsPlanted || neighbours.Count("),
+            new Edit("src/Toystore.Node/Changes/Absence.cs", "return away.Length >=", "return !IsPlanted && away.Length >=")
         )
         {
             From = (int)Shape.FirstInRegions + 500_000,

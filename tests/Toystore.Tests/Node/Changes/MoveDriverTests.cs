@@ -133,6 +133,20 @@ public sealed class MoveDriverTests(ITestOutputHelper output)
         });
 
     [Fact]
+    public void Members_that_may_be_taking_writes_behind_a_partition_stay() => MoveWorld.Run(8, async world =>
+        {
+            world.RemoveAfter = 10 * Minute;
+            world.Drive(1, 2, 3, 4, 5, 6, 7, 8);
+            await world.KillAsync(7);
+            await world.KillAsync(8);
+            await world.PassAsync(60 * Minute);
+            Assert.Empty(world.Proposers);
+            Assert.Contains(world[1].Log.Records, static line =>
+                line.Message.Contains("n7 and n8 may only be cut off", StringComparison.Ordinal)
+            );
+        });
+
+    [Fact]
     public void Half_of_the_members_remove_nobody() => MoveWorld.Run(8, async world =>
         {
             world.RemoveAfter = 10 * Minute;
