@@ -55,13 +55,15 @@ internal static class StreamCommands
             return new Reply.Error("ERR The ID specified in XADD must be greater than 0-0");
         }
 
-        if ((Find(keys, request) ?? (options.NeedsStream ? null : StoredStream.Create(keys, request.Key(1)))) is not { } stream)
+        var found = Find(keys, request);
+        if (found is null && options.NeedsStream)
         {
             return Reply.Null.Instance;
         }
 
-        // A group never delivers an entry that is merged behind its position.
-        keys.HasTurnedAtomic |= ConsumerGroup.ElementsOf(stream).Count > 0;
+        // A group never delivers an entry that is merged behind its position. A side without a copy of the stream cannot rule out a group.
+        keys.HasTurnedAtomic |= found is null ? keys[request.Key(1)].IsUnread : ConsumerGroup.ElementsOf(found).Count > 0;
+        var stream = found ?? StoredStream.Create(keys, request.Key(1));
 
         var last = stream.LastId;
         if (last >= most)

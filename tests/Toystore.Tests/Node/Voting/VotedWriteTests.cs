@@ -133,6 +133,19 @@ public sealed class VotedWriteTests
         );
 
     [Fact]
+    public void A_side_without_a_copy_of_a_stream_refuses_entries_that_its_groups_would_miss() =>
+        Run(
+            async (cluster, key) =>
+            {
+                await cluster.CallAsync(1, $"xgroup create {key} g 0 mkstream");
+                cluster.Part(0, 4);
+                await cluster.PassAsync(10_000);
+                Assert.Equal("CLUSTERDOWN", await cluster.CallAsync(0, $"xadd {key} * f v"));
+                Assert.Equal("1", await cluster.CallAsync(0, $"sadd {{{key}}}set member"));
+            }
+        );
+
+    [Fact]
     public void An_add_stores_two_records_and_a_read_none_whatever_the_size_of_the_set() =>
         Run(
             async (cluster, key) =>
