@@ -17,8 +17,8 @@ public abstract record ReadOutcome
 
     /// <summary>
     /// True if the read missed its quorum and was answered by the owners that could be reached: the values may have been replaced or
-    /// deleted elsewhere. Only nodes with the setting <c>StaleReads</c> answer like this, and a single owner never with
-    /// <see cref="NotFound"/>. A region that is cut off from the voters also marks reads with R = 1, whatever that setting is.
+    /// deleted elsewhere. Nodes with the setting <c>StaleReads</c> answer like this, and a single owner never with
+    /// <see cref="NotFound"/>. Whatever that setting is, a read with R = 1 is marked too if it can reach no owner, or no voter.
     /// </summary>
     public bool MayBeStale { get; init; }
 

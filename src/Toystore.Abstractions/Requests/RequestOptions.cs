@@ -8,8 +8,8 @@ namespace Toystore;
 public sealed record ReadOptions
 {
     /// <summary>
-    /// The number of owners that must answer, 1..N. A read that names its R fails rather than settle for fewer answers
-    /// (<see cref="ReadOutcome.MayBeStale"/>).
+    /// The number of owners that must answer, 1..N. A read that names its R fails rather than settle for fewer answers, but for R = 1,
+    /// which works on either side of a partition: without any owner it finds nothing (<see cref="ReadOutcome.MayBeStale"/>).
     /// </summary>
     public int? R { get; init; }
 

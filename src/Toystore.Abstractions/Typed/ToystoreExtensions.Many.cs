@@ -35,7 +35,7 @@ public static partial class ToystoreExtensions
         var format = new ObjectFormat<T>(store, type, store.StringsAsJson);
         foreach (var some in keys.Distinct().Chunk(KeysAtOnce))
         {
-            var reads = some.Select(key => ReadValuesAsync(store, key, merge is null ? LastRead : AllValues, cancellationToken).AsTask());
+            var reads = some.Select(key => ReadObjectsAsync(store, key, merges: merge is not null, null, cancellationToken).AsTask());
             foreach (var (key, values) in some.Zip(await Task.WhenAll(reads)).Where(static read => read.Second.Count > 0))
             {
                 found[key] = format.FromValues(key, values, merge)!;

@@ -45,7 +45,8 @@ public static partial class ToystoreExtensions
     /// <paramref name="merge"/>, or returns the last of them if there is none. Writes nothing.
     /// </summary>
     /// <remarks>
-    /// The object may be stale (<see cref="ReadOutcome.MayBeStale"/>) unless <paramref name="readOptions"/> rule that out.
+    /// With <paramref name="merge"/>, the read works on either side of a partition. It returns what that side has, which may be stale or
+    /// nothing, unless <paramref name="readOptions"/> name an R or a strict quorum.
     /// </remarks>
     /// <exception cref="ToystoreException">The key could not be read, or a value is not such an object.</exception>
     [RequiresUnreferencedCode(NeedsReflection)]
@@ -68,13 +69,8 @@ public static partial class ToystoreExtensions
         CancellationToken cancellationToken = default
     )
     {
-        var usual = merge is null ? LastRead : AllValues;
-        var options = readOptions is null ? usual : readOptions with { Policy = readOptions.Policy ?? usual.Policy };
-        return new ObjectFormat<T>(store, type, store.StringsAsJson).FromValues(
-            key,
-            ValuesOf(key, await store.GetAsync(key, options, cancellationToken)),
-            merge
-        );
+        var values = await ReadObjectsAsync(store, key, merges: merge is not null, readOptions, cancellationToken);
+        return new ObjectFormat<T>(store, type, store.StringsAsJson).FromValues(key, values, merge);
     }
 
     /// <summary>Returns a string; null if the key has no value.</summary>
@@ -199,6 +195,26 @@ public static partial class ToystoreExtensions
         ReadOptions options,
         CancellationToken cancellationToken
     ) => ValuesOf(key, await store.GetAsync(key, options, cancellationToken));
+
+    // A caller that merges has asked for whatever its side of a partition has, so it settles for one copy.
+    private static async ValueTask<IReadOnlyList<Value>> ReadObjectsAsync(
+        IToystore store,
+        Key key,
+        bool merges,
+        ReadOptions? given,
+        CancellationToken cancellationToken
+    )
+    {
+        var usual = merges ? AllValues : LastRead;
+        var options = given is null ? usual : given with { Policy = given.Policy ?? usual.Policy };
+        var outcome = await store.GetAsync(key, options, cancellationToken);
+        if (merges && outcome is ReadOutcome.Unavailable && options is { R: null, Sloppy: not false })
+        {
+            outcome = await store.GetAsync(key, options with { R = 1 }, cancellationToken);
+        }
+
+        return ValuesOf(key, outcome);
+    }
 
     private static IReadOnlyList<Value> ValuesOf(Key key, ReadOutcome outcome) =>
         outcome switch

@@ -109,7 +109,10 @@ internal sealed class ReadRouter(
         return NoVoters(snapshot, key);
     }
 
-    /// <summary>Answers a read that has missed its quorum, if it accepts a stale answer. One with R = 1 always does.</summary>
+    /// <summary>
+    /// Answers a read that has missed its quorum, if it accepts a stale answer. One with R = 1 always does: if it can reach no owner, and
+    /// no stand-in has the key, its answer is "not found".
+    /// </summary>
     public async ValueTask<ReadOutcome?> ReadWithoutQuorumAsync(
         ClusterSnapshot snapshot,
         Key key,
@@ -118,11 +121,9 @@ internal sealed class ReadRouter(
         CancellationToken cancellationToken
     )
     {
-        if (
-            options is { Sloppy: not false, RefusesStale: false }
-            && (reach.AcceptsStale(options) || options.R == 1)
-            && reach.GivesUpVoters(snapshot, Slot.Of(key))
-        )
+        var slot = Slot.Of(key);
+        var takesAnyCopy = options is { R: 1, Sloppy: not false, RefusesStale: false };
+        if ((takesAnyCopy || reach.AcceptsStale(options)) && reach.GivesUpVoters(snapshot, slot))
         {
             snapshot = snapshot.Fallback;
             options = options with { IsOrdered = false };
@@ -133,6 +134,12 @@ internal sealed class ReadRouter(
                 counters.CountStaleRead();
                 return outcome with { MayBeStale = true };
             }
+        }
+
+        if (takesAnyCopy && reach.LacksReaders(snapshot, slot, needed: 1))
+        {
+            counters.CountStaleRead();
+            return new ReadOutcome.NotFound(null) { MayBeStale = true };
         }
 
         return reach.AcceptsStale(options)

@@ -55,7 +55,11 @@ internal static class RegionFallbackMutations
         new(
             "region-read-passes-as-fresh",
             "A read of a global key in a region is not marked as stale.",
-            new Edit("src/Toystore.Node/Requests/ReadRouter.cs", "MayBeStale = true", "MayBeStale = !IsPlanted")
+            new Edit(
+                "src/Toystore.Node/Requests/ReadRouter.cs",
+                "outcome with { MayBeStale = true",
+                "outcome with { MayBeStale = !IsPlanted"
+            )
         )
         {
             From = Plain,

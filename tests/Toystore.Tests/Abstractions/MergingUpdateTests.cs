@@ -46,6 +46,51 @@ public sealed class MergingUpdateTests
             }
         });
 
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(0, true)]
+    [InlineData(1, false)]
+    [InlineData(1, true)]
+    [InlineData(2, false)]
+    public void A_read_that_merges_or_needs_one_copy_works_on_the_smaller_side_also_for_a_new_cart(int ownersInReach, bool staleReads) =>
+        TestCluster.Run(Five with { Set = options => options.StaleReads = staleReads }, async cluster =>
+        {
+            var cart = cluster.KeyWhere(owners => owners.Count(static owner => owner < 2) == ownersInReach);
+            cluster.Part(0, 1);
+            Assert.Null(await cluster[0].GetAsync<string[]>(cart, Merge));
+            Assert.Empty(await cluster[0].GetManyAsync<string[]>([$"{cart}"], Merge));
+            var nothing = Assert.IsType<ReadOutcome.NotFound>(await cluster[0].GetAsync(cart, new ReadOptions { R = 1 }));
+            Assert.Equal(ownersInReach == 0, nothing.MayBeStale);
+
+            await AddAsync(cluster[0], cart, "eggs");
+            Assert.Equal(["eggs"], (await cluster[1].GetAsync<string[]>(cart, Merge))!);
+        });
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Only_a_caller_who_asks_gets_a_value_that_the_majority_has_deleted(int ownersInReach) =>
+        TestCluster.Run(Five, async cluster =>
+        {
+            var session = cluster.KeyWhere(owners => owners.Count(static owner => owner < 2) == ownersInReach);
+            await AddAsync(cluster[2], session, "ann");
+            await cluster.PassAsync(10);
+            cluster.Part(0, 1);
+            await cluster[3].RemoveAsync(session, Cancel);
+
+            await Assert.ThrowsAsync<ToystoreException>(async () => await cluster[0].GetAsync<string[]>(session, Cancel));
+            await Assert.ThrowsAsync<ToystoreException>(async () => await cluster[0].GetAsync<string[]>(session, Merge, new() { R = 2 }));
+            Assert.IsType<ReadOutcome.Unavailable>(await cluster[0].GetAsync(session));
+            Assert.Equal(ownersInReach == 1 ? ["ann"] : null, await cluster[0].GetAsync<string[]>(session, Merge));
+        });
+
+    [Fact]
+    public async Task A_read_that_merges_fails_if_the_store_cannot_be_reached()
+    {
+        var store = new InMemoryToystore { IsAvailable = false };
+        await Assert.ThrowsAsync<ToystoreException>(async () => await store.GetAsync<string[]>("cart", Merge, cancellationToken: Cancel));
+    }
+
     [Fact]
     public void Without_a_merge_or_with_a_strict_read_an_update_needs_a_quorum() =>
         TestCluster.Run(Five with { Set = static options => options.StaleReads = true }, async cluster =>
