@@ -54,9 +54,7 @@ internal static class ClusterModel
     /// <summary>Returns the id of a node, given its index.</summary>
     public static string IdOf(int index) => $"n{index + 1:x}";
 
-    /// <summary>
-    /// Makes a resource with the endpoints of a node the next member of a cluster, with the defaults of <c>toystore dev</c>.
-    /// </summary>
+    /// <summary>Makes a resource with the endpoints of a node the next member of a cluster.</summary>
     public static IResourceBuilder<T> AsNodeOf<T>(this IResourceBuilder<T> node, IResourceBuilder<ToystoreResource> cluster)
         where T : IResourceWithEndpoints, IResourceWithEnvironment
     {
@@ -70,10 +68,7 @@ internal static class ClusterModel
         return node.WithParentRelationship(cluster)
             .WithEnvironment("TOYSTORE_CLUSTER_ID", clusterId.ToString())
             .WithEnvironment("TOYSTORE_ID", IdOf(cluster.Resource.Nodes.Count - 1))
-            .WithEnvironment("TOYSTORE_REDIS_MODE", "standalone")
-            .WithEnvironment("TOYSTORE_INITIAL_ORDER", "all")
-            .WithEnvironment("TOYSTORE_STALE_READS", "on")
-            .WithEnvironment("TOYSTORE_POLICIES", "=replace;cache:=lww")
+            .WithEnvironment("TOYSTORE_REDIS_MODE", "standalone") // the default, but a directory of 0.9.0 would mean "cluster" without it
             .WithHttpHealthCheck("/health/ready", endpointName: ToystoreResource.Http)
             .WithUrlForEndpoint(ToystoreResource.Http, static url =>
             {

@@ -181,6 +181,12 @@ public sealed partial class ToystoreNode
     /// <summary>Completes when the running node knows whether its disk has a topology, or has failed to start.</summary>
     internal Task Loaded => _node is { } node ? Task.WhenAny(node.Agreement.Loaded, Settled) : Task.CompletedTask;
 
+    /// <summary>The kind of server that Redis clients see; null if the options name none, and the node has no topology yet.</summary>
+    internal RedisMode? RedisMode => _options.RedisModeIn(_node?.Agreement.Edition?.Topology);
+
+    /// <summary>Completes when the running node has a topology, and before it takes requests; or when it has failed to start.</summary>
+    internal Task HasTopology => _node is { } node ? Task.WhenAny(node.Agreement.First, Settled) : Settled;
+
     /// <inheritdoc cref="TopologyAgreement.IdTaken"/>
     internal Task<NodeId> IdTaken => Node.Agreement.IdTaken;
 

@@ -1,6 +1,7 @@
 using Toystore.Core.Placement;
 using Toystore.Node.Access;
 using Toystore.Node.Backup;
+using Toystore.Node.Cluster;
 using Toystore.Node.Membership;
 using Toystore.Node.Peers;
 using Toystore.Node.Sockets;
@@ -46,17 +47,18 @@ public sealed class ToystoreOptions
     /// </summary>
     public int N { get; set; } = 3;
 
-    /// <summary>The number of owners that must answer a read, unless the read says otherwise: 1..N, default 2.</summary>
-    public int R { get; set; } = 2;
+    /// <summary>The number of owners that must answer a read that names no R: 1..N. Default: null, for a majority.</summary>
+    public int? R { get; set; }
 
     /// <summary>
-    /// The number of owners that must hold a write, unless the write says otherwise: 1..N, default 2. With R + W &gt; N every read sees
-    /// every write that was completed before it.
+    /// The number of owners that must hold a write, unless the write says otherwise: 1..N. Default: null, for a majority. With
+    /// R + W &gt; N every read sees every write that was completed before it.
     /// </summary>
-    public int W { get; set; } = 2;
+    public int? W { get; set; }
 
     /// <summary>
-    /// The policies for concurrent writes, by prefix of the key. The longest matching prefix applies; if none matches, siblings are kept.
+    /// The policies for concurrent writes, by prefix of the key. The longest matching prefix applies. Unless the empty prefix is listed, a
+    /// new cluster gives it <c>replace</c>, and an existing one keeps its own. An empty list leaves all policies of a cluster as they are.
     /// </summary>
     public IList<PolicyOptions> Policies { get; set; } = [];
 
@@ -105,20 +107,26 @@ public sealed class ToystoreOptions
     /// <summary>
     /// True to answer a sloppy read that cannot get R answers from the owners that can be reached, marked as
     /// <see cref="ReadOutcome.MayBeStale"/> (Dynamo §4.6). Applies to the reads that clients send to this node. Default: false, so such a
-    /// read fails.
+    /// read fails, unless it has R = 1 or a function that merges.
     /// </summary>
     public bool StaleReads { get; set; }
 
     /// <summary>
-    /// The setting <c>order</c> of a new cluster. An existing cluster keeps its own (<see cref="IClusterChanges"/>). Default: by slot.
+    /// The setting <c>order</c> of a new cluster. An existing cluster keeps its own (<see cref="IClusterChanges"/>). Default: all.
     /// </summary>
-    public CommandOrder InitialOrder { get; set; }
+    public CommandOrder InitialOrder { get; set; } = NewCluster.Order;
 
     /// <summary>The setting <c>without-majority</c> of a new cluster. Default: writes merge.</summary>
     public WithoutMajority InitialWithoutMajority { get; set; }
 
-    /// <summary>The kind of server that Redis clients see (docs/redis.md). Default: a node of a Redis Cluster.</summary>
-    public RedisMode RedisMode { get; set; }
+    /// <summary>
+    /// The kind of server that Redis clients see (docs/redis.md). Default: null, for the mode that the cluster was founded with, which is
+    /// standalone unless its founders named another.
+    /// </summary>
+    public RedisMode? RedisMode { get; set; }
+
+    /// <summary>Returns the Redis mode of this node under a topology; null if it depends on a topology that the node lacks.</summary>
+    internal RedisMode? RedisModeIn(Topology? topology) => RedisMode ?? (RedisMode?)topology?.Settings.RedisMode;
 
     /// <summary>
     /// True if Sentinels and <c>CLUSTER</c> name the hub as the master for all Redis clients. Default: the master depends on a client's

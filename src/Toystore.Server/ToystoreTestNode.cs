@@ -5,7 +5,6 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Toystore.Core.Placement;
 using Toystore.Node;
 using Endpoint = Toystore.Core.Placement.Endpoint;
 
@@ -31,8 +30,6 @@ public sealed class ToystoreTestNode : IAsyncDisposable
                 options.ClusterId = $"{cluster}";
                 options.NodeId = "n1";
                 options.Store = StoreKind.Memory;
-                options.RedisMode = RedisMode.Standalone;
-                options.InitialOrder = CommandOrder.All;
                 options.Members.Add(
                     new MemberOptions
                     {

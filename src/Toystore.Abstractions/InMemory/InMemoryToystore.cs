@@ -12,8 +12,8 @@ namespace Toystore;
 /// from any thread.
 /// </summary>
 /// <param name="time">The clock for expiry; the system's clock if null.</param>
-/// <param name="policy">The policy for concurrent writes, unless a call names another one.</param>
-public sealed partial class InMemoryToystore(TimeProvider? time = null, ConflictPolicy policy = ConflictPolicy.Siblings)
+/// <param name="policy">The policy for concurrent writes, unless a call names another one. The default is that of a new cluster.</param>
+public sealed partial class InMemoryToystore(TimeProvider? time = null, ConflictPolicy policy = ConflictPolicy.Replace)
     : IToystore,
         IHasClock,
         IHasOrigin

@@ -169,7 +169,11 @@ internal static class ServeCommand
             );
             Add(SettingNames.Peer, "HOST:PORT", "Where this node listens for the other nodes, if not at the address of its member entry.");
             Add(SettingNames.Redis, "HOST:PORT", "Where this node listens for Redis clients.");
-            Add(SettingNames.Policy, "PREFIX=POLICY", "replace, siblings, lww or counters for keys with this prefix; repeatable.");
+            Add(
+                SettingNames.Policy,
+                "PREFIX=POLICY",
+                "replace, siblings, lww or counters for keys with this prefix; repeatable. [default: replace]"
+            );
             Add(
                 SettingNames.Network,
                 "local|lan|wan",

@@ -7,15 +7,7 @@ using Toystore.Storage;
 namespace Toystore.Cli.Dev;
 
 /// <summary>The configuration of a local cluster: the file that <c>toystore dev</c> writes and <c>toystore serve</c> reads.</summary>
-internal sealed record DevCluster(
-    string ClusterId,
-    int N,
-    int? R,
-    int? W,
-    string Durability,
-    IReadOnlyList<DevPolicy> Policies,
-    IReadOnlyList<DevMember> Members
-)
+internal sealed record DevCluster(string ClusterId, int N, int? R, int? W, string Durability, IReadOnlyList<DevMember> Members)
 {
     /// <summary>The largest number of nodes in a local cluster.</summary>
     public const int NodesMax = 99;
@@ -46,20 +38,7 @@ internal sealed record DevCluster(
     /// each plus <paramref name="portOffset"/>. The nodes are dealt out to <paramref name="zones"/> zones in turn.
     /// </summary>
     public static DevCluster New(Guid id, int nodes, int zones, int n, int? r, int? w, string durability, int portOffset = 0) =>
-        new(
-            id.ToString("D"),
-            n,
-            r,
-            w,
-            durability,
-            [new DevPolicy("", "replace"), new DevPolicy("cache:", "lww")],
-            [.. Enumerable.Range(1, nodes).Select(i => MemberAt(i, ZoneOf(i, zones), portOffset))]
-        )
-        {
-            StaleReads = "on",
-            RedisMode = "standalone",
-            InitialOrder = "all",
-        };
+        new(id.ToString("D"), n, r, w, durability, [.. Enumerable.Range(1, nodes).Select(i => MemberAt(i, ZoneOf(i, zones), portOffset))]);
 
     /// <summary>
     /// Returns a new cluster with three nodes in each region, and one in a witness. Of two regions only the first votes; of three, all do.
@@ -100,15 +79,6 @@ internal sealed record DevCluster(
     [JsonIgnore]
     public bool HasZones => Members.Any(member => member.Zone != Members[0].Zone);
 
-    /// <summary>The setting <c>--stale-reads</c>; null if the file does not have it.</summary>
-    public string? StaleReads { get; init; }
-
-    /// <summary>The setting <c>--redis-mode</c>; null if the file does not have it. The nodes then have no Sentinel ports either.</summary>
-    public string? RedisMode { get; init; }
-
-    /// <summary>The setting <c>--initial-order</c>; null if the file does not have it.</summary>
-    public string? InitialOrder { get; init; }
-
     /// <summary>The offset that was added to the port numbers; null if the file was edited to give the nodes other ports.</summary>
     [JsonIgnore]
     public int? PortOffset =>
@@ -128,9 +98,7 @@ internal sealed record DevCluster(
 
     /// <summary>Returns the Sentinel port of a node; null if it has none.</summary>
     public int? SentinelPortOf(DevMember member) =>
-        RedisMode is not null && PortOffset is not null && NodeAddress.TryParse(member.Redis, out var redis)
-            ? redis.Port - RedisPorts + SentinelPorts
-            : null;
+        PortOffset is not null && NodeAddress.TryParse(member.Redis, out var redis) ? redis.Port - RedisPorts + SentinelPorts : null;
 
     /// <summary>Returns the ports on which a node listens.</summary>
     public IEnumerable<int> PortsOf(DevMember member) =>
@@ -230,9 +198,6 @@ internal sealed record DevCluster(
 
     private static string Local(int port) => FormattableString.Invariant($"127.0.0.1:{port}");
 }
-
-/// <summary>The conflict policy for keys with this prefix.</summary>
-internal sealed record DevPolicy(string Prefix, string Policy);
 
 /// <summary>A node of a local cluster.</summary>
 internal sealed record DevMember(string Id, string Zone, int Weight, string Peer, string Http, string Redis)

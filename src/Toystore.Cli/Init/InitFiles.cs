@@ -196,11 +196,7 @@ internal sealed class InitFiles(string directory)
         $$"""
             {
               "clusterId": "{{new Guid(RandomNumberGenerator.GetBytes(16))}}",
-              "staleReads": "on",
-              "redisMode": "standalone",
-              "initialOrder": "all",
-              "sentinelPort": {{plan.SentinelPort}},
-              "policies": [ { "prefix": "", "policy": "replace" } ],{{Layout(plan.Layout)}}
+              "sentinelPort": {{plan.SentinelPort}},{{Layout(plan.Layout)}}
               "members": [
                 {{string.Join(
                 ",\n    ",

@@ -59,7 +59,7 @@ internal sealed record NodeSetting(string Name, string Form, string Description,
         OneOf(
             "initial-order",
             "Whether the Redis commands of a new cluster are atomic and ordered within each slot, or across all. "
-                + "`toystore cluster set` changes it later. [default: slot]",
+                + "`toystore cluster set` changes it later. [default: all]",
             ClusterSetting.Order.Values,
             (options, choice) => options.InitialOrder = (CommandOrder)choice
         ),
@@ -73,7 +73,8 @@ internal sealed record NodeSetting(string Name, string Form, string Description,
         OneOf(
             "redis-mode",
             "How the node presents itself to Redis clients: as a node of a Redis Cluster, or as a single server with sixteen databases. "
-                + "standalone also serves cluster clients; single says nothing of clusters. [default: cluster]",
+                + "standalone also serves cluster clients; single says nothing of clusters. "
+                + "A new cluster is standalone. [default: the cluster's]",
             ["cluster", "standalone", "single"],
             (options, choice) => options.RedisMode = (RedisMode)choice
         ),

@@ -14,8 +14,13 @@ public readonly record struct ClusterSettings(CommandOrder Order, WithoutMajorit
         init => field = value.IsEmpty ? null : value; // so that settings without caches equal the default
     }
 
+    /// <summary>
+    /// The Redis mode of the members that are given none, fixed when the cluster is founded: 0 for cluster, 1 for standalone, 2 for single.
+    /// </summary>
+    internal int RedisMode { get; init; }
+
     /// <summary>True if each setting has one of its defined values.</summary>
-    internal bool IsValid => Enum.IsDefined(Order) && Enum.IsDefined(WithoutMajority);
+    internal bool IsValid => Enum.IsDefined(Order) && Enum.IsDefined(WithoutMajority) && RedisMode is >= 0 and <= 2;
 }
 
 /// <summary>The scope in which a command of several keys is atomic, and in which a connection's commands keep their order.</summary>

@@ -4,11 +4,11 @@ namespace Toystore.Core.Placement;
 
 /// <summary>
 /// The conflict policies of all keys. The longest prefix that matches a key decides; without a match, the policy is
-/// <see cref="ConflictPolicy.Siblings"/>. Immutable.
+/// <see cref="ConflictPolicy.Siblings"/>. A new cluster has a rule for the empty prefix, which matches every key. Immutable.
 /// </summary>
 public sealed class ConflictPolicies
 {
-    /// <summary>The most rules that a cluster may have.</summary>
+    /// <summary>The most rules that a cluster may have, besides the one for the empty prefix.</summary>
     public const int RulesMax = 256;
 
     private readonly PolicyRule[] _rules;
@@ -72,6 +72,19 @@ public sealed class ConflictPolicies
 
         return ConflictPolicy.Siblings;
     }
+
+    /// <summary>Returns these policies with a rule for the empty prefix, unless they have one.</summary>
+    internal ConflictPolicies OrElse(ConflictPolicy policy) =>
+        _rules is [{ Prefix.IsEmpty: true }, ..] ? this : new([.. _rules, new PolicyRule("", policy)]);
+
+    /// <summary>
+    /// Returns the policies of a cluster that adopts these from its nodes' options. Options without any rule change nothing, and the
+    /// cluster's rule for the empty prefix stays unless the options have their own.
+    /// </summary>
+    internal ConflictPolicies Over(ConflictPolicies inForce) =>
+        _rules.Length == 0 ? inForce
+        : inForce._rules is [{ Prefix.IsEmpty: true } others, ..] ? OrElse(others.Policy)
+        : this;
 
     /// <summary>True if any key with a prefix is a counter that merges.</summary>
     private bool HasCountersUnder(byte[] prefix) =>

@@ -267,7 +267,7 @@ public sealed partial class Topology
                 }
             ),
         ];
-        return Copy(NextEpoch, quorums: other.Quorums, members: members, policies: other.Policies);
+        return Copy(NextEpoch, quorums: other.Quorums, members: members, policies: other.Policies.Over(Policies));
     }
 
     /// <inheritdoc/>
@@ -348,6 +348,9 @@ public sealed partial class Topology
 
     /// <summary>Returns the same document with other settings. The cluster must be at <see cref="ClusterLevel.OfOneOrder"/>.</summary>
     internal Topology With(ClusterSettings settings) => Copy(Epoch, settings: settings);
+
+    /// <summary>Returns the same document with other policies.</summary>
+    internal Topology With(ConflictPolicies policies) => Copy(Epoch, policies: policies);
 
     private static bool AreInOrder(Member[] members, ulong[] since, FormerMember[] former, ulong number)
     {

@@ -23,6 +23,7 @@ public static class TopologyCodec
     private const byte Named = 128;
     private const byte WithCaches = 128;
     private const byte WithRegions = 64;
+    private const int RedisModeUnit = 16;
 
     /// <summary>Returns the canonical encoding.</summary>
     public static byte[] Encode(Topology topology)
@@ -104,7 +105,7 @@ public static class TopologyCodec
 
     private static void WriteSettings(ByteWriter writer, ClusterSettings settings, RegionLayout regions)
     {
-        writer.U8((byte)settings.Order);
+        writer.U8((byte)((int)settings.Order + (settings.RedisMode * RedisModeUnit)));
         writer.U8((byte)((int)settings.WithoutMajority | (settings.Caches.IsEmpty ? 0 : WithCaches) | (regions.IsEmpty ? 0 : WithRegions)));
         if (!settings.Caches.IsEmpty)
         {
@@ -119,10 +120,11 @@ public static class TopologyCodec
 
     private static (ClusterSettings Settings, RegionLayout Regions) ReadSettings(ref ByteReader reader)
     {
-        var order = (CommandOrder)reader.U8();
+        var (redisMode, order) = Math.DivRem((int)reader.U8(), RedisModeUnit);
         var bits = reader.U8();
-        var settings = new ClusterSettings(order, (WithoutMajority)(bits & ~(WithCaches | WithRegions)))
+        var settings = new ClusterSettings((CommandOrder)order, (WithoutMajority)(bits & ~(WithCaches | WithRegions)))
         {
+            RedisMode = redisMode,
             Caches = (bits & WithCaches) == 0 ? CacheMarks.None : CacheMarks.Read(ref reader),
         };
         return (settings, (bits & WithRegions) == 0 ? RegionLayout.None : RegionLayout.Read(ref reader));
@@ -256,7 +258,7 @@ public static class TopologyCodec
     private static PolicyRule[] ReadRules(ref ByteReader reader)
     {
         var count = reader.U16();
-        reader.Require(count <= ConflictPolicies.RulesMax);
+        reader.Require(count <= ConflictPolicies.RulesMax + 1);
         var rules = new List<PolicyRule>();
         for (var i = 0; i < count && !reader.HasFailed; i++)
         {

@@ -32,7 +32,7 @@ internal static class TopologyProblems
 
     public static List<string> OfPolicies(IReadOnlyCollection<PolicyRule> policies)
     {
-        if (policies.Count > ConflictPolicies.RulesMax)
+        if (policies.Count(static rule => !rule.Prefix.IsEmpty) > ConflictPolicies.RulesMax)
         {
             return [$"There are {policies.Count} conflict policies; at most {ConflictPolicies.RulesMax} are possible."];
         }

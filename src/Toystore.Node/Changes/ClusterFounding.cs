@@ -99,9 +99,10 @@ internal sealed class ClusterFounding(
             $"The cluster was founded by {string.Join(", ", seeds.Nodes.ToArray())}.",
             setup.LevelToFound
         );
-        if (edition.Topology.Level.Number == ClusterLevel.Newest && setup.SettingsToFound != default)
+        if (edition.Topology.Level.Number == ClusterLevel.Newest)
         {
-            edition = edition with { Topology = edition.Topology.With(setup.SettingsToFound) };
+            var policies = topology.Policies.OrElse(setup.PolicyToFound);
+            edition = edition with { Topology = edition.Topology.With(setup.SettingsToFound).With(policies) };
         }
 
         // Only the topology is laid out anew. The fingerprint in the edition stays that of the options, whose layout of owners is the mixed

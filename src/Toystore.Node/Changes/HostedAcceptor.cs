@@ -76,6 +76,12 @@ internal sealed class HostedAcceptor(NodeId self, SeedList? seeds, IStore store,
     /// </summary>
     public Func<Decree, int?> LevelOf { get; set; } = static _ => ClusterLevel.First;
 
+    /// <summary>
+    /// Returns true if the cluster of a decree has adopted this node's options. The acceptor then learns the decree, although the cluster
+    /// was founded with other options.
+    /// </summary>
+    public Func<Decree, bool> HasOwnOptions { get; set; } = static _ => false;
+
     /// <summary>Returns the newest decree in a record; null if there is none.</summary>
     public static Decree? NewestOf(ReadOnlyMemory<byte> record) => Decode(record)?.State.Newest;
 
@@ -165,7 +171,8 @@ internal sealed class HostedAcceptor(NodeId self, SeedList? seeds, IStore store,
                 return null;
             }
 
-            var (answer, next) = (record.Flags.HasFlag(Flags.FoundsNothing) ? _joining : _founding).Handle(record.State, request);
+            var takesAnyChain = record.Flags.HasFlag(Flags.FoundsNothing) || (request is RegisterRequest.Learn && HasOwnOptions(decree!));
+            var (answer, next) = (takesAnyChain ? _joining : _founding).Handle(record.State, request);
             reply = answer;
             return next is null ? record : new Record(next, IsSeedsFirst(record, next) ? Flags.None : record.Flags);
         });

@@ -32,14 +32,13 @@ internal sealed class OptionsAdoption(
         }
     }
 
-    /// <summary>Warns of initial settings that the cluster was not founded with.</summary>
-    /// <remarks>
-    /// The founder whose proposal wins decides these. They are not in the founders' fingerprint, which earlier releases have to match.
-    /// </remarks>
+    /// <summary>Warns of initial settings that this node was given, and that the cluster was not founded with.</summary>
+    /// <remarks>The founder whose proposal wins decides these. A node that has the defaults takes the cluster's without a word.</remarks>
     public void WarnOfInitialSettings(Topology topology)
     {
         var actual = ClusterSetting.Describe(topology.Settings);
-        foreach (var (name, wanted) in ClusterSetting.Describe(setup.SettingsToFound).Where(each => each.Value != actual[each.Key]))
+        var defaults = ClusterSetting.Describe(new ClusterSettings(NewCluster.Order, default));
+        foreach (var (name, wanted) in ClusterSetting.Describe(setup.SettingsToFound).Except(actual).Except(defaults))
         {
             logger.OptionsDiffer(
                 topology.Epoch,

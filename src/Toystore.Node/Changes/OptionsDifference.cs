@@ -39,7 +39,12 @@ internal static class OptionsDifference
             }
         }
 
-        Add("The list of policies", Text(options.Policies), Text(inForce.Policies));
+        Add("The list of policies", Text(options.Policies.Over(inForce.Policies)), Text(inForce.Policies));
+        if (options.Policies.Rules.IsEmpty && inForce.Policies.Rules is [.., { Prefix.IsEmpty: false }])
+        {
+            found.Add($"The policies ({Text(inForce.Policies)}) stay, since none is named. To remove them, name one for the empty prefix.");
+        }
+
         found.AddRange(options.Policies.ConflictsWith(inForce.Regions));
         if (!options.Regions.IsEmpty)
         {

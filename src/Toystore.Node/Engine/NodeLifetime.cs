@@ -214,7 +214,7 @@ internal sealed class NodeLifetime : IAsyncDisposable
         OperatorParts.BaseStatus(_seams, _options, _started, new NodeCounters(), () => Agreement.Problem ?? "The node is starting.") with
         {
             CannotWrite = true,
-            Settings = _options.SharedValues(),
+            Settings = _options.SharedValues(Agreement.Edition?.Topology),
         };
 
     // Keeps the acceptor from voting until the members have been greeted. A disk that was rolled back has forgotten its promises, and only

@@ -44,7 +44,7 @@ internal sealed class OperatorParts
         var seams = basis.Seams;
         var cluster = basis.Cluster;
         _fitness = requests.Fitness;
-        _settings = basis.Options.SharedValues();
+        _settings = basis.Options.SharedValues(cluster.Now.Topology);
         _started = seams.Time.GetTimestamp();
         _vitals = new RecentVitals(() => CountVitals(jobs), seams.Time);
         _lags = new RegionLags(cluster, requests.Coordination.Followers, copies.Hints, healing.Results, seams.Time);

@@ -115,7 +115,8 @@ internal static class OptionsReader
         var listen = ReadEndpoint(options.ListenPeer, nameof(options.ListenPeer), found);
         var keys = ReadKeys(options.ClusterKeys, found);
         var swim = ReadNetwork(options, found);
-        var quorums = new Quorums(options.N, options.R, options.W);
+        var majority = (options.N / 2) + 1;
+        var quorums = new Quorums(options.N, options.R ?? majority, options.W ?? majority);
         if (members.Count > SeedList.SeedsMax && !options.Joins)
         {
             found.Add(
@@ -128,10 +129,15 @@ internal static class OptionsReader
             found.Add($"Members must name a member of the cluster that this node joins; it has only {options.NodeId}, this node.");
         }
 
-        var settings = new ClusterSettings(options.InitialOrder, options.InitialWithoutMajority);
+        var settings = new ClusterSettings(options.InitialOrder, options.InitialWithoutMajority)
+        {
+            RedisMode = (int)(options.RedisMode ?? NewCluster.Mode),
+        };
         if (!settings.IsValid)
         {
-            found.Add("InitialOrder must be Slot or All, and InitialWithoutMajority must be Merge or Refuse.");
+            found.Add(
+                "InitialOrder must be Slot or All, InitialWithoutMajority must be Merge or Refuse, and RedisMode must be Standalone, Cluster or Single."
+            );
         }
 
         // A node that joins needs its topology only for the members' addresses. It learns the regions from them.

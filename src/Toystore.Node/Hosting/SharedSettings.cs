@@ -1,4 +1,5 @@
 using System.Globalization;
+using Toystore.Core.Placement;
 
 namespace Toystore.Node;
 
@@ -7,9 +8,11 @@ namespace Toystore.Node;
 /// </summary>
 internal static class SharedSettings
 {
+    /// <summary>The name of the Redis mode, whose value may come from the topology.</summary>
+    public const string Mode = "redis-mode";
+
     private static readonly Row[] Rows =
     [
-        new("redis-mode", static options => Word(options.RedisMode)),
         new("stale-reads", static options => options.StaleReads ? "on" : "off"),
         new("sentinel-name", static options => options.SentinelName),
         new("value-limit", static options => Number(options.ValueBytesMax)),
@@ -27,11 +30,19 @@ internal static class SharedSettings
     ];
 
     /// <summary>The names of the settings that a joining node takes from its cluster.</summary>
-    public static IEnumerable<string> Inherited => Rows.Where(static row => row.IsInherited).Select(static row => row.Name);
+    public static IEnumerable<string> Inherited => [Mode, .. Rows.Where(static row => row.IsInherited).Select(static row => row.Name)];
 
-    /// <summary>Returns a node's value of each shared setting, by name.</summary>
-    public static IReadOnlyDictionary<string, string> SharedValues(this ToystoreOptions options) =>
-        Rows.ToDictionary(static row => row.Name, row => row.Read(options));
+    /// <summary>Returns a node's value of each shared setting, by name. <paramref name="topology"/> is null if the node has none.</summary>
+    public static IReadOnlyDictionary<string, string> SharedValues(this ToystoreOptions options, Topology? topology)
+    {
+        var values = Rows.ToDictionary(static row => row.Name, row => row.Read(options));
+        if (options.RedisModeIn(topology) is { } mode)
+        {
+            values[Mode] = Word(mode);
+        }
+
+        return values;
+    }
 
     private static string Word(Enum choice) => choice.ToString().ToLowerInvariant();
 

@@ -78,6 +78,7 @@ internal sealed class RespDoor : ConnectionHandler
         {
             node.RedisServer = AnswerScriptAsync;
             _failover = new ClientFailover(_connections, role, time);
+            _ = CloseIfModeChangesAsync(node, role);
         }
 
         var info = new InfoCommand(() => _commands!, _connections, keyspace, messages, role, node, time, version) { Sentinel = _sentinel };
@@ -227,6 +228,17 @@ internal sealed class RespDoor : ConnectionHandler
             _sentinel is not null || _node is null ? Task.CompletedTask
             : _node.SharedScripts is { } scripts ? Task.WhenAny(scripts.FetchAsync(), Task.Delay(ScriptsWaitMax, _time))
             : null;
+
+    // A client that connects before the node knows its cluster's mode may select a database that the other nodes refuse.
+    private async Task CloseIfModeChangesAsync(ToystoreNode node, ServerRole role)
+    {
+        var assumed = role.Kind;
+        await node.HasTopology;
+        if (role.Kind != assumed)
+        {
+            await ReviewAsync(static session => session.Close());
+        }
+    }
 
     // Leaves the thread that has learned of a change first: it has a topology to put in force.
     private async Task ReviewAsync(Action<RespSession> review)

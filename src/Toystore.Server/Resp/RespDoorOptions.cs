@@ -12,8 +12,8 @@ public sealed record RespDoorOptions
     /// <summary>The largest value, and the longest argument, in bytes: 1 to 2^30, default 16 MiB.</summary>
     public int ValueBytesMax { get; init; } = 16 << 20;
 
-    /// <summary>The kind of server that clients see; a node of a Redis Cluster by default.</summary>
-    public RedisMode Mode { get; init; }
+    /// <summary>The kind of server that clients see; null, the default, for the node's mode, or standalone without a node.</summary>
+    public RedisMode? Mode { get; init; }
 
     /// <inheritdoc cref="ToystoreOptions.RedisMasterIsHub"/>
     internal bool MasterIsHub { get; init; }
@@ -42,7 +42,6 @@ public sealed record RespDoorOptions
         {
             Self = node.NodeId,
             ValueBytesMax = (int)Math.Clamp(node.ValueBytesMax, 1, 1 << 30),
-            Mode = node.RedisMode,
             MasterIsHub = node.RedisMasterIsHub,
         };
 }

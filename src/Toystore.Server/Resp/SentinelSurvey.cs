@@ -10,8 +10,6 @@ namespace Toystore.Server.Resp;
 /// </summary>
 internal sealed class SentinelSurvey(string self, ServerRole role, ToystoreNode? node, TimeProvider time)
 {
-    private const string ModeSetting = "redis-mode";
-
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan WaitMax = TimeSpan.FromMilliseconds(100); // for a silent member other than the master
 
@@ -125,7 +123,7 @@ internal sealed class SentinelSurvey(string self, ServerRole role, ToystoreNode?
         }
 
         var members = status.Members;
-        var mode = MemberSettings.OfOldest(members, ModeSetting);
+        var mode = MemberSettings.OfOldest(members, SharedSettings.Mode);
         var answers = members.Count(static member => member.Reachable);
         var byAvoided = members.ToLookup(member => IsAvoided(member.Node, mode));
 
@@ -140,7 +138,7 @@ internal sealed class SentinelSurvey(string self, ServerRole role, ToystoreNode?
 
     private static bool IsAvoided(NodeStatus? member, string? usualMode) =>
         member is null or { IsDraining: true } or { CannotWrite: true }
-        || (member.Settings?.GetValueOrDefault(ModeSetting) ?? usualMode) != usualMode;
+        || (member.Settings?.GetValueOrDefault(SharedSettings.Mode) ?? usualMode) != usualMode;
 
     // A member that does not answer, or is still starting, keeps its last known address.
     private RedisNode? SentinelOf(MemberStatus member)

@@ -1,6 +1,7 @@
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node;
+using Toystore.Node.Cluster;
 
 namespace Toystore.Server.Resp;
 
@@ -13,11 +14,14 @@ internal sealed class ServerRole(RespDoorOptions options, ToystoreNode? node, IC
     /// <summary>The members, as clients are shown them.</summary>
     public RedisNodes Nodes { get; } = new(cluster, options, node);
 
+    /// <summary>The listener's mode. Until the node knows its cluster's, this is the mode of a new cluster.</summary>
+    public RedisMode Kind => options.Mode ?? node?.RedisMode ?? NewCluster.Mode;
+
     /// <summary>True for a node of a Redis Cluster.</summary>
-    public bool IsCluster => options is { SentinelName: null, Mode: RedisMode.Cluster };
+    public bool IsCluster => options.SentinelName is null && Kind == RedisMode.Cluster;
 
     /// <summary>True if Redis Cluster clients are served.</summary>
-    public bool ServesClusterClients => options.Mode != RedisMode.Single;
+    public bool ServesClusterClients => Kind != RedisMode.Single;
 
     /// <summary>The reason why the node cannot write; null if it can.</summary>
     public string? WriteProblem => node?.WriteProblem;

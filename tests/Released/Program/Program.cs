@@ -59,6 +59,7 @@ public static class Program
                 }
             );
             options.Policies.Add(new PolicyOptions { Prefix = "last:", Policy = "lww" });
+            options.Policies.Add(new PolicyOptions { Prefix = "cart", Policy = "siblings" });
             options.OpenStore = _ => Task.FromResult<IStore>(records);
             options.Timeout = Patience;
             options.Network = NetworkKind.Local;

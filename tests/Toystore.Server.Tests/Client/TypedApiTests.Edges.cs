@@ -200,14 +200,15 @@ public abstract partial class TypedApiTests
             ToystoreError.TooLarge,
             (await Assert.ThrowsAsync<ToystoreException>(() => Store.PublishAsync("channel", large, Cancel).AsTask())).Reason
         );
+        var beside = new WriteOptions { Policy = Toystore.Core.Placement.ConflictPolicy.Siblings };
         for (var sibling = 0; sibling < 100; sibling++)
         {
-            Assert.IsType<WriteOutcome.Done>(await Store.PutAsync("k", default, null, Cancel));
+            Assert.IsType<WriteOutcome.Done>(await Store.PutAsync("k", default, beside, Cancel));
         }
 
         Assert.Equal(
             NotDoneReason.TooManySiblings,
-            Assert.IsType<WriteOutcome.NotDone>(await Store.PutAsync("k", default, null, Cancel)).Reason
+            Assert.IsType<WriteOutcome.NotDone>(await Store.PutAsync("k", default, beside, Cancel)).Reason
         );
     }
 

@@ -179,11 +179,8 @@ public sealed class StoredDirectoryTests : IDisposable
             );
         }
 
-        foreach (var policy in file.Policies)
-        {
-            options.Policies.Add(new PolicyOptions { Prefix = policy.Prefix, Policy = policy.Policy });
-        }
-
+        using var settings = JsonDocument.Parse(File.ReadAllText(Path.Combine(_copy, "cluster.json")));
+        options.Policies = settings.RootElement.GetProperty("policies").Deserialize<PolicyOptions[]>(JsonSerializerOptions.Web)!;
         return options;
     }
 

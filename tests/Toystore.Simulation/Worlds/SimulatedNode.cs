@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Healing;
+using Toystore.Core.Placement;
 using Toystore.Node;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
@@ -128,6 +129,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                             LevelToFound = world.Shape.Upgrade?.From ?? ClusterLevel.Newest,
                             FoundsMixed = true, // so that a few keys meet many combinations of owners
                             SettingsToFound = world.Shape.Settings,
+                            PolicyToFound = ConflictPolicy.Siblings, // a shape that replaces says so in its options
                             Swim = world.Options.Membership.Over(world.Options.Network),
                         },
                         world.Options,

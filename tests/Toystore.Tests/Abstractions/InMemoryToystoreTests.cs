@@ -4,7 +4,17 @@ namespace Toystore.Tests.Abstractions;
 
 public sealed class InMemoryToystoreTests
 {
-    private readonly InMemoryToystore _store = new();
+    private readonly InMemoryToystore _store = new(policy: ConflictPolicy.Siblings);
+
+    [Fact]
+    public async Task A_later_write_replaces_an_earlier_one_as_in_a_new_cluster()
+    {
+        var cancel = TestContext.Current.CancellationToken;
+        var store = new InMemoryToystore();
+        await store.PutAsync("key", new Value("a"u8.ToArray()), cancellationToken: cancel);
+        await store.PutAsync("key", new Value("b"u8.ToArray()), cancellationToken: cancel);
+        Assert.Single(Assert.IsType<ReadOutcome.Found>(await store.GetAsync("key", cancellationToken: cancel)).Values);
+    }
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 

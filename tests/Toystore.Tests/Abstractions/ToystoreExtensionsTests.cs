@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Toystore.Core;
+using Toystore.Core.Placement;
 using Toystore.Node;
 using Toystore.Tests.Storage.Redis;
 
@@ -61,7 +62,12 @@ public sealed class ToystoreExtensionsTests
         {
             // As on both sides of a partition: neither had seen the other.
             await store.PutAsync("cart", new Value("""{"items":["eggs"]}"""u8.ToArray()), cancellationToken: Cancel);
-            await store.PutAsync("cart", new Value("""{"items":["milk"]}"""u8.ToArray()), cancellationToken: Cancel);
+            await store.PutAsync(
+                "cart",
+                new Value("""{"items":["milk"]}"""u8.ToArray()),
+                new() { Policy = ConflictPolicy.Siblings },
+                Cancel
+            );
             var cart = await store.UpdateAsync<Cart>(
                 "cart",
                 cart => new Cart([.. cart!.Items, "bread"]),

@@ -45,7 +45,7 @@ public sealed class ConfiguredNodeTests
             (2, 4.5, TimeSpan.FromSeconds(2)),
             (options.Membership.Helpers, options.Membership.SuspicionFactor, options.Membership.ProbeInterval)
         );
-        Assert.Equal((3, 2, 2), (options.N, options.R, options.W));
+        Assert.Equal((3, null, null), (options.N, options.R, options.W));
     }
 
     [Fact]

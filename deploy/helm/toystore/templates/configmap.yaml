@@ -21,7 +21,8 @@
     {{- fail (printf "Remove settings.%s: the chart sets it." .) }}
   {{- end }}
 {{- end }}
-{{- $defaults := dict "staleReads" "on" "redisMode" "standalone" "initialOrder" "all" "policies" (list (dict "prefix" "" "policy" "replace")) -}}
+{{- /* The mode is the default one. Volumes of 0.9.0 do not record it, and would mean "cluster" without it. */}}
+{{- $defaults := dict "redisMode" "standalone" -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:

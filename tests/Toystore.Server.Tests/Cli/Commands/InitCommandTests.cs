@@ -62,8 +62,8 @@ public sealed class InitCommandTests : IDisposable
             ("n3", 3, host, announced),
             (_started!.Id.ToString(), _started.Members.Count, _started.Self.Peer.Host, $"{_started.Self.Http} {_started.Self.Redis}")
         );
-        Assert.Equal(new PrefixPolicy("", ConflictPolicy.Replace), Assert.Single(_started.Policies));
-        Assert.True(_started.Options().StaleReads);
+        Assert.Empty(_started.Policies);
+        Assert.True(_started.Options() is { StaleReads: false, RedisMode: null, InitialOrder: CommandOrder.All });
         Assert.Equal(64, Assert.Single(_started.Tokens).Length);
         Assert.Equal(32, Convert.FromBase64String(Assert.Single(_started.ClusterKeys)).Length);
     }

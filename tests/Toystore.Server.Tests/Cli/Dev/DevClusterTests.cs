@@ -28,6 +28,7 @@ public sealed class DevClusterTests : IDisposable
             (settings!.Members.Count, settings.Self.Zone, settings.Self.Http!.Port, settings.Self.Redis!.Port, settings.Self.Peer.Port)
         );
         Assert.Equal((3, 2, 2, WriteDurability.Os), (settings.N, settings.R, settings.W, settings.Options().Durability));
+        Assert.True(settings.Options() is { StaleReads: false, RedisMode: null, Policies: [] }); // a local cluster has the defaults
     }
 
     [Fact]

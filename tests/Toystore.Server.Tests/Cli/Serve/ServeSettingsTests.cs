@@ -247,7 +247,7 @@ public sealed class ServeSettingsTests
             var plain = new ToystoreOptions { PeerCertificate = "n1.pem" };
             var told = new ToystoreOptions { PeerCertificate = "n1.pem" };
             var usual = setting.Description.Split("[default: ")[1].TrimEnd(']');
-            Assert.True(setting.TrySet(told, usual) || usual == "none");
+            Assert.True(setting.TrySet(told, usual) || usual is "none" or "the cluster's");
             plain.PeerTls = plain.PeerTlsInUse;
             told.PeerTls = told.PeerTlsInUse; // its default goes with a certificate
             Assert.All(typeof(ToystoreOptions).GetProperties().Where(property => property.PropertyType.IsValueType), property =>

@@ -64,7 +64,7 @@ public sealed class TypedCommandTests
     [Fact]
     public async Task A_command_that_cannot_run_here_says_why()
     {
-        await using var server = await GuardedServer.StartAsync();
+        await using var server = await GuardedServer.StartAsync(static node => node.RedisMode = RedisMode.Cluster);
         var admin = await LogInAsync(server, "ada", "+@all ~* &*");
         foreach (var line in (string[])["multi", "SUBSCRIBE a", "MONITOR", "BLPOP a 0", "XREAD BLOCK 0 STREAMS a $", "CLIENT REPLY OFF"])
         {

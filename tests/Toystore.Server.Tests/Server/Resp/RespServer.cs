@@ -28,7 +28,7 @@ internal sealed class RespServer
         EndpointAccess? access = null,
         Backlogs? backlogs = null,
         ValueMemory? jobs = null,
-        RedisMode mode = RedisMode.Cluster,
+        RedisMode? mode = RedisMode.Cluster,
         string? sentinelName = null,
         IClusterView? cluster = null,
         bool masterIsHub = false

@@ -1,3 +1,4 @@
+using Toystore.Core.Placement;
 using Toystore.Node;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
@@ -18,8 +19,10 @@ public sealed class SlotQueueTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _node = await MemoryNodes.StartAloneAsync(_store, "started", static options =>
-            options.Policies = [new PolicyOptions { Prefix = "count:", Policy = "counters" }]
-        );
+        {
+            options.InitialOrder = CommandOrder.Slot;
+            options.Policies = [new PolicyOptions { Prefix = "count:", Policy = "counters" }];
+        });
         _server = new RespServer(store: _node, node: _node, time: TimeProvider.System);
     }
 

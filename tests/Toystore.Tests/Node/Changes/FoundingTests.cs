@@ -70,7 +70,7 @@ public sealed class FoundingTests
             await world.StartAsync(0);
             await world.StartAsync(1);
             await world.PassAsync(20_000);
-            var other = world.Setup with { SettingsToFound = new ClusterSettings(CommandOrder.All, WithoutMajority.Merge) };
+            var other = world.Setup with { SettingsToFound = new ClusterSettings(CommandOrder.Slot, WithoutMajority.Merge) };
             for (var starts = 0; starts < 2; starts++)
             {
                 await world.StartAsync(2, other);
@@ -79,7 +79,7 @@ public sealed class FoundingTests
             }
 
             var warning = Assert.Single(world.Nodes.SelectMany(static node => node.Log.Records), static line => line.Id == 1507);
-            Assert.Contains("`toystore cluster set order all`", warning.Message, StringComparison.Ordinal);
+            Assert.Contains("`toystore cluster set order slot`", warning.Message, StringComparison.Ordinal);
         });
 
     [Fact]
