@@ -28,33 +28,45 @@ internal static class ClientEndpoints
         }
     }
 
-    /// <summary>
-    /// Rejects options by what a node that has started finds on its disk. One that has yet to learn the users from others starts with its
-    /// endpoints closed, and logs an error if it learns of none.
-    /// </summary>
+    /// <summary>Rejects options by what a node that has started finds on its disk.</summary>
     /// <exception cref="SettingsException">The message lists everything that is wrong.</exception>
     public static async Task CheckAsync(this ToystoreServerOptions doors, ToystoreNode node, ToystoreOptions options, ILogger logger)
     {
-        var access = node.Access;
         var isUnguarded = doors.Unguarded().Any();
         if (isUnguarded)
         {
             await node.Loaded;
         }
 
-        var now = access.Now;
-        doors.Check(now.IsKnown ? HasUsers(now) : options.HasOthers());
-        if (isUnguarded && !now.IsKnown)
+        doors.Check(!isUnguarded || node.MayHaveUsers(options, doors.ClosedWithoutUsers, logger));
+    }
+
+    /// <summary>
+    /// Returns true if a node that has read its disk has a user who can log in, or has yet to learn the users from others. Its endpoints are
+    /// closed until then, and if it learns of none, it logs <paramref name="closedWithoutUsers"/> as an error.
+    /// </summary>
+    public static bool MayHaveUsers(this ToystoreNode node, ToystoreOptions options, string closedWithoutUsers, ILogger logger)
+    {
+        var access = node.Access;
+        if (access.Now is { IsKnown: true } now)
         {
-            _ = WarnAsync();
+            return HasUsers(now);
         }
+
+        if (!options.HasOthers())
+        {
+            return false;
+        }
+
+        _ = WarnAsync();
+        return true;
 
         async Task WarnAsync()
         {
             await access.Known;
             if (!HasUsers(access.Now))
             {
-                Log.StaysClosed(logger, doors.ClosedWithoutUsers);
+                Log.StaysClosed(logger, closedWithoutUsers);
             }
         }
 
@@ -195,4 +207,8 @@ internal sealed record AccessNames(string Token, string Certificate, string Cert
 
     public static AccessNames Configuration { get; } =
         new("Toystore:Access:Tokens:0", "Toystore:Access:Certificate", "Toystore:Access:CertificateKey", "Toystore:Access:ClientAuthority");
+
+    /// <summary>The message for a text that cannot be a token.</summary>
+    public string InvalidToken =>
+        $"A token ({Token}) must have {EndpointAccess.TokenCharsMin} to {EndpointAccess.TokenCharsMax} visible ASCII characters, without commas or semicolons: 'openssl rand -hex 32' makes one.";
 }

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 using Toystore.Core;
 using Toystore.Node;
-using Toystore.Server.Access;
 
 namespace Toystore.Server;
 
@@ -14,16 +13,6 @@ internal static class EndpointServices
     /// </summary>
     public static IToystore StoreForEndpoints(this IServiceProvider services) =>
         services.GetService<SpacedValues>() ?? services.SpacedStore();
-
-    /// <summary>
-    /// Returns the access control of an endpoint that an application hosts itself. It has no tokens, and asks nobody until the cluster has
-    /// a user, or never if it <paramref name="trustsClients"/>.
-    /// </summary>
-    public static EndpointAccess HostedAccess(this IServiceProvider services, bool trustsClients) =>
-        new([], services.GetService<ToystoreNode>()?.Access, services.GetService<TimeProvider>() ?? TimeProvider.System)
-        {
-            TrustsAll = trustsClients,
-        };
 
     /// <summary>Returns the clock for expiries: that of the node, if there is one, since the system clock may be wrong.</summary>
     public static TimeProvider ClockForEndpoints(this IServiceProvider services) =>

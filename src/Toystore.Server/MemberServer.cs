@@ -34,7 +34,6 @@ internal sealed class MemberServer(
     IServiceProvider services,
     IOptions<ToystoreOptions> node,
     IOptions<OpenedAddresses> opened,
-    IOptions<ToystoreAccessOptions> access,
     TimeProvider time,
     ILoggerFactory loggers
 ) : IHostedService, IDisposable
@@ -50,15 +49,16 @@ internal sealed class MemberServer(
     {
         var http = opened.Value.Http ? AddressOf(nameof(MemberOptions.Http), 8101) : default(Endpoint?);
         var redis = opened.Value.Redis ? AddressOf(nameof(MemberOptions.Redis), 6379) : default(Endpoint?);
+        var access = HostedAccess.OptionsOf(services);
         var doors = new ToystoreServerOptions
         {
             Http = http ?? new Endpoint("localhost", 1), // a placeholder that is not opened
             Redis = redis,
             Names = AccessNames.Configuration,
-            Tokens = [.. access.Value.Tokens],
-            Certificate = access.Value.Certificate,
-            CertificateKey = access.Value.CertificateKey,
-            ClientAuthority = access.Value.ClientAuthority,
+            Tokens = [.. access.Tokens],
+            Certificate = access.Certificate,
+            CertificateKey = access.CertificateKey,
+            ClientAuthority = access.ClientAuthority,
         };
         var member = services.GetRequiredService<ToystoreNode>();
         await doors.CheckAsync(member, node.Value, loggers.CreateLogger<MemberServer>());

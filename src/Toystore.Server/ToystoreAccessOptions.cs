@@ -1,8 +1,9 @@
 namespace Toystore.Server;
 
 /// <summary>
-/// Options that control who may use the addresses of a member that its application opens with <c>AddToystoreRedis</c> and
-/// <c>AddToystoreHttp</c>. In the application's configuration they are the section <c>Toystore:Access</c>.
+/// Options that control who may use the store that an application serves. In its configuration they are the section
+/// <c>Toystore:Access</c>. The tokens apply to all endpoints, and the certificates to those of <c>AddToystoreRedis</c> and
+/// <c>AddToystoreHttp</c>.
 /// </summary>
 public sealed class ToystoreAccessOptions
 {

@@ -4,7 +4,6 @@ using Microsoft.Extensions.Hosting;
 using Toystore.Server;
 using Toystore.Server.Console;
 using Toystore.Server.Http;
-using Toystore.Settings;
 
 #pragma warning disable IDE0130 // where applications find what can be added without knowing of a namespace
 namespace Microsoft.Extensions.DependencyInjection;
@@ -47,7 +46,7 @@ public static class ToystoreServerHosting
 
     private static IServiceCollection AddMemberServer(this IServiceCollection services, Action<OpenedAddresses> open)
     {
-        services.ConfigureFrom<ToystoreAccessOptions>(ConfiguredOptions.Access, always: true).Configure(open);
+        services.Configure(open);
         services.TryAddSingleton(EndpointServices.SpacedStore);
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, MemberServer>());
         return services;

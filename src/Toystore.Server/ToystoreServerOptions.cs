@@ -77,7 +77,7 @@ public sealed record ToystoreServerOptions
     {
         if (!Tokens.All(EndpointAccess.IsToken))
         {
-            yield return $"A token ({Names.Token}) must have {EndpointAccess.TokenCharsMin} to {EndpointAccess.TokenCharsMax} visible ASCII characters, without commas or semicolons: 'openssl rand -hex 32' makes one.";
+            yield return Names.InvalidToken;
         }
 
         if (Certificate is null && (CertificateKey ?? ClientAuthority) is not null)
@@ -98,6 +98,7 @@ public sealed record ToystoreServerOptions
         }
     }
 
-    private static bool IsOnlyHere(string host) =>
+    /// <summary>True if no other machine reaches a server that listens at this host.</summary>
+    internal static bool IsOnlyHere(string host) =>
         host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
 }

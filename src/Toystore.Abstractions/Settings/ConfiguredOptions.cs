@@ -18,7 +18,7 @@ internal sealed class ConfiguredOptions(IConfiguration? configuration)
     /// <summary>The section with the options of the caches.</summary>
     public const string Cache = $"{Section}:Cache";
 
-    /// <summary>The section with the options for access to the addresses that a member opens.</summary>
+    /// <summary>The section with the options for access to the endpoints that an application hosts.</summary>
     public const string Access = $"{Section}:Access";
 
     /// <summary>Sections with readers of their own, which other readers of <see cref="Section"/> ignore.</summary>
@@ -89,21 +89,17 @@ internal static class ConfiguredOptionsExtensions
 
     /// <summary>
     /// Fills in options from a section before any code does, whatever the order of registration. Does so only if the application reads the
-    /// section <c>Toystore</c> at all, or if <paramref name="always"/> is true.
+    /// section <c>Toystore</c> at all.
     /// </summary>
     public static IServiceCollection ConfigureFrom<[DynamicallyAccessedMembers(SettingReader.Members)] TOptions>(
         this IServiceCollection services,
-        string section,
-        bool always = false
+        string section
     )
         where TOptions : class
     {
         if (!services.Any(static service => service.ServiceType == typeof(FromSection<TOptions>)))
         {
-            services.AddSingleton(provider => new FromSection<TOptions>(
-                provider.GetService<ConfiguredOptions>() ?? (always ? new ConfiguredOptions(provider.GetService<IConfiguration>()) : null),
-                section
-            ));
+            services.AddSingleton(provider => new FromSection<TOptions>(provider.GetService<ConfiguredOptions>(), section));
             services.Insert(
                 0,
                 ServiceDescriptor.Singleton<IConfigureOptions<TOptions>>(static provider =>

@@ -45,8 +45,8 @@ public static class ConsoleExtensions
     /// <summary>
     /// Serves the console at <c>/console</c>. Everything that it shows comes from this node, nothing from other hosts. Requires
     /// <see cref="AddToystoreConsole"/>, and a node or another <see cref="IToystore"/> and <see cref="IClusterView"/>. Call it before
-    /// <c>UseToystoreHttp</c>, which takes all paths. Once the cluster has a user, visitors have to log in, unless
-    /// <see cref="HttpDoorOptions.TrustsClients"/> is set.
+    /// <c>UseToystoreHttp</c>, which takes all paths. Visitors need a user or a token (<see cref="ToystoreAccessOptions"/>), and the
+    /// application does not start without either, unless <see cref="HttpDoorOptions.TrustsClients"/> is set.
     /// </summary>
     public static IApplicationBuilder UseToystoreConsole(this IApplicationBuilder app)
     {
@@ -60,7 +60,7 @@ public static class ConsoleExtensions
     /// </summary>
     internal static IApplicationBuilder UseToystoreConsole(this IApplicationBuilder app, HttpDoorOptions options, bool isLazy = false)
     {
-        var passage = new AccessPassage(options.Access ?? app.ApplicationServices.HostedAccess(options.TrustsClients), "console");
+        var passage = new AccessPassage(app.UseAccess(options, nameof(UseToystoreConsole)), "console");
         var console = isLazy ? new Lazy<RequestDelegate>(() => Pages(app.ApplicationServices)) : new(Pages(app.ApplicationServices));
         return app.Use(next =>
             context =>

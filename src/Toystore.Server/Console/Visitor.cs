@@ -24,8 +24,8 @@ internal sealed class Visitor(IServiceProvider services)
             is { IsCompletedSuccessfully: true, Result.User: var user }
         && user.Identities.OfType<Carried>().LastOrDefault() is { } carried
             ? carried.Caller
-            : _unnamed ??= services
-                .HostedAccess(services.GetService<HttpDoorOptions>()?.TrustsClients == true)
+            : _unnamed ??= HostedAccess
+                .WithoutTokens(services, services.GetService<HttpDoorOptions>()?.TrustsClients == true)
                 .Of(new Origin("console", null, 0, IsPrivate: false), null);
 
     /// <summary>The store. A call that is not allowed has an invalid outcome, which says why.</summary>

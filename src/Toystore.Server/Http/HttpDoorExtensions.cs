@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -18,6 +19,8 @@ public static class HttpDoorExtensions
     /// <see cref="IClusterInspection"/>, <see cref="INodeHealth"/>, <see cref="INodeDrain"/>, <see cref="HttpDoorOptions"/> and
     /// <see cref="TimeProvider"/> if they are registered. Call it last: it takes <c>/v1</c> and <c>/health</c>, and every other path that
     /// no endpoint has claimed (unless <see cref="HttpDoorOptions.OriginalRoutes"/> is off; then those go on to the next middleware).
+    /// Clients need a user or a token (<see cref="ToystoreAccessOptions"/>), and the application does not start without either, unless
+    /// <see cref="HttpDoorOptions.TrustsClients"/> is set.
     /// </summary>
     /// <exception cref="InvalidOperationException">A required service is missing.</exception>
     public static IApplicationBuilder UseToystoreHttp(this IApplicationBuilder app) => app.UseToystoreHttp(null);
@@ -37,13 +40,29 @@ public static class HttpDoorExtensions
             services.StoreForEndpoints(),
             ClusterServices.Of(services),
             services.GetService<INodeHealth>(),
-            options.Access ?? services.HostedAccess(options.TrustsClients),
+            app.UseAccess(options, nameof(UseToystoreHttp)),
             options,
             options.Rooms ?? new ValueMemoryPools(options.BodiesBytesMax, time),
             time,
             services.GetRequiredService<ILoggerFactory>().CreateLogger<HttpDoor>()
         );
         return app.Use(next => context => door.InvokeAsync(context, next));
+    }
+
+    /// <summary>
+    /// Returns the access control that the options have, or else that of the application, which then does not start unguarded.
+    /// <paramref name="call"/> names the endpoint in messages.
+    /// </summary>
+    internal static EndpointAccess UseAccess(this IApplicationBuilder app, HttpDoorOptions options, string call)
+    {
+        if (options.Access is { } given)
+        {
+            return given;
+        }
+
+        var hosted = new HostedAccess(app.ApplicationServices, call, nameof(HttpDoorOptions), options.TrustsClients);
+        app.Use(hosted.RequireGuard<RequestDelegate>);
+        return hosted.Access;
     }
 
     /// <summary>

@@ -40,12 +40,12 @@ public sealed record HttpDoorOptions
     public bool ChangesFromElsewhere { get; init; }
 
     /// <summary>
-    /// True if the application decides who can access this API and to the console, so that every client may do everything. False by
-    /// default: once the cluster has a user, clients have to log in.
+    /// True if the application decides who reaches this API and the console, so that every client may do everything. False by default:
+    /// clients need a token or a user. Both are middleware, so a fallback policy guards them, but <c>RequireAuthorization</c> does not.
     /// </summary>
     public bool TrustsClients { get; init; }
 
-    /// <summary>The access control; null for that of an application which has no tokens.</summary>
+    /// <summary>The access control; null for the application's.</summary>
     internal EndpointAccess? Access { get; init; }
 
     /// <summary>True if <c>GET /{key}</c> and <c>POST /</c> work as in the first Toystore, which is the default.</summary>

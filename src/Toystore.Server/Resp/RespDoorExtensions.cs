@@ -8,6 +8,7 @@ using Microsoft.Extensions.Options;
 using Toystore.Core.Placement;
 using Toystore.Node;
 using Toystore.Node.Peers;
+using Toystore.Server.Access;
 
 namespace Toystore.Server.Resp;
 
@@ -21,27 +22,38 @@ public static class RespDoorExtensions
     /// </summary>
     /// <remarks>
     /// An address given here replaces all those that the application has from <c>ASPNETCORE_URLS</c> and the like. <c>AddToystoreRedis</c>
-    /// opens one in addition to them.
+    /// opens one in addition to them. Unless the address is on loopback or <see cref="RespDoorOptions.TrustsClients"/> is set, the
+    /// application does not start without a user or a token (<see cref="ToystoreAccessOptions"/>).
     /// </remarks>
-    public static KestrelServerOptions ListenForRedis(this KestrelServerOptions server, Endpoint at) =>
-        server.ListenForRedis(at, null, static _ => { });
+    public static KestrelServerOptions ListenForRedis(this KestrelServerOptions server, Endpoint at)
+    {
+        ArgumentNullException.ThrowIfNull(server);
+        var hosted = new HostedAccess(
+            server.ApplicationServices,
+            nameof(ListenForRedis),
+            nameof(RespDoorOptions),
+            server.ApplicationServices.GetService<RespDoorOptions>()?.TrustsClients == true,
+            ToystoreServerOptions.IsOnlyHere(at.Host)
+        );
+        return server.ListenForRedis(at, null, listen => listen.Use(hosted.RequireGuard<ConnectionDelegate>), hosted.Access);
+    }
 
     /// <summary>
     /// Serves the Redis protocol with options other than the application's, and lets <paramref name="around"/> add to the handling of each
-    /// connection.
+    /// connection. <paramref name="access"/> replaces the access control of the options.
     /// </summary>
     internal static KestrelServerOptions ListenForRedis(
         this KestrelServerOptions server,
         Endpoint at,
         RespDoorOptions? options,
-        Action<ListenOptions> around
+        Action<ListenOptions> around,
+        EndpointAccess? access = null
     )
     {
-        ArgumentNullException.ThrowIfNull(server);
         var services = server.ApplicationServices;
         var time = services.ClockForEndpoints();
         var loggers = services.GetRequiredService<ILoggerFactory>();
-        var door = new Lazy<RespDoor>(() => services.CreateRespDoor(options));
+        var door = new Lazy<RespDoor>(() => services.CreateRespDoor(options, access));
         if (options?.SentinelName is null)
         {
             services.GetService<LocalRedis>()?.Door = door;
@@ -76,17 +88,19 @@ public static class RespDoorExtensions
     }
 
     /// <summary>Creates a Redis endpoint from an application's services. Null options stand for the application's.</summary>
-    internal static RespDoor CreateRespDoor(this IServiceProvider services, RespDoorOptions? options) =>
-        new(
+    internal static RespDoor CreateRespDoor(this IServiceProvider services, RespDoorOptions? options, EndpointAccess? access = null)
+    {
+        options ??=
+            services.GetService<RespDoorOptions>() ?? RespDoorOptions.Of(services.GetRequiredService<IOptions<ToystoreOptions>>().Value);
+        return new(
             services.StoreForEndpoints(),
             services.GetRequiredService<IClusterView>(),
-            options
-                ?? services.GetService<RespDoorOptions>()
-                ?? RespDoorOptions.Of(services.GetRequiredService<IOptions<ToystoreOptions>>().Value),
+            options with { Access = access ?? options.Access },
             services.ClockForEndpoints(),
             services.GetRequiredService<ILoggerFactory>().CreateLogger<RespDoor>(),
             services.GetService<ToystoreNode>()
         );
+    }
 
     /// <summary>
     /// Listens where a URL with this host and port would: at an IP address, at this machine for <c>localhost</c>, at all addresses for any

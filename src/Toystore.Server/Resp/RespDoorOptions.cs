@@ -28,8 +28,8 @@ public sealed record RespDoorOptions
     internal Backlogs? Backlogs { get; init; }
 
     /// <summary>
-    /// True if the application decides who can connect, so that every client may do everything. False by default: once the cluster has a
-    /// user, clients have to log in.
+    /// True if the application decides who can connect, so that every client may do everything. False by default: clients need a token or
+    /// a user, as at a node's own port.
     /// </summary>
     public bool TrustsClients { get; init; }
 

@@ -299,26 +299,6 @@ public sealed class HttpRightsTests
         );
     }
 
-    [Theory]
-    [InlineData(false, 401)]
-    [InlineData(true, 200)]
-    public async Task A_hosted_endpoint_requires_a_login_once_there_is_a_user_unless_it_trusts_clients(bool trusts, int status)
-    {
-        await using var server = await GuardedServer.StartAsync();
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
-        builder.Services.AddSingleton(server.Node).AddSingleton<IClusterView>(server.Node);
-        builder.Services.AddSingleton(new HttpDoorOptions { TrustsClients = trusts });
-        await using var app = builder.Build();
-        app.UseToystoreHttp();
-        await app.StartAsync(Cancel);
-        var request = $"GET {app.Urls.Single()}/v1/keys";
-        Assert.Equal(200, (await server.SendAsync(null, request)).Status);
-        await server.SetAsync("u", "+scan");
-        Assert.Equal((status, 200), ((await server.SendAsync(null, request)).Status, (await server.SendAsync("u", request)).Status));
-    }
-
     private static ByteArrayContent? BodyOf(string request) =>
         request switch
         {

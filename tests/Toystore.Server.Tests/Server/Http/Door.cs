@@ -58,7 +58,7 @@ internal sealed class Door : IAsyncDisposable
             .AddSingleton<IClusterInspection>(cluster)
             .AddSingleton<INodeHealth>(cluster)
             .AddSingleton<INodeDrain>(cluster)
-            .AddSingleton(options ?? new HttpDoorOptions())
+            .AddSingleton((options ?? new HttpDoorOptions()) with { Access = options?.Access ?? new([], null, TimeProvider.System) })
             .AddSingleton(time ?? TimeProvider.System);
         var app = builder.Build();
         more?.Invoke(app);
