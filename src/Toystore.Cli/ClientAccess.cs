@@ -19,7 +19,7 @@ internal sealed class ClientAccess(Func<string, string?> environment)
 
     private readonly Option<string?> _authority = new("--ca")
     {
-        Description = $"Trust only nodes with a certificate from this CA (PEM). [{AuthorityVariable}; default: the system's CAs]",
+        Description = $"Use TLS, and trust only nodes with a certificate from this CA (PEM). [{AuthorityVariable}; default: the system's CAs]",
         HelpName = "FILE",
         Recursive = true,
     };
@@ -37,12 +37,15 @@ internal sealed class ClientAccess(Func<string, string?> environment)
         root.Add(_certificate);
     }
 
+    /// <summary>Returns true if this command line or the environment names a CA or a client certificate.</summary>
+    public bool HasCertificates(ParseResult parsed) => (AuthorityOf(parsed) ?? CertificateOf(parsed)) is not null;
+
     /// <summary>Returns the options with the token and certificates that this command line and the environment name.</summary>
     /// <exception cref="UsageException">A file or the token cannot be used.</exception>
     public ToystoreHttpOptions Over(ToystoreHttpOptions options, ParseResult parsed)
     {
-        var authority = parsed.GetValue(_authority) ?? NotEmpty(environment(AuthorityVariable));
-        var certificate = parsed.GetValue(_certificate) ?? NotEmpty(environment(CertificateVariable));
+        var authority = AuthorityOf(parsed);
+        var certificate = CertificateOf(parsed);
         var tls = authority is null && certificate is null ? null : Tls(authority, certificate);
         var token = new EnvironmentSettings(environment).Find(SettingNames.Token) is [var first, ..] ? first : null;
         var user = NotEmpty(environment(UserVariable));
@@ -61,6 +64,10 @@ internal sealed class ClientAccess(Func<string, string?> environment)
             throw new UsageException($"{token?.Origin}: {problem.Message}");
         }
     }
+
+    private string? AuthorityOf(ParseResult parsed) => parsed.GetValue(_authority) ?? NotEmpty(environment(AuthorityVariable));
+
+    private string? CertificateOf(ParseResult parsed) => parsed.GetValue(_certificate) ?? NotEmpty(environment(CertificateVariable));
 
     private SslClientAuthenticationOptions Tls(string? authority, string? certificate)
     {

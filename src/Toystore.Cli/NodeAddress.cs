@@ -44,6 +44,35 @@ internal sealed record NodeAddress(string Host, int Port)
         return true;
     }
 
+    /// <summary>
+    /// Reads a list of HTTP addresses. If one has <c>https://</c>, all use TLS, since each of them is sent the same secret.
+    /// </summary>
+    /// <param name="texts">The addresses.</param>
+    /// <param name="origin">The flag or variable that has them, for messages.</param>
+    /// <param name="prefersTls">True to use TLS unless an address has <c>http://</c>.</param>
+    /// <exception cref="UsageException">A text is no address. It is not shown if it may be a part of a password.</exception>
+    public static List<NodeAddress> ParseAll(IReadOnlyList<string> texts, string origin, bool prefersTls = false)
+    {
+        if (texts.Any(static text => text.AsSpan().ContainsAny('@', '=')))
+        {
+            throw new UsageException(
+                $"{origin} takes addresses like 127.0.0.1:8101, without a login or options. Set TOYSTORE_USER and TOYSTORE_SECRET, or TOYSTORE_TOKEN."
+            );
+        }
+
+        var addresses = texts
+            .Select(text =>
+                TryParse(text, out var address)
+                    ? address
+                    : throw new UsageException($"'{text}' is not an address: write {origin} like 127.0.0.1:8101.")
+            )
+            .ToList();
+        var usesTls =
+            addresses.Exists(static address => address.IsSecure)
+            || (prefersTls && !texts.Any(static text => text.StartsWith("http://", StringComparison.OrdinalIgnoreCase)));
+        return addresses.ConvertAll(address => address with { IsSecure = usesTls });
+    }
+
     /// <summary>Returns the address as an HTTP or HTTPS URL.</summary>
     public Uri ToUri() => new((IsSecure ? "https://" : "http://") + this);
 

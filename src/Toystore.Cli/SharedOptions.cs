@@ -13,21 +13,21 @@ internal sealed class SharedOptions
     public const string NodesVariable = "TOYSTORE_NODES";
 
     private readonly Func<string, string?> _environment;
-    private readonly Option<NodeAddress[]> _node;
+    private readonly Option<string[]> _node;
     private readonly ClientAccess _access;
 
     public SharedOptions(Func<string, string?> environment)
     {
         _environment = environment;
         _access = new ClientAccess(environment);
-        _node = new Option<NodeAddress[]>("--node")
+        _node = new Option<string[]>("--node")
         {
             Description =
-                $"A node's HTTP address, with https:// if it uses TLS. Repeat it to list several; any of them may be used. [default: {NodesVariable}, separated by commas; else the nodes of the local cluster that runs in this folder, or 127.0.0.1:8101]",
+                $"A node's HTTP address, with https:// if it uses TLS. Repeat it to list several; any of them may be used, and one https:// applies to all. [default: {NodesVariable}, separated by commas; else the nodes of the local cluster that runs in this folder, or 127.0.0.1:8101]",
             HelpName = "HOST:PORT",
             Recursive = true,
-            CustomParser = ParseNodes,
         };
+        _node.Validators.Add(CheckNodes);
     }
 
     /// <summary>The option to print JSON, for programs.</summary>
@@ -51,23 +51,13 @@ internal sealed class SharedOptions
     /// </summary>
     public IReadOnlyList<NodeAddress> Nodes(ParseResult parsed)
     {
-        if (parsed.GetValue(_node) is { Length: > 0 } named)
+        if (NamedNodes(parsed) is { } named)
         {
             return named;
         }
 
-        var nodes = new List<NodeAddress>();
-        foreach (
-            var text in (_environment(NodesVariable) ?? "").Split([',', ';', ' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries)
-        )
-        {
-            nodes.Add(
-                NodeAddress.TryParse(text, out var address)
-                    ? address
-                    : throw new UsageException($"{NodesVariable} contains '{text}', which is not an address: write it like 127.0.0.1:8101.")
-            );
-        }
-
+        var listed = (_environment(NodesVariable) ?? "").Split([',', ';', ' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
+        var nodes = NodeAddress.ParseAll(listed, NodesVariable, _access.HasCertificates(parsed));
         return nodes.Count > 0 ? nodes : LocalNodes() ?? [new NodeAddress("127.0.0.1", 8101)];
     }
 
@@ -100,7 +90,8 @@ internal sealed class SharedOptions
     }
 
     /// <summary>Returns the nodes named on the command line; null if there are none.</summary>
-    public IReadOnlyList<NodeAddress>? NamedNodes(ParseResult parsed) => parsed.GetValue(_node) is { Length: > 0 } named ? named : null;
+    public IReadOnlyList<NodeAddress>? NamedNodes(ParseResult parsed) =>
+        parsed.GetValue(_node) is { Length: > 0 } named ? NodeAddress.ParseAll(named, _node.Name, _access.HasCertificates(parsed)) : null;
 
     /// <summary>Returns a client for the nodes. The caller disposes of it.</summary>
     public ToystoreHttpClient Connect(ParseResult parsed) => new(ClientOptions(parsed));
@@ -133,21 +124,15 @@ internal sealed class SharedOptions
         return option;
     }
 
-    private static NodeAddress[] ParseNodes(ArgumentResult result)
+    private static void CheckNodes(OptionResult result)
     {
-        var nodes = new List<NodeAddress>();
-        foreach (var token in result.Tokens)
+        try
         {
-            if (NodeAddress.TryParse(token.Value, out var address))
-            {
-                nodes.Add(address);
-            }
-            else
-            {
-                result.AddError($"'{token.Value}' is not an address: write it like 127.0.0.1:8101.");
-            }
+            NodeAddress.ParseAll([.. result.Tokens.Select(static token => token.Value)], result.Option.Name);
         }
-
-        return [.. nodes];
+        catch (UsageException problem)
+        {
+            result.AddError(problem.Message);
+        }
     }
 }

@@ -30,7 +30,7 @@ internal static class ToystoreCommandLine
             // After a mistyped verb nothing else on the line makes sense, either.
             IEnumerable<string> problems = Typos.Meant(parsed) is { } meant
                 ? [$"Did you mean '{meant}'?"]
-                : parsed.Errors.Select(error => error.Message);
+                : parsed.Errors.Select(error => ArgumentSecrets.Hide(error.Message, parsed));
             await terminal.WarnAsync(problems);
             await terminal.Error.WriteLineAsync($"Try '{CommandPath(parsed)} --help'.");
             return ExitCode.Usage;
@@ -126,7 +126,7 @@ internal static class ToystoreCommandLine
                 }
                 catch (Exception problem) when (ExitCodeOf(problem) is { } exitCode)
                 {
-                    await terminal.Error.WriteLineAsync(problem.Message);
+                    await terminal.Error.WriteLineAsync(ArgumentSecrets.Hide(problem.Message, parsed));
                     return exitCode;
                 }
             }

@@ -14,6 +14,11 @@ internal static partial class ConnectionString
     public static ToystoreHttpOptions Over(ToystoreHttpOptions given, string text, string origin)
     {
         var parts = PartPattern().Matches(text).Select(PartOf).Where(static part => part is not { Name: null, Value: "" }).ToList();
+        var joined = parts.FindIndex(static part => !part.IsQuoted && JoinedOptionPattern().IsMatch($"{part.Name}={part.Value}"));
+        if (joined >= 0)
+        {
+            throw Wrong($"{origin}: part {joined + 1} has several options. Separate them with commas, or put its value in double quotes.");
+        }
 
         // Whatever follows an unquoted password may be the rest of it, so it must not appear in an error or be taken for a host name.
         var hasOneAddress = parts.Count(static part => part.Name is null) == 1;
@@ -22,21 +27,31 @@ internal static partial class ConnectionString
             var isBareWord = part.Name is null && !part.Value.AsSpan().ContainsAny(':', '.');
             if ((isBareWord && (!hasOneAddress || given.Nodes.Count > 0)) || !IsValid(part))
             {
-                throw Wrong(
-                    $"{origin}: part {index + 1} is neither host:port nor a valid option. It is not shown, because it may belong to the password. Put a password that has a comma in double quotes."
-                );
+                throw Hidden(index, "Put a password that has a comma in double quotes.");
             }
         }
 
         // Whatever precedes an address with a login may be the beginning of its password.
         var lastLogin = parts.FindLastIndex(static part => part.Name is null && part.Value.Contains('@', StringComparison.Ordinal));
         var invalid = parts.FindIndex(0, Math.Max(0, lastLogin), static part => !IsValid(part));
-        return invalid < 0
-            ? Bind(given, parts, origin)
-            : throw Wrong(
-                $"{origin}: part {invalid + 1} is neither host:port nor a valid option. It is not shown, because it may belong to the password. In an address, write a comma as %2C."
+        if (invalid >= 0)
+        {
+            throw Hidden(invalid, "In an address, write a comma as %2C.");
+        }
+
+        // An error names an unknown option, but "password:c2VjcmV0=" and a bare "c2VjcmV0=" are none.
+        var misread = parts.FindIndex(static part => part is { Name: not null, LooksLikeOption: false } && !IsValid(part));
+        return misread < 0 ? Bind(given, parts, origin) : throw Hidden(misread, "Write an option like timeout=5s or password=SECRET.");
+
+        SettingsException Hidden(int index, string advice) =>
+            Wrong(
+                $"{origin}: part {index + 1} is neither host:port nor a valid option. It is not shown, because it may belong to the password. {advice}"
             );
     }
+
+    // Other products separate options with semicolons or spaces. Read as one value, they would hide ssl=true, or show the password.
+    [GeneratedRegex(@"[;\s](?:ssl|ca|user|password|secret|token)\s*=", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex JoinedOptionPattern();
 
     // An address with a login or a query comes first, since it may have an equals sign.
     [GeneratedRegex(
@@ -85,7 +100,7 @@ internal static partial class ConnectionString
         var options = given with { Nodes = [] };
         ConfiguredOptions.Bind(options, settings, origin);
         var nodes = options.Nodes.Count > 0 ? options.Nodes : given.Nodes;
-        return options with { Nodes = usesTls ? [.. nodes.Select(WithTls)] : nodes };
+        return options with { Nodes = NodeAddresses.WithOneScheme(nodes, usesTls) };
     }
 
     // The option has the name and the meaning that it has in StackExchange.Redis.
@@ -98,18 +113,13 @@ internal static partial class ConnectionString
 
         if (!bool.TryParse(text, out var usesTls))
         {
-            throw Wrong($"{origin}: ssl must be true or false; it is \"{text}\".");
+            throw Wrong($"{origin}: ssl must be true or false.");
         }
 
         return !usesTls && (given.Ca is not null || settings.ContainsKey(nameof(given.Ca)))
             ? throw Wrong($"{origin}: ssl=false contradicts ca, which turns TLS on. Remove one of them.")
             : usesTls;
     }
-
-    private static Uri WithTls(Uri node) =>
-        node.Scheme == Uri.UriSchemeHttp
-            ? new UriBuilder(node) { Scheme = Uri.UriSchemeHttps, Port = node.IsDefaultPort ? -1 : node.Port }.Uri
-            : node;
 
     // A password may have characters that end the login of a URL, and must not appear in an error.
     private static string UrlOf(string address, string defaultScheme, string origin)
@@ -137,5 +147,7 @@ internal static partial class ConnectionString
     private sealed record Part(string? Name, string Value, bool IsQuoted)
     {
         public bool IsUnquotedSecret => !IsQuoted && Name?.ToUpperInvariant() is "PASSWORD" or "SECRET" or "TOKEN";
+
+        public bool LooksLikeOption => Name?.All(char.IsAsciiLetter) == true && Value.AsSpan().ContainsAnyExcept('=');
     }
 }

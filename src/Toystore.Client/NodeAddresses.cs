@@ -3,17 +3,21 @@ namespace Toystore.Client;
 /// <summary>A part of a node's address that has no effect, and a sentence that says what to do.</summary>
 internal sealed record IgnoredPart(Uri Node, string Part, string Advice);
 
-/// <summary>Deals with the parts of a node's address beyond its scheme, host and port.</summary>
+/// <summary>Deals with the schemes of nodes' addresses, and with their parts beyond the host and port.</summary>
 internal static class NodeAddresses
 {
     /// <summary>Returns an address with only its scheme, host and port, which is safe to show.</summary>
     public static Uri Bare(Uri node) =>
         node.IsAbsoluteUri ? new Uri(node.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped)) : node;
 
-    /// <summary>Returns options whose addresses are bare, and that log in as the first address with a login says.</summary>
+    /// <summary>Returns the addresses, all with TLS if one has it or it is required, since each of them is sent the same secret.</summary>
+    public static IReadOnlyList<Uri> WithOneScheme(IReadOnlyList<Uri> nodes, bool requiresTls = false) =>
+        requiresTls || nodes.Any(static node => node.Scheme == Uri.UriSchemeHttps) ? [.. nodes.Select(WithTls)] : nodes;
+
+    /// <summary>Returns options with bare addresses of one scheme, which log in as the first address with a login says.</summary>
     public static (ToystoreHttpOptions Options, IReadOnlyList<IgnoredPart> Ignored) Normalize(ToystoreHttpOptions given)
     {
-        var options = given with { Nodes = [.. given.Nodes.Select(Bare)] };
+        var options = given with { Nodes = WithOneScheme([.. given.Nodes.Select(Bare)]) };
         var ignored = new List<IgnoredPart>();
         string? usedLogin = null;
         foreach (var node in given.Nodes)
@@ -42,6 +46,11 @@ internal static class NodeAddresses
 
         return (options, ignored);
     }
+
+    private static Uri WithTls(Uri node) =>
+        node.Scheme == Uri.UriSchemeHttp
+            ? new UriBuilder(node) { Scheme = Uri.UriSchemeHttps, Port = node.IsDefaultPort ? -1 : node.Port }.Uri
+            : node;
 
     // Returns null if the options contradict the login. As in Redis' URLs, a password without a user is a token.
     private static ToystoreHttpOptions? WithLogin(ToystoreHttpOptions options, string login)

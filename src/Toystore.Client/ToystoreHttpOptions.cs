@@ -8,7 +8,8 @@ public sealed record ToystoreHttpOptions
 {
     /// <summary>
     /// The addresses of the nodes to begin with, at least one: <c>http://host:port</c> or <c>https://host:port</c>. The client finds the
-    /// other members, and goes on with those when these are gone. An address with <c>user:password@</c> logs in at all nodes.
+    /// other members, and goes on with those when these are gone. If one address has TLS, all nodes get it. An address with
+    /// <c>user:password@</c> logs in at all nodes.
     /// </summary>
     public required IReadOnlyList<Uri> Nodes { get; init; }
 
@@ -118,9 +119,9 @@ public sealed record ToystoreHttpOptions
 
     /// <summary>
     /// Reads a connection string: addresses and options by name, such as <c>10.0.0.1:8101,10.0.0.2:8101,user=shop,password=...</c>. The
-    /// password is the user's secret, or a token if there is no user. With <c>ssl=true</c> or <c>ca=FILE</c>, addresses without a scheme
-    /// use TLS. Times are written like <c>5s</c>. Put a value that has a comma in double quotes, and write any quote inside it twice:
-    /// <c>password="a,b"</c>.
+    /// password is the user's secret, or a token if there is no user. With <c>ssl=true</c>, <c>ca=FILE</c> or one <c>https://</c>, all
+    /// addresses use TLS. Times are written like <c>5s</c>. Put a value that has a comma in double quotes, and write any quote inside
+    /// it twice: <c>password="a,b"</c>.
     /// </summary>
     /// <exception cref="Microsoft.Extensions.Options.OptionsValidationException">An option is unknown, or its value is invalid.</exception>
     public static ToystoreHttpOptions Parse(string connectionString)

@@ -114,10 +114,13 @@ internal sealed class SettingReader(Func<string, string> nameOf, IReadOnlyList<s
         else if (setting.Value is { } text)
         {
             _values[setting.Path] = Spell(Nullable.GetUnderlyingType(type) ?? type, text, out var wanted);
+
+            // An address may have a login, and any value may be followed by a password that was meant as another option.
+            var maySayPassword = type == typeof(Uri) || text.AsSpan().ContainsAny("=;@");
             Refuse(
                 wanted is not null && !(isEmpty && Nullable.GetUnderlyingType(type) is not null),
                 setting,
-                $"must be {wanted}; it is \"{text}\""
+                maySayPassword ? $"must be {wanted}" : $"must be {wanted}; it is \"{text}\""
             );
         }
         else if (Nullable.GetUnderlyingType(type) is not null)

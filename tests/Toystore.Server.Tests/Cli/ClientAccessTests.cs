@@ -69,6 +69,61 @@ public sealed class ClientAccessTests : IDisposable
         Assert.StartsWith("TOYSTORE_TOKEN: A token must have only visible ASCII characters", terminal.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("get k --node https://NOBODY --node NODE", null)]
+    [InlineData("get k", "http://NODE,https://NOBODY")]
+    [InlineData("get k --ca FILE --node NODE", null)]
+    [InlineData("get k --ca FILE", "NODE")]
+    public async Task No_node_is_sent_the_token_in_plain_text_if_another_address_or_a_CA_says_TLS(string words, string? nodes)
+    {
+        await using var node = await ScriptedNode.StartAsync(200, "v", ("Toystore-Context", "c"));
+        using var terminal = await TerminalWithTokenAsync();
+        terminal.Environment["TOYSTORE_NODES"] = Fill(nodes ?? "");
+        Assert.Equal(ExitCode.Unavailable, await terminal.RunAsync([.. words.Split(' ').Select(Fill)]));
+        Assert.Empty(node.Asked);
+
+        string Fill(string text) =>
+            text.Replace("NOBODY", BrokenNode.Nobody().Authority, StringComparison.Ordinal)
+                .Replace("NODE", node.HostAndPort, StringComparison.Ordinal)
+                .Replace("FILE", _file, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_address_that_says_http_is_plain_in_spite_of_a_CA()
+    {
+        await using var node = await ScriptedNode.StartAsync(200, "v", ("Toystore-Context", "c"));
+        using var terminal = await TerminalWithTokenAsync();
+        terminal.Environment["TOYSTORE_CA"] = _file;
+        Assert.Equal(ExitCode.Done, await terminal.RunAsync("get", "k", "--node", $"http://{node.HostAndPort}"));
+    }
+
+    [Theory]
+    [InlineData("status --node http://ada:hunter2@127.0.0.1:1", "TOYSTORE_SECRET")]
+    [InlineData("status --node 127.0.0.1:1,password=hunter2", "TOYSTORE_SECRET")]
+    [InlineData("status", "TOYSTORE_SECRET")]
+    [InlineData("status --token hunter2", "'***'")]
+    [InlineData("status --token=hunter2", "'--token=***'")]
+    [InlineData("status ada:hunter2@127.0.0.1:1", "'ada:***@127.0.0.1:1'")]
+    [InlineData("status redis://:hunter2@localhost", "'redis://***@localhost'")]
+    [InlineData("user add ada --role admin --password hunter2", "'***'")]
+    [InlineData("user add ada --role admin --password=hunter2", "'***'")]
+    [InlineData("cluster change join=n2,url=http://ada:hunter2@127.0.0.1:1 --node 127.0.0.1:1", "'url=http://***@127.0.0.1:1'")]
+    public async Task No_error_quotes_a_password(string words, string said)
+    {
+        using var terminal = new TestTerminal { Environment = { ["TOYSTORE_NODES"] = "ada:hunter2,rest@127.0.0.1:1" } };
+        Assert.Equal(ExitCode.Usage, await terminal.RunAsync(words.Split(' ')));
+        Assert.Contains(said, terminal.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("hunter2", terminal.Error, StringComparison.Ordinal);
+    }
+
+    // Also writes a CA into the file.
+    private async Task<TestTerminal> TerminalWithTokenAsync()
+    {
+        using var certificate = Certificate();
+        await File.WriteAllTextAsync(_file, certificate.ExportCertificatePem(), TestContext.Current.CancellationToken);
+        return new TestTerminal { Environment = { ["TOYSTORE_TOKEN"] = "a-token-that-nobody-guesses" } };
+    }
+
     private static X509Certificate2 Certificate()
     {
         using var key = Authority.NewKey();

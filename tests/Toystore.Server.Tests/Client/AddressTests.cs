@@ -44,7 +44,24 @@ public sealed class AddressTests
     [InlineData("a:1,b:2,ssl=true", "https://a:1/, https://b:2/")]
     [InlineData("SSL=True,http://a:80", "https://a/")]
     [InlineData("a:1,ssl=false", "http://a:1/")]
-    public void Ssl_turns_on_TLS(string text, string nodes) => Assert.Equal(nodes, $"{ToystoreHttpOptions.Parse(text)}");
+    [InlineData("https://a:1,b:2,c", "https://a:1/, https://b:2/, https://c/")]
+    [InlineData("http://shop:secret@a:1,HTTPS://b:2,ssl=false", "https://a:1/, https://b:2/")]
+    public void Ssl_or_one_https_address_turns_on_TLS_for_all(string text, string nodes) =>
+        Assert.Equal(nodes, $"{ToystoreHttpOptions.Parse(text)}");
+
+    [Fact]
+    public async Task A_plain_address_in_code_is_sent_no_token_if_another_has_TLS()
+    {
+        await using var node = await ScriptedNode.StartWithProblemAsync(404, "not-found");
+        var options = ToystoreHttpOptions.ForCommandLine([new Uri($"https://{BrokenNode.Nobody().Authority}"), node.Address]);
+        using var client = new ToystoreHttpClient(options with { Token = "hunter2" });
+        Assert.IsType<ReadOutcome.Unavailable>(await client.GetAsync("k", cancellationToken: Cancel));
+        Assert.Empty(node.Asked);
+    }
+
+    [Fact]
+    public void A_password_in_quotes_may_look_like_options() =>
+        Assert.Equal("a;ssl=true", ToystoreHttpOptions.Parse("a:1,user=shop,password=\"a;ssl=true\"").Secret);
 
     [Theory]
     [InlineData("a:1,ssl=yes", "ssl must be true or false")]
@@ -52,7 +69,19 @@ public sealed class AddressTests
     [InlineData("a:1,timeout=5", "like 5s")]
     [InlineData("shop:hunter2@a:port", "like user:password@10.0.0.1:8101")]
     [InlineData("shop:hunter2,rest@a:1", "write a comma as %2C")]
-    public void A_mistake_is_explained(string text, string advice)
+    [InlineData("a:1,ssl=true;password=hunter2", "Separate them with commas")]
+    [InlineData("a:1,timeout=3s;password=hunter2", "Separate them with commas")]
+    [InlineData("a:1,ca=ca.pem password=hunter2", "Separate them with commas")]
+    [InlineData("a:1,user=shop; Password = hunter2", "Separate them with commas")]
+    [InlineData("a:1,user=shop,password=hunter2;ssl=true", "Separate them with commas")]
+    [InlineData("a:1;password=hunter2", "Separate them with commas")]
+    [InlineData("a:1,ssl=true;pwd=hunter2", "ssl must be true or false")]
+    [InlineData("a:1,timeout=3s;pwd=hunter2", "like 5s")]
+    [InlineData("a:1,password:hunter2", "must be an address")]
+    [InlineData("a:1,password hunter2==", "Write an option like")]
+    [InlineData("a:1,hunter2=", "Write an option like")]
+    [InlineData("a:1,Nodes:1=shop:hunter2@b:port", "Write an option like")]
+    public void A_mistake_is_explained_without_the_password(string text, string advice)
     {
         var problem = Assert.ThrowsAny<OptionsValidationException>(() => ToystoreHttpOptions.Parse(text)).Message;
         Assert.Contains(advice, problem, StringComparison.Ordinal);

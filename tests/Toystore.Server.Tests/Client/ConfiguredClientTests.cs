@@ -18,7 +18,7 @@ public sealed class ConfiguredClientTests
             ("Toystore:Timeout", "00:00:09"),
             ("Toystore:Grace", "00:00:02"),
         ]);
-        Assert.Equal(["http://10.0.0.1:8101/", "https://10.0.0.2:8101/"], options.Nodes.Select(node => node.AbsoluteUri));
+        Assert.Equal(["https://10.0.0.1:8101/", "https://10.0.0.2:8101/"], options.Nodes.Select(node => node.AbsoluteUri));
         Assert.Equal(("secret=", TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(2)), (options.Token, options.Timeout, options.Grace));
     }
 
@@ -42,7 +42,7 @@ public sealed class ConfiguredClientTests
     [InlineData("10.0.0.1:8101,tokn=secret", "ConnectionStrings:toystore: tokn is not a setting. Did you mean Token?")]
     [InlineData(
         "10.0.0.1:x",
-        "ConnectionStrings:toystore: Nodes:0 must be an address like 10.0.0.1:8101 or https://10.0.0.1:8101; it is \"10.0.0.1:x\"."
+        "ConnectionStrings:toystore: Nodes:0 must be an address like 10.0.0.1:8101 or https://10.0.0.1:8101."
     )]
     [InlineData("10.0.0.1:8101,token=a b", "ConnectionStrings:toystore: A token must have only visible ASCII characters")]
     public void An_invalid_connection_string_is_explained(string text, string problem) =>
