@@ -93,5 +93,5 @@ internal static class CommandCalls
         || answer.Detail.StartsWith("The JSON cannot be read. 'key' is missing.", StringComparison.Ordinal)
         || answer.Detail.StartsWith("A command takes no query parameters.", StringComparison.Ordinal);
 
-    private static string TargetOf(byte[] channel) => "/v1/channels/" + KeyPath.Encode(channel);
+    private static string TargetOf(byte[] channel) => KeyPath.Target("/v1/channels/", "name", channel);
 }

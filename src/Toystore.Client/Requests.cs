@@ -18,11 +18,8 @@ internal static class Requests
     public static string Target(string path, params (string Name, object? Value)[] query) =>
         $"{path}?{string.Join('&', query.Where(static each => each.Value is not null).Select(static each => $"{each.Name}={Uri.EscapeDataString(Convert.ToString(each.Value, CultureInfo.InvariantCulture)!)}"))}";
 
-    /// <summary>
-    /// Returns the target of a key below <paramref name="root"/>. A key with a zero byte goes into the query, since the server's platform
-    /// refuses <c>%00</c> in a path.
-    /// </summary>
-    public static string KeyTarget(string root, Key key) => root + (key.Span.Contains((byte)0) ? "?key=" : "") + KeyPath.Encode(key.Span);
+    /// <summary>Returns the target of a key below <paramref name="root"/>.</summary>
+    public static string KeyTarget(string root, Key key) => KeyPath.Target(root, "key", key.Span);
 
     /// <summary>Returns the target for repairs: of all slots, or of one.</summary>
     public static string RepairTarget(int? slot) =>
@@ -145,7 +142,7 @@ internal static class Requests
     {
         var target = FormattableString.Invariant($"/v1/keys?limit={options.Limit}");
         target += options.Prefix.IsEmpty ? "" : "&prefix=" + KeyPath.Encode(options.Prefix.Span);
-        target += options.After is { } after ? "&after=" + KeyPath.Encode(after.Span) : "";
+        target += options.After is { } after ? "&after=" + ListCursor.Of(after.Span) : "";
         target += options.Order == ListOrder.Name ? "&order=name" : "";
         target += options.Delimiter.IsEmpty ? "" : "&delimiter=" + KeyPath.Encode(options.Delimiter.Span);
         target += options.R is { } r ? FormattableString.Invariant($"&r={r}") : "";

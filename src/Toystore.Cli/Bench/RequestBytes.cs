@@ -33,7 +33,7 @@ internal sealed class RequestBytes
         options.Redis
             ? new($"*2\r\n$3\r\nGET\r\n{RedisKey(options)}", [])
             : new(
-                $"GET /v1/keys/{Prefix(options)}{KeyMark} HTTP/1.1\r\nHost: {node}\r\n{Authorization(options)}{Header("Toystore-R", options.R)}\r\n",
+                $"GET {TargetOfPrefix(options)}{KeyMark} HTTP/1.1\r\nHost: {node}\r\n{Authorization(options)}{Header("Toystore-R", options.R)}\r\n",
                 []
             );
 
@@ -45,7 +45,7 @@ internal sealed class RequestBytes
                 [.. value, .. "\r\n"u8]
             )
             : new(
-                $"PUT /v1/keys/{Prefix(options)}{KeyMark} HTTP/1.1\r\nHost: {node}\r\nContent-Length: {value.Length.ToString(CultureInfo.InvariantCulture)}\r\nToystore-Policy: {options.Policy}\r\n"
+                $"PUT {TargetOfPrefix(options)}{KeyMark} HTTP/1.1\r\nHost: {node}\r\nContent-Length: {value.Length.ToString(CultureInfo.InvariantCulture)}\r\nToystore-Policy: {options.Policy}\r\n"
                     + Authorization(options)
                     + Header("Toystore-W", options.W)
                     + (options.Durability is { } durability ? $"Toystore-Durability: {durability}\r\n" : "")
@@ -75,7 +75,7 @@ internal sealed class RequestBytes
             $"${Encoding.UTF8.GetByteCount(options.Prefix) + KeyDigits}\r\n{options.Prefix}{KeyMark}\r\n"
         );
 
-    private static string Prefix(BenchOptions options) => KeyPath.Encode(Encoding.UTF8.GetBytes(options.Prefix));
+    private static string TargetOfPrefix(BenchOptions options) => KeyPath.Target(Requests.KeyRoot, "key", Encoding.UTF8.GetBytes(options.Prefix));
 
     private static string Authorization(BenchOptions options) =>
         options.User is null && options.Token is { } own ? $"Authorization: Bearer {own}\r\n"

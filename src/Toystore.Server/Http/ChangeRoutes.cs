@@ -34,12 +34,10 @@ internal sealed class ChangeRoutes(IClusterChanges changes, HttpDoorOptions opti
         var reader = new QueryReader(query);
         while (reader.Next(out var name, out var value))
         {
-            if (name is not "plan" || value is not ("true" or "false"))
+            if (name is not "plan" || !bool.TryParse(value, out isPlan))
             {
                 return false;
             }
-
-            isPlan = value is "true";
         }
 
         return true;

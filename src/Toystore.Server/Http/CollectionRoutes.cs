@@ -109,16 +109,18 @@ internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options,
         [NotNullWhen(false)] out string? problem
     )
     {
-        read = new ElementReadOptions { After = Text("after") is { Length: > 0 } after ? after : null, IsRaw = Text("raw") == "true" };
+        read = new ElementReadOptions { After = Text("after") is { Length: > 0 } after ? after : null };
         if (query.TryGetValue("name", out var name))
         {
             read = read with { Name = name };
         }
 
-        if (ParameterText.TryCount("limit", Text("limit"), ElementReadOptions.LimitMax, out var limit, out problem))
+        if (
+            ParameterText.TryCount("limit", Text("limit"), ElementReadOptions.LimitMax, out var limit, out problem)
+            && ParameterText.TryBoolean("raw", Text("raw"), out var isRaw, out problem)
+        )
         {
-            read = read with { Limit = limit ?? read.Limit };
-            problem = Text("raw") is null or "true" or "false" ? null : "raw must be 'true' or 'false'.";
+            read = read with { Limit = limit ?? read.Limit, IsRaw = isRaw == true };
         }
 
         return problem is null;

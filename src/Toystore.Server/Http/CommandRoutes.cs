@@ -19,6 +19,10 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
         "This node has no memory for another large value now."
     );
 
+    private static readonly Problem InvalidChannel = Problem.Invalid(
+        "Name the channel once, in percent-encoded UTF-8: after /v1/channels/, or in the query as name=. There is no other parameter."
+    );
+
     /// <summary>Answers a request to run a command or a transaction.</summary>
     public ValueTask HandleCommand(HttpContext context, Target target, bool isTransaction) =>
         !HttpMethods.IsPost(context.Request.Method) ? Answer.Problem(context, Problem.MethodNotAllowed("POST"))
@@ -28,9 +32,15 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
     /// <summary>Answers a request to publish to a channel, or to subscribe to it.</summary>
     public ValueTask HandleChannel(HttpContext context, Target target, ReadOnlySpan<char> nameText)
     {
-        if (!PercentEncoding.TryDecode(nameText, int.MaxValue, out var name) || !Utf8.IsValid(name) || !target.Query.IsEmpty)
+        var text = nameText.IsEmpty ? null : nameText.ToString();
+        if (
+            !Target.TryTake(ref target, "name", ref text)
+            || !target.Query.IsEmpty
+            || !PercentEncoding.TryDecode(text, int.MaxValue, out var name)
+            || !Utf8.IsValid(name)
+        )
         {
-            return Answer.Problem(context, Problem.Invalid("The name of a channel must be percent-encoded UTF-8, without a query."));
+            return Answer.Problem(context, InvalidChannel);
         }
 
         var channel = Encoding.UTF8.GetString(name);

@@ -45,7 +45,7 @@ internal sealed class HealthRoutes(INodeHealth? health)
         }
 
         var problem = health?.Problem ?? (path is "writable" ? health?.WriteProblem : null);
-        if (problem is null && path is "ready" && health is ToystoreNode node && context.Request.Query["settled"] == "true")
+        if (problem is null && path is "ready" && health is ToystoreNode node && AsksIfSettled(context.Request))
         {
             return AnswerSettledAsync(context, node);
         }
@@ -67,6 +67,8 @@ internal sealed class HealthRoutes(INodeHealth? health)
                 }
             );
     }
+
+    private static bool AsksIfSettled(HttpRequest request) => bool.TryParse(request.Query["settled"], out var asks) && asks;
 
     private static async ValueTask AnswerSettledAsync(HttpContext context, ToystoreNode node) =>
         await (

@@ -27,6 +27,10 @@ internal sealed class HttpDoor(
 {
     private const string Exporter = "toystore-export"; // the User-Agent of `toystore export`
 
+    private static readonly Problem RewrittenPath = Problem.Invalid(
+        "The path has %252F, which a proxy may have made of a slash. Put the key into the query, as in /v1/keys/?key=a%2Fb, or the channel as name=. In .NET, upgrade the client."
+    );
+
     private readonly AccessPassage _passage = new(access, "http");
     private readonly EventStreams _streams = new(rooms.BacklogsWith(logger), rooms.Watched, time);
     private readonly SharedCalls _shared = new(health, time);
@@ -98,7 +102,13 @@ internal sealed class HttpDoor(
     // Routes get the store and the cluster only through their caller, so none can forget to ask for a right.
     private ValueTask Route(HttpContext context, Target target, Caller caller)
     {
+        // YARP adds this header, and forwards both %2F and %252F as %252F, so the name that was meant is lost.
         var path = target.Path;
+        if (path.Contains("%252F", StringComparison.OrdinalIgnoreCase) && context.Request.Headers.ContainsKey("X-Forwarded-Host"))
+        {
+            return Answer.Problem(context, RewrittenPath);
+        }
+
         if (path.StartsWith("/v1/", StringComparison.Ordinal))
         {
             return Versioned(context, target, path[4..], caller);

@@ -40,7 +40,7 @@ internal sealed class ListRoute(IToystore store)
         var reader = new QueryReader(query);
         while (problem is null && reader.Next(out var name, out var value))
         {
-            if (!PercentEncoding.TryDecode(value, Key.BytesMax, out var bytes))
+            if (!(name is "after" ? TryReadAfter(value, out var bytes) : PercentEncoding.TryDecode(value, Key.BytesMax, out bytes)))
             {
                 problem =
                     $"The query parameter '{name}' cannot be read. It can have at most {Key.BytesMax} bytes. Write each byte that is not a letter or digit as % and two hexadecimal digits.";
@@ -105,6 +105,23 @@ internal sealed class ListRoute(IToystore store)
         return problem is null;
     }
 
+    // The text is a cursor, a cursor that a library has encoded, or a key that a library has encoded.
+    private static bool TryReadAfter(ReadOnlySpan<char> text, [NotNullWhen(true)] out byte[]? key)
+    {
+        if (TryReadCursor(text, out key))
+        {
+            return true;
+        }
+
+        return (
+                PercentEncoding.TryDecode(text, 3 * Key.BytesMax, out var cursor)
+                && TryReadCursor(Encoding.Latin1.GetString(cursor), out key)
+            ) || PercentEncoding.TryDecode(text, Key.BytesMax, out key);
+    }
+
+    private static bool TryReadCursor(ReadOnlySpan<char> text, [NotNullWhen(true)] out byte[]? key) =>
+        PercentEncoding.TryDecode(text, Key.BytesMax, out key) && text.SequenceEqual(ListCursor.Of(key));
+
     private async ValueTask ListAsync(HttpContext context, ListOptions list, bool asText)
     {
         var outcome = await store.ListAsync(list, context.RequestAborted);
@@ -114,7 +131,7 @@ internal sealed class ListRoute(IToystore store)
             return;
         }
 
-        var next = page.Next is { } last ? PercentEncoding.Encode(last.Span) : null;
+        var next = page.Next is { } last ? ListCursor.Of(last.Span) : null;
         context.Response.ContentType = asText ? ContentTypes.Text : "application/json";
         context.Response.Headers.CacheControl = "no-store";
         if (next is not null)

@@ -67,13 +67,8 @@ internal static class ParameterText
 
     public static bool TryBoolean(string header, string? text, out bool? value, [NotNullWhen(false)] out string? problem)
     {
-        (value, problem) = text switch
-        {
-            null => ((bool?)null, (string?)null),
-            "true" => (true, null),
-            "false" => (false, null),
-            _ => (null, $"{header} is '{text}'; it must be 'true' or 'false'."),
-        };
+        value = bool.TryParse(text, out var parsed) ? parsed : null; // Python and .NET write True
+        problem = value is null && text is not null ? $"{header} is '{text}'; it must be 'true' or 'false'." : null;
         return problem is null;
     }
 
@@ -112,9 +107,11 @@ internal static class ParameterText
         }
         else if (expiresAt is not null)
         {
+            // In a query, the unescaped plus of a zone like +01:00 has become a space.
+            var text = expiresAt is [.., ' ', _, _, ':', _, _] ? $"{expiresAt[..^6]}+{expiresAt[^5..]}" : expiresAt;
             if (
-                HasZone(expiresAt)
-                && DateTimeOffset.TryParseExact(expiresAt, Rfc3339, CultureInfo.InvariantCulture, DateTimeStyles.None, out var at)
+                HasZone(text)
+                && DateTimeOffset.TryParseExact(text, Rfc3339, CultureInfo.InvariantCulture, DateTimeStyles.None, out var at)
             )
             {
                 moment = at;

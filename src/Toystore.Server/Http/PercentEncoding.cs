@@ -7,7 +7,7 @@ using Toystore.Core;
 namespace Toystore.Server.Http;
 
 /// <summary>
-/// Percent-encoding of bytes in a request's target. A plus sign stays a plus sign: only in forms does it stand for a space.
+/// Percent-encoding of bytes in a request's target. A plus sign stays a plus sign; <see cref="QueryReader"/> replaces those of a query.
 /// </summary>
 internal static class PercentEncoding
 {

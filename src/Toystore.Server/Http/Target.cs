@@ -70,10 +70,13 @@ internal readonly struct Target
     }
 }
 
-/// <summary>A reader of the parameters in a query, which it leaves percent-encoded.</summary>
+/// <summary>
+/// A reader of the parameters in a query, which it leaves percent-encoded. HTTP libraries write a space as <c>+</c>, which it returns as
+/// <c>%20</c>.
+/// </summary>
 internal ref struct QueryReader(ReadOnlySpan<char> query)
 {
-    private ReadOnlySpan<char> _rest = query;
+    private ReadOnlySpan<char> _rest = query.Contains('+') ? query.ToString().Replace("+", "%20", StringComparison.Ordinal) : query;
 
     public bool Next(out ReadOnlySpan<char> name, out ReadOnlySpan<char> value)
     {

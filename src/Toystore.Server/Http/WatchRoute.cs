@@ -74,14 +74,13 @@ internal sealed class WatchRoute(IToystore store, EventStreams streams)
                 case "limit":
                     ParameterText.TryCount("limit", value.ToString(), int.MaxValue, out limit, out problem);
                     break;
-                case "present" or "values" when value is not ("true" or "false"):
-                    problem = $"{name} is '{value}'; it must be 'true' or 'false'.";
-                    break;
                 case "present":
-                    options = options with { IncludesPresentKeys = value is "true" };
+                    ParameterText.TryBoolean("present", value.ToString(), out var present, out problem);
+                    options = options with { IncludesPresentKeys = present == true };
                     break;
                 case "values":
-                    options = options with { IncludesValues = value is "true" };
+                    ParameterText.TryBoolean("values", value.ToString(), out var values, out problem);
+                    options = options with { IncludesValues = values == true };
                     break;
                 default:
                     problem = $"The query parameter '{name}' is unknown; this request takes prefix, cursor, present, values and limit.";

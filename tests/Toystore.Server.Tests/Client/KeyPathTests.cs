@@ -20,6 +20,19 @@ public sealed class KeyPathTests
     public void A_key_is_encoded_byte_by_byte(string key, string encoded) =>
         Assert.Equal(encoded, KeyPath.Encode(Encoding.UTF8.GetBytes(key)));
 
+    [Theory]
+    [InlineData("cart:17.json", "/cart%3A17%2Ejson")]
+    [InlineData("users/1", "/?key=users%2F1")]
+    [InlineData("..", "/?key=%2E%2E")]
+    [InlineData("a.", "/?key=a%2E")]
+    [InlineData("a\\b", "/?key=a%5Cb")]
+    [InlineData("a;b", "/?key=a%3Bb")]
+    [InlineData("a+b", "/?key=a%2Bb")]
+    [InlineData("%41", "/?key=%2541")]
+    [InlineData("ä", "/?key=%C3%A4")]
+    public void A_name_that_a_proxy_could_rewrite_goes_into_the_query(string key, string target) =>
+        Assert.Equal(target, KeyPath.Target("/", "key", Encoding.UTF8.GetBytes(key)));
+
     [Fact]
     public void Decoding_undoes_encoding() =>
         Gen

@@ -139,7 +139,7 @@ public sealed class ListAndClusterTests
         using var client = Client(node.Address);
         var placement = await client.PlacementAsync("a/b", Token);
         Assert.Equal((7, "n2", "n3"), (placement.Slot, placement.Owners[1], placement.StandIns[0]));
-        Assert.Equal("/v1/cluster/keys/a%2Fb", Assert.Single(node.Asked).Target);
+        Assert.Equal("/v1/cluster/keys/?key=a%2Fb", Assert.Single(node.Asked).Target);
     }
 
     [Fact]
@@ -158,7 +158,7 @@ public sealed class ListAndClusterTests
         var member = Assert.Single((await client.HistoryAsync(TimeSpan.FromSeconds(59.5), Token)).Members);
         Assert.Equal((0.01, 1203), (Assert.Single(member.Samples).P99Seconds, Assert.Single(member.Events).Number));
         Assert.Equal("ab", Assert.Single((await client.CopiesAsync("a/b", Token)).Copies).Hash);
-        Assert.Equal(["/v1/cluster/history?last=60", "/v1/cluster/copies/a%2Fb"], node.Asked.Select(asked => asked.Target));
+        Assert.Equal(["/v1/cluster/history?last=60", "/v1/cluster/copies/?key=a%2Fb"], node.Asked.Select(asked => asked.Target));
     }
 
     [Fact]

@@ -39,7 +39,7 @@ public sealed class WriteTests
             await client.PutAsync("a/b", Hello, options, Token)
         );
         var request = Assert.Single(node.Asked);
-        Assert.Equal(("POST", "/v1/keys/a%2Fb"), (request.Method, request.Target));
+        Assert.Equal(("POST", "/v1/keys/?key=a%2Fb"), (request.Method, request.Target));
         Assert.Equal("hello"u8, request.Body);
         Assert.Equal(
             [

@@ -14,7 +14,7 @@ public sealed class KeyCommandTests
         var terminal = new TestTerminal();
         Assert.Equal(ExitCode.Done, await terminal.RunAsync("get", "@k", "--node", node.HostAndPort));
         Assert.Equal(("line", ""), (terminal.Output, terminal.Error));
-        Assert.Equal("/v1/keys/%40k", Assert.Single(node.Asked).Target);
+        Assert.Equal("/v1/keys/?key=%40k", Assert.Single(node.Asked).Target);
     }
 
     [Theory] // on a terminal the prompt comes on a line of its own
@@ -94,7 +94,7 @@ public sealed class KeyCommandTests
         await using var node = await ScriptedNode.StartAsync(204, "", Context);
         Assert.Equal(ExitCode.Done, await new TestTerminal().RunAsync("put", " k ", " v\n", "--node", node.HostAndPort));
         var asked = Assert.Single(node.Asked);
-        Assert.Equal(("/v1/keys/%20k%20", " v\n"), (asked.Target, System.Text.Encoding.UTF8.GetString(asked.Body)));
+        Assert.Equal(("/v1/keys/?key=%20k%20", " v\n"), (asked.Target, System.Text.Encoding.UTF8.GetString(asked.Body)));
     }
 
     [Fact]

@@ -95,7 +95,7 @@ public sealed class RepairCommandTests
             )
         );
         Assert.Equal(ExitCode.Done, await new TestTerminal().RunAsync("repair", "now", "--key", "a/b", "--node", node.HostAndPort));
-        Assert.Equal(["/v1/cluster/keys/a%2Fb", "/v1/cluster/repair?slot=42"], node.Asked.Select(asked => asked.Target));
+        Assert.Equal(["/v1/cluster/keys/?key=a%2Fb", "/v1/cluster/repair?slot=42"], node.Asked.Select(asked => asked.Target));
     }
 
     [Theory]

@@ -279,7 +279,7 @@ public sealed class DirectoryTests : IDisposable
                 return;
             }
 
-            Assert.True(KeyPath.TryDecode(target["/v1/keys/".Length..], out var key));
+            Assert.True(KeyPath.TryDecode(target["/v1/keys/".Length..].Split("?key=")[^1], out var key));
             if (context.Request.Method == "POST")
             {
                 _values[key.ToString()] = Bodies(context);

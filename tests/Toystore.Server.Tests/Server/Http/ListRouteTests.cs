@@ -1,4 +1,6 @@
 using System.Text;
+using System.Web;
+using Toystore.Client;
 using Toystore.Core;
 
 namespace Toystore.Tests.Server.Http;
@@ -18,14 +20,38 @@ public sealed class ListRouteTests
         Assert.Equal(System.Text.Json.JsonValueKind.Null, reply.Json.GetProperty("next").ValueKind);
     }
 
-    [Fact]
-    public async Task The_next_cursor_can_be_passed_unchanged_as_after()
+    [Theory]
+    [InlineData("plain-key_~")]
+    [InlineData("cart:017")]
+    [InlineData("a&\0\u00ff+ b")]
+    [InlineData("/")]
+    [InlineData("a%3Ab")]
+    [InlineData("%2Fa")]
+    [InlineData("%E4%BD%A0")]
+    [InlineData("%e4%bd%a0")]
+    [InlineData("100%")]
+    [InlineData("\u00fe", Key.BytesMax)]
+    public async Task The_next_cursor_may_be_pasted_or_given_to_a_library_or_decoded_to_its_key(string latin1, int times = 1)
     {
         await using var door = await Door.OpenAsync();
-        Key last = Key.From(new byte[] { (byte)'a', (byte)'&', 0, 0xFF, (byte)'+' });
+        var last = Key.From(Encoding.Latin1.GetBytes(string.Concat(Enumerable.Repeat(latin1, times))));
         door.Store.NextList = new ListOutcome.Page([], last);
-        var next = (await door.Get("/v1/keys")).Json.GetProperty("next").GetString();
-        await door.Get("/v1/keys?after=" + next);
+        var next = (await door.Get("/v1/keys")).Json.GetProperty("next").GetString()!;
+        Assert.True(KeyPath.TryDecode(next, out var decoded));
+        foreach (var after in (string[])[next, Uri.EscapeDataString(next), HttpUtility.UrlEncode(next), KeyPath.Encode(decoded.Span)])
+        {
+            Assert.Equal(200, (await door.Get("/v1/keys?after=" + after)).Status);
+            Assert.Equal(last, door.Store.LastList!.After);
+        }
+    }
+
+    [Fact]
+    public async Task The_client_continues_after_a_key_that_looks_like_a_cursor()
+    {
+        await using var door = await Door.OpenAsync();
+        using var client = new ToystoreHttpClient(ToystoreHttpOptions.ForCommandLine([door.Address]));
+        Key last = ListCursor.Of("a:b"u8);
+        await client.ListAsync(new ListOptions { After = last }, TestContext.Current.CancellationToken);
         Assert.Equal(last, door.Store.LastList!.After);
     }
 
@@ -36,7 +62,7 @@ public sealed class ListRouteTests
         door.Store.NextList = new ListOutcome.Page(["a b", "c\nd"], "c\nd");
         var reply = await door.Get("/v1/keys?format=text");
         Assert.Equal(
-            ("a%20b\nc%0Ad\n", "c%0Ad", "text/plain; charset=utf-8"),
+            ("a%20b\nc%0Ad\n", "%63%0a%64", "text/plain; charset=utf-8"),
             (reply.Text, reply.Header("Toystore-Next"), reply.Header("Content-Type"))
         );
     }
@@ -56,9 +82,9 @@ public sealed class ListRouteTests
     public async Task Every_option_of_a_listing_reaches_the_store()
     {
         await using var door = await Door.OpenAsync();
-        await door.Get("/v1/keys?prefix=a%2F+&after=&order=name&limit=10000&r=2&timeout=60000");
+        await door.Get("/v1/keys?prefix=a%2F+%2B&after=&order=name&limit=10000&r=2&timeout=60000");
         var list = door.Store.LastList!;
-        Assert.Equal("a/+"u8.ToArray(), list.Prefix.ToArray());
+        Assert.Equal("a/ +"u8.ToArray(), list.Prefix.ToArray());
         Assert.Equal(
             (null, ListOrder.Name, 10_000, 2, TimeSpan.FromMinutes(1)),
             (list.After, list.Order, list.Limit, list.R, list.Timeout)

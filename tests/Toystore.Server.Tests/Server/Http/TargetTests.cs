@@ -72,7 +72,7 @@ public sealed class TargetTests
 
     [Theory]
     [InlineData("%00a", new byte[] { 0, (byte)'a' })]
-    [InlineData("a+b", new byte[] { (byte)'a', (byte)'+', (byte)'b' })]
+    [InlineData("a+%2B", new byte[] { (byte)'a', (byte)' ', (byte)'+' })]
     [InlineData("%2Fx%26", new byte[] { (byte)'/', (byte)'x', (byte)'&' })]
     public async Task A_key_can_stand_in_the_query_where_no_byte_is_refused(string text, byte[] key)
     {
@@ -80,6 +80,45 @@ public sealed class TargetTests
         var reply = await door.SendTarget("PUT", "/v1/keys/?key=" + text);
         Assert.Equal(204, reply.Status);
         Assert.Equal(key, door.Store.LastKey!.Value.Span.ToArray());
+    }
+
+    [Theory]
+    [InlineData("/v1/keys/a%252Fb", "X-Forwarded-Host", 400)]
+    [InlineData("/v1/keys/a%252Fb", "X-Forwarded-For", 204)]
+    [InlineData("/v1/keys/?key=a%252Fb", "X-Forwarded-Host", 204)]
+    public async Task A_path_in_which_a_proxy_may_have_escaped_a_slash_twice_is_refused(string target, string header, int status)
+    {
+        await using var door = await Door.OpenAsync();
+        Assert.Equal(status, (await door.Put(target, "v", (header, "shop.example"))).Status);
+        Assert.Equal(status == 204 ? "a%2Fb" : null, door.Store.LastKey?.ToString());
+    }
+
+    [Theory]
+    [InlineData("/v1/channels/?name=a%2Fb", 200)]
+    [InlineData("/v1/channels/a?name=b", 400)]
+    [InlineData("/v1/channels/?name=a&other=b", 400)]
+    public async Task A_channel_is_named_in_the_path_or_in_the_query(string target, int status)
+    {
+        await using var door = await Door.OpenAsync();
+        Assert.Equal(status, (await door.SendTarget("POST", target)).Status);
+    }
+
+    [Theory]
+    [InlineData("2100-01-01T01:00:00+01:00")]
+    [InlineData("2100-01-01+01%3A00%3A00%2B01%3A00")]
+    public async Task A_time_in_a_query_may_be_pasted_or_encoded(string text)
+    {
+        await using var door = await Door.OpenAsync();
+        Assert.Equal(204, (await door.SendTarget("PUT", $"/v1/keys/k?expires-at={text}")).Status);
+        Assert.Equal(new DateTimeOffset(2100, 1, 1, 0, 0, 0, TimeSpan.Zero), door.Store.LastValue!.Value.ExpiresAt);
+    }
+
+    [Fact]
+    public async Task A_boolean_may_be_written_as_Python_writes_it()
+    {
+        await using var door = await Door.OpenAsync();
+        await door.SendTarget("PUT", "/v1/keys/k?sloppy=False");
+        Assert.False(door.Store.LastWrite!.Sloppy);
     }
 
     [Fact]
