@@ -53,10 +53,10 @@ internal sealed partial class QueueCommands
         return new JobPage([.. Items(reply[1]).Select(Items).Select(JobOf)], Number(reply[0]) < 0 ? null : Number(reply[0]));
     }
 
-    /// <summary>Returns true if the queue has jobs, registered types or schedules, has had jobs lately, or is paused.</summary>
+    /// <summary>Returns true if the queue has jobs, hosts, registered types or schedules, has had jobs lately, or is paused.</summary>
     public async Task<bool> ExistsAsync(CancellationToken cancellationToken)
     {
-        var command = ToystoreCommand.Of("EXISTS", keys.Jobs, keys.Completed, keys.Types, keys.Recurring, keys.Control);
+        var command = ToystoreCommand.Of("EXISTS", keys.Jobs, keys.Completed, keys.Clock, keys.Hosts, keys.Types, keys.Recurring, keys.Schedules, keys.Control);
         return Number(await RunAsync("Looking for keys", command, cancellationToken)) > 0;
     }
 

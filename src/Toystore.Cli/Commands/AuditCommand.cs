@@ -1,5 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
+using Toystore.Cli.Backup;
+using Toystore.Client;
+using Toystore.Core.Access;
 
 namespace Toystore.Cli.Commands;
 
@@ -41,6 +44,17 @@ internal static class AuditCommand
             };
             using var client = shared.Connect(parsed);
             var report = await client.AuditAsync(query, cancellationToken);
+
+            // A misspelt name must not look like a user who has done nothing. A removed user may still have entries.
+            if (
+                report is { Entries: [], Incomplete: [] }
+                && query.User is { } name
+                && await IsUnknownAsync(client, name, cancellationToken)
+            )
+            {
+                throw new NotFoundException($"There is no user {name}, and no entry has that name. `toystore user list` shows the users.");
+            }
+
             if (parsed.GetValue(shared.Json))
             {
                 await Json.PrintAsync(terminal, report);
@@ -53,6 +67,24 @@ internal static class AuditCommand
             return report.Incomplete.Count == 0 ? ExitCode.Done : ExitCode.Failed;
         });
         return command;
+    }
+
+    private static async Task<bool> IsUnknownAsync(ToystoreHttpClient client, string name, CancellationToken cancellationToken)
+    {
+        // Clients that are no users are logged under these names.
+        if (name is User.Token or User.Default or User.Certificate or "application" or "?")
+        {
+            return false;
+        }
+
+        try
+        {
+            return (await client.UsersAsync(cancellationToken)).Users.All(user => user.Name != name);
+        }
+        catch (ClusterUnreachableException problem) when (problem.IsRejection)
+        {
+            return false; // the caller may read the log, but not the users
+        }
     }
 
     private static async Task PrintAsync(AuditReport report, Terminal terminal)

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Toystore.Cli.Backup;
 using Toystore.Cli.Status;
 
 namespace Toystore.Cli.Commands;
@@ -102,9 +103,17 @@ internal static class CacheCommand
         var choice = new CacheChoice(command);
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
-            var order = new ChangeOrder([choice.ChangeOf("uncache", parsed)]);
+            var change = choice.ChangeOf("uncache", parsed);
             using var client = shared.Connect(parsed);
-            var report = await client.ChangeAsync(order, cancellationToken);
+
+            // The node would take a misspelt prefix for a repeated order, and the cache that was meant would go on evicting.
+            var caches = (await client.StatusAsync(cancellationToken)).Caches ?? [];
+            if (!caches.Any(cache => cache.Database == (change.Database ?? 0) && cache.Prefix == (change.Prefix ?? "")))
+            {
+                throw new NotFoundException("No cache has this database and prefix. `toystore cluster cache list` shows the caches.");
+            }
+
+            var report = await client.ChangeAsync(new ChangeOrder([change]), cancellationToken);
             return await ClusterSettingCommands.PrintAsync(terminal, report, parsed.GetValue(shared.Json));
         });
         return command;

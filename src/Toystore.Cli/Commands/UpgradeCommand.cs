@@ -66,6 +66,12 @@ internal static class UpgradeCommand
                 return ExitCode.Done;
             }
 
+            var members = status.Members.Select(static member => member.Id).ToList();
+            if (parsed.GetValue(without)?.Except(members).FirstOrDefault() is { } stranger)
+            {
+                throw new UsageException($"{stranger} is not a member: the cluster has {string.Join(", ", members)}.");
+            }
+
             var level = parsed.GetValue(finish) ? status.Upgrade?.Level ?? status.Level : status.Level;
             var report = await client.ChangeAsync(
                 new ChangeOrder([new ClusterChange("level") { Level = level }]) { Without = parsed.GetValue(without) },

@@ -24,7 +24,7 @@ internal static class ControlCommands
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
             using var client = shared.Connect(parsed);
-            var queue = choice.QueueOf(parsed, client);
+            var queue = await choice.FindAsync(parsed, client, cancellationToken);
             var name = parsed.GetRequiredValue(schedule);
             var outcome = await queue.ChangeScheduleAsync(name, ScheduleAction.Trigger, cancellationToken);
             var change = new Change(queue.Name, $"schedule {name}", "is triggered. The next host that has it enqueues its job");
@@ -49,7 +49,7 @@ internal static class ControlCommands
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
             using var client = shared.Connect(parsed);
-            var queue = choice.QueueOf(parsed, client);
+            var queue = await choice.FindAsync(parsed, client, cancellationToken);
             var (subject, outcome) = (parsed.GetValue(type), parsed.GetValue(schedule)) switch
             {
                 ({ } name, null) => ($"type {name}", await queue.ForgetTypeAsync(name, cancellationToken)),
@@ -69,7 +69,7 @@ internal static class ControlCommands
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
             using var client = shared.Connect(parsed);
-            var queue = choice.QueueOf(parsed, client);
+            var queue = await choice.FindAsync(parsed, client, cancellationToken);
             var result = isPaused ? "is paused" : "is resumed";
             if (parsed.GetValue(schedule) is { } name)
             {
@@ -84,13 +84,6 @@ internal static class ControlCommands
                     parsed.GetValue(shared.Json),
                     terminal
                 );
-            }
-
-            // A misspelt name must not look like a queue that has stopped.
-            if (isPaused && !await queue.ExistsAsync(cancellationToken))
-            {
-                await terminal.Error.WriteLineAsync($"There is no queue {queue.Name}. `toystore queue list` shows the names.");
-                return ExitCode.NotFound;
             }
 
             await queue.SetPausedAsync(isPaused, cancellationToken);

@@ -20,7 +20,7 @@ internal static class DeadLetterCommands
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
             using var client = shared.Connect(parsed);
-            var queue = choice.QueueOf(parsed, client);
+            var queue = await choice.FindAsync(parsed, client, cancellationToken);
             var letters = await queue
                 .DeadLettersAsync<object>(cancellationToken)
                 .Take(parsed.GetValue(limit) ?? LettersShown)
@@ -68,7 +68,7 @@ internal static class DeadLetterCommands
             }
 
             using var client = shared.Connect(parsed);
-            var queue = choice.QueueOf(parsed, client);
+            var queue = await choice.FindAsync(parsed, client, cancellationToken);
             if (one is not null && !await queue.TakeAsync(script, one, cancellationToken))
             {
                 await terminal.Error.WriteLineAsync($"The queue {queue.Name} has no dead letter {one}.");
@@ -91,7 +91,7 @@ internal static class DeadLetterCommands
               failed   {letter.FailedAt:u}, after {letter.Attempts} {Sizes.Plural(letter.Attempts, "attempt")}
               type     {(letter.Type.Length > 0 ? SafeText.InOneLine(letter.Type) : "not recorded")}
               error    {letter.Error.ReplaceLineEndings("\n           ")}
-              payload  {Printable.Of(letter.Payload.Span)}
+              payload  {Printable.Of(letter.Payload.Span).ReplaceLineEndings("\n           ")}
 
             """
         );

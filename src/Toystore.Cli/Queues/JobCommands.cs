@@ -20,7 +20,7 @@ internal static class JobCommands
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
             using var client = shared.Connect(parsed);
-            var queue = choice.QueueOf(parsed, client);
+            var queue = await choice.FindAsync(parsed, client, cancellationToken);
             var wanted = Enum.Parse<JobState>(parsed.GetRequiredValue(state), ignoreCase: true);
             var (jobs, next) = await ReadAsync(queue, wanted, parsed.GetValue(limit) ?? JobsShown, cancellationToken);
             if (parsed.GetValue(shared.Json) || jobs.Count == 0)
@@ -60,7 +60,7 @@ internal static class JobCommands
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
             using var client = shared.Connect(parsed);
-            var queue = choice.QueueOf(parsed, client);
+            var queue = await choice.FindAsync(parsed, client, cancellationToken);
             var job = parsed.GetRequiredValue(id);
             if (job.Length == 0 || !await queue.TakeAsync(script, job, cancellationToken))
             {

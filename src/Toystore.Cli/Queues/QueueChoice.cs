@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Toystore.Cli.Backup;
 using Toystore.Queues;
 
 namespace Toystore.Cli.Queues;
@@ -16,10 +17,20 @@ internal sealed class QueueChoice
         command.Add(_database);
     }
 
-    /// <summary>Returns the queue that was named.</summary>
+    /// <summary>Returns the queue that was named. A misspelt name must not look like a queue that is empty, or has stopped.</summary>
     /// <exception cref="UsageException">The name is invalid.</exception>
-    public QueueCommands QueueOf(ParseResult parsed, IToystore store) =>
-        parsed.GetValue(_name) is { } name && QueueKeys.IsValid(name)
-            ? new QueueCommands(store.InDatabase(parsed.GetValue(_database) ?? 0), new QueueKeys(name), new())
-            : throw new UsageException("Give the name of a queue without braces, as `toystore queue list` shows it.");
+    /// <exception cref="NotFoundException">There is no such queue.</exception>
+    public async Task<QueueCommands> FindAsync(ParseResult parsed, IToystore store, CancellationToken cancellationToken)
+    {
+        if (parsed.GetValue(_name) is not { } name || !QueueKeys.IsValid(name))
+        {
+            throw new UsageException("Give the name of a queue without braces, as `toystore queue list` shows it.");
+        }
+
+        var database = parsed.GetValue(_database) ?? 0;
+        var queue = new QueueCommands(store.InDatabase(database), new QueueKeys(name), new());
+        return await queue.ExistsAsync(cancellationToken)
+            ? queue
+            : throw new NotFoundException($"There is no queue {name} in database {database}. `toystore queue list` shows the names.");
+    }
 }

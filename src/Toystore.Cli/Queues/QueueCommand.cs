@@ -61,7 +61,7 @@ internal static class QueueCommand
         command.Does(terminal, async (parsed, cancellationToken) =>
         {
             using var client = shared.Connect(parsed);
-            var queue = choice.QueueOf(parsed, client);
+            var queue = await choice.FindAsync(parsed, client, cancellationToken);
             var summary = new Summary(queue.Name, await queue.DescribeAsync(cancellationToken));
             var schedules = await queue
                 .SchedulesAsync(cancellationToken)

@@ -26,7 +26,7 @@ internal sealed class AccessRoutes(IClusterAccess access, Caller caller)
         {
             var name = Uri.UnescapeDataString(path[6..]);
             return HttpMethods.IsPut(method) ? ReplaceAsync(context, name)
-                : HttpMethods.IsDelete(method) ? ChangeAsync(context, new UserOrder([new UserChange(name, null)]))
+                : HttpMethods.IsDelete(method) ? ChangeAsync(context, new UserOrder([new UserChange(name, null) { New = false }]))
                 : Answer.Problem(context, Problem.MethodNotAllowed("PUT, DELETE"));
         }
 
