@@ -9,9 +9,14 @@ namespace Toystore.Cli;
 /// </summary>
 internal static partial class ArgumentSecrets
 {
-    /// <summary>Returns a message with <c>***</c> in the place of every secret that the command line seems to have.</summary>
+    /// <summary>
+    /// Returns a message with <c>***</c> in the place of every secret in the command line, or in a variable or setting that it quotes.
+    /// </summary>
     public static string Hide(string message, ParseResult parsed) =>
-        SecretsIn([.. parsed.Tokens.Select(static token => token.Value)])
+        SecretsIn([
+                .. parsed.Tokens.Select(static token => token.Value),
+                .. QuotedPattern().Matches(message).Select(static match => match.Value),
+            ])
             .Where(static secret => secret.Length > 0)
             .Aggregate(message, static (text, secret) => Regex.Replace(text, $@"(?<!\w){Regex.Escape(secret)}(?!\w)", "***"));
 
@@ -22,6 +27,9 @@ internal static partial class ArgumentSecrets
                     ? [word]
                     : SecretPattern().Matches(word).Select(static match => match.Value)
         );
+
+    [GeneratedRegex(@"(?<=\s').*?(?='(?!\w))")]
+    private static partial Regex QuotedPattern();
 
     // The login of a URL, the password before a host and port, or the value of an option in a connection string.
     [GeneratedRegex(

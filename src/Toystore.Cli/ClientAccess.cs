@@ -19,7 +19,8 @@ internal sealed class ClientAccess(Func<string, string?> environment)
 
     private readonly Option<string?> _authority = new("--ca")
     {
-        Description = $"Use TLS, and trust only nodes with a certificate from this CA (PEM). [{AuthorityVariable}; default: the system's CAs]",
+        Description =
+            $"Use TLS, and trust only nodes with a certificate from this CA (PEM). [{AuthorityVariable}; default: the system's CAs]",
         HelpName = "FILE",
         Recursive = true,
     };

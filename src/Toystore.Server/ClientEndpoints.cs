@@ -42,8 +42,8 @@ internal static class ClientEndpoints
     }
 
     /// <summary>
-    /// Returns true if a node that has read its disk has a user who can log in, or has yet to learn the users from others. Its endpoints are
-    /// closed until then, and if it learns of none, it logs <paramref name="closedWithoutUsers"/> as an error.
+    /// Returns true if a node that has read its disk has a user who can log in, or has yet to learn the users from others. Its endpoints
+    /// are closed until then, and if it learns of none, it logs <paramref name="closedWithoutUsers"/> as an error.
     /// </summary>
     public static bool MayHaveUsers(this ToystoreNode node, ToystoreOptions options, string closedWithoutUsers, ILogger logger)
     {

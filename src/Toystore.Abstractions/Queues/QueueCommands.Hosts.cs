@@ -56,7 +56,17 @@ internal sealed partial class QueueCommands
     /// <summary>Returns true if the queue has jobs, hosts, registered types or schedules, has had jobs lately, or is paused.</summary>
     public async Task<bool> ExistsAsync(CancellationToken cancellationToken)
     {
-        var command = ToystoreCommand.Of("EXISTS", keys.Jobs, keys.Completed, keys.Clock, keys.Hosts, keys.Types, keys.Recurring, keys.Schedules, keys.Control);
+        var command = ToystoreCommand.Of(
+            "EXISTS",
+            keys.Jobs,
+            keys.Completed,
+            keys.Clock,
+            keys.Hosts,
+            keys.Types,
+            keys.Recurring,
+            keys.Schedules,
+            keys.Control
+        );
         return Number(await RunAsync("Looking for keys", command, cancellationToken)) > 0;
     }
 

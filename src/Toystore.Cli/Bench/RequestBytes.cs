@@ -75,7 +75,8 @@ internal sealed class RequestBytes
             $"${Encoding.UTF8.GetByteCount(options.Prefix) + KeyDigits}\r\n{options.Prefix}{KeyMark}\r\n"
         );
 
-    private static string TargetOfPrefix(BenchOptions options) => KeyPath.Target(Requests.KeyRoot, "key", Encoding.UTF8.GetBytes(options.Prefix));
+    private static string TargetOfPrefix(BenchOptions options) =>
+        KeyPath.Target(Requests.KeyRoot, "key", Encoding.UTF8.GetBytes(options.Prefix));
 
     private static string Authorization(BenchOptions options) =>
         options.User is null && options.Token is { } own ? $"Authorization: Bearer {own}\r\n"

@@ -109,10 +109,7 @@ internal static class ParameterText
         {
             // In a query, the unescaped plus of a zone like +01:00 has become a space.
             var text = expiresAt is [.., ' ', _, _, ':', _, _] ? $"{expiresAt[..^6]}+{expiresAt[^5..]}" : expiresAt;
-            if (
-                HasZone(text)
-                && DateTimeOffset.TryParseExact(text, Rfc3339, CultureInfo.InvariantCulture, DateTimeStyles.None, out var at)
-            )
+            if (HasZone(text) && DateTimeOffset.TryParseExact(text, Rfc3339, CultureInfo.InvariantCulture, DateTimeStyles.None, out var at))
             {
                 moment = at;
             }

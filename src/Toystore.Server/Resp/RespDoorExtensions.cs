@@ -90,12 +90,15 @@ public static class RespDoorExtensions
     /// <summary>Creates a Redis endpoint from an application's services. Null options stand for the application's.</summary>
     internal static RespDoor CreateRespDoor(this IServiceProvider services, RespDoorOptions? options, EndpointAccess? access = null)
     {
-        options ??=
-            services.GetService<RespDoorOptions>() ?? RespDoorOptions.Of(services.GetRequiredService<IOptions<ToystoreOptions>>().Value);
+        options ??= services.GetService<RespDoorOptions>()
+            ?? RespDoorOptions.Of(services.GetRequiredService<IOptions<ToystoreOptions>>().Value);
         return new(
             services.StoreForEndpoints(),
             services.GetRequiredService<IClusterView>(),
-            options with { Access = access ?? options.Access },
+            options with
+            {
+                Access = access ?? options.Access,
+            },
             services.ClockForEndpoints(),
             services.GetRequiredService<ILoggerFactory>().CreateLogger<RespDoor>(),
             services.GetService<ToystoreNode>()

@@ -97,7 +97,7 @@ public sealed class ParsingTests
     {
         var terminal = new TestTerminal { Environment = { ["TOYSTORE_NODES"] = "127.0.0.1:1,oops" } };
         Assert.Equal(ExitCode.Usage, await terminal.RunAsync("get", "k"));
-        Assert.Contains("TOYSTORE_NODES contains 'oops'", terminal.Error, StringComparison.Ordinal);
+        Assert.Contains("'oops' is not an address: write TOYSTORE_NODES like", terminal.Error, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -40,10 +40,7 @@ public sealed class ConfiguredClientTests
     [Theory]
     [InlineData("", "ConnectionStrings:toystore must name the nodes of the cluster, like 10.0.0.1:8101,10.0.0.2:8101; it is empty.")]
     [InlineData("10.0.0.1:8101,tokn=secret", "ConnectionStrings:toystore: tokn is not a setting. Did you mean Token?")]
-    [InlineData(
-        "10.0.0.1:x",
-        "ConnectionStrings:toystore: Nodes:0 must be an address like 10.0.0.1:8101 or https://10.0.0.1:8101."
-    )]
+    [InlineData("10.0.0.1:x", "ConnectionStrings:toystore: Nodes:0 must be an address like 10.0.0.1:8101 or https://10.0.0.1:8101.")]
     [InlineData("10.0.0.1:8101,token=a b", "ConnectionStrings:toystore: A token must have only visible ASCII characters")]
     public void An_invalid_connection_string_is_explained(string text, string problem) =>
         Assert.StartsWith(

@@ -35,7 +35,7 @@ public sealed class ProxiedClientTests
     {
         var path = string.Join('/', context.Request.Path.Value!.Split('/').Select(Uri.EscapeDataString));
         using var request = Requests.To(node, new HttpMethod(context.Request.Method), path + context.Request.QueryString);
-        request.Content = new StreamContent(context.Request.Body);
+        request.Content = new ByteArrayContent((byte[])context.Items["body"]!);
         request.Content.Headers.TryAddWithoutValidation("Content-Type", context.Request.ContentType);
         using var response = await http.SendAsync(request, Cancel);
         context.Response.StatusCode = (int)response.StatusCode;

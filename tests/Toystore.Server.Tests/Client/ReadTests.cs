@@ -19,7 +19,7 @@ public sealed class ReadTests
         await using var node = await ScriptedNode.StartWithProblemAsync(404, "not-found");
         using var client = Client(node);
         Assert.IsType<ReadOutcome.NotFound>(await client.GetAsync(key, cancellationToken: Token));
-        Assert.Equal("/v1/keys/" + KeyPath.Encode(Encoding.UTF8.GetBytes(key)), Assert.Single(node.Asked).Target);
+        Assert.Equal(Requests.KeyTarget("/v1/keys/", key), Assert.Single(node.Asked).Target);
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class ReadTests
         var bytes = new byte[Key.BytesMax];
         Array.Fill(bytes, (byte)0xff);
         await client.GetAsync(Key.From(bytes), cancellationToken: Token);
-        Assert.Equal("/v1/keys/" + string.Concat(Enumerable.Repeat("%FF", Key.BytesMax)), Assert.Single(node.Asked).Target);
+        Assert.Equal("/v1/keys/?key=" + string.Concat(Enumerable.Repeat("%FF", Key.BytesMax)), Assert.Single(node.Asked).Target);
     }
 
     [Fact]

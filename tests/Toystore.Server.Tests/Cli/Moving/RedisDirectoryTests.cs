@@ -127,7 +127,7 @@ public sealed class RedisDirectoryTests : IDisposable
 
             lock (_keys)
             {
-                _keys.Add(Path.GetFileName(context.Request.Path.Value!));
+                _keys.Add(Path.GetFileName((string?)context.Request.Query["key"] ?? context.Request.Path.Value!));
             }
 
             return ScriptedNode.WriteAsync(context, 204, "", ("Toystore-Context", "c"));

@@ -148,7 +148,12 @@ public sealed class HostedAccessTests : IDisposable
         await app.StartAsync(Cancel);
         var store = app.Services.GetRequiredService<IToystore>();
         await RedisServer.UntilAsync("the node has started", async () =>
-            await store.PutAsync("cart", new Value("eggs"u8.ToArray()), new() { Policy = Toystore.Core.Placement.ConflictPolicy.LastWriteWins }, Cancel) is WriteOutcome.Done
+            await store.PutAsync(
+                "cart",
+                new Value("eggs"u8.ToArray()),
+                new() { Policy = Toystore.Core.Placement.ConflictPolicy.LastWriteWins },
+                Cancel
+            ) is WriteOutcome.Done
         );
         return app;
     }
