@@ -63,7 +63,7 @@ public sealed record RedisStoreOptions
         );
         Require(QueueBytesMax >= 1 << 10, $"QueueBytesMax must be 1024 or more; it is {QueueBytesMax}.");
         Require(QueueBatchesMax >= 1, $"QueueBatchesMax must be 1 or more; it is {QueueBatchesMax}.");
-        var connection = ConfigurationOptions.Parse(Server);
+        var connection = ParseServer();
         Require(connection.EndPoints.Count == 1, $"Server must name one redis-server, host:port; it names {connection.EndPoints.Count}.");
         var milliseconds = (int)Timeout.TotalMilliseconds;
         connection.AllowAdmin = true; // to read the server's settings
@@ -78,6 +78,22 @@ public sealed record RedisStoreOptions
         connection.TieBreaker = "";
         connection.ConfigurationChannel = "";
         return connection;
+    }
+
+    // The library's errors quote what they refuse, and it takes a URL with a login for a host name, which later errors show.
+    private ConfigurationOptions ParseServer()
+    {
+        const string Form = "Server must be like host:port,password=SECRET,ssl=true. It is not shown, because it may have a password.";
+        try
+        {
+            var connection = ConfigurationOptions.Parse(Server);
+            Require(!connection.EndPoints.Any(static address => $"{address}".Contains('@', StringComparison.Ordinal)), Form);
+            return connection;
+        }
+        catch (ArgumentException)
+        {
+            throw new ArgumentException(Form);
+        }
     }
 
     private static void Require(bool condition, string problem)

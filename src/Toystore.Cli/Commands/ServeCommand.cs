@@ -65,7 +65,7 @@ internal static class ServeCommand
             }
 
             var (settings, problems) = new ServeSettingsReader(sources).Read(ClusterOf);
-            await terminal.WarnAsync(problems);
+            await terminal.WarnAsync(problems.Select(problem => ArgumentSecrets.Hide(problem, parsed)));
             if (settings is null)
             {
                 return ExitCode.Usage;

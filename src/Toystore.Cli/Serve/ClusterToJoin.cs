@@ -137,15 +137,9 @@ internal sealed class ClusterToJoin : ISettingSource
 
     private static Uri[] AddressesIn(Setting join) =>
         [
-            .. join
-                .Text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-                .Select(text =>
-                    NodeAddress.TryParse(text, out var address)
-                        ? address.ToUri()
-                        : throw new UsageException(
-                            $"{join.Origin} has '{text}', which is not an address: give the HTTP address of a member, like 10.0.0.1:8101."
-                        )
-                ),
+            .. NodeAddress
+                .ParseAll(join.Text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries), join.Origin)
+                .Select(static address => address.ToUri()),
         ];
 
     private static void CheckRelease(ClusterStatus status)

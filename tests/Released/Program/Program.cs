@@ -25,6 +25,8 @@ namespace ReleasedProgram;
 /// </summary>
 public static class Program
 {
+    private const string Token = "0123456789abcdef";
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     /// <summary>Runs two nodes, one after the other, at free addresses of this machine like <c>127.0.0.1:9101</c>.</summary>
@@ -66,6 +68,7 @@ public static class Program
             options.Membership.GossipTargets = 2;
         });
         builder.Services.AddHealthChecks().AddToystore();
+        builder.Configuration["Toystore:Access:Tokens:0"] = Token; // the changelog's upgrade step for UseToystoreHttp
         await using var app = builder.Build();
         app.UseToystoreHttp();
         await app.StartAsync();
@@ -76,7 +79,8 @@ public static class Program
         Expect((await app.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status != HealthStatus.Unhealthy);
 
         var node = new Uri(app.Urls.Single());
-        using (var client = new ToystoreHttpClient(new ToystoreHttpOptions { Nodes = [node], Timeout = Patience }))
+        var remote = new ToystoreHttpOptions { Nodes = [node], Token = Token };
+        using (var client = new ToystoreHttpClient(remote with { Timeout = Patience }))
         {
             await UseAsync(client);
             Expect((await client.StatusAsync(default)).Members.Single() is { Id: "n1", Reachable: true });
@@ -144,7 +148,7 @@ public static class Program
     {
         var services = new ServiceCollection();
         services.AddLogging();
-        services.AddToystoreClient(new() { Nodes = [node] });
+        services.AddToystoreClient(new() { Nodes = [node], Token = Token });
         services.AddSingleton<IToystore>(provider => new TenantStore(provider.GetRequiredService<ToystoreHttpClient>(), "tenant7/"));
         services.AddToystoreHybridCache(options =>
         {

@@ -116,6 +116,17 @@ public sealed class ClientAccessTests : IDisposable
         Assert.DoesNotContain("hunter2", terminal.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("TOYSTORE_BACKUP_TO", "s3://KEY:hunter2@bucket")]
+    [InlineData("TOYSTORE_OTLP", "ada:hunter2@127.0.0.1:1")]
+    public async Task No_error_quotes_a_password_in_a_setting(string variable, string text)
+    {
+        using var terminal = new TestTerminal { Environment = { [variable] = text } };
+        Assert.Equal(ExitCode.Usage, await terminal.RunAsync("serve", "--data", $"{_file}.data"));
+        Assert.Matches($@"{variable} is '\S*\*\*\*@", terminal.Error);
+        Assert.DoesNotContain("hunter2", terminal.Error, StringComparison.Ordinal);
+    }
+
     // Also writes a CA into the file.
     private async Task<TestTerminal> TerminalWithTokenAsync()
     {
