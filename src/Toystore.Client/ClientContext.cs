@@ -148,7 +148,7 @@ internal sealed class ClientContext : IDisposable
     /// <summary>Ends the calls, streams and probes that are under way.</summary>
     public void Dispose() => _disposed.CancelSafely();
 
-    private Task LookUpListedNodes()
+    private Task<Task> LookUpListedNodes()
     {
         var first = Task.WhenAny([.. Options.Nodes.Select(node => Hosts.RefreshAsync(node.IdnHost))]);
         return first.IsCompleted ? first : Task.WhenAny(first, Task.Delay(FirstLookupMax, Time, Disposed));

@@ -79,7 +79,9 @@ public sealed class MergingUpdateTests
             await cluster[3].RemoveAsync(session, Cancel);
 
             await Assert.ThrowsAsync<ToystoreException>(async () => await cluster[0].GetAsync<string[]>(session, Cancel));
-            await Assert.ThrowsAsync<ToystoreException>(async () => await cluster[0].GetAsync<string[]>(session, Merge, new() { R = 2 }));
+            await Assert.ThrowsAsync<ToystoreException>(async () =>
+                await cluster[0].GetAsync<string[]>(session, Merge, new() { R = 2 }, Cancel)
+            );
             Assert.IsType<ReadOutcome.Unavailable>(await cluster[0].GetAsync(session));
             Assert.Equal(ownersInReach == 1 ? ["ann"] : null, await cluster[0].GetAsync<string[]>(session, Merge));
         });
