@@ -36,9 +36,9 @@ internal static class ToystoreCommandLine
             return ExitCode.Usage;
         }
 
-        foreach (var prefix in PrefixesIn(parsed).Where(static prefix => prefix.EndsWith('*')))
+        if (parsed.CommandResult.Command.Name == "serve")
         {
-            await terminal.Error.WriteLineAsync($"Warning: the prefix \"{prefix}\" is not a pattern, so its * stands only for a star.");
+            await terminal.WarnAsync(PrefixPatterns.Find(parsed.CommandResult).Select(PrefixPatterns.Advice));
         }
 
         return await parsed.InvokeAsync(
@@ -103,6 +103,7 @@ internal static class ToystoreCommandLine
             root.Add(verb);
         }
 
+        PrefixPatterns.RefuseIn(root);
         foreach (var help in root.Options.OfType<HelpOption>())
         {
             help.Description = "Show this help, or the help for a command.";
@@ -145,20 +146,6 @@ internal static class ToystoreCommandLine
             ToystoreException or IOException or UnauthorizedAccessException => ExitCode.Failed,
             _ => null,
         };
-
-    // Finds the prefixes of keys by the names of their options and arguments, so that no verb can forget the warning.
-    private static IEnumerable<string> PrefixesIn(ParseResult parsed) =>
-        parsed.CommandResult.Children.SelectMany(static given =>
-            given switch
-            {
-                ArgumentResult { Argument.Name: "PREFIX" } or OptionResult { Option.Name: "--prefix" or "--local-prefix" } =>
-                    given.Tokens.Select(static token => token.Value),
-                OptionResult { Option.HelpName: "PREFIX=POLICY" } => given.Tokens.Select(static token =>
-                    token.Value[..Math.Max(0, token.Value.LastIndexOf('='))]
-                ),
-                _ => [],
-            }
-        );
 
     private static string CommandPath(ParseResult parsed)
     {

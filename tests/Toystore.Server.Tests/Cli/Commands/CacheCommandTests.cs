@@ -88,17 +88,6 @@ public sealed class CacheCommandTests : IAsyncLifetime
         Assert.Null(_server.Node.Caches!.Now);
     }
 
-    [Theory]
-    [InlineData("list a:*", true)]
-    [InlineData("big --prefix a:*", true)]
-    [InlineData("list a:", false)]
-    [InlineData("get a:*", false)]
-    public async Task A_prefix_that_ends_in_a_star_gets_a_warning(string words, bool warns)
-    {
-        await RunAsync(words);
-        Assert.Equal(warns, _terminal.Error.Contains("is not a pattern", StringComparison.Ordinal));
-    }
-
     [Fact]
     public void The_default_prefix_of_locks_is_exempt() =>
         Assert.True(CacheMarks.IsExempt(Encoding.UTF8.GetBytes(new ToystoreLockOptions().Prefix + "{0}")));
