@@ -38,6 +38,9 @@ internal static class ListCommand
             var left = parsed.GetValue(limit) ?? int.MaxValue;
             var odd = 0;
             var collected = parsed.GetValue(shared.Json) ? new List<string>() : null;
+
+            // A program could not tell the encoded name of one key from the plain name of another.
+            var leavesOddOut = !parsed.GetValue(encoded) && (collected is not null || !terminal.Shown);
             var options = new ListOptions
             {
                 Prefix = Encoding.UTF8.GetBytes(
@@ -66,6 +69,11 @@ internal static class ListCommand
                 {
                     var shown = KeyArgument.Show(key, parsed.GetValue(encoded), out var plain);
                     odd += plain ? 0 : 1;
+                    if (!plain && leavesOddOut)
+                    {
+                        continue;
+                    }
+
                     collected?.Add(shown);
                     if (collected is null)
                     {
@@ -89,11 +97,11 @@ internal static class ListCommand
             if (odd > 0 && !parsed.GetValue(encoded))
             {
                 await terminal.Error.WriteLineAsync(
-                    $"{odd} {(odd == 1 ? "key is" : "keys are")} not plain text, and shown percent-encoded. --encoded shows all keys that way; get, put and delete accept it too."
+                    $"{odd} {(odd == 1 ? "key is" : "keys are")} not plain text, and {(leavesOddOut ? "left out" : "shown percent-encoded")}. --encoded shows all keys percent-encoded; get, put and delete accept it too."
                 );
             }
 
-            return ExitCode.Done;
+            return odd > 0 && leavesOddOut ? ExitCode.Failed : ExitCode.Done;
         });
         return command;
     }

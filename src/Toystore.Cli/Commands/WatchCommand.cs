@@ -2,6 +2,7 @@ using System.Buffers;
 using System.CommandLine;
 using System.Text;
 using Toystore.Cli.Serve;
+using Toystore.Core;
 
 namespace Toystore.Cli.Commands;
 
@@ -39,7 +40,7 @@ internal static class WatchCommand
             };
             try
             {
-                await PrintAsync(
+                return await PrintAsync(
                     terminal,
                     client.InDatabase(parsed.GetValue(database) ?? 0).WatchAsync(text, options, cancellationToken),
                     parsed.GetValue(shared.Json)
@@ -52,19 +53,26 @@ internal static class WatchCommand
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
             {
-                // The usual end.
+                return ExitCode.Done; // the usual end
             }
-
-            return ExitCode.Done;
         });
         return command;
     }
 
-    private static async Task PrintAsync(Terminal terminal, IAsyncEnumerable<WatchEvent> watch, bool asJson)
+    private static async Task<int> PrintAsync(Terminal terminal, IAsyncEnumerable<WatchEvent> watch, bool asJson)
     {
         var isWatching = false;
         await foreach (var change in watch)
         {
+            // A program could not tell the encoded name of one key from the plain name of another.
+            if (!asJson && !terminal.Shown && change is WatchEvent.OfKey { Key: var key } && !IsPlain(key))
+            {
+                await terminal.Error.WriteLineAsync(
+                    $"The key {KeyArgument.Show(key, encoded: true, out _)} (percent-encoded) is not plain text. Use --json, which can show any key."
+                );
+                return ExitCode.Failed;
+            }
+
             if (asJson || change is not WatchEvent.Progress)
             {
                 await terminal.Output.WriteLineAsync(asJson ? JsonOf(change) : LineOf(change));
@@ -76,6 +84,14 @@ internal static class WatchCommand
                 await terminal.Error.WriteLineAsync("Watching. Ctrl-C stops.");
             }
         }
+
+        return ExitCode.Done;
+    }
+
+    private static bool IsPlain(Key key)
+    {
+        KeyArgument.Show(key, encoded: false, out var isPlain);
+        return isPlain;
     }
 
     private static string JsonOf(WatchEvent change)

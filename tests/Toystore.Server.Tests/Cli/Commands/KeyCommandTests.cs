@@ -216,15 +216,25 @@ public sealed class KeyCommandTests
         Assert.True(headers.ContainsKey("Toystore-Expires-At"));
     }
 
-    [Fact]
-    public async Task List_goes_on_to_the_last_page_and_shows_odd_keys_encoded()
+    [Theory]
+    [InlineData(true, "--limit=9", ExitCode.Done, "a%25 %00%FF %EF%BF%BD")]
+    [InlineData(false, "--limit=9", ExitCode.Failed, "a%25")]
+    [InlineData(true, "--json", ExitCode.Failed, """{"keys":["a%25"]}""")]
+    [InlineData(false, "--encoded", ExitCode.Done, "a%2525 %00%FF %EF%BF%BD")]
+    public async Task List_goes_on_to_the_last_page_and_mixes_plain_and_encoded_keys_only_for_people(
+        bool isShown,
+        string flag,
+        int exitCode,
+        string output
+    )
     {
-        var pages = new Queue<string>(["""{"keys":["a"],"next":"a"}""", """{"keys":[{"base64":"AP8="},"\uFFFD"],"next":null}"""]);
+        var pages = new Queue<string>(["""{"keys":["a%25"],"next":"a"}""", """{"keys":[{"base64":"AP8="},"\uFFFD"],"next":null}"""]);
         await using var node = await ScriptedNode.StartAsync(context => ScriptedNode.WriteAsync(context, 200, pages.Dequeue()));
-        var terminal = new TestTerminal();
-        Assert.Equal(ExitCode.Done, await terminal.RunAsync("list", "--node", node.HostAndPort));
-        Assert.Equal(["a", "%00%FF", "%EF%BF%BD"], terminal.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries));
-        Assert.Contains("--encoded", terminal.Error, StringComparison.Ordinal);
+        var terminal = new TestTerminal { IsLive = isShown };
+        Assert.Equal(exitCode, await terminal.RunAsync("list", flag, "--node", node.HostAndPort));
+        var words = terminal.Output.Split([' ', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
+        Assert.Equal(output, string.Join(flag == "--json" ? "" : " ", words));
+        Assert.Equal(flag != "--encoded", terminal.Error.Contains("--encoded", StringComparison.Ordinal));
     }
 
     [Fact]
