@@ -6,9 +6,21 @@ using Toystore.Core;
 namespace Toystore.Server.Http;
 
 /// <summary>The route <c>/v1/collections/{key}</c>, which reads, adds and removes the elements of a collection.</summary>
-internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options, ValueMemoryPools rooms)
+internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options, ValueMemoryPools rooms, TimeProvider time)
 {
     private const string Allow = "GET, HEAD, POST, PUT, DELETE";
+
+    private static readonly UnsupportedParameters NotForReads = new(
+        UnsupportedParameters.OfReads,
+        isWrite: false,
+        "Leave it out: collections use the cluster's quorums."
+    );
+
+    private static readonly UnsupportedParameters NotForWrites = new(
+        UnsupportedParameters.OfWrites,
+        isWrite: true,
+        "Leave it out: collections use the cluster's quorums and durability. For a condition, or to make a retry safe, use \"expect\" in POST /v1/transactions."
+    );
 
     private readonly int _bodyBytesMax = BodyBytesMax(options);
 
@@ -22,14 +34,20 @@ internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options,
     public ValueTask Handle(HttpContext context, Target target, ReadOnlySpan<char> keyText)
     {
         var method = context.Request.Method;
+        var reads = HttpMethods.IsGet(method) || HttpMethods.IsHead(method);
         string[]? allowed =
-            HttpMethods.IsGet(method) || HttpMethods.IsHead(method) ? ["key", "name", "after", "limit", "raw"]
+            reads ? ["key", "name", "after", "limit", "raw"]
             : HttpMethods.IsDelete(method) ? ["key", "name"]
-            : HttpMethods.IsPost(method) || HttpMethods.IsPut(method) ? ["key"]
+            : HttpMethods.IsPost(method) || HttpMethods.IsPut(method) ? ["key", "ttl", "expires-at"]
             : null;
         if (allowed is null)
         {
             return Answer.Problem(context, Problem.MethodNotAllowed(Allow));
+        }
+
+        if ((reads ? NotForReads : NotForWrites).Check(context.Request, target) is { } refusal)
+        {
+            return Answer.Problem(context, refusal);
         }
 
         if (!TryReadQuery(target.Query, allowed, out var query, out var problem) || !TryReadKey(keyText, query, out var key, out problem))
@@ -37,7 +55,7 @@ internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options,
             return Answer.Problem(context, Problem.Invalid(problem));
         }
 
-        if (HttpMethods.IsGet(method) || HttpMethods.IsHead(method))
+        if (reads)
         {
             return
                 TryReadOptions(query, out var read, out problem)
@@ -46,18 +64,22 @@ internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options,
                 : Answer.Problem(context, Problem.Invalid(problem));
         }
 
-        // A write that ignored its condition would do what the client has ruled out.
-        if (context.Request.Headers.IfMatch.Count > 0 || context.Request.Headers.IfNoneMatch.Count > 0)
+        DateTimeOffset? expiry = null;
+        if (!HttpMethods.IsDelete(method) && !TryReadExpiry(context.Request, target, out expiry, out problem))
         {
-            return Answer.Problem(
-                context,
-                Problem.Invalid("Writes of elements cannot be conditional: leave out If-Match and If-None-Match.")
-            );
+            return Answer.Problem(context, Problem.Invalid(problem));
         }
 
         return RequestBody.IsTooLarge(context.Request, _bodyBytesMax)
             ? Answer.Problem(context, Problem.TooLarge(options.ValueBytesMax))
-            : WriteAsync(context, key, query.GetValueOrDefault("name"));
+            : WriteAsync(context, key, query.GetValueOrDefault("name"), expiry);
+    }
+
+    private bool TryReadExpiry(HttpRequest request, Target target, out DateTimeOffset? expiry, [NotNullWhen(false)] out string? problem)
+    {
+        expiry = null;
+        return RequestParameters.TryRead(request.Headers, target.Query, Parameters.Key | Parameters.Expiry, out var given, out problem)
+            && ParameterText.TryExpiry(given[Parameters.ExpiresAt], given[Parameters.Ttl], time, out expiry, out problem);
     }
 
     private static bool TryReadQuery(
@@ -178,7 +200,7 @@ internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options,
         await Json(context, ElementJson.Of(page));
     }
 
-    private async ValueTask WriteAsync(HttpContext context, Key key, byte[]? name)
+    private async ValueTask WriteAsync(HttpContext context, Key key, byte[]? name, DateTimeOffset? expiry)
     {
         using var place = await rooms.Writes.TakeAsync(
             await RequestBody.BytesAsync(context, _bodyBytesMax),
@@ -201,7 +223,7 @@ internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options,
         {
             var method = context.Request.Method;
             var outcome = await (
-                HttpMethods.IsDelete(method) ? RemoveAsync(key, name, body) : AddAsync(key, body, HttpMethods.IsPut(method))
+                HttpMethods.IsDelete(method) ? RemoveAsync(key, name, body) : AddAsync(key, body, HttpMethods.IsPut(method), expiry)
             );
             if (outcome is ElementWriteOutcome.Done(var changed))
             {
@@ -219,26 +241,27 @@ internal sealed class CollectionRoutes(IToystore store, HttpDoorOptions options,
     }
 
     // The calls to the store are never cancelled: a client that has disconnected may still want its write.
-    private async ValueTask<ElementWriteOutcome> AddAsync(Key key, byte[] body, bool replaces) =>
-        ElementJson.ReadWrite(body, out var problem) is { } page
-            ? await store.AddElementsAsync(
-                key,
-                page.Type,
-                page.Elements,
-                new ElementWriteOptions
-                {
-                    Replaces = replaces,
-                    ExpiresAt = page.ExpiresAt,
-                    IsRaw = page.IsRaw,
-                },
-                CancellationToken.None
-            )
-            : (
-                problem with
-                {
-                    Detail = $$"""{{problem.Detail}} Send, for example, {"type":"hash","elements":[{"name":"a","value":"b"}]}.""",
-                }
-            ).Outcome;
+    private async ValueTask<ElementWriteOutcome> AddAsync(Key key, byte[] body, bool replaces, DateTimeOffset? expiry)
+    {
+        if (ElementJson.ReadWrite(body, out var problem) is not { } page)
+        {
+            const string Example = """{"type":"hash","elements":[{"name":"a","value":"b"}]}""";
+            return (problem with { Detail = $"{problem.Detail} Send, for example, {Example}." }).Outcome;
+        }
+
+        if (expiry is not null && page.ExpiresAt is not null)
+        {
+            return new ElementWriteOutcome.Invalid("The expiry is given twice. Send it once, as a parameter or as expiresAt in the body.");
+        }
+
+        var write = new ElementWriteOptions
+        {
+            Replaces = replaces,
+            ExpiresAt = expiry ?? page.ExpiresAt,
+            IsRaw = page.IsRaw,
+        };
+        return await store.AddElementsAsync(key, page.Type, page.Elements, write, CancellationToken.None);
+    }
 
     private async ValueTask<ElementWriteOutcome> RemoveAsync(Key key, byte[]? name, byte[] body) =>
         name is null == (body.Length == 0)

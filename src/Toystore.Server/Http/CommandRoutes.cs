@@ -23,9 +23,22 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
         "Name the channel once, in percent-encoded UTF-8: after /v1/channels/, or in the query as name=. There is no other parameter."
     );
 
+    private static readonly UnsupportedParameters NotForCommands = new(
+        UnsupportedParameters.OfReads | UnsupportedParameters.OfWrites | Parameters.Expiry,
+        isWrite: true,
+        "Leave it out: commands use the cluster's quorums and durability. In POST /v1/transactions, add EXPIRE for an expiry, and a command with \"expect\" for a condition or to make a retry safe."
+    );
+
+    private static readonly UnsupportedParameters NotForMessages = new(
+        UnsupportedParameters.OfWrites | Parameters.Expiry,
+        isWrite: true,
+        "Leave it out: a message is not stored, and each request publishes it again."
+    );
+
     /// <summary>Answers a request to run a command or a transaction.</summary>
     public ValueTask HandleCommand(HttpContext context, Target target, bool isTransaction) =>
         !HttpMethods.IsPost(context.Request.Method) ? Answer.Problem(context, Problem.MethodNotAllowed("POST"))
+        : NotForCommands.Check(context.Request, target) is { } refusal ? Answer.Problem(context, refusal)
         : !target.Query.IsEmpty ? Answer.Problem(context, Problem.Invalid("The only query parameter here is 'database'."))
         : WithBodyAsync(context, CollectionRoutes.BodyBytesMax(options), body => ExecuteAsync(context, body, isTransaction));
 
@@ -45,6 +58,11 @@ internal sealed class CommandRoutes(IToystore store, HttpDoorOptions options, Va
 
         var channel = Encoding.UTF8.GetString(name);
         var method = context.Request.Method;
+        if (HttpMethods.IsPost(method) && NotForMessages.Check(context.Request, target) is { } refusal)
+        {
+            return Answer.Problem(context, refusal);
+        }
+
         return HttpMethods.IsGet(method) ? streams.AnswerAsync(context, (_, token) => store.ListenAsync(channel, token), Write)
             : HttpMethods.IsPost(method) ? WithBodyAsync(context, options.ValueBytesMax, body => PublishAsync(context, channel, body))
             : Answer.Problem(context, Problem.MethodNotAllowed("GET, POST"));

@@ -58,32 +58,33 @@ internal sealed class HttpDoor(
             context.Response.Headers.Connection = "close";
         }
 
-        if (ForeignPage.Sent(context.Request))
-        {
-            handling = Answer.Problem(context, Problem.CrossSite);
-        }
-        else if (path.StartsWith("/health/", StringComparison.Ordinal))
-        {
-            // The programs that watch a node have no secret. A target like /health/../v1/keys is not theirs.
-            handling = context.Request.Path.StartsWithSegments("/health")
-                ? _health.Handle(context, path[8..])
-                : AdmitAsync(context, target);
-        }
-        else if (
-            path.StartsWith("/v1/", StringComparison.Ordinal)
-            || (options.Metrics is not null && path is "/metrics")
-            || (options.OriginalRoutes && context.GetEndpoint() is null)
-        )
-        {
-            handling = AdmitAsync(context, target);
-        }
-        else
+        if (!IsOwn(context, path))
         {
             return next(context);
         }
 
+        if (ForeignPage.Sent(context.Request))
+        {
+            handling = Answer.Problem(context, Problem.CrossSite);
+        }
+        else if (path.StartsWith("/health/", StringComparison.Ordinal) && context.Request.Path.StartsWithSegments("/health"))
+        {
+            // The programs that watch a node have no secret. A target like /health/../v1/keys is not theirs.
+            handling = _health.Handle(context, path[8..]);
+        }
+        else
+        {
+            handling = AdmitAsync(context, target);
+        }
+
         return handling.IsCompletedSuccessfully ? Completed(handling) : Guard(context, handling);
     }
+
+    private bool IsOwn(HttpContext context, ReadOnlySpan<char> path) =>
+        path.StartsWith("/v1/", StringComparison.Ordinal)
+        || path.StartsWith("/health/", StringComparison.Ordinal)
+        || (options.Metrics is not null && path is "/metrics")
+        || (options.OriginalRoutes && context.GetEndpoint() is null);
 
     [AsyncMethodBuilder(typeof(PooledBuilder))]
     private async ValueTask AdmitAsync(HttpContext context, Target target)
@@ -124,7 +125,7 @@ internal sealed class HttpDoor(
 
         return path.StartsWith("/health/", StringComparison.Ordinal)
             ? Answer.Problem(context, Problem.NoSuchPath)
-            : new OriginalRoutes(StoreOf(caller, context), options, rooms).Handle(context, path);
+            : new OriginalRoutes(StoreOf(caller, context), options, rooms).Handle(context, target);
     }
 
     private ValueTask Versioned(HttpContext context, Target target, ReadOnlySpan<char> path, Caller caller)
@@ -176,7 +177,11 @@ internal sealed class HttpDoor(
 
         if (path.StartsWith("collections/", StringComparison.Ordinal))
         {
-            return new CollectionRoutes(StoreOf(caller, context).InDatabase(database), options, rooms).Handle(context, target, path[12..]);
+            return new CollectionRoutes(StoreOf(caller, context).InDatabase(database), options, rooms, time).Handle(
+                context,
+                target,
+                path[12..]
+            );
         }
 
         if (path.StartsWith("backup", StringComparison.Ordinal) && cluster.Node is { } node)

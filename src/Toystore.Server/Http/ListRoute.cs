@@ -21,8 +21,16 @@ internal sealed class ListRoute(IToystore store)
             return Answer.Problem(context, Problem.MethodNotAllowed("GET, HEAD"));
         }
 
-        return TryReadOptions(target.Query, out var list, out var asText, out var problem)
-            ? ListAsync(context, list, asText)
+        string? quorum = context.Request.Headers["Toystore-R"];
+        if (!Target.TryTake(ref target, "r", ref quorum))
+        {
+            return Answer.Problem(context, Problem.Invalid("The parameter R is given twice. Send it once, as a header or in the query."));
+        }
+
+        return
+            ParameterText.TryCount("r", quorum, int.MaxValue, out var r, out var problem)
+            && TryReadOptions(target.Query, out var list, out var asText, out problem)
+            ? ListAsync(context, list with { R = r }, asText)
             : Answer.Problem(context, Problem.Invalid(problem));
     }
 
@@ -68,13 +76,6 @@ internal sealed class ListRoute(IToystore store)
                     if (ParameterText.TryCount("limit", value.ToString(), ListOptions.LimitMax, out var limit, out problem))
                     {
                         list = list with { Limit = limit ?? list.Limit };
-                    }
-
-                    break;
-                case "r":
-                    if (ParameterText.TryCount("r", value.ToString(), int.MaxValue, out var r, out problem))
-                    {
-                        list = list with { R = r };
                     }
 
                     break;

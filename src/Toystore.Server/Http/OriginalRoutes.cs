@@ -10,16 +10,26 @@ namespace Toystore.Server.Http;
 /// </summary>
 internal sealed class OriginalRoutes(IToystore store, HttpDoorOptions options, ValueMemoryPools rooms)
 {
+    private const string Advice = "Use /v1/keys/{key}, which can.";
+
+    private static readonly UnsupportedParameters NotForReads = new(UnsupportedParameters.OfReads, isWrite: false, Advice);
+    private static readonly UnsupportedParameters NotForWrites = new(
+        UnsupportedParameters.OfWrites | Parameters.Expiry,
+        isWrite: true,
+        Advice
+    );
+    private static readonly Problem NoDatabase = Problem.Invalid($"This request cannot take a database other than 0. {Advice}");
     private static readonly ReadOptions LastWrite = new() { Policy = ConflictPolicy.LastWriteWins };
     private static readonly WriteOptions AsLastWrite = new() { Policy = ConflictPolicy.LastWriteWins };
     private static readonly byte[] Success = "Success"u8.ToArray();
 
-    public ValueTask Handle(HttpContext context, ReadOnlySpan<char> path)
+    public ValueTask Handle(HttpContext context, Target target)
     {
+        var path = target.Path;
         var method = context.Request.Method;
         if (path.Length <= 1)
         {
-            return HttpMethods.IsPost(method) ? Post(context)
+            return HttpMethods.IsPost(method) ? Post(context, target)
                 : HttpMethods.IsGet(method) || HttpMethods.IsHead(method) ? Page.Welcome.Handle(context)
                 : Answer.Problem(context, Problem.MethodNotAllowed("GET, HEAD, POST"));
         }
@@ -29,10 +39,18 @@ internal sealed class OriginalRoutes(IToystore store, HttpDoorOptions options, V
             return Answer.Problem(context, Problem.MethodNotAllowed("GET, HEAD"));
         }
 
+        if (RefusalOf(context.Request, target, NotForReads) is { } refusal)
+        {
+            return Answer.Problem(context, refusal);
+        }
+
         return PercentEncoding.TryDecodeKey(path[1..], out var key, out var problem)
             ? GetAsync(context, key)
             : Answer.Problem(context, Problem.Invalid(problem));
     }
+
+    private static Problem? RefusalOf(HttpRequest request, Target target, UnsupportedParameters unsupported) =>
+        DatabaseParameter.TryTake(request, ref target, out var database) && database == 0 ? unsupported.Check(request, target) : NoDatabase;
 
     private async ValueTask GetAsync(HttpContext context, Key key)
     {
@@ -48,8 +66,13 @@ internal sealed class OriginalRoutes(IToystore store, HttpDoorOptions options, V
         }
     }
 
-    private ValueTask Post(HttpContext context)
+    private ValueTask Post(HttpContext context, Target target)
     {
+        if (RefusalOf(context.Request, target, NotForWrites) is { } refusal)
+        {
+            return Answer.Problem(context, refusal);
+        }
+
         if (!Form.Understands(context.Request.ContentType))
         {
             return Answer.Problem(context, Problem.UnsupportedForm(context.Request.ContentType));

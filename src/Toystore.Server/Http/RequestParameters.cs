@@ -23,9 +23,10 @@ internal enum Parameters
     Timeout = 512,
     Sloppy = 1024,
     Touch = 2048,
+    Expiry = ExpiresAt | Ttl,
     Read = Key | R | Policy | Timeout | Sloppy | Touch,
     Delete = Key | Context | W | Policy | Durability | RequestId | Timeout | Sloppy,
-    Put = Delete | ExpiresAt | Ttl,
+    Put = Delete | Expiry,
 }
 
 /// <summary>
@@ -205,7 +206,8 @@ internal struct RequestParameters
         return problem is null;
     }
 
-    private static Parameters OfHeader(string header)
+    /// <summary>Returns the parameter that a header stands for, if any.</summary>
+    public static Parameters OfHeader(string header)
     {
         if (header.Length == 15 && header.Equals("Idempotency-Key", StringComparison.OrdinalIgnoreCase))
         {
@@ -222,7 +224,8 @@ internal struct RequestParameters
         return Named(name[..length]) & ~Parameters.Key;
     }
 
-    private static Parameters Named(ReadOnlySpan<char> name) =>
+    /// <summary>Returns the parameter with a name in the query, if any.</summary>
+    public static Parameters Named(ReadOnlySpan<char> name) =>
         name switch
         {
             "key" => Parameters.Key,

@@ -125,6 +125,21 @@ public sealed class OriginalRoutesTests
         Assert.Equal(("theirs", 0), ((await door.Get("/console")).Text, door.Store.Calls));
     }
 
+    [Theory]
+    [InlineData("/orders", 200)]
+    [InlineData("/k", 403)]
+    [InlineData("/v1/keys/k", 403)]
+    [InlineData("/health/live", 403)]
+    public async Task The_application_decides_on_cross_site_requests_to_its_own_endpoints(string target, int status)
+    {
+        await using var door = await Door.OpenAsync(more: app =>
+        {
+            app.UseRouting();
+            app.MapGet("/orders", () => "theirs");
+        });
+        Assert.Equal(status, (await door.Get(target, ("Origin", "http://elsewhere"))).Status);
+    }
+
     [Fact]
     public async Task Disabled_legacy_routes_pass_requests_to_the_next_handler()
     {
