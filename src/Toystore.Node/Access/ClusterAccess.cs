@@ -23,8 +23,6 @@ internal sealed class ClusterAccess(
 ) : IClusterAccess
 {
     private const int PasswordsMax = 32; // in one order; each takes 0.1 s
-    private const string CertificateIsAdded =
-        " The user 'certificate' is also added, as an admin, so that clients with a certificate keep their rights. Restrict or remove it.";
     private static readonly TimeSpan SpreadTimeout = TimeSpan.FromSeconds(1);
     private static readonly AuditEntry Application = new("application", "", "node", "", "");
 
@@ -87,11 +85,6 @@ internal sealed class ClusterAccess(
 
         // The audit lines show the resulting rights, never the words of the order, which could include a mistyped password.
         var lines = order.Changes.Select(change => LineOf(change, topology.Access, planned, by)).ToList();
-        var addsCertificate =
-            topology.Access.Find(User.Certificate) is null
-            && planned.Find(User.Certificate) is not null
-            && order.Changes.All(static change => change.Name != User.Certificate);
-        lines.AddRange(addsCertificate ? [LineOf(new UserChange(User.Certificate, []), topology.Access, planned, by)] : []);
         lines.AddRange(order.EndSessions ? [by with { Command = "acl|setuser", Detail = "all sessions of browsers end" }] : []);
         var areKept = !(await Task.WhenAll(lines.Select(line => access.Audit.KeepAsync(line with { Outcome = "ordered" })))).Contains(
             false
@@ -119,7 +112,7 @@ internal sealed class ClusterAccess(
 
         var spreading = SpreadAsync(epoch);
         List<string> behind = waits ? await spreading : [];
-        var done = Described(order, topology.Access, planned) + (addsCertificate ? CertificateIsAdded : "");
+        var done = Described(order, topology.Access, planned);
         var locksOut = !topology.Access.IsEnforced && planned.IsEnforced && planned.Find(User.Default) is null;
         done += locksOut && !ready.HasToken && !ready.HasAuthority ? $" All clients have to log in now. {UserChanges.WayBack}" : "";
         return new UserChangeReport(true, Summary(done, behind, areKept), behind);

@@ -34,7 +34,17 @@ internal sealed class UserChanges(TopologyAgreement agreement, TimeProvider time
         foreach (var change in order.Changes)
         {
             RequirePresence(next, change, order);
-            next = change.Rules is null ? next.Remove(change.Name, change.Role) : Set(next, change, order);
+            next = change.Rules is null
+                ? next.Remove(change.Name, change.Role)
+                : next.Set(change.Name, change.Role, change.Rules, order.Birth);
+        }
+
+        // Before the first user any certificate may do everything. Neither keeping that nor locking those clients out is a safe guess.
+        if (!access.IsEnforced && next.IsEnforced && order.HasAuthority && next.Find(User.Certificate) is null)
+        {
+            throw new RuleException(
+                "Every client with a certificate from --client-ca has all rights so far. Say first what those without a user of their own may do, as the user 'certificate': `toystore user set certificate on +%admin` changes nothing for them, `on +%writer '~*'` leaves them the data, and `off` refuses them."
+            );
         }
 
         if (order.NeedsKey(access.Key) || (access.Key is null && next != access))
@@ -105,17 +115,6 @@ internal sealed class UserChanges(TopologyAgreement agreement, TimeProvider time
         {
             throw new RuleException($"There is no {(change.Role ? "role" : "user")} {change.Name}: see `toystore user list`.");
         }
-    }
-
-    private static AccessSection Set(AccessSection access, UserChange change, ReadyOrder order)
-    {
-        // Before the first user any certificate may do everything. That stays so until an operator narrows this user.
-        if (!access.IsEnforced && !change.Role && order.HasAuthority)
-        {
-            access = access.Set(User.Certificate, isRole: false, ["on", "+%admin"], order.Birth);
-        }
-
-        return access.Set(change.Name, change.Role, change.Rules!, order.Birth);
     }
 
     private static TopologyVerdict Judge(Topology topology, List<Waiting> all)

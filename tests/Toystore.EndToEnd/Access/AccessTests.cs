@@ -233,6 +233,7 @@ public sealed class AccessTests : RealProcessTests
             }
         );
         using var other = Browser(authority, authority.Issue("other", DateTimeOffset.UtcNow.AddDays(2)));
+        Assert.True((await operators.ChangeUsersAsync(new([new("certificate", ["on", "+%admin"])]), Cancel)).Done);
         Assert.True((await operators.ChangeUsersAsync(new([new("client", ["on", "+get", "~k"])]), Cancel)).Done);
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(known, address + "/v1/keys/k", null));
         Assert.Equal(HttpStatusCode.Forbidden, await StatusAsync(known, address + "/v1/keys", null));

@@ -86,16 +86,6 @@ public sealed class UserCommandTests : IDisposable
         Assert.Contains("refused", _terminal.Error, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task The_admin_that_is_made_for_certificates_is_named_in_the_summary_and_the_audit_log()
-    {
-        await using var server = await GuardedServer.StartAsync();
-        server.Node.Access.TakesCertificates = true;
-        Assert.Equal(ExitCode.Done, await RunAsync(server.Address, "add ada --role admin"));
-        Assert.Contains("The user 'certificate' is also added, as an admin", _terminal.Error, StringComparison.Ordinal);
-        Assert.Contains("token http acl|setuser done user certificate on resetchannels -@all +%admin", await server.AuditAsync());
-    }
-
     [Theory]
     [InlineData(false, "correct horse\n")]
     [InlineData(true, "oops\u0015correct horsx\be\rcorrect horse\r")]

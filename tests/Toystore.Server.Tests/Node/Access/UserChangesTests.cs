@@ -101,11 +101,15 @@ public sealed class UserChangesTests
         });
 
     [Fact]
-    public void Client_certificates_keep_their_rights_after_the_first_user_is_added_if_any_member_accepts_them() =>
+    public void The_first_users_must_include_the_one_for_certificates_if_any_member_accepts_them() =>
         AgreementWorld.RunFounded(3, async world =>
         {
             world[2].Access.TakesCertificates = true;
-            await OrderAsync(world, 0, new UserChange("shop", ["on", Hash]));
+            var refusal = await world[0].Parts.Cluster.ChangeUsersAsync(new([Admin]) { Force = true });
+            Assert.Contains("user set certificate", refusal.Summary, StringComparison.Ordinal);
+            Assert.False(world[0].Access.Now.Section.IsEnforced);
+
+            await OrderAsync(world, 0, new UserChange("shop", ["on", Hash]), new UserChange("certificate", ["on", "+%admin"]));
             var section = world[2].Access.Now.Section;
             Assert.True(section.PermitOf(section.FindCertified("anybody")!).IsUnrestricted);
         });

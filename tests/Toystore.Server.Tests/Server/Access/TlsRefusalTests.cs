@@ -44,6 +44,28 @@ public sealed class TlsRefusalTests : IDisposable
     }
 
     [Fact]
+    public async Task The_first_user_is_refused_until_certificates_are_given_their_rights()
+    {
+        await using var server = await StartAsync();
+        var certificate = _clients.Issue("client", Later);
+        Assert.NotEqual(ExitCode.Done, await AsAdminAsync(server, "user add shop --role writer --keys shop:*"));
+        Assert.Contains("user set certificate", _terminal.Error + _terminal.Output, StringComparison.Ordinal);
+        Assert.Equal(ExitCode.Done, await PutAsync(server, _root, certificate));
+
+        Assert.Equal(ExitCode.Done, await AsAdminAsync(server, "user set certificate on +%writer ~k"));
+        Assert.Equal(ExitCode.Done, await AsAdminAsync(server, "user add shop --role writer --keys shop:*"));
+        Assert.Equal(ExitCode.Done, await PutAsync(server, _root, certificate));
+    }
+
+    [Fact]
+    public async Task Certificates_have_only_the_rights_that_the_first_user_gives_them()
+    {
+        await using var server = await StartAsync();
+        Assert.Equal(ExitCode.Done, await AsAdminAsync(server, "user set certificate on +%reader ~*"));
+        Assert.Equal(ExitCode.Usage, await PutAsync(server, _root, _clients.Issue("client", Later)));
+    }
+
+    [Fact]
     public async Task A_refused_certificate_is_named_to_the_client_and_in_the_log_even_with_a_token()
     {
         await using var server = await StartAsync();
@@ -153,6 +175,22 @@ public sealed class TlsRefusalTests : IDisposable
     }
 
     private Task<TlsServer> StartAsync() => TlsServer.StartAsync(_servers.Issue("server", Later), _clients.CertificateFile);
+
+    private async Task<int> AsAdminAsync(TlsServer server, string words)
+    {
+        _terminal.Environment["TOYSTORE_TOKEN"] = GuardedServer.Token;
+        var exitCode = await _terminal.RunAsync([
+            .. words.Split(' '),
+            "--timeout",
+            "30s",
+            "--node",
+            $"https://{server.Http}",
+            "--ca",
+            _root.CertificateFile,
+        ]);
+        _terminal.Environment.Remove("TOYSTORE_TOKEN");
+        return exitCode;
+    }
 
     private Task<int> PutAsync(TlsServer server, Authority trusted, string certificate) =>
         _terminal.RunAsync([
