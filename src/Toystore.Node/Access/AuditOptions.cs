@@ -10,7 +10,7 @@ public sealed class AuditOptions
 {
     /// <summary>
     /// The keys whose use is logged as well, by prefix: <c>read=cards/,write=cards/,write=orders/</c>. An empty prefix stands for all
-    /// keys. None by default.
+    /// keys, and a prefix ends at a star, so that <c>cards/*</c> works too. None by default.
     /// </summary>
     public string Data { get; set; } = "";
 
@@ -36,7 +36,12 @@ public sealed class AuditOptions
     {
         var rules = data.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(static rule => rule.Split('=', 2)).ToList();
         return rules.TrueForAll(static rule => rule is ["read" or "write", _])
-            ? [.. rules.Select(static rule => (Encoding.UTF8.GetBytes(rule[1]), rule[0] == "read" ? KeyUse.Read : KeyUse.Write))]
+            ?
+            [
+                .. rules.Select(static rule =>
+                    (Encoding.UTF8.GetBytes(rule[1].Split('*')[0]), rule[0] == "read" ? KeyUse.Read : KeyUse.Write)
+                ),
+            ]
             : null;
     }
 }

@@ -93,6 +93,10 @@ public sealed class AuditLogTests : IDisposable
     }
 
     [Fact]
+    public void A_prefix_that_is_written_as_a_pattern_covers_its_keys() =>
+        Assert.True(LogOf(new AuditOptions { Data = "read=cards/*" }).Covers("cards/1"u8, KeyUse.Read));
+
+    [Fact]
     public void Keys_are_logged_by_prefix_and_use_and_shown_cut_or_hashed()
     {
         var log = LogOf(new AuditOptions { Data = "read=cards/,write=" });
