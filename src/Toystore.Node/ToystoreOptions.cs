@@ -1,7 +1,6 @@
 using Toystore.Core.Placement;
 using Toystore.Node.Access;
 using Toystore.Node.Backup;
-using Toystore.Node.Cluster;
 using Toystore.Node.Membership;
 using Toystore.Node.Peers;
 using Toystore.Node.Sockets;

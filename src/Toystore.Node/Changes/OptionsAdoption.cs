@@ -37,7 +37,7 @@ internal sealed class OptionsAdoption(
     public void WarnOfInitialSettings(Topology topology)
     {
         var actual = ClusterSetting.Describe(topology.Settings);
-        var defaults = ClusterSetting.Describe(new ClusterSettings(NewCluster.Order, default));
+        var defaults = ClusterSetting.Describe(setup.DefaultSettings);
         foreach (var (name, wanted) in ClusterSetting.Describe(setup.SettingsToFound).Except(actual).Except(defaults))
         {
             logger.OptionsDiffer(

@@ -41,11 +41,14 @@ internal sealed record NodeSetup(NodeId Self, Topology Topology)
     /// <summary>The settings with which a cluster is founded.</summary>
     public ClusterSettings SettingsToFound { get; init; }
 
+    /// <summary>The settings of a new cluster whose options name none.</summary>
+    public ClusterSettings DefaultSettings { get; init; }
+
     /// <summary>
     /// The policy of the empty prefix in a new cluster whose options name none. It is not in <see cref="Topology"/>, since an existing
     /// cluster would take another fingerprint for changed options.
     /// </summary>
-    public ConflictPolicy PolicyToFound { get; init; } = NewCluster.Policy;
+    public ConflictPolicy PolicyToFound { get; init; } = ConflictPolicy.Siblings;
 
     /// <summary>The timing options of membership (SWIM).</summary>
     public SwimOptions Swim { get; init; } = SwimOptions.Lan;

@@ -1,6 +1,6 @@
 using Toystore.Core.Placement;
 
-namespace Toystore.Node.Cluster;
+namespace Toystore.Node;
 
 /// <summary>
 /// The defaults of a new cluster, however it is started. They go into its first topology, so an existing cluster keeps its own, and a node

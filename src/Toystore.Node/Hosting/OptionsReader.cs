@@ -164,6 +164,8 @@ internal static class OptionsReader
                     Keys = keys,
                     Swim = swim,
                     SettingsToFound = settings,
+                    DefaultSettings = new ClusterSettings(NewCluster.Order, WithoutMajority.Merge),
+                    PolicyToFound = NewCluster.Policy,
                 }
             : null;
     }

@@ -1,7 +1,6 @@
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Node;
-using Toystore.Node.Cluster;
 
 namespace Toystore.Server.Resp;
 
