@@ -232,7 +232,11 @@ internal sealed partial class HintStore
 
     private async ValueTask<HeldHint> ReadAsync(StoreKey place, CancellationToken cancellationToken)
     {
-        var read = await GetAsync(place, cancellationToken);
+        if (await GetAsync(place, cancellationToken) is not { } read)
+        {
+            return new HeldHint(null, BytesOf(place, 0), RecordTrouble.Unreadable); // not damaged, so neither logged nor counted
+        }
+
         if (read.Status == StoreReadStatus.Absent)
         {
             return default;
@@ -252,7 +256,8 @@ internal sealed partial class HintStore
         );
     }
 
-    private async ValueTask<StoreRead> GetAsync(StoreKey place, CancellationToken cancellationToken)
+    // Returns null if the node has stopped.
+    private async ValueTask<StoreRead?> GetAsync(StoreKey place, CancellationToken cancellationToken)
     {
         try
         {
@@ -260,7 +265,7 @@ internal sealed partial class HintStore
         }
         catch (ObjectDisposedException)
         {
-            return new StoreRead(StoreReadStatus.Unreadable, default); // the node has stopped
+            return null;
         }
     }
 }

@@ -266,9 +266,9 @@ internal sealed class RecordReader(IStore store, SlotFloors floors, CurrentClust
         {
             return store.TracedGetAsync(place, cancellationToken);
         }
-        catch (ObjectDisposedException)
+        catch (ObjectDisposedException closed)
         {
-            return new ValueTask<StoreRead>(new StoreRead(StoreReadStatus.Unreadable, default)); // the node has stopped
+            return ValueTask.FromException<StoreRead>(closed);
         }
     }
 
@@ -305,7 +305,8 @@ internal sealed class RecordReader(IStore store, SlotFloors floors, CurrentClust
         }
         catch (ObjectDisposedException)
         {
-            return Decode(place, floor, new StoreRead(StoreReadStatus.Unreadable, default)); // the store was closed meanwhile
+            // The node has stopped. The record is not damaged, so it is neither logged nor counted.
+            return new HeldContainer(Container.Empty, Unknowing: true, RecordTrouble.Unreadable);
         }
     }
 

@@ -57,39 +57,38 @@ internal sealed class SlotFloors(IStore store, DotMint mint, TimeProvider time, 
     public bool IsLost(Slot slot) => Volatile.Read(ref _view) is { AnyLost: true } view && view.Lost.Contains(slot);
 
     /// <summary>
-    /// Reads the floors from the disk; call it once. That may be slow, and all who need a floor wait for <see cref="Loaded"/>. If reading
-    /// is cancelled, all floors are lost.
+    /// Reads the floors from the disk; call it once. That may be slow, and all who need a floor wait for <see cref="Loaded"/>.
     /// </summary>
     public async Task LoadAsync(CancellationToken cancellationToken)
     {
         var floors = new SlotReadings();
-        var lost = new SlotSet();
-        try
+        var ofRow = new ulong[FloorRecords.SlotsOfARow];
+        for (var row = 0; row < FloorRecords.Rows; row++)
         {
-            var ofRow = new ulong[FloorRecords.SlotsOfARow];
-            for (var row = 0; row < FloorRecords.Rows; row++)
+            var read = await SystemReads.ReadAsync(store, FloorRecords.PlaceOf(row), time, cancellationToken);
+            if (!FloorRecords.TryRead(row, read, ofRow))
             {
-                var read = await SystemReads.ReadOrThrowAsync(store, FloorRecords.PlaceOf(row), time, cancellationToken);
-                if (!FloorRecords.TryRead(row, read, ofRow))
-                {
-                    Log.FloorsLost(logger, row * FloorRecords.SlotsOfARow, ((row + 1) * FloorRecords.SlotsOfARow) - 1, read.Status);
-                }
-
-                floors.SetRow(row, ofRow);
+                Log.FloorsLost(logger, row * FloorRecords.SlotsOfARow, ((row + 1) * FloorRecords.SlotsOfARow) - 1, read.Status);
             }
 
-            lost = floors.SlotsAt(FloorIsLost);
-            floors.Take(lost, new SlotReadings());
-        }
-        catch (Exception problem) when (problem is OperationCanceledException or ObjectDisposedException)
-        {
-            floors = new SlotReadings();
-            lost = SlotSet.All(); // the node stops, and nobody may wait for ever
+            floors.SetRow(row, ofRow);
         }
 
+        var lost = floors.SlotsAt(FloorIsLost);
+        floors.Take(lost, new SlotReadings());
         Volatile.Write(ref _view, new View(floors, lost, lost.Count > 0));
         mint.Raise(floors.Highest);
         _loaded.SetResult();
+    }
+
+    /// <summary>Ends the wait for <see cref="Loaded"/> when the node stops first. All floors count as lost, but only in memory.</summary>
+    public void AbandonLoading()
+    {
+        if (!IsLoaded)
+        {
+            Volatile.Write(ref _view, new View(new SlotReadings(), SlotSet.All(), true));
+            _loaded.SetResult();
+        }
     }
 
     /// <summary>

@@ -8,21 +8,9 @@ internal static class SystemReads
     private const int AttemptsMax = 3;
     private static readonly TimeSpan BetweenReads = TimeSpan.FromSeconds(1);
 
-    /// <summary>Reads a record, with some retries if the disk does not return it. Returns unreadable as well if the node stops.</summary>
-    public static async Task<StoreRead> ReadAsync(IStore store, StoreKey place, TimeProvider time, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await ReadOrThrowAsync(store, place, time, cancellationToken);
-        }
-        catch (Exception problem) when (problem is OperationCanceledException or ObjectDisposedException)
-        {
-            return new StoreRead(StoreReadStatus.Unreadable, default);
-        }
-    }
-
-    /// <summary>Reads a record as <see cref="ReadAsync"/> does, but throws if the node stops.</summary>
-    public static async Task<StoreRead> ReadOrThrowAsync(IStore store, StoreKey key, TimeProvider time, CancellationToken cancellationToken)
+    /// <summary>Reads a record, with some retries if the disk does not return it.</summary>
+    /// <exception cref="OperationCanceledException">The node stops, which says nothing about the record.</exception>
+    public static async Task<StoreRead> ReadAsync(IStore store, StoreKey key, TimeProvider time, CancellationToken cancellationToken)
     {
         var read = await store.GetAsync(key, cancellationToken);
         for (var attempts = 1; read.Status == StoreReadStatus.Unreadable && attempts < AttemptsMax; attempts++)

@@ -122,6 +122,18 @@ internal sealed class CopyParts
     /// </summary>
     public async Task LoadAsync(CancellationToken cancellationToken)
     {
+        try
+        {
+            await LoadRecordsAsync(cancellationToken);
+        }
+        catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
+        {
+            Floors.AbandonLoading(); // the node stops, and what it has not read yet is not lost
+        }
+    }
+
+    private async Task LoadRecordsAsync(CancellationToken cancellationToken)
+    {
         var diskLossReason = await Life.LoadAsync(cancellationToken);
         await Known.LoadAsync(cancellationToken);
         await Met.LoadAsync(cancellationToken);
@@ -163,7 +175,7 @@ internal sealed class CopyParts
             _seams.Loss?.Noted();
         }
 
-        if (Floors.Lost is { Count: > 0 } slots && !cancellationToken.IsCancellationRequested)
+        if (Floors.Lost is { Count: > 0 } slots)
         {
             await Known.LoseAsync(slots, "their floors are lost");
         }

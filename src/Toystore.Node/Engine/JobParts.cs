@@ -286,6 +286,7 @@ internal sealed class JobParts
             new QueueMetrics(
                 parts.Cluster,
                 parts.Leaders,
+                parts.Serving,
                 parts.Limits,
                 parts.Time,
                 new KeyLister(

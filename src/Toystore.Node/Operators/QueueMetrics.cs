@@ -16,6 +16,7 @@ namespace Toystore.Node.Operators;
 internal sealed class QueueMetrics(
     CurrentCluster current,
     LeaderCalls leaders,
+    ServingState serving,
     NodeLimits limits,
     TimeProvider time,
     KeyLister lister,
@@ -83,9 +84,10 @@ internal sealed class QueueMetrics(
     private async Task<List<Backlog>> ReadAllAsync()
     {
         var all = new List<Backlog>();
-        for (var database = 0; database < Databases.Count; database++)
+        for (var database = 0; database < Databases.Count && !serving.IsClosed; database++)
         {
-            foreach (var queue in await QueueKeys.FindAsync(ListAsync, database, QueuesMax))
+            var queues = await QueueKeys.FindAsync(ListAsync, database, QueuesMax);
+            foreach (var queue in queues.TakeWhile(_ => !serving.IsClosed))
             {
                 var backlog = await ReadAsync(queue, database)
                     ?? _backlogs.Find(last => last.Name == queue.Name && last.Database == database);

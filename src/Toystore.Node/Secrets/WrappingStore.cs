@@ -66,7 +66,6 @@ internal sealed class WrappingStore : IStore
                 // The key must be checked now. If this read failed and a later one succeeded without the right key, the node would take the
                 // record for damaged, and replace it.
                 var read = await SystemReads.ReadAsync(store, place, time, cancellationToken);
-                cancellationToken.ThrowIfCancellationRequested();
                 if (wrapping.Unwrapped(place, read).Status == StoreReadStatus.Unreadable)
                 {
                     throw new StoreException($"The record {place.Key} cannot be read: check the disk, and start again.");

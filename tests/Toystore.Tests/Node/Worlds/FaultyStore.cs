@@ -39,6 +39,9 @@ internal sealed class FaultyStore(MemoryStore kept) : IStore
     /// <summary>The function that decides whether the next read of a record fails; null if none does.</summary>
     public Func<bool>? FailsRead { get; set; }
 
+    /// <summary>The exception with which reads end, as those of a real store do when they are cancelled or it is closed.</summary>
+    public Exception? EndsReads { get; set; }
+
     /// <summary>All writes it was asked for.</summary>
     public List<(StoreBatch Batch, Durability Durability)> Asked { get; } = [];
 
@@ -166,6 +169,11 @@ internal sealed class FaultyStore(MemoryStore kept) : IStore
         if (_heldReads is { } held)
         {
             await held.Task;
+        }
+
+        if (EndsReads is { } end)
+        {
+            throw end;
         }
 
         if (IsOff || (key.Area == StoreArea.Data && (_unreadable.Contains(key.Key) || FailsRead?.Invoke() == true)))

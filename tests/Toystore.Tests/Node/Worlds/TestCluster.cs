@@ -216,10 +216,14 @@ internal sealed class TestCluster
         }
     }
 
-    public async Task StartAsync(int node)
+    public Task StartAsync(int node) => StartAsync(node, static _ => { });
+
+    /// <summary>A start with a store whose faults are set first.</summary>
+    public async Task StartAsync(int node, Action<FaultyStore> prepare)
     {
         var it = Nodes[node];
         it.Store = new FaultyStore(it.Store.Kept);
+        prepare(it.Store);
         await BootAsync(it, node);
     }
 
