@@ -9,14 +9,14 @@ namespace Toystore.Storage;
 /// </summary>
 public static class DurableFile
 {
-    /// <summary>Creates or replaces a file. Creates its directory if there is none, accessible to the owner alone.</summary>
+    /// <summary>Creates or replaces a file, and its directory if there is none. Both are accessible to the owner alone.</summary>
     /// <exception cref="IOException">The disk refused the write.</exception>
     /// <exception cref="UnauthorizedAccessException">This process may not write the file.</exception>
     public static void Write(string path, string text)
     {
         var directory = Path.GetDirectoryName(Path.GetFullPath(path))!;
         PrivateDirectory.Create(directory);
-        using (var file = new FileStream(path + ".new", FileMode.Create, FileAccess.Write))
+        using (var file = PrivateFile.Overwrite(path + ".new"))
         {
             file.Write(Encoding.UTF8.GetBytes(text));
             Sync(file);

@@ -54,7 +54,7 @@ public sealed record RetiredStore(string Directory)
     /// <summary>Adds keys whose records no member has taken to a file <c>REFUSED</c>, one a line.</summary>
     public void NoteRefused(IReadOnlyList<Key> keys)
     {
-        using var file = new FileStream(Path.Combine(Directory, Refused), FileMode.Append, FileAccess.Write);
+        using var file = PrivateFile.Open(Path.Combine(Directory, Refused), FileMode.Append);
         file.Write(Encoding.UTF8.GetBytes(string.Concat(keys.Select(key => key + "\n"))));
         DurableFile.Sync(file);
     }

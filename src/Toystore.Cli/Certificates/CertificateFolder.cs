@@ -175,14 +175,8 @@ internal sealed class CertificateFolder(string directory, DateTimeOffset now)
 
     private ECDsa MakeKey(string name)
     {
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
         Directory.CreateDirectory(directory);
-        using var file = new FileStream(KeyOf(name), options);
+        using var file = PrivateFile.Open(KeyOf(name), FileMode.CreateNew);
         var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         try
         {

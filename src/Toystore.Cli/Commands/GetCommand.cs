@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Toystore.Client;
 using Toystore.Core;
+using Toystore.Storage;
 
 namespace Toystore.Cli.Commands;
 
@@ -102,7 +103,7 @@ internal static class GetCommand
         var outcome = await client.GetElementsAsync(key, new ElementReadOptions { IsNoTouch = true }, cancellationToken);
         if (outcome is ElementReadOutcome.Page)
         {
-            await using var stream = new BufferedStream(file is null ? terminal.OpenOutput() : file.Create());
+            await using var stream = new BufferedStream(file is null ? terminal.OpenOutput() : PrivateFile.Overwrite(file.FullName));
             var mayBeStale = false;
             while (outcome is ElementReadOutcome.Page page)
             {
@@ -138,7 +139,7 @@ internal static class GetCommand
 
     private static async Task PrintOneAsync(Terminal terminal, Value value, FileInfo? file, CancellationToken cancellationToken)
     {
-        await using var stream = file is null ? terminal.OpenOutput() : file.Create();
+        await using var stream = file is null ? terminal.OpenOutput() : PrivateFile.Overwrite(file.FullName);
         await stream.WriteAsync(value.Bytes, cancellationToken);
         if (file is null && terminal.Live && !value.Bytes.Span.EndsWith("\n"u8))
         {

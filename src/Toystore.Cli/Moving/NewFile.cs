@@ -8,7 +8,7 @@ internal sealed class NewFile : IDisposable
     private readonly string _path;
     private readonly string _temporary;
 
-    /// <summary>Begins the file. It gets the permissions of the one that it will replace.</summary>
+    /// <summary>Begins the file, which only its owner can read.</summary>
     /// <exception cref="UsageException">The path is a directory, or lies in none.</exception>
     public NewFile(string path)
     {
@@ -19,19 +19,8 @@ internal sealed class NewFile : IDisposable
             throw new UsageException($"{_path} cannot be written: choose a file in a directory that exists.");
         }
 
-        var options = new FileStreamOptions
-        {
-            Mode = FileMode.CreateNew,
-            Access = FileAccess.ReadWrite,
-            BufferSize = 1 << 16,
-        };
-        if (!OperatingSystem.IsWindows() && File.Exists(_path))
-        {
-            options.UnixCreateMode = File.GetUnixFileMode(_path);
-        }
-
         _temporary = Path.Combine(directory, $".toystore-{Seeds.NewGuid():N}.tmp");
-        Stream = new FileStream(_temporary, options);
+        Stream = PrivateFile.Open(_temporary, FileMode.CreateNew, FileAccess.ReadWrite, bufferSize: 1 << 16);
     }
 
     /// <summary>The content, which can also be read and cut.</summary>

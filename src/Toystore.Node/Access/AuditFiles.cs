@@ -37,7 +37,7 @@ internal sealed class AuditFiles(string directory, long fileBytesMax = 64 << 20)
             numbers.Add(numbers.LastOrDefault() + 1);
         }
 
-        using (var file = new FileStream(PathOf(numbers[^1]), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite, 0))
+        using (var file = PrivateFile.Open(PathOf(numbers[^1]), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite, 0))
         {
             // A crash may have cut off the last line. If so, end that line first.
             var length = file.Length;

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Toystore.Storage;
 using Toystore.Storage.Rocks;
 
 namespace Toystore.Node.Backup;
@@ -15,13 +16,13 @@ internal sealed class DirectoryPlace(string directory) : IBackupPlace
             var path = Path.Combine(_root, name);
             var folder = Path.GetDirectoryName(path)!;
             var draft = $"{path}.{RandomNumberGenerator.GetHexString(8, lowercase: true)}.part";
-            Create(folder);
+            PrivateDirectory.Create(folder);
             try
             {
-                using (var file = File.OpenHandle(draft, FileMode.CreateNew, FileAccess.Write))
+                using (var file = PrivateFile.Open(draft, FileMode.CreateNew, bufferSize: 0))
                 {
-                    RandomAccess.Write(file, bytes.Span, 0);
-                    FileSync.Sync(file, path);
+                    file.Write(bytes.Span);
+                    FileSync.Sync(file.SafeFileHandle, path);
                 }
 
                 File.Move(draft, path, overwrite: true);
@@ -100,25 +101,6 @@ internal sealed class DirectoryPlace(string directory) : IBackupPlace
         catch (UnauthorizedAccessException denied)
         {
             throw new IOException(denied.Message, denied);
-        }
-    }
-
-    // A backup has all data, so the directory that is made for it belongs to its user alone.
-    private void Create(string folder)
-    {
-        if (!Directory.Exists(folder) && Path.GetDirectoryName(folder) is { } parent)
-        {
-            Create(parent);
-            if (folder == _root && !OperatingSystem.IsWindows())
-            {
-                Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-            }
-            else
-            {
-                Directory.CreateDirectory(folder);
-            }
-
-            DirectorySync.Sync(parent);
         }
     }
 }

@@ -28,8 +28,8 @@ internal static class MemoryFile
     public static void Write(string directory, int level, IEnumerable<MemoryRecord> records) =>
         DurableFile.WriteCheckpoint(directory, partial =>
         {
-            Directory.CreateDirectory(partial);
-            using (var file = new FileStream(Path.Combine(partial, FileName), FileMode.Create, FileAccess.Write))
+            PrivateDirectory.Create(partial);
+            using (var file = PrivateFile.Overwrite(Path.Combine(partial, FileName)))
             {
                 Write(file, level, records);
                 DurableFile.Sync(file);

@@ -1,12 +1,17 @@
 namespace Toystore.Storage.Rocks;
 
-/// <summary>Creates directories that only their owner can read, because the records include the keys of the cluster.</summary>
+/// <summary>Creates directories for users' data and secrets, which only their owner can enter or list.</summary>
 internal static class PrivateDirectory
 {
     /// <summary>Creates a directory and its missing parents; existing ones stay as they are. The new ones survive a power cut.</summary>
     /// <exception cref="IOException">The directory cannot be created.</exception>
     /// <exception cref="UnauthorizedAccessException">This process may not create the directory.</exception>
-    public static void Create(string directory)
+    public static void Create(string directory) => CreateUnsynced(directory).ForEach(DirectorySync.SyncNameOf);
+
+    /// <summary>Creates directories as <see cref="Create"/> does, but leaves the sync to the caller. Returns the new ones.</summary>
+    /// <exception cref="IOException">The directory cannot be created.</exception>
+    /// <exception cref="UnauthorizedAccessException">This process may not create the directory.</exception>
+    public static List<string> CreateUnsynced(string directory)
     {
         var missing = new List<string>();
         for (
@@ -15,18 +20,22 @@ internal static class PrivateDirectory
             each = above
         )
         {
-            missing.Add(each);
+            missing.Insert(0, each);
         }
 
-        if (OperatingSystem.IsWindows())
+        // One by one, since the runtime gives the mode only to the last part of a path.
+        foreach (var each in missing)
         {
-            Directory.CreateDirectory(directory); // with the permissions of its parent
-        }
-        else
-        {
-            Directory.CreateDirectory(directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+            if (OperatingSystem.IsWindows())
+            {
+                Directory.CreateDirectory(each); // with the permissions of its parent
+            }
+            else
+            {
+                Directory.CreateDirectory(each, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+            }
         }
 
-        missing.ForEach(DirectorySync.SyncNameOf);
+        return missing;
     }
 }
