@@ -25,7 +25,8 @@ internal sealed record LockCommands(IToystore Store, Key Key, Key Counter, TimeS
     public ValueTask<CommandOutcome> TakeAsync(string id) => RunAsync("SET", Key, id, "NX", "PX", LeaseMs, "GET");
 
     /// <summary>Draws a fencing token.</summary>
-    public ValueTask<CommandOutcome> DrawTokenAsync() => RunAsync("INCR", Counter);
+    public ValueTask<CommandOutcome> DrawTokenAsync() =>
+        Store.RunAsync(new CommandRequest([FencingCounter.ToDraw(Counter)]), CancellationToken.None);
 
     /// <summary>Starts a new lease if the holder is still the same. The reply is a text if so, and nothing otherwise.</summary>
     public ValueTask<CommandOutcome> RenewAsync(string id) => RunAsync("SET", Key, id, "IFEQ", id, "PX", LeaseMs);

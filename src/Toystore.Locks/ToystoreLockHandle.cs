@@ -20,6 +20,7 @@ public sealed class ToystoreLockHandle : IDistributedSynchronizationHandle
     /// A number that is higher than that of every earlier holder. Send it with each write to the resource that the lock protects, and have
     /// the resource refuse numbers below the highest that it has seen. That stops a holder that was paused beyond its lease.
     /// </summary>
+    /// <remarks>A token is at least the cluster's time in microseconds, so it also grows after a restore, and needs 64 bits.</remarks>
     public long FencingToken { get; }
 
     /// <summary>A token that is cancelled when the lock is lost, or when four fifths of a lease have passed without a renewal.</summary>

@@ -10,5 +10,5 @@ public sealed class ToystoreLockOptions
     public TimeSpan Lease { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The prefix of the keys that locks use; <c>lock:</c> by default. Programs that share a lock need the same prefix.</summary>
-    public string Prefix { get; set; } = "lock:";
+    public string Prefix { get; set; } = FencingCounter.DefaultPrefix;
 }

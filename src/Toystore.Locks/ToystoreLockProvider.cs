@@ -7,9 +7,6 @@ namespace Toystore.Locks;
 /// <summary>Creates locks that a cluster holds. Safe to call from any thread.</summary>
 public sealed class ToystoreLockProvider : IDistributedLockProvider
 {
-    // Counters are never deleted, so that tokens only grow. Locks share them, so that there are never more than these.
-    private const int Counters = 256;
-
     private readonly IToystore _store;
     private readonly TimeSpan _lease;
     private readonly string _prefix;
@@ -37,7 +34,7 @@ public sealed class ToystoreLockProvider : IDistributedLockProvider
         ArgumentException.ThrowIfNullOrEmpty(name);
 
         // The hash tag puts a lock and its counter into one slot, so that the same nodes serve both.
-        var counter = $"{_prefix}{{{Slot.Of(Encoding.UTF8.GetBytes(name)).Index % Counters}}}";
+        var counter = FencingCounter.NameOf(_prefix, Slot.Of(Encoding.UTF8.GetBytes(name)).Index % FencingCounter.Count);
         return new ToystoreLock(name, new LockCommands(_store, $"{counter}:{name}", counter, _lease));
     }
 

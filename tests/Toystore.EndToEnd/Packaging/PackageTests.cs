@@ -42,7 +42,7 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
         }
 
         Console.Write($"{cart.Item} {await store.IncrementAsync("n")} {await cache.GetStringAsync("tea")} ");
-        Console.WriteLine($"{await store.ExistsAsync("c:tea")} {held.FencingToken}");
+        Console.WriteLine($"{await store.ExistsAsync("c:tea")} {held.FencingToken > 0}");
 
         await store.TryAddAsync("links", new Dictionary<Key, Key> { ["a"] = Key.From(new byte[] { 255 }) }, Json.Default.Links);
         await store.UpdateAsync("links", async old => await Task.FromResult(old!), Json.Default.Links);
@@ -268,7 +268,7 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
                 .EndAsync(Cancel);
 
         Assert.Equal(
-            "milk milk eggs 1 3 True 1\n{\"a\":\"base64:/w==\"} True\n1 1 429\npacked eggs (3, 4)\n",
+            "milk milk eggs 1 3 True True\n{\"a\":\"base64:/w==\"} True\n1 1 429\npacked eggs (3, 4)\n",
             (await RunAsync(secret)).Expect(0).Output
         );
         Assert.Contains("ToystoreException", (await RunAsync("wrong")).Error, StringComparison.Ordinal);

@@ -78,8 +78,29 @@ public sealed class LockTests
         await first.DisposeAsync();
         Pass(seconds: 1);
         using var second = await waiting;
-        Assert.Equal((1, 2), (first.FencingToken, second.FencingToken));
+        Assert.True(second.FencingToken > first.FencingToken);
         Assert.Throws<ObjectDisposedException>(() => first.HandleLostToken);
+    }
+
+    [Fact]
+    public async Task Tokens_grow_beside_clients_that_only_increment_and_after_the_counter_is_set_back_or_lost()
+    {
+        List<long> tokens = [await DrawAsync()];
+        var counter = await _store.KeysAsync("lock:", Cancel).SingleAsync(Cancel);
+        tokens.AddRange(await _store.IncrementAsync(counter, cancellationToken: Cancel), await DrawAsync(), await DrawAsync());
+        Pass(seconds: 1);
+        await _store.SetAsync(counter, "7", cancellationToken: Cancel);
+        tokens.AddRange(await DrawAsync(), await _store.IncrementAsync(counter, cancellationToken: Cancel));
+        Pass(seconds: 1);
+        await _store.RemoveAsync(counter, Cancel);
+        tokens.Add(await DrawAsync());
+        Assert.Equal(tokens.Distinct().Order(), tokens);
+
+        async Task<long> DrawAsync()
+        {
+            await using var held = await _lock.AcquireAsync(cancellationToken: Cancel);
+            return held.FencingToken;
+        }
     }
 
     [Fact]
@@ -147,13 +168,13 @@ public sealed class LockTests
     public async Task A_caller_that_is_paused_before_it_draws_its_token_gets_no_handle_with_it()
     {
         ToystoreLockHandle? other = null;
-        var paused = new BeforeCommand(_store, "INCR", async () =>
+        var paused = new BeforeCommand(_store, "EVAL", async () =>
         {
             Pass(seconds: 31);
             other = await _lock.AcquireAsync(cancellationToken: Cancel);
         });
         Assert.Null(await new ToystoreLockProvider(paused).CreateLock("report").TryAcquireAsync(cancellationToken: Cancel));
-        Assert.Equal(1, other!.FencingToken);
+        Assert.NotNull(other);
         Assert.Null(await _lock.TryAcquireAsync(cancellationToken: Cancel));
     }
 
@@ -292,6 +313,16 @@ public sealed class LockTests
             }
 
             return await base.ExecuteAsync(command, cancellationToken);
+        }
+
+        public override async ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default)
+        {
+            if (request.Commands[0].Name == name)
+            {
+                await before();
+            }
+
+            return await base.RunAsync(request, cancellationToken);
         }
     }
 }
