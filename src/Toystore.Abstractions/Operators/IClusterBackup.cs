@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Toystore.Queues;
 
 namespace Toystore;
 
@@ -131,7 +132,11 @@ internal enum RestoreMode
 /// are.</param>
 /// <param name="Mode">The fate of keys that have a value.</param>
 /// <param name="IsDryRun">True to write nothing.</param>
-internal sealed record RestoreBatch(Guid Id, DateTimeOffset Begun, RestoreMode Mode, bool IsDryRun) : WithEntries;
+internal sealed record RestoreBatch(Guid Id, DateTimeOffset Begun, RestoreMode Mode, bool IsDryRun) : WithEntries
+{
+    /// <summary>The request for a work queue, in the place of entries. Its answer has one outcome.</summary>
+    public QueueRequest? Queue { get; set; }
+}
 
 /// <summary>The fate of an entry that was to be restored.</summary>
 internal enum Restored : byte
@@ -165,6 +170,12 @@ internal enum Restored : byte
 
     /// <summary>The entry has to be sent again.</summary>
     Again,
+
+    /// <summary>The key belongs to a work queue that was merged into the cluster's.</summary>
+    Merged,
+
+    /// <summary>The key belongs to a work queue that was skipped.</summary>
+    Skipped,
 }
 
 /// <summary>The fate of each entry of a batch, as a <see cref="Restored"/>, and the reasons by index for those that failed.</summary>

@@ -64,6 +64,8 @@ internal static class BackupTexts
             Restored.Kept => "kept the current value (--replace restores the old one)",
             Restored.Newer => "changed after the restore began, and kept the new value",
             Restored.Expired => "expired (--expired 1h restores expired keys for an hour)",
+            Restored.Merged => $"{were} merged into a work queue of the cluster",
+            Restored.Skipped => $"{were} skipped with the rest of a work queue",
             _ => $"{were} NOT restored",
         };
 }

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 using Toystore.Node;
 using Toystore.Node.Backup;
+using Toystore.Queues;
 
 namespace Toystore.Cli.Backup;
 
@@ -51,7 +52,7 @@ internal static class Rehearsal
             async Task<RestoreState> RestoreAsync(string doing, bool isDryRun)
             {
                 var target = await cluster.AskAsync(its => its.BackupStateAsync(cancellationToken), cancellationToken);
-                var state = RestoreRun.Begin(target, new RestoreOrder(backup.Id, RestoreMode.Missing, "", null, null));
+                var state = RestoreRun.Begin(target, new RestoreOrder(backup.Id, RestoreMode.Missing, "", null, null, QueueFate.Skip));
                 var run = new RestoreRun(cluster, archive, backup, state) { IsDryRun = isDryRun, KeepsState = false };
                 await BackupProgressBar.ShowAsync(terminal, doing, run.RunAsync(cancellationToken), () => run.Progress);
                 return state;

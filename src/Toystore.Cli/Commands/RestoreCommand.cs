@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Toystore.Cli.Backup;
+using Toystore.Cli.Moving;
 using Toystore.Client;
 using Toystore.Node.Backup;
 using Toystore.Settings;
@@ -24,6 +25,7 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
         },
     };
 
+    private readonly Option<string?> _queues = QueuesOption.Create();
     private readonly Option<string?> _prefix = new("--prefix") { Description = "Only keys that begin with this text." };
     private readonly Option<string?> _to = new("--to")
     {
@@ -67,6 +69,7 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
             var option in (Option[])
                 [
                     .. _modes.Values,
+                    _queues,
                     _prefix,
                     _to,
                     _arguments.At,
@@ -118,9 +121,8 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
         {
             IsDryRun = isDryRun,
             SkipsDamage = parsed.GetValue(_skipDamaged),
-            BeforeFirstQueue = state.Order.To is null ? WarnOfQueues : null,
         };
-        await run.PrepareAsync(cancellationToken);
+        await BackupProgressBar.ShowAsync(terminal, "Looking for work queues", run.PrepareAsync(cancellationToken), () => run.Searched);
         if (run.StateProblem is { } stateless)
         {
             await terminal.Error.WriteLineAsync($"{stateless} So this restore cannot be resumed if it is interrupted.");
@@ -145,12 +147,6 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
         return await ReportAsync(state, backup, isDryRun, parsed.GetValue(shared.Json));
     }
 
-    private void WarnOfQueues() =>
-        terminal.Error.WriteLine(
-            "Warning: the backup has work queues. Restoring them repeats the jobs that have finished since, and revives cancelled ones. "
-                + "Keep their workers stopped until you have checked them, or restore other keys alone with --prefix."
-        );
-
     private RestoreMode? ModeOf(ParseResult parsed) =>
         _modes.Where(mode => parsed.GetValue(mode.Value)).ToList() switch
         {
@@ -169,7 +165,8 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
             mode ?? RestoreMode.Missing,
             parsed.GetValue(_prefix) ?? backup.Prefix,
             parsed.GetValue(_to),
-            parsed.GetValue(_expired)?.Time
+            parsed.GetValue(_expired)?.Time,
+            QueuesOption.Read(parsed.GetValue(_queues))
         );
 
     // Another restore would take the half of a collection that an unfinished one has left for a client's value.
@@ -195,12 +192,14 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
             mode ?? order.Mode,
             parsed.GetValue(_prefix) ?? order.Prefix,
             parsed.GetValue(_to) ?? order.To,
-            parsed.GetValue(_expired)?.Time ?? order.ExpiredLive
+            parsed.GetValue(_expired)?.Time ?? order.ExpiredLive,
+            QueuesOption.Read(parsed.GetValue(_queues)) ?? order.Queues
         );
         var ordered =
             $"--at {order.Backup} {_modes[order.Mode].Name} --prefix '{order.Prefix}'"
             + (order.To is null ? "" : $" --to '{order.To}'")
-            + (order.ExpiredLive is { } live ? $" --expired {DurationText.Write(live)}" : "");
+            + (order.ExpiredLive is { } live ? $" --expired {DurationText.Write(live)}" : "")
+            + (order.Queues is { } fate ? $" --queues {QueuesOption.WordOf(fate)}" : "");
         if (!parsed.GetValue(_resume) || said != order)
         {
             throw new UsageException(

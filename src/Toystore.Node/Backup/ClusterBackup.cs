@@ -130,6 +130,13 @@ internal sealed class ClusterBackup(
             throw new BackupException("A restore needs an id and one of the modes Missing, Replace, Exact and Beside.");
         }
 
+        if (batch.Queue is { } request)
+        {
+            var (result, refusal) = await RestoreScripts.RunAsync(commands, request, batch.IsDryRun);
+            await SpendAsync(CostOfWrite + request.Arguments.Sum(static bytes => (long)CostOfRead + bytes.Length), cancellationToken);
+            return new RestoreAnswer([(byte)result], refusal is null ? [] : new() { [0] = refusal });
+        }
+
         // Answer within about two seconds. Entries that are not reached by then keep the outcome Again, and the caller resends them.
         var answer = new RestoreAnswer(new byte[batch.Entries.Count], []);
         var until = Deadline.After(TimeSpan.FromSeconds(2), time);

@@ -9,6 +9,7 @@ using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
+using Toystore.Queues;
 
 namespace Toystore.Node.Backup;
 
@@ -52,6 +53,20 @@ internal sealed class KeyRestorer(
             return (Restored.Refused, invalid);
         }
 
+        // A counter of fencing tokens is never set back or deleted.
+        if (FencingCounter.IsNamed(entry.Key) && entry.IsBare)
+        {
+            return (Restored.Kept, null);
+        }
+
+        if (FencingCounter.IsNamed(entry.Key) && entry.Versions is [{ } last] && FencingCounter.TokenIn(last) is { } token)
+        {
+            var found = await DecideAsync(batch with { Mode = RestoreMode.Missing, IsDryRun = true }, entry);
+            return batch.IsDryRun || found.Outcome == Restored.Again
+                ? found
+                : await RestoreScripts.RaiseAsync(commands, entry.Key, token, found.Outcome);
+        }
+
         // The first part of a large collection comes twice: without its elements for the decision, and then with them.
         if (entry.Part is { Elements.Count: > 0 } and not { IsFirst: true, IsLast: true })
         {
@@ -71,6 +86,11 @@ internal sealed class KeyRestorer(
         ?? (
             entry.Part is not null && current.Now.Topology.Regions.LocalPrefixOf(entry.Key.Span) is { } prefix
                 ? $"A collection cannot have the local prefix '{prefix}'. Restore it under another prefix with --to, or make the prefix global."
+                : null
+        )
+        ?? (
+            entry.Versions.Length == 0 && StoredQueue.PartOf(entry.Key, entry.Part?.Type) is not null
+                ? "A work queue is restored as one thing, not key by key. Restore it with the `toystore` of this cluster's release."
                 : null
         )
         ?? (entry.IsBare && batch.Mode != RestoreMode.Exact ? "Only an exact restore deletes keys." : null)

@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
 using Toystore.Core;
-using Toystore.Queues;
 
 namespace Toystore.Node.Backup;
 
@@ -22,12 +21,10 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
     private readonly Archive _archive = archive.For(backup);
     private readonly byte[] _prefix = Encoding.UTF8.GetBytes(state.Order.Prefix);
     private readonly byte[]? _newPrefix = state.Order.To is { } to ? Encoding.UTF8.GetBytes(to) : null;
-    private readonly byte[] _queuePrefix = Encoding.UTF8.GetBytes(QueueKeys.Prefix);
     private readonly List<BackupEntry> _waiting = [];
     private long _waitingBytes;
     private long _savedAt;
     private bool _isPrepared;
-    private bool _hasMetQueue;
     private bool _mayRead = true; // false for a user who may restore but not back up
 
     /// <summary>True to write nothing, and only count.</summary>
@@ -35,9 +32,6 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
 
     /// <summary>True to go on without the slots whose files are damaged.</summary>
     public bool SkipsDamage { get; init; }
-
-    /// <summary>Called once, before the first key of a work queue is restored.</summary>
-    public Action? BeforeFirstQueue { get; init; }
 
     /// <summary>False to store no state, so that the restore cannot be resumed.</summary>
     public bool KeepsState { get; set; } = true;
@@ -50,6 +44,12 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
 
     /// <summary>The slots that are done.</summary>
     public BackupProgress Progress { get; private set; } = new(state.Slot, state.Counts.Values.Sum(), 0);
+
+    /// <summary>The slots that <see cref="PrepareAsync"/> has searched for work queues.</summary>
+    public BackupProgress Searched => Queues.Progress;
+
+    private QueueRestore Queues =>
+        field ??= new QueueRestore(cluster, _archive, backup, state, entry => IsSelected(entry) ? Adapted(entry) : null);
 
     private string StateFile => FileOf(state.Cluster);
 
@@ -64,10 +64,14 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
     public static Task<RestoreState?> UnfinishedAsync(Archive archive, string target, CancellationToken cancellationToken) =>
         archive.ReadAsync(FileOf(target), BackupJson.Default.RestoreState, cancellationToken);
 
-    /// <summary>Makes sure that the cluster may be written, and then stores the state in the place of any earlier one.</summary>
+    /// <summary>
+    /// Makes sure that the cluster may be written, decides the fates of work queues, and stores the state in the place of any earlier one.
+    /// </summary>
+    /// <exception cref="BackupException">The restore cannot begin, and has written nothing.</exception>
     public async Task PrepareAsync(CancellationToken cancellationToken)
     {
         await SendAsync([], cancellationToken);
+        state.Queues ??= await Queues.PlanAsync(cancellationToken);
         await SaveStateAsync(isDue: true, cancellationToken);
         _isPrepared = true;
     }
@@ -80,6 +84,13 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
             await PrepareAsync(cancellationToken);
         }
 
+        if (!IsDryRun && !state.HasDeletedQueues && state.Queues!.Count > 0)
+        {
+            await Queues.DeleteReplacedAsync(cancellationToken);
+            state.HasDeletedQueues = true;
+            await SaveStateAsync(isDue: true, cancellationToken);
+        }
+
         for (var row = state.Slot / BackupRow.SlotCount; row < BackupManifest.RowCount; row++)
         {
             var keys = await RestoreRowAsync(row, cancellationToken);
@@ -90,6 +101,13 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
 
             state.Decided = null;
             await FlushAsync((row + 1) * BackupRow.SlotCount, 0, cancellationToken);
+        }
+
+        while (state.Queues is [var queue, ..])
+        {
+            await Queues.FillAsync(queue, IsDryRun, cancellationToken);
+            state.Queues.RemoveAt(0);
+            await SaveStateAsync(isDue: false, cancellationToken);
         }
 
         if (KeepsState && !IsDryRun)
@@ -126,7 +144,7 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
                     }
 
                     var isPending = (slot, position).CompareTo((state.Slot, state.Entry)) >= 0;
-                    if (isPending && Databases.NameOf(entry.Key.Span).StartsWith(_prefix))
+                    if (isPending && IsSelected(entry))
                     {
                         await RestoreEntryAsync(entry, slot, position, NextParts, cancellationToken);
                     }
@@ -141,6 +159,8 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
         Progress = Progress with { Bytes = bytes + reader.BytesRead };
         return keys;
     }
+
+    private bool IsSelected(BackupEntry entry) => Databases.NameOf(entry.Key.Span).StartsWith(_prefix);
 
     private async Task ReadOrSkipAsync(int first, int slots, Func<Task> read)
     {
@@ -181,12 +201,6 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
         CancellationToken cancellationToken
     )
     {
-        if (!_hasMetQueue && Databases.NameOf(stored.Key.Span).StartsWith(_queuePrefix))
-        {
-            _hasMetQueue = true;
-            BeforeFirstQueue?.Invoke();
-        }
-
         if (Adapted(stored) is not { } entry)
         {
             if (stored.BeginsKey)
@@ -194,6 +208,11 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
                 state.Count(Restored.Refused, stored.Key, $"With the new prefix, the key would not be 1 to {Key.BytesMax} bytes long.");
             }
 
+            return;
+        }
+
+        if (Queues.Takes(entry))
+        {
             return;
         }
 
@@ -316,7 +335,7 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
         await foreach (var page in cluster.PagesAsync(new SlotQuery(whole, SlotDetail.Keys, _prefix, null), cancellationToken))
         {
             state.InexactSlots.UnionWith(page.Slots.Where(static slot => slot.Doubt is not null).Select(static slot => slot.Slot));
-            foreach (var some in page.Entries.Where(entry => !kept.Contains(entry.Key)).Chunk(EntriesAtOnce))
+            foreach (var some in page.Entries.Where(entry => !kept.Contains(entry.Key) && !Queues.Spares(entry.Key)).Chunk(EntriesAtOnce))
             {
                 await SendAndCountAsync(some, cancellationToken);
             }

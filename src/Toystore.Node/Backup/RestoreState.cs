@@ -1,3 +1,5 @@
+using Toystore.Queues;
+
 namespace Toystore.Node.Backup;
 
 /// <summary>The order for a restore.</summary>
@@ -6,7 +8,22 @@ namespace Toystore.Node.Backup;
 /// <param name="Prefix">The prefix of the keys to restore.</param>
 /// <param name="To">The prefix that they get in its place; null for the same.</param>
 /// <param name="ExpiredLive">The time for which expired values live again; null to leave them out.</param>
-internal sealed record RestoreOrder(string Backup, RestoreMode Mode, string Prefix, string? To, TimeSpan? ExpiredLive);
+/// <param name="Queues">The fate of work queues that the cluster has too; null to refuse the restore if there are any.</param>
+internal sealed record RestoreOrder(
+    string Backup,
+    RestoreMode Mode,
+    string Prefix,
+    string? To,
+    TimeSpan? ExpiredLive,
+    QueueFate? Queues = null
+);
+
+/// <summary>A work queue in the plan of a restore.</summary>
+/// <param name="Queue">The queue, by its name in the cluster.</param>
+/// <param name="Fate">The fate.</param>
+/// <param name="Slots">The slots of the backup that have its keys; none for a queue that an exact restore deletes.</param>
+/// <param name="Problem">The reason why it cannot be restored; null if it can.</param>
+internal sealed record PlannedQueue(StoredQueue Queue, QueueFate Fate, int[] Slots, string? Problem);
 
 /// <summary>The state of a restore, as it is stored at the place of its backup.</summary>
 /// <param name="Id">The id.</param>
@@ -28,6 +45,12 @@ internal sealed record RestoreState(Guid Id, string Cluster, DateTimeOffset Begu
     /// holds by now. Null if no such collection is in progress.
     /// </summary>
     public Restored? Decided { get; set; }
+
+    /// <summary>The work queues that are not done yet; null until their fates are decided.</summary>
+    public List<PlannedQueue>? Queues { get; set; }
+
+    /// <summary>True once the work queues to replace are deleted.</summary>
+    public bool HasDeletedQueues { get; set; }
 
     /// <summary>The number of keys for each outcome.</summary>
     public Dictionary<Restored, long> Counts { get; set; } = [];

@@ -1,6 +1,7 @@
 using System.Text;
 using Toystore.Core;
 using Toystore.Node.Backup;
+using Toystore.Queues;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Node.Backup;
@@ -149,11 +150,12 @@ internal sealed class BackupWorld
         RestoreMode mode = RestoreMode.Missing,
         string prefix = "",
         string? to = null,
-        TimeSpan? expired = null
+        TimeSpan? expired = null,
+        QueueFate? queues = null
     )
     {
         await Cluster.PassAsync(5);
-        var state = RestoreRun.Begin(await Node.BackupStateAsync(default), new RestoreOrder(backup.Id, mode, prefix, to, expired));
+        var state = RestoreRun.Begin(await Node.BackupStateAsync(default), new RestoreOrder(backup.Id, mode, prefix, to, expired, queues));
         await Cluster.PassAsync(5);
         return state;
     }

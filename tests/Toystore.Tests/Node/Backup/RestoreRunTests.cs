@@ -76,6 +76,26 @@ public sealed class RestoreRunTests
             );
         });
 
+    [Theory]
+    [InlineData("Missing", true)]
+    [InlineData("Missing", false)]
+    [InlineData("Replace", false)]
+    [InlineData("Exact", false)]
+    public void A_client_that_only_increments_its_fencing_counter_draws_higher_tokens_after_a_restore(string mode, bool isLost) =>
+        BackupWorld.Run(async world =>
+        {
+            await world.Cluster.AskAsync(0, "incr lock:{7}");
+            await world.Cluster.AskAsync(0, "set lock:{8} 1 ex 1000"); // no counter, since it expires
+            var backup = await world.BackUpAsync();
+            await world.Cluster.AskAsync(0, "incrby lock:{7} 1000");
+            await world.Cluster.AskAsync(0, "incr lock:{9}");
+            await (isLost ? world.DeleteAllAsync() : Task.CompletedTask);
+            await world.RestoreAsync(backup, Enum.Parse<RestoreMode>(mode));
+            Assert.InRange(long.Parse(await world.Cluster.AskAsync(0, "incr lock:{7}"), provider: null), 1002, long.MaxValue);
+            Assert.Equal("1", await world.Cluster.ReadAsync(0, "lock:{8}"));
+            Assert.Equal(isLost ? "1" : "2", await world.Cluster.AskAsync(0, "incr lock:{9}"));
+        });
+
     [Fact]
     public void A_replaced_collection_loses_the_elements_that_came_since() =>
         BackupWorld.Run(async world =>
