@@ -40,6 +40,15 @@ internal static class ImportCommand
         var w = RequestChoices.W();
         var durability = RequestChoices.Durability();
         var policy = RequestChoices.WritePolicy("lww and replace overwrite the current value; siblings keeps both. [default: lww]");
+        var queues = QueuesOption.Create();
+        var keepExtra = new Option<bool>("--keep-extra")
+        {
+            Description = "Keep the cluster's keys under the prefix that the source server lacks. [default: stop before writing]",
+        };
+        var deleteExtra = new Option<bool>("--delete-extra")
+        {
+            Description = "Delete the cluster's keys under the prefix that the source server lacks.",
+        };
         var command = new Command(
             "import",
             "Import the files of a directory, or the keys of Redis or of a file, into the cluster. Running it again replaces them."
@@ -49,6 +58,9 @@ internal static class ImportCommand
             prefix,
             database,
             into,
+            queues,
+            keepExtra,
+            deleteExtra,
             asFiles,
             authority,
             parallel,
@@ -92,6 +104,16 @@ internal static class ImportCommand
                 throw new UsageException("--files is for a directory.");
             }
 
+            if (parsed.GetValue(deleteExtra) && (address is null || parsed.GetValue(keepExtra)))
+            {
+                throw new UsageException(
+                    address is null
+                        ? "--delete-extra is for a running server. An import of files deletes nothing."
+                        : "Choose one of --keep-extra and --delete-extra."
+                );
+            }
+
+            var fate = QueuesOption.Read(parsed.GetValue(queues));
             var completeBase = address is null && from != "-" && !parsed.GetValue(asFiles) ? RedisDirectory.CompleteBase(from) : null;
             from = completeBase ?? from;
             if (number < 0 || (number is not null && (Directory.Exists(from) || (address?.Database ?? number) != number)))
@@ -111,7 +133,14 @@ internal static class ImportCommand
 
                 options = options with { Directory = Path.GetFullPath(from) };
                 var account = new DirectoryReport();
-                var importer = new Importer(client.InDatabase(parsed.GetValue(into) ?? 0), options, writes, account);
+                var target = client.InDatabase(parsed.GetValue(into) ?? 0);
+                var importer = new Importer(
+                    target,
+                    options,
+                    writes,
+                    new QueueImport(target, fate, new Retries(options.RetryFor, account.Tally)),
+                    account
+                );
                 var files = importer.Find();
                 return await account.RunAsync(terminal, json, token => importer.RunAsync(files, token), cancellationToken);
             }
@@ -136,13 +165,19 @@ internal static class ImportCommand
                 redis is not null ? null
                 : from == "-" ? terminal.OpenInput()
                 : new FileStream(from, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 1 << 16);
+            var sink = new ClusterSink(client, options, writes, retries, report);
+            var queueImport = new QueueImport(client, fate, retries);
+            var import = new KeyImport(options, queueImport, sink, report);
+            var extra = parsed.GetValue(keepExtra)
+                ? null
+                : new ExtraKeys(client, options, queueImport, retries, report) { Deletes = parsed.GetValue(deleteExtra) };
             var keys = redis is not null
-                ? new RedisSource(redis, choice, report, TimeProvider.System).ReadAsync(cancellationToken)
-                : new FileSource(from == "-" ? "The input" : from, choice, report) { IsCompleteBase = completeBase is not null }.ReadAsync(
+                ? import.ReadAsync(redis, choice, extra, cancellationToken)
+                : import.ReadAsync(
+                    new FileSource(from == "-" ? "The input" : from, choice, report) { IsCompleteBase = completeBase is not null },
                     file!,
                     cancellationToken
                 );
-            var sink = new ClusterSink(client, options, writes, retries, report);
             return await MoveProgress.RunAsync(terminal, terminal.Output, json, keys, sink, report, cancellationToken);
         });
         return command;

@@ -19,13 +19,12 @@ internal sealed class ClusterSink(IToystore store, MoveOptions options, WriteOpt
     private static readonly Value Expired = new(default, null, DateTimeOffset.UnixEpoch.AddDays(1));
     private static readonly ReadOptions LastWrite = new() { Policy = ConflictPolicy.LastWriteWins };
 
-    private readonly byte[] _prefix = Encoding.UTF8.GetBytes(options.Prefix);
     private readonly Outage _outage = new(options.Parallel);
 
     /// <inheritdoc/>
     protected override async Task<string?> SendAsync(KeyPart part, CancellationToken cancellationToken)
     {
-        if (!Databases.TryCreateKey(part.Database, (byte[])[.. _prefix, .. part.Name.Span], out var key))
+        if (options.KeyOf(part.Database, part.Name) is not { } key)
         {
             return $"A key must have 1 to {Key.BytesMax - Databases.PrefixOf(part.Database).Length} bytes, including the prefix.";
         }

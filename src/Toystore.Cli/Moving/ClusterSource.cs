@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Text;
 using Toystore.Commands.Streams;
 using Toystore.Core;
 using Toystore.Core.Placement;
@@ -11,7 +10,6 @@ internal sealed class ClusterSource(IToystore store, MoveOptions options, ReadOp
 {
     private const string NoContentType = "application/octet-stream"; // HTTP says this of a value that was written without one
 
-    private readonly byte[] _prefix = Encoding.UTF8.GetBytes(options.Prefix);
     private readonly Outage _outage = new(options.Parallel);
 
     /// <summary>The one database to read, whose keys count as those of database 0; null for all.</summary>
@@ -23,7 +21,7 @@ internal sealed class ClusterSource(IToystore store, MoveOptions options, ReadOp
         ReadAhead.Of(
             (Only is { } only ? [only] : Enumerable.Range(0, Databases.Count))
                 .ToAsyncEnumerable()
-                .SelectMany(database => retries.ListAsync(store, Databases.Join(database, _prefix), cancellationToken))
+                .SelectMany(database => retries.ListAsync(store, Databases.Join(database, options.PrefixBytes), cancellationToken))
                 .SelectMany(static keys => keys)
                 .Select(key => PartsAsync(key, cancellationToken).Select(part => Placed(part, key))),
             options.Parallel
@@ -34,7 +32,7 @@ internal sealed class ClusterSource(IToystore store, MoveOptions options, ReadOp
 
     private async IAsyncEnumerable<KeyPart?> PartsAsync(Key key, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var name = Databases.NameOf(key)[_prefix.Length..];
+        var name = options.NameOf(key);
         switch (await retries.GetAsync(store, key, reads, cancellationToken))
         {
             case ReadOutcome.Found found:

@@ -15,6 +15,12 @@ internal sealed class FileSource(string name, DatabaseChoice choice, MoveReport 
     /// <summary>True if the file is the base of append-only files that have no later writes. Any other base file is refused.</summary>
     public bool IsCompleteBase { get; init; }
 
+    /// <summary>Called with each part while the file is checked.</summary>
+    public Action<KeyPart>? Checking { get; set; }
+
+    /// <summary>Called between the check and the first key. It may throw to stop the import.</summary>
+    public Func<CancellationToken, Task>? BeforeKeys { get; set; }
+
     /// <summary>Returns the parts of all keys. The first bytes of the content say what it is.</summary>
     /// <exception cref="MoveStoppedException">The file is of another kind, damaged, or cut short.</exception>
     public async IAsyncEnumerable<KeyPart> ReadAsync(Stream input, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -34,6 +40,7 @@ internal sealed class FileSource(string name, DatabaseChoice choice, MoveReport 
         foreach (var part in Parts(file, new MoveReport(), NothingImported))
         {
             cancellationToken.ThrowIfCancellationRequested();
+            Checking?.Invoke(part);
             keys += part.IsFirst ? 1 : 0;
             report.Checked = (double)file.Content.Position / length;
         }
@@ -45,6 +52,7 @@ internal sealed class FileSource(string name, DatabaseChoice choice, MoveReport 
 
         report.Checked = null;
         report.KeysExpected = keys;
+        await (BeforeKeys?.Invoke(cancellationToken) ?? Task.CompletedTask);
         foreach (var part in Parts(file, report, "It changed during the import, and only a part of it was imported."))
         {
             yield return part;

@@ -17,6 +17,18 @@ internal sealed class Retries(TimeSpan retryFor, Tally tally)
     public static bool MayHelp(WriteOutcome outcome) =>
         outcome is WriteOutcome.Unknown or WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable or NotDoneReason.Overloaded };
 
+    /// <summary>True if a command that ended like this may be done when it is sent again.</summary>
+    public static bool MayHelp(CommandOutcome outcome) =>
+        outcome is CommandOutcome.Unknown or CommandOutcome.NotDone { Reason: NotDoneReason.Unavailable or NotDoneReason.Overloaded };
+
+    /// <summary>Runs a script, which must be safe to repeat.</summary>
+    public Task<CommandOutcome> EvaluateAsync(IToystore store, ToystoreCommand script, CancellationToken cancellationToken) =>
+        RunAsync(() => store.RunAsync(new CommandRequest([script]), cancellationToken), MayHelp, cancellationToken);
+
+    /// <summary>Deletes a key of any type.</summary>
+    public Task<WriteOutcome> DeleteAsync(IToystore store, Key key, CancellationToken cancellationToken) =>
+        RunAsync(() => store.DeleteAsync(key, null, cancellationToken), MayHelp, cancellationToken);
+
     /// <summary>Writes a value, under one request id, so that it counts as one write however often it arrives.</summary>
     public Task<WriteOutcome> PutAsync(IToystore store, Key key, Value value, WriteOptions options, CancellationToken cancellationToken)
     {

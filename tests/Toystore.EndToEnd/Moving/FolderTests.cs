@@ -108,7 +108,7 @@ public sealed class FolderTests : RealProcessTests
         foreach (var prefix in (string[])["", "odd/prefix %/"])
         {
             Assert.Contains(
-                "2 skipped (links, special files and expired collections)",
+                "2 skipped (links, special files, expired collections and skipped queues)",
                 (await cluster[1].RunAsync("import", folder, "--prefix", prefix)).Expect(0).Output,
                 StringComparison.Ordinal
             );

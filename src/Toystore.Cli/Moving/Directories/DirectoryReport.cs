@@ -73,7 +73,7 @@ internal sealed class DirectoryReport
 
         await terminal.WarnAsync(renames.Select(static rename => $"{rename.Key}: written as {rename.File}"));
         await terminal.WarnAsync(failures.Select(static failure => $"{failure.File}: {failure.Reason}"));
-        var links = Tally.Skipped == 0 ? "" : $", {Tally.Skipped} skipped (links, special files and expired collections)";
+        var links = Tally.Skipped == 0 ? "" : $", {Tally.Skipped} skipped (links, special files, expired collections and skipped queues)";
         var failed = failures.Count == 0 ? "" : $", {failures.Count} FAILED (listed on standard error)";
         await terminal.Output.WriteLineAsync($"{Tally.Summary(seconds)}{links}{failed}");
     }

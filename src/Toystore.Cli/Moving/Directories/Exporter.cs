@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using System.Text;
 using Toystore.Core;
 using Toystore.Storage;
+using Toystore.Storage.Rocks;
 
 namespace Toystore.Cli.Moving.Directories;
 
@@ -22,8 +22,8 @@ internal sealed class Exporter(IToystore store, MoveOptions options, ReadOptions
     /// <exception cref="MoveStoppedException">The keys cannot be listed.</exception>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        Directory.CreateDirectory(options.Directory);
-        var prefix = Encoding.UTF8.GetBytes(options.Prefix);
+        PrivateDirectory.CreateUnsynced(options.Directory);
+        var prefix = options.PrefixBytes;
         await foreach (var keys in _retries.ListAsync(store, prefix, cancellationToken))
         {
             await options.ForEachAsync(keys, key => ExportAsync(key, prefix.Length, cancellationToken), cancellationToken);
@@ -45,6 +45,9 @@ internal sealed class Exporter(IToystore store, MoveOptions options, ReadOptions
         var outcome = await _retries.GetAsync(store, key, reads, cancellationToken);
         switch (outcome)
         {
+            case ReadOutcome.Found { Values: [{ ExpiresAt: not null }] }:
+                report.Failed(shown, "it expires, and a plain file cannot hold that: export it with --to FILE.jsonl");
+                break;
             case ReadOutcome.Found { Values: [var value] }:
                 if (CollectionFile.Is(path, value.Bytes.Span))
                 {
@@ -129,9 +132,9 @@ internal sealed class Exporter(IToystore store, MoveOptions options, ReadOptions
                 return;
             }
 
-            Directory.CreateDirectory(directory);
+            PrivateDirectory.CreateUnsynced(directory);
             long? bytes;
-            await using (var file = File.Create(temporary))
+            await using (var file = PrivateFile.Overwrite(temporary))
             {
                 bytes = await fill(file) ? file.Position : null;
             }

@@ -7,12 +7,13 @@ namespace Toystore.Cli.Moving.Directories;
 /// same request id, so that it counts as one write however often it arrives. The file of a collection is written page by
 /// page. Its elements have names, so they too can be sent twice.
 /// </summary>
-internal sealed class Importer(IToystore store, MoveOptions options, WriteOptions writes, DirectoryReport report)
+internal sealed class Importer(IToystore store, MoveOptions options, WriteOptions writes, QueueImport queues, DirectoryReport report)
 {
     /// <summary>The size above which only one value is in memory at a time, however many files are imported in parallel.</summary>
     private const int LargeFileBytes = 16 << 20;
 
     private readonly Retries _retries = new(options.RetryFor, report.Tally);
+    private readonly Dictionary<string, Key> _collections = new(StringComparer.Ordinal); // by file
 
     /// <summary>
     /// Returns the files to import, as paths relative to the directory. Links are skipped, because they may lead anywhere, even in circles;
@@ -45,12 +46,53 @@ internal sealed class Importer(IToystore store, MoveOptions options, WriteOption
     }
 
     /// <summary>Imports all these files. Failures are recorded in the report.</summary>
+    /// <exception cref="MoveStoppedException">A work queue cannot be imported.</exception>
     public async Task RunAsync(IReadOnlyList<string> files, CancellationToken cancellationToken)
     {
         using var large = new SemaphoreSlim(1);
         report.FilesExpected = files.Count;
+        foreach (var file in files)
+        {
+            await ExpectAsync(file, cancellationToken);
+        }
+
+        await queues.PlanAsync(cancellationToken);
         await options.ForEachAsync(files, file => ImportAsync(file, large, cancellationToken), cancellationToken);
+        await queues.WriteAsync(
+            report.Tally,
+            (key, reason) => report.Failed(MoveReport.Show(options.NameOf(key)), reason),
+            cancellationToken
+        );
     }
+
+    private static bool IsOfFile(Exception problem) => problem is IOException or UnauthorizedAccessException or InvalidDataException;
+
+    private async Task ExpectAsync(string file, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var path = Path.Combine(options.Directory, file);
+            if (CollectionFile.IsAt(path))
+            {
+                var (key, page) = await CollectionFile
+                    .PagesAsync(path, options.Prefix, file, cancellationToken)
+                    .FirstAsync(cancellationToken);
+                _collections[file] = key;
+                queues.Expect(key, page.Type);
+            }
+        }
+        catch (Exception e) when (IsOfFile(e))
+        {
+            // The import of the file reports it.
+        }
+    }
+
+    // The header of a collection has its key if the path cannot say it.
+    private Key? KeyOf(string file) =>
+        _collections.TryGetValue(file, out var key) ? key
+        : file.EndsWith(CollectionFile.Suffix, StringComparison.Ordinal)
+            ? FileNames.KeyOf(options.Prefix, file[..^CollectionFile.Suffix.Length])
+        : FileNames.KeyOf(options.Prefix, file);
 
     private void Sort(FileSystemInfo entry, string path, HashSet<string> garbled, List<string> found, Stack<string> pending)
     {
@@ -98,7 +140,11 @@ internal sealed class Importer(IToystore store, MoveOptions options, WriteOption
         try
         {
             var path = Path.Combine(options.Directory, file);
-            if (CollectionFile.IsAt(path))
+            if (KeyOf(file) is { } key && queues.Skips(key))
+            {
+                report.Tally.Skip();
+            }
+            else if (CollectionFile.IsAt(path))
             {
                 await ImportCollectionAsync(file, path, cancellationToken);
             }
@@ -107,9 +153,13 @@ internal sealed class Importer(IToystore store, MoveOptions options, WriteOption
                 await ImportValueAsync(file, path, large, cancellationToken);
             }
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
+        catch (Exception e) when (IsOfFile(e))
         {
             report.Failed(file, e.Message);
+            if (KeyOf(file) is { } key)
+            {
+                queues.NoteUnread(key);
+            }
         }
     }
 
@@ -125,8 +175,16 @@ internal sealed class Importer(IToystore store, MoveOptions options, WriteOption
         }
 
         var isFirst = true;
+        var isOfQueue = false;
         await foreach (var (key, page) in pages.Where(static each => each.Page.Elements.Count > 0))
         {
+            isOfQueue = queues.TryKeep(key, page.Type, expiresAt, isFirst, page.Elements);
+            if (isOfQueue)
+            {
+                isFirst = false;
+                continue;
+            }
+
             var how = new ElementWriteOptions
             {
                 Replaces = isFirst,
@@ -144,7 +202,10 @@ internal sealed class Importer(IToystore store, MoveOptions options, WriteOption
             isFirst = false;
         }
 
-        report.Tally.Done(new FileInfo(path).Length);
+        if (!isOfQueue)
+        {
+            report.Tally.Done(new FileInfo(path).Length);
+        }
     }
 
     // Stops the import if every further file would be one more failed login.

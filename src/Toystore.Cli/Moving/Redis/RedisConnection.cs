@@ -81,6 +81,9 @@ internal sealed class RedisConnection : IAsyncDisposable
     /// <summary>Returns the reason for a key whose request the server has answered with an error.</summary>
     public static string ReasonOf(RedisServerException error) => $"Redis says: {error.Message.TrimEnd('.')}.";
 
+    /// <summary>True if an error says that the server lacks the command.</summary>
+    public static bool IsUnknown(RedisServerException error) => error.Message.Contains("unknown", StringComparison.OrdinalIgnoreCase);
+
     /// <summary>Returns a key as an argument, by which a request finds its node in a Redis Cluster.</summary>
     public static object KeyOf(ReadOnlyMemory<byte> name) => (RedisKey)name.ToArray();
 
@@ -97,6 +100,20 @@ internal sealed class RedisConnection : IAsyncDisposable
     /// <summary>Sends a request without a key to one of <see cref="Servers"/>.</summary>
     public Task<RedisResult> AskAsync(IServer server, string command, params object[] arguments) =>
         GuardAsync(() => server.ExecuteAsync(Database, command, arguments), server);
+
+    /// <summary>True if the server has a command. Without its arguments the command does nothing, and the error tells.</summary>
+    public async Task<bool> KnowsAsync(string command)
+    {
+        try
+        {
+            await AskAsync(Servers[0], command);
+            return true;
+        }
+        catch (RedisServerException e)
+        {
+            return !IsUnknown(e);
+        }
+    }
 
     /// <summary>Returns a section of <c>INFO</c>; null if the server refuses it.</summary>
     public Task<string?> InfoAsync(IServer server, string section) => TextAsync(server, "INFO", section);

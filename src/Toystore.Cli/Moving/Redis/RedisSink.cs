@@ -21,6 +21,8 @@ internal sealed class RedisSink(RedisConnection server, MoveReport report) : Ser
     // The check before the first write, which all writes wait for.
     private Task Begun => field ??= _watch.BeginAsync();
 
+    private Task<bool> KnowsFieldExpiry => field ??= server.KnowsAsync("HPEXPIREAT");
+
     /// <inheritdoc/>
     public override async ValueTask CompleteAsync(CancellationToken cancellationToken)
     {
@@ -41,6 +43,11 @@ internal sealed class RedisSink(RedisConnection server, MoveReport report) : Ser
         )
         {
             return $"These keys are in database {part.Database}, which Redis does not have, or does not let this user SELECT. Export it with --db {part.Database}.";
+        }
+
+        if (part is KeyPart.Page fields && HasExpiringFields(fields) && !await KnowsFieldExpiry)
+        {
+            return "These hashes have fields that expire, which needs Redis 7.4 or Valkey 9.";
         }
 
         var key = RedisConnection.KeyOf(part.Name);
@@ -76,39 +83,35 @@ internal sealed class RedisSink(RedisConnection server, MoveReport report) : Ser
             await redis.AskAsync("UNLINK", key);
         }
 
-        await Task.WhenAll(Additions(redis, key, page));
-        await ExpireFieldsAsync(redis, key, page);
-        if (page.Stream is { } stream)
-        {
-            await WriteAsync(redis, key, page, stream);
-        }
-
-        // After every page, so that the part which an interrupted export leaves expires too.
-        if (page.ExpiresAt is { } moment)
-        {
-            await redis.AskAsync("PEXPIREAT", key, moment.ToUnixTimeMilliseconds());
-        }
-    }
-
-    private async Task ExpireFieldsAsync(RedisConnection redis, object key, KeyPart.Page page)
-    {
         try
         {
-            await Task.WhenAll(
-                from field in page.Elements
-                where field.ExpiresAt is not null
-                group (object)field.Name by field.ExpiresAt!.Value into same
-                select redis.AskAsync("HPEXPIREAT", [key, same.Key.ToUnixTimeMilliseconds(), "FIELDS", same.Count(), .. same])
-            );
+            await Task.WhenAll(Additions(redis, key, page));
+            await Task.WhenAll(FieldExpiries(redis, key, page));
+            if (page.Stream is { } stream)
+            {
+                await WriteAsync(redis, key, page, stream);
+            }
+
+            // After every page, so that the part which an interrupted export leaves expires too.
+            if (page.ExpiresAt is { } moment)
+            {
+                await redis.AskAsync("PEXPIREAT", key, moment.ToUnixTimeMilliseconds());
+            }
         }
-        catch (RedisServerException)
+        catch (RedisServerException) when (page.ExpiresAt is not null || HasExpiringFields(page))
         {
-            _report.LeaveOut(
-                "Redis refuses HPEXPIREAT, which needs Redis 7.4 or Valkey 9. These hashes are exported, but their fields will not expire.",
-                page.Name
-            );
+            await redis.AskAsync("UNLINK", key); // or it would stay for ever
+            throw;
         }
     }
+
+    private static bool HasExpiringFields(KeyPart.Page page) => page.Elements.Any(static field => field.ExpiresAt is not null);
+
+    private static IEnumerable<Task> FieldExpiries(RedisConnection redis, object key, KeyPart.Page page) =>
+        from field in page.Elements
+        where field.ExpiresAt is not null
+        group (object)field.Name by field.ExpiresAt!.Value into same
+        select redis.AskAsync("HPEXPIREAT", [key, same.Key.ToUnixTimeMilliseconds(), "FIELDS", same.Count(), .. same]);
 
     private static IEnumerable<Task> Additions(RedisConnection redis, object key, KeyPart.Page page)
     {

@@ -24,10 +24,9 @@ internal sealed partial class RedisSource(RedisConnection redis, DatabaseChoice 
     {
         var watch = new ServerWatch(redis, isSource: true, report);
         await watch.BeginAsync();
-        var servers = redis.Servers;
-        _hasExpiryTimes = await KnowsAsync(servers[0], "PEXPIRETIME");
-        _hasFieldExpiry = await KnowsAsync(servers[0], "HPEXPIRETIME");
-        await NoteFunctionsAsync(servers[0]);
+        _hasExpiryTimes = await redis.KnowsAsync("PEXPIRETIME");
+        _hasFieldExpiry = await redis.KnowsAsync("HPEXPIRETIME");
+        await NoteFunctionsAsync(redis.Servers[0]);
         foreach (var (database, keys) in await CountKeysAsync())
         {
             if (choice.TargetOf(database) is not { } target)
@@ -56,6 +55,22 @@ internal sealed partial class RedisSource(RedisConnection redis, DatabaseChoice 
         }
 
         await watch.EndAsync();
+    }
+
+    /// <summary>Returns the names of the keys that <see cref="ReadAsync"/> would read, each with its database at the sink.</summary>
+    /// <exception cref="MoveStoppedException">The server is gone, or refuses <c>SCAN</c>.</exception>
+    public async IAsyncEnumerable<(int Database, byte[] Name)> ListAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        foreach (var database in (await CountKeysAsync()).Keys)
+        {
+            if (choice.TargetOf(database) is { } target && await redis.SelectAsync((int)database) is { } selected)
+            {
+                await foreach (var name in new RedisSource(selected, choice, report, time).NamesAsync(cancellationToken))
+                {
+                    yield return (target, name);
+                }
+            }
+        }
     }
 
     private async IAsyncEnumerable<byte[]> NamesAsync([EnumeratorCancellation] CancellationToken cancellationToken)
@@ -89,20 +104,6 @@ internal sealed partial class RedisSource(RedisConnection redis, DatabaseChoice 
         }
     }
 
-    // Without arguments a command does nothing, and the error tells whether the server has it.
-    private async Task<bool> KnowsAsync(IServer server, string command)
-    {
-        try
-        {
-            await redis.AskAsync(server, command);
-            return true;
-        }
-        catch (RedisServerException e)
-        {
-            return !IsUnknown(e);
-        }
-    }
-
     private async Task NoteFunctionsAsync(IServer server)
     {
         try
@@ -114,7 +115,7 @@ internal sealed partial class RedisSource(RedisConnection redis, DatabaseChoice 
         }
         catch (RedisServerException e)
         {
-            if (!IsUnknown(e))
+            if (!RedisConnection.IsUnknown(e))
             {
                 report.Remark("Redis refuses FUNCTION LIST, so it is unknown whether it has functions. Toystore has none.");
             }
@@ -219,8 +220,6 @@ internal sealed partial class RedisSource(RedisConnection redis, DatabaseChoice 
             : milliseconds < 0 ? DateTimeOffset.UnixEpoch
             : new UnixTime(milliseconds + (_hasExpiryTimes ? 0 : time.GetUtcNow().ToUnixTimeMilliseconds())).ToDateTimeOffset();
     }
-
-    private static bool IsUnknown(RedisServerException error) => error.Message.Contains("unknown", StringComparison.OrdinalIgnoreCase);
 
     [GeneratedRegex(@"^db([0-9]{1,9}):keys=([1-9][0-9]{0,17})", RegexOptions.Multiline)]
     private static partial Regex DatabaseLine();

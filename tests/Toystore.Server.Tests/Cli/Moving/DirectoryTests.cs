@@ -167,7 +167,11 @@ public sealed class DirectoryTests : IDisposable
         var terminal = new TestTerminal();
         Assert.Equal(ExitCode.Done, await terminal.RunAsync("import", _directory, "--node", node.HostAndPort));
         Assert.Empty(_values);
-        Assert.Contains("1 skipped (links, special files and expired collections)", terminal.Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "1 skipped (links, special files, expired collections and skipped queues)",
+            terminal.Output,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]

@@ -27,6 +27,8 @@ public sealed class MovingCommandTests
     [InlineData("import ada:hunter2@10.0.0.9", "write redis://10.0.0.9,")]
     [InlineData("import [::1]:6379", "write redis://[::1]:6379,")]
     [InlineData("import - --files", "--files is for a directory")]
+    [InlineData("import - --delete-extra", "is for a running server")]
+    [InlineData("import redis://127.0.0.1:1 --keep-extra --delete-extra", "Choose one of")]
     [InlineData("export cache:6379", "--to redis://cache:6379")]
     [InlineData("export", "Give either")]
     [InlineData("export copy --to -", "Give either")]
