@@ -42,7 +42,7 @@ internal sealed record QueueRequest(StoredQueue Queue, QueueStep Step, byte[][] 
 /// <summary>The kind of a <see cref="QueueRequest"/>.</summary>
 internal enum QueueStep
 {
-    /// <summary>Returns 1 if the queue has any part, and otherwise 0.</summary>
+    /// <summary>Returns 1 if the queue exists, and otherwise 0.</summary>
     Find,
 
     /// <summary>Deletes all parts.</summary>

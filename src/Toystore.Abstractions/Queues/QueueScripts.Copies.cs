@@ -6,12 +6,12 @@ namespace Toystore.Queues;
 /// </content>
 internal static partial class QueueScripts
 {
-    /// <summary>Returns 1 if the queue has any part. Arguments: the type of each.</summary>
+    /// <summary>Returns 1 if the queue has any part, or the signal that a cancelled job leaves. Arguments: the type of each part.</summary>
     public const string Find = """
         for part, kind in ipairs(ARGV) do
           if redis.call('TYPE', KEYS[part]).ok == kind then return 1 end
         end
-        return 0
+        return redis.call('TYPE', KEYS[#KEYS]).ok == 'list' and 1 or 0
         """;
 
     /// <summary>Deletes all parts. Arguments: the type of each.</summary>

@@ -15,7 +15,7 @@ public sealed class BackupTests : RealProcessTests
     private string Place => Path.Combine(Root, "backups");
 
     [Fact]
-    public async Task A_restore_warns_only_if_it_has_work_queues_and_waits_for_no_input()
+    public async Task A_restore_revives_a_cancelled_job_only_if_it_is_told_to()
     {
         var cluster = await StartClusterAsync(new ClusterShape(1) { N = 1 });
         using var client = cluster[1].Connect();
@@ -26,12 +26,10 @@ public sealed class BackupTests : RealProcessTests
         await queue.CancelAsync(id, Cancel);
 
         string[] restore = ["restore", Place, "--replace", "--node", cluster[1].HttpAddress];
-        Assert.DoesNotContain(
-            "Warning",
-            (await ToystoreAsync([.. restore, "--prefix", "order"])).Expect(0).Error,
-            StringComparison.Ordinal
-        );
-        Assert.Contains("revives cancelled ones", (await ToystoreAsync(restore)).Expect(0).Error, StringComparison.Ordinal);
+        (await ToystoreAsync([.. restore, "--prefix", "order"])).Expect(0);
+        Assert.Contains("--queues merge", (await ToystoreAsync(restore)).Expect(1).Error, StringComparison.Ordinal);
+        Assert.Equal(0, (await queue.GetCountsAsync(Cancel)).Ready);
+        (await ToystoreAsync([.. restore, "--queues", "replace"])).Expect(0);
         Assert.Equal(1, (await queue.GetCountsAsync(Cancel)).Ready);
     }
 

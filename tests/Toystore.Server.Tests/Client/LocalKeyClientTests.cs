@@ -126,9 +126,10 @@ public sealed class LocalKeyClientTests : IAsyncLifetime
     {
         using var files = new TemporaryDirectory();
         using var terminal = new TestTerminal();
-        await _client.ExecuteAsync(KeyCommand.Of("SET", "carts/ann", "7", "EX", "3600"), Cancel);
+        await _client.ExecuteAsync(KeyCommand.Of("SET", "carts/ann", "7"), Cancel);
         await _client.ExecuteAsync(KeyCommand.Of("SADD", "sets/a", "1"), Cancel);
-        Assert.Equal(ExitCode.Done, await terminal.RunAsync("export", files[target], "--node", _node.ConnectionString));
+        string[] export = target == "directory" ? ["export"] : ["export", "--to"];
+        Assert.Equal(ExitCode.Done, await terminal.RunAsync([.. export, files[target], "--node", _node.ConnectionString]));
         await _client.ExecuteAsync(KeyCommand.Of("DEL", "carts/ann"), Cancel);
         await _client.ExecuteAsync(KeyCommand.Of("DEL", "sets/a"), Cancel);
         Assert.IsType<ReadOutcome.NotFound>(await _client.GetAsync("carts/ann", null, Cancel));
