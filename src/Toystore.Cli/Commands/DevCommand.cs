@@ -200,7 +200,6 @@ internal static class DevCommand
                 durability,
                 portOffset
             );
-        Directory.CreateDirectory(layout.Root);
         DurableFile.Write(layout.ClusterFile, cluster.ToJson() + "\n");
         return cluster;
     }

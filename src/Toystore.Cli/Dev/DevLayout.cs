@@ -1,6 +1,7 @@
 using System.Globalization;
 using Toystore.Settings;
 using Toystore.Storage;
+using Toystore.Storage.Rocks;
 
 namespace Toystore.Cli.Dev;
 
@@ -61,7 +62,7 @@ internal sealed class DevLayout(string directory)
     /// <summary>Writes a pid file atomically.</summary>
     public static void WritePid(string file, int id)
     {
-        Directory.CreateDirectory(Path.GetDirectoryName(file)!);
+        PrivateDirectory.Create(Path.GetDirectoryName(file)!);
         File.WriteAllText(file + ".tmp", id.ToString(CultureInfo.InvariantCulture) + "\n");
         File.Move(file + ".tmp", file, overwrite: true);
     }

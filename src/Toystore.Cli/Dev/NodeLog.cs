@@ -1,3 +1,5 @@
+using Toystore.Storage;
+
 namespace Toystore.Cli.Dev;
 
 /// <summary>The log file of a node of a local cluster. Windows has no shell that redirects it, so a node opens it itself there.</summary>
@@ -16,9 +18,7 @@ internal static class NodeLog
             return arguments;
         }
 
-        var log = TextWriter.Synchronized(
-            new StreamWriter(new FileStream(file, FileMode.Append, FileAccess.Write, Shared)) { AutoFlush = true }
-        );
+        var log = TextWriter.Synchronized(new StreamWriter(PrivateFile.Open(file, FileMode.Append, share: Shared)) { AutoFlush = true });
         Console.SetOut(log);
         Console.SetError(log);
         AppDomain.CurrentDomain.UnhandledException += (_, crash) => log.WriteLine(crash.ExceptionObject);

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
+using Toystore.Storage.Rocks;
 
 namespace Toystore.Cli.Dev;
 
@@ -26,7 +27,7 @@ internal static class NodeProcess
     public static ProcessMark Start(DevLayout layout, DevCluster cluster, DevMember member, int? parentProcessId)
     {
         var id = member.Id;
-        Directory.CreateDirectory(layout.NodeDirectory(id));
+        PrivateDirectory.Create(layout.NodeDirectory(id)); // also for its log
 
         List<string> words = OperatingSystem.IsWindows()
             ? [.. SelfCommand(), NodeLog.Flag, layout.LogFile(id)]

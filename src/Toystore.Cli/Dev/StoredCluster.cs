@@ -43,7 +43,6 @@ internal sealed class StoredCluster(DevLayout layout, DevCluster cluster, TimePr
     /// <exception cref="IOException">A node did not start, or a write failed.</exception>
     public async Task MakeAsync(CancellationToken cancellationToken)
     {
-        Directory.CreateDirectory(layout.Root);
         DurableFile.Write(layout.ClusterFile, cluster.ToJson() + "\n");
         var nodes = new Dictionary<string, ProcessMark>();
         try

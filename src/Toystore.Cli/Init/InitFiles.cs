@@ -165,13 +165,7 @@ internal sealed class InitFiles(string directory)
         var path = Path.Combine(directory, file.Name);
         var beside = path + ".new";
         File.Delete(beside);
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = Private;
-        }
-
-        await using (var stream = new FileStream(beside, options))
+        await using (var stream = PrivateFile.Open(beside, FileMode.CreateNew))
         {
             await stream.WriteAsync(Encoding.UTF8.GetBytes(file.Text + "\n"), cancellationToken);
             if (!OperatingSystem.IsWindows() && !file.IsSecret)
