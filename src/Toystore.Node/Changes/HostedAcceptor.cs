@@ -77,10 +77,10 @@ internal sealed class HostedAcceptor(NodeId self, SeedList? seeds, IStore store,
     public Func<Decree, int?> LevelOf { get; set; } = static _ => ClusterLevel.First;
 
     /// <summary>
-    /// Returns true if the cluster of a decree has adopted this node's options. The acceptor then learns the decree, although the cluster
-    /// was founded with other options.
+    /// Returns true if this node's options describe the cluster of a decree. The acceptor then learns the decree although the cluster was
+    /// founded with other settings, so that an emptied node takes them, and founds no second cluster.
     /// </summary>
-    public Func<Decree, bool> HasOwnOptions { get; set; } = static _ => false;
+    public Func<Decree, bool> IsOfOwnCluster { get; set; } = static _ => false;
 
     /// <summary>Returns the newest decree in a record; null if there is none.</summary>
     public static Decree? NewestOf(ReadOnlyMemory<byte> record) => Decode(record)?.State.Newest;
@@ -171,7 +171,7 @@ internal sealed class HostedAcceptor(NodeId self, SeedList? seeds, IStore store,
                 return null;
             }
 
-            var takesAnyChain = record.Flags.HasFlag(Flags.FoundsNothing) || (request is RegisterRequest.Learn && HasOwnOptions(decree!));
+            var takesAnyChain = record.Flags.HasFlag(Flags.FoundsNothing) || (request is RegisterRequest.Learn && IsOfOwnCluster(decree!));
             var (answer, next) = (takesAnyChain ? _joining : _founding).Handle(record.State, request);
             reply = answer;
             return next is null ? record : new Record(next, IsSeedsFirst(record, next) ? Flags.None : record.Flags);

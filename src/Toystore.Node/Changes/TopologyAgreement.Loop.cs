@@ -50,6 +50,7 @@ internal sealed partial class TopologyAgreement
 
         if (isFirstStart && !_setup.Joins)
         {
+            _options.WarnOfDifferences();
             _options.WarnOfInitialSettings(topology);
         }
 

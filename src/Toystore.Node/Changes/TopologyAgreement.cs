@@ -79,7 +79,7 @@ internal sealed partial class TopologyAgreement : BackgroundLoop
         Acceptor = new HostedAcceptor(setup.Self, _seeds, store, random, time, logger)
         {
             LevelOf = decree => _known.EditionOf(decree)?.Topology.Level.Number,
-            HasOwnOptions = decree => _known.EditionOf(decree)?.Options == setup.Topology.Fingerprint,
+            IsOfOwnCluster = decree => _known.EditionOf(decree) is { } edition && setup.Describes(edition.Topology),
         };
         Acceptor.Learned += ApplyDecree;
         _calls = new RegisterCalls(setup.Self, Acceptor, network.Peers, () => Epoch, time);

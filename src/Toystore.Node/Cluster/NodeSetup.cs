@@ -58,4 +58,9 @@ internal sealed record NodeSetup(NodeId Self, Topology Topology)
 
     /// <summary>The address at which the node listens for other members; null for the one in its member entry.</summary>
     public Endpoint? ListenPeer { get; init; }
+
+    /// <summary>True if a cluster has this node at its own address, and has or had every member that the options list.</summary>
+    public bool Describes(Topology cluster) =>
+        cluster.Member(Self)?.PeerEndpoint == Member.PeerEndpoint
+        && Topology.MemberIds().All(id => cluster.HasMember(id) || cluster.FormerMember(id) is not null);
 }

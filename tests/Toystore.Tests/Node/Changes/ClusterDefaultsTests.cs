@@ -88,6 +88,22 @@ public sealed class ClusterDefaultsTests
         });
 
     [Fact]
+    public void Two_emptied_founders_with_changed_options_return_to_their_grown_cluster() => AgreementWorld.Run(3, static async world =>
+        {
+            await RestartAllAsync(world, WithPolicies(("", "siblings")));
+            await world.StartNewcomerAsync(4, 7004);
+            await world.PassAsync(20_000);
+            foreach (var node in (int[])[0, 1])
+            {
+                world.Crash(node);
+                await world.StartEmptiedAsync(node);
+            }
+
+            await world.PassAsync(20_000);
+            Assert.All(world.Nodes, static node => Assert.Equal(4, TopologyOf(node).Members.Length));
+        });
+
+    [Fact]
     public void Naming_the_empty_prefix_replaces_all_policies() => AgreementWorld.Run(3, static async world =>
         {
             await RestartAllAsync(world, WithPolicies(("", "siblings"), ("cache:", "lww")));

@@ -140,7 +140,22 @@ public sealed class FoundingTests
         });
 
     [Fact]
-    public void A_seed_with_other_options_is_not_let_in_and_says_what_differs() => AgreementWorld.Run(3, async world =>
+    public void A_seed_with_other_options_takes_those_of_its_cluster_and_says_what_differs() => AgreementWorld.Run(3, async world =>
+        {
+            await world.StartAsync(0);
+            await world.StartAsync(1);
+            await world.PassAsync(5000);
+            var options = AgreementWorld.Options(3);
+            options.W = 3;
+            await world.StartAsync(2, AgreementWorld.Read(options));
+            await world.PassAsync(10_000);
+            Assert.Equal(2, world[2].Agreement.Edition!.Topology.Quorums.Writes);
+            var warning = Assert.Single(world[2].Log.Records, static line => line.Id == 1507);
+            Assert.Contains("W is 2 in the cluster and 3 in the options.", warning.Message, StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public void A_seed_with_other_options_and_another_address_is_not_let_in() => AgreementWorld.Run(3, async world =>
         {
             await world.StartAsync(0);
             await world.StartAsync(1);
@@ -148,6 +163,7 @@ public sealed class FoundingTests
             var options = AgreementWorld.Options(3);
             options.W = 3;
             options.Members[0].Zone = "cellar";
+            options.Members[2].Peer = "127.0.0.1:7999";
             await world.StartAsync(2, AgreementWorld.Read(options));
             await world.PassAsync(10_000);
             Assert.False(world[2].HasTopology);
