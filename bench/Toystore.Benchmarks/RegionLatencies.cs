@@ -32,7 +32,7 @@ internal static class RegionLatencies
     private static async Task<int> RunAsync(TextWriter output, int rounds, int writes)
     {
         await using var single = new DevProcess(15_300, "--nodes", "3");
-        await using var regions = new DevProcess(15_400, "--regions", "2", "--delay", $"{DelayMilliseconds}ms");
+        await using var regions = new DevProcess(15_400, "--regions", "2", "--voters", "east", "--delay", $"{DelayMilliseconds}ms");
         await Task.WhenAll(single.ReadyAsync(), regions.ReadyAsync());
         var counts = new RequestCounts();
         using var alone = new InlineConnection(single.RedisPortOf(1), counts);

@@ -48,23 +48,27 @@ internal static class ContainerNodes
             }
         }
 
-        return cluster;
+        return isPublished ? KeepData(cluster) : cluster;
     }
 
-    /// <summary>Gives each node a volume. It is mounted at the home directory, which belongs to the image's user.</summary>
+    /// <summary>Gives a volume to each node that has none. It is mounted at the home directory, which belongs to the image's user.</summary>
     public static IResourceBuilder<ToystoreResource> KeepData(IResourceBuilder<ToystoreResource> cluster)
     {
-        foreach (
-            var node in cluster.Resource.Nodes.Select(node => cluster.ApplicationBuilder.CreateResourceBuilder((ContainerResource)node))
-        )
+        var withoutVolume = cluster.Resource.Nodes.Cast<ContainerResource>().Where(static node => MountsAtHome(node).Count == 0);
+        foreach (var node in withoutVolume.Select(cluster.ApplicationBuilder.CreateResourceBuilder))
         {
             node.WithVolume(VolumeNameGenerator.Generate(node, "data"), Home);
             if (cluster.ApplicationBuilder.ExecutionContext.IsPublishMode)
             {
-                // The app host may choose where to deploy after this call.
+                // The app host may choose where to deploy after this call, or mount a volume of its own.
                 cluster.ApplicationBuilder.Eventing.Subscribe<BeforeStartEvent>(
                     (_, _) =>
                     {
+                        if (MountsAtHome(node.Resource) is [var generated, _, ..])
+                        {
+                            node.Resource.Annotations.Remove(generated);
+                        }
+
                         KubernetesVolumes.Claim(node, Home);
                         return Task.CompletedTask;
                     }
@@ -74,6 +78,9 @@ internal static class ContainerNodes
 
         return cluster;
     }
+
+    private static List<ContainerMountAnnotation> MountsAtHome(IResource node) =>
+        [.. node.Annotations.OfType<ContainerMountAnnotation>().Where(static mount => mount.Target == Home)];
 
     // Each publisher has its own host names, such as store-n1-service in Kubernetes. Local containers have the names of their resources.
     private static ReferenceExpression MembersOf(ToystoreResource cluster, bool isPublished)

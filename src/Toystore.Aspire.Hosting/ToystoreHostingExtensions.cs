@@ -51,7 +51,9 @@ public static class ToystoreHostingExtensions
         return ContainerNodes.AddTo(ClusterModel.Add(builder, name, nodes, ContainerNodes.Token(builder, name)), nodes, image);
     }
 
-    /// <summary>Keeps the data between runs of the app host. Without this, each run starts with an empty cluster.</summary>
+    /// <summary>
+    /// Keeps the data between runs of the app host. Without this, each run starts with an empty cluster. Published nodes always keep theirs.
+    /// </summary>
     /// <param name="cluster">The cluster.</param>
     /// <param name="path">For local processes: the directory, relative to the app host's; <c>.toystore/NAME</c> by default. Containers get
     /// a volume each instead, which in Kubernetes is a persistent volume claim.</param>

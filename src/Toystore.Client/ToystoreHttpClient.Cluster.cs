@@ -71,6 +71,11 @@ public sealed partial class ToystoreHttpClient
         return AskAsync("/v1/cluster/keys", Wire.Default.KeysReport, cancellationToken, body);
     }
 
+    /// <summary>Returns the cluster keys in Base64, the one in use first, for a node that joins.</summary>
+    /// <exception cref="ClusterUnreachableException">No node answered, or the client is no admin.</exception>
+    internal ValueTask<string[]> ExportKeysAsync(CancellationToken cancellationToken) =>
+        AskAsync("/v1/cluster/secret", Wire.Default.StringArray, cancellationToken, body: []);
+
     /// <inheritdoc/>
     /// <exception cref="ClusterUnreachableException">No node answered.</exception>
     public ValueTask<TopologyReport> TopologyAsync(CancellationToken cancellationToken = default) =>

@@ -43,6 +43,7 @@ internal sealed record KeysBody(IReadOnlyList<JsonElement>? Keys, IReadOnlyList<
 [JsonSerializable(typeof(RightReport))]
 [JsonSerializable(typeof(AuditReport))]
 [JsonSerializable(typeof(KeysReport))]
+[JsonSerializable(typeof(string[]))]
 [JsonSerializable(typeof(KeyChange))]
 [JsonSerializable(typeof(TopologyReport))]
 [JsonSerializable(typeof(TopologyHistory))]

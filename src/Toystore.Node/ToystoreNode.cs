@@ -5,10 +5,12 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Toystore.Commands;
 using Toystore.Core;
+using Toystore.Core.Membership;
 using Toystore.Core.Placement;
 using Toystore.Node.Access;
 using Toystore.Node.Backup;
 using Toystore.Node.Changes;
+using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Insight;
 using Toystore.Node.Membership;
@@ -69,6 +71,7 @@ public sealed partial class ToystoreNode
     private readonly StoreOrigin _origin;
     private readonly TaskCompletionSource _settled = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private NodeLifetime? _node;
+    private PeerKeys? _keys;
     private Meter? _meter;
     private volatile IStore? _store;
     private Standstill? _standstill;
@@ -190,6 +193,10 @@ public sealed partial class ToystoreNode
     /// <inheritdoc cref="TopologyAgreement.IdTaken"/>
     internal Task<NodeId> IdTaken => Node.Agreement.IdTaken;
 
+    /// <summary>The cluster keys of this node, secrets included, for a node that joins.</summary>
+    /// <exception cref="InvalidOperationException">The node has not started.</exception>
+    internal KeyRing KeyRing => _keys?.Ring ?? throw new InvalidOperationException("The Toystore node has not started.");
+
     /// <summary>The listeners to channels at this node, also while it does not run.</summary>
     internal Listeners Listeners { get; } = new();
 
@@ -279,16 +286,17 @@ public sealed partial class ToystoreNode
         var (opened, loss) = _options.OpenStore is { } open
             ? Opened(await open(cancellationToken))
             : StoreOpening.Open(_options, setup.Topology.Quorums.ForOwners(setup.Topology.Members.Length).Copies > 1, _time, _logger);
-        var store = await secrets.UnlockAsync(opened, setup, _time, _logger, cancellationToken);
+        var store = await secrets.UnlockAsync(opened, _time, _logger, cancellationToken);
+        var (keys, hasPort) = await PlanPeersAsync(setup, store, cancellationToken);
         var peers = new PeerOptions
         {
             Cluster = setup.Topology.ClusterId,
             Self = setup.Self,
             Tls = secrets.Tls,
+            Keys = keys,
             QueuedBytesMax = MemoryBudgets.OfProcess.PeerQueue,
             ServedBytesMax = MemoryBudgets.OfProcess.PeerRequests,
         };
-        var hasPort = !await NoNetwork.SuitsAsync(_options, setup, store, _time, cancellationToken);
         IPeerTransport transport = hasPort ? new TcpTransport(_loggers) { Loops = _options.Loops } : new NoNetwork();
         IGossipTransport gossip = hasPort
             ? new UdpGossip(setup.ListenPeer ?? setup.Ring.Member(setup.Self)!.PeerEndpoint, _time, _loggers.CreateLogger<UdpGossip>())
@@ -346,6 +354,7 @@ public sealed partial class ToystoreNode
         {
             await node.StartAsync(cancellationToken);
             _network = network;
+            _keys = keys;
             _store = store;
             _node = node;
             _meter = meter;
@@ -354,7 +363,7 @@ public sealed partial class ToystoreNode
                 Backup.Start(_options.Backup, secrets.BackupKey, meter, _loggers.CreateLogger<BackupOptions>())
             );
             var timeout = setup is { Joins: false, Topology.Members.Length: 1 } ? AloneTimeout : FoundingTimeout;
-            await Task.WhenAny(reporting, Task.Delay(timeout, _time, cancellationToken));
+            await Task.WhenAny(reporting, node.Agreement.Disowned, Task.Delay(timeout, _time, cancellationToken));
             if (reporting.IsCompleted)
             {
                 // Throws if the start has failed, unless the node was removed: that node stays up, and reports its removal.
@@ -377,6 +386,22 @@ public sealed partial class ToystoreNode
             _settled.TrySetResult();
             await node.DisposeAsync();
             meter.Dispose();
+            throw;
+        }
+    }
+
+    // Disposes of the store if the node cannot start.
+    private async Task<(PeerKeys Keys, bool HasPort)> PlanPeersAsync(NodeSetup setup, IStore store, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var stored = await StoredTopology.ReadAsync(setup, store, _time, cancellationToken);
+            var keys = await StartingKeys.FindAsync(_options, setup, stored ?? setup.Topology, store, cancellationToken);
+            return (keys, !NoNetwork.Suits(_options, stored));
+        }
+        catch
+        {
+            await store.DisposeAsync();
             throw;
         }
     }

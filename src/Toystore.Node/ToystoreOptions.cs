@@ -62,8 +62,8 @@ public sealed class ToystoreOptions
     public IList<PolicyOptions> Policies { get; set; } = [];
 
     /// <summary>
-    /// The regions that vote in a new cluster whose members have regions: one to three names, the home first. Default: the region of the
-    /// first member by id that is not in a witness. An existing cluster keeps its own (<see cref="IClusterChanges"/>).
+    /// The regions that vote in a new cluster whose members have regions: one to three names, the home first. A cluster of several regions
+    /// is not founded without them. An existing cluster keeps its own (<see cref="IClusterChanges"/>).
     /// </summary>
     public IList<string> VotingRegions { get; set; } = [];
 
@@ -171,11 +171,15 @@ public sealed class ToystoreOptions
     public TimeSpan ClockSkewMax { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Secrets that the members share, each Base64 of 16, 24 or 32 bytes: at most 4. The first one encrypts the gossip packets, and all of
-    /// them can decrypt incoming packets. None by default: the packets are not encrypted. <see cref="IClusterKeys"/> changes the keys while
-    /// the nodes run. The nodes keep such changes, and this list applies again only if it differs from the previous one and is not empty.
+    /// Secrets that the members share, each Base64 of 16, 24 or 32 bytes: at most 4. Nodes talk only to peers that prove one of them. The
+    /// first one encrypts the gossip packets, and all of them decrypt. None by default, which is enough only for a single node, or for
+    /// members that are all on loopback. <see cref="IClusterKeys"/> changes the keys while the nodes run. The nodes keep such changes, and
+    /// this list applies again only if it differs from the previous one and is not empty.
     /// </summary>
     public IList<string> ClusterKeys { get; set; } = [];
+
+    /// <summary>Asks the cluster for its keys, if this node has none. Null everywhere but in <c>toystore serve --join</c>.</summary>
+    internal Func<CancellationToken, Task<string[]>>? FetchKeys { get; set; }
 
     /// <summary>
     /// The path of a PEM file with the certificate that this node presents to the other nodes, and the rest of its chain. It must be valid

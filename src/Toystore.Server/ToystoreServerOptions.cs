@@ -1,4 +1,3 @@
-using System.Net;
 using Microsoft.AspNetCore.Http;
 using Toystore.Node.Access;
 using Toystore.Server.Access;
@@ -91,14 +90,10 @@ public sealed record ToystoreServerOptions
     {
         foreach (var (door, at) in new[] { ("HTTP", (Endpoint?)Http), ("Redis clients", Redis) })
         {
-            if (at is { } address && !AsksWho && !IsOnlyHere(address.Host))
+            if (at is { } address && !AsksWho && !address.IsLoopback)
             {
                 yield return $"The node would listen for {door} at {address}, where anybody on another machine could read and change everything. Put a token into {Names.Token}, the same on all nodes ('openssl rand -hex 32' makes one), or require client certificates ({Names.Certificate}, {Names.ClientAuthority}).";
             }
         }
     }
-
-    /// <summary>True if no other machine reaches a server that listens at this host.</summary>
-    internal static bool IsOnlyHere(string host) =>
-        host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
 }

@@ -7,7 +7,7 @@ using KubernetesHost;
 #pragma warning disable ASPIREPIPELINES001 // publishers are steps of this experimental pipeline
 
 var builder = DistributedApplication.CreateBuilder(args);
-var store = builder.AddToystore("store", nodes: 2).WithDataDirectory().WithNodeImage("registry.example:5000/toystore:1");
+var store = builder.AddToystore("store", nodes: 2).WithNodeImage("registry.example:5000/toystore:1");
 var storage = builder.Configuration["Storage"]!;
 builder.AddResource(new KubernetesEnvironmentResource("k8s", storage)).ExcludeFromManifest();
 builder.Pipeline.AddStep(

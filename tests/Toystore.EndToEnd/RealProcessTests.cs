@@ -94,15 +94,14 @@ public abstract class RealProcessTests : IAsyncDisposable
     internal async Task<RealCluster> StartEarlierAsync(string release, ClusterShape shape)
     {
         var cluster = NewCluster(shape);
-        await StartAsync(cluster, release);
-        return cluster;
-    }
+        var program = await EarlierBuild.ToystoreDllAsync(release, Cancel);
+        foreach (var node in cluster.Nodes)
+        {
+            node.Program = program;
+        }
 
-    /// <summary>Stops all nodes of a cluster, and starts them with the last release. That leaves the cluster at its level.</summary>
-    internal static async Task RestartWithLastReleaseAsync(RealCluster cluster)
-    {
-        await Task.WhenAll(cluster.Nodes.Select(static node => node.StopAsync(Cancel)));
-        await StartAsync(cluster, EarlierBuild.OldestPeer);
+        await cluster.StartAsync(Cancel);
+        return cluster;
     }
 
     /// <summary>An empty cluster that outlives the test. The class must be in the collection <see cref="SharedClusters"/>.</summary>
@@ -138,16 +137,5 @@ public abstract class RealProcessTests : IAsyncDisposable
         var port = FreePorts.Take(1)[0];
         Keep(await RealRedis.StartNewestAsync(port, Root, Cancel));
         return port;
-    }
-
-    private static async Task StartAsync(RealCluster cluster, string release)
-    {
-        var program = await EarlierBuild.ToystoreDllAsync(release, Cancel);
-        foreach (var node in cluster.Nodes)
-        {
-            node.Program = program;
-        }
-
-        await cluster.StartAsync(Cancel);
     }
 }

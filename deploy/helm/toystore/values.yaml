@@ -11,7 +11,7 @@ zones: []
 image: ""
 imagePullSecrets: []
 
-# An existing Secret with TOYSTORE_TOKEN and TOYSTORE_CLUSTER_KEYS.
+# An existing Secret with TOYSTORE_TOKEN and TOYSTORE_CLUSTER_KEYS. Several nodes do not start without the key.
 secret: toystore
 
 tls:

@@ -37,6 +37,7 @@ internal static class DevCommand
             $"2 for the regions east and west, or 3 to add north. Each has three nodes, and keys under {DevCluster.LocalPrefix} are local."
         );
         var witness = new Option<bool>("--witness") { Description = "Add a witness to two regions, so that they fail over by themselves." };
+        var voters = new Option<string?>("--voters") { Description = VoterChoice.Description, HelpName = "NAME,..." };
         var delay = Durations.Option(
             "--delay",
             $"The round trip between regions, or else between zones, or else between nodes, like 80ms. At most {DurationText.Write(DevNetwork.RoundTripMax)}."
@@ -72,6 +73,7 @@ internal static class DevCommand
             zones,
             regions,
             witness,
+            voters,
             delay,
             n,
             r,
@@ -112,6 +114,7 @@ internal static class DevCommand
             {
                 Regions = parsed.GetValue(regions),
                 HasWitness = parsed.GetValue(witness),
+                Voters = parsed.GetValue(voters),
             };
             var roundTrip = parsed.GetValue(delay)?.Time;
             if (roundTrip > DevNetwork.RoundTripMax)
@@ -173,23 +176,23 @@ internal static class DevCommand
             );
         }
 
-        if (fresh && Directory.Exists(layout.Root))
-        {
-            layout.Clear(ids);
-            old = null;
-        }
-
-        if (old is not null)
+        if (old is not null && !fresh)
         {
             wanted.CheckAgainst(old, layout.Root);
             return old;
+        }
+
+        var voters = wanted.VotersToFound(); // before anything is deleted
+        if (fresh && Directory.Exists(layout.Root))
+        {
+            layout.Clear(ids);
         }
 
         var id = Seeds.NewGuid();
         var durability = wanted.Durability ?? "fsync";
         var portOffset = wanted.PortOffset ?? 0;
         var cluster = wanted.Regions is { } regions
-            ? DevCluster.InRegions(id, regions, wanted.HasWitness, durability, portOffset)
+            ? DevCluster.InRegions(id, regions, wanted.HasWitness, voters, durability, portOffset)
             : DevCluster.New(
                 id,
                 wanted.Nodes ?? NodesDefault,

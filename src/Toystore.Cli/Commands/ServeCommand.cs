@@ -58,7 +58,8 @@ internal static class ServeCommand
             }
 
             Setting[] givenIds = [.. sources.SelectMany(static source => source.Find(SettingNames.Id))];
-            if (await ClusterToJoin.FindAsync(sources, nodes => shared.ClientOptions(parsed, nodes), cancellationToken) is { } joined)
+            var joined = await ClusterToJoin.FindAsync(sources, nodes => shared.ClientOptions(parsed, nodes), cancellationToken);
+            if (joined is not null)
             {
                 sources.Insert(0, joined);
                 sources.Add(joined.Inherited);
@@ -72,7 +73,7 @@ internal static class ServeCommand
             }
 
             var isIdGiven = givenIds.Any(given => NodeId.TryParse(given.Text, out var id) && id == settings.Id);
-            settings = settings with { ChoosesId = settings.Joins && !isIdGiven };
+            settings = settings with { ChoosesId = settings.Joins && !isIdGiven, FetchKeys = joined?.FetchKeys };
             if (parsed.GetValue(dev) is { } folder)
             {
                 settings = settings.Members.All(static member => member.Peer.Host == "127.0.0.1")
@@ -134,7 +135,8 @@ internal static class ServeCommand
                 SettingNames.Join,
                 "HOST:PORT",
                 "Join the cluster of this member instead of founding one (its HTTP address; separate several with commas). "
-                    + "Use it with --data and --peer, and keep it unchanged for later starts."
+                    + "Use it with --data and --peer, and keep it unchanged for later starts. "
+                    + "The node gets the cluster key with TOYSTORE_TOKEN, or an admin's login."
             );
             Add(SettingNames.Region, "NAME", "With --join: the region of this node, if the cluster has regions. It never changes.");
             Add(SettingNames.Zone, "NAME", "With --join: the failure domain of this node. [default: default]");
@@ -193,7 +195,7 @@ internal static class ServeCommand
             Add(
                 SettingNames.VotingRegion,
                 "NAME",
-                "A region that votes in a new cluster, the home first; repeatable. [default: the first member's]"
+                "A region that votes in a new cluster, the home first; repeatable. Required with several regions."
             );
             Add(SettingNames.Witness, "NAME", "A region of a new cluster that only breaks ties; repeatable.");
             Add(SettingNames.LocalPrefix, "PREFIX", "Keys that a new cluster reads and writes in the client's region; repeatable.");

@@ -40,17 +40,15 @@ internal sealed record DevCluster(string ClusterId, int N, int? R, int? W, strin
     public static DevCluster New(Guid id, int nodes, int zones, int n, int? r, int? w, string durability, int portOffset = 0) =>
         new(id.ToString("D"), n, r, w, durability, [.. Enumerable.Range(1, nodes).Select(i => MemberAt(i, ZoneOf(i, zones), portOffset))]);
 
-    /// <summary>
-    /// Returns a new cluster with three nodes in each region, and one in a witness. Of two regions only the first votes; of three, all do.
-    /// </summary>
-    public static DevCluster InRegions(Guid id, int regions, bool hasWitness, string durability, int portOffset = 0)
+    /// <summary>Returns a new cluster with three nodes in each region, and one in a witness.</summary>
+    public static DevCluster InRegions(Guid id, int regions, bool hasWitness, string[] voters, string durability, int portOffset = 0)
     {
         var names = NamesOfRegions(regions, hasWitness);
         var cluster = New(id, (regions * NodesPerRegion) + (hasWitness ? 1 : 0), zones: 1, n: 3, r: null, w: null, durability, portOffset);
         return cluster with
         {
             Members = [.. cluster.Members.Select((member, index) => member with { Region = names[index / NodesPerRegion] })],
-            VotingRegions = names.Length == 2 ? names[..1] : names,
+            VotingRegions = voters,
             Witnesses = hasWitness ? [WitnessRegion] : null,
             LocalPrefixes = [LocalPrefix],
         };

@@ -1,3 +1,5 @@
+using Toystore.Core.Placement;
+
 namespace Toystore.Cli.Dev;
 
 /// <summary>The options for a local cluster that the command line gave; null where it gave none.</summary>
@@ -8,6 +10,26 @@ internal sealed record DevShape(int? Nodes, int? Zones, int? N, int? R, int? W, 
 
     /// <summary>True if the cluster should have a witness.</summary>
     public bool HasWitness { get; init; }
+
+    /// <summary>The value of <c>--voters</c>.</summary>
+    public string? Voters { get; init; }
+
+    /// <summary>Returns the regions that vote in a new cluster of this shape; none without regions.</summary>
+    /// <exception cref="UsageException">The voters are missing, or are not regions of the cluster.</exception>
+    public string[] VotersToFound()
+    {
+        if (Regions is not { } count)
+        {
+            return [];
+        }
+
+        var names = DevCluster.NamesOfRegions(count, HasWitness);
+        var voters = VoterChoice.Read(Voters, Array.ConvertAll(names, static name => new Region(name, name == DevCluster.WitnessRegion)));
+        var areDistinctRegions = voters.Intersect(names).Count() == voters.Length;
+        return areDistinctRegions && !voters.Take(RegionLayout.VotingMax - 1).Contains(DevCluster.WitnessRegion)
+            ? voters
+            : throw new UsageException($"--voters is '{Voters}': name some of {string.Join(", ", names)}, each once, and a witness only as the third.");
+    }
 
     /// <summary>Throws if no cluster can have this shape.</summary>
     /// <exception cref="UsageException">An option is out of range; the message names the range.</exception>
@@ -31,6 +53,11 @@ internal sealed record DevShape(int? Nodes, int? Zones, int? N, int? R, int? W, 
         if (HasWitness && Regions != 2)
         {
             throw new UsageException("A witness breaks the tie between two regions: use --witness with --regions 2.");
+        }
+
+        if (Voters is not null && Regions is null)
+        {
+            throw new UsageException("--voters names regions: use it with --regions.");
         }
 
         if (Regions is not null && (Nodes ?? Zones ?? N ?? R ?? W) is not null)
@@ -60,6 +87,13 @@ internal sealed record DevShape(int? Nodes, int? Zones, int? N, int? R, int? W, 
             var held = old.RegionNames.Count == 0 ? "without regions" : $"with the regions {string.Join(", ", old.RegionNames)}";
             throw new UsageException(
                 $"{directory} holds a cluster {held}. Omit the options to start it, choose another directory with --data, or add --fresh to delete it."
+            );
+        }
+
+        if (Voters is not null && !VotersToFound().SequenceEqual(old.VotingRegions ?? []))
+        {
+            throw new UsageException(
+                $"{directory} holds a cluster that was founded with other voters. Omit --voters to start it, and change them with `toystore region voters`."
             );
         }
 

@@ -32,7 +32,7 @@ internal sealed class InitFiles(string directory)
         List<InitFile> files =
         [
             new("cluster.json", "the members and settings, the same for all nodes", Cluster(plan)),
-            new("toystore.env", "the token and the gossip key: secret, readable only by you", Secrets()) { IsSecret = true },
+            new("toystore.env", "the token and the cluster key: secret, readable only by you", Secrets()) { IsSecret = true },
             .. run.Files,
             .. client?.Files ?? [],
         ];
@@ -107,15 +107,8 @@ internal sealed class InitFiles(string directory)
         if (!plan.UsesTls)
         {
             await terminal.Error.WriteLineAsync(
-                "Traffic is not encrypted: the token and your data travel in plain text, and anyone who reaches port 9101 has full access. "
+                "Traffic is not encrypted: the token and your data travel in plain text. "
                     + "To encrypt it, run this command again with --tls --force before you start the nodes."
-            );
-        }
-
-        if (plan.Layout is { All.Count: > 1, Voting: [var home] })
-        {
-            await terminal.Error.WriteLineAsync(
-                $"Only {home} votes: if it is lost, its last writes and locks are lost with it. To avoid that, add --witness or --voters."
             );
         }
 
@@ -181,7 +174,7 @@ internal sealed class InitFiles(string directory)
 
     private static string Secrets() =>
         $"""
-            # The secrets of the cluster: what clients have to send, and the key that encrypts the gossip of its nodes.
+            # The secrets of the cluster: what clients have to send, and the key that its nodes prove to each other.
             TOYSTORE_TOKEN={Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32))}
             TOYSTORE_CLUSTER_KEYS={Convert.ToBase64String(RandomNumberGenerator.GetBytes(32))}
             """;

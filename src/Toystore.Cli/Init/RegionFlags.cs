@@ -19,7 +19,7 @@ internal sealed class RegionFlags
     };
     private readonly Option<string?> _voters = new("--voters")
     {
-        Description = "The regions that vote, the home first. [default: the first region; with a witness, the first two and the witness]",
+        Description = VoterChoice.Description,
         HelpName = "NAME,...",
     };
     private readonly Option<string[]> _prefixes = new("--local-prefix")
@@ -65,15 +65,16 @@ internal sealed class RegionFlags
             throw new UsageException($"{given.Name} needs a region with its machines, like --region east=10.0.0.1,10.0.0.2,10.0.0.3.");
         }
 
-        var voters = parsed.GetValue(_voters)?.Split(',', StringSplitOptions.TrimEntries);
+        var voters = parsed.GetValue(_voters);
         var prefixes = parsed.GetValue(_prefixes) ?? [];
-        var usual = regions.Take(witnesses.Length > 0 ? 2 : 1).Concat(witnesses.Take(1)).Select(static site => site.Region.Name);
+        var founds = parsed.GetValue(Join) is null;
+        var all = Array.ConvertAll(sites, static site => site.Region);
         var plan = InitPlan.OnMachines(string.Join(',', sites.SelectMany(static site => site.Hosts))) with
         {
-            Layout = new RegionLayout(sites.Select(static site => site.Region), voters ?? usual, prefixes),
+            Layout = new RegionLayout(all, founds ? VoterChoice.Read(voters, all) : [], prefixes),
             RegionOfHost = [.. sites.SelectMany(static site => site.Hosts.Select(_ => site.Region.Name))],
         };
-        if (parsed.GetValue(Join) is null)
+        if (founds)
         {
             CheckFounding(plan);
         }

@@ -39,6 +39,9 @@ internal sealed class ClusterToJoin : ISettingSource
     /// <summary>The addresses of the members that the node asks.</summary>
     public required Setting Join { get; init; }
 
+    /// <summary>Asks the members for the cluster keys; null if none of them answers.</summary>
+    public required Func<CancellationToken, Task<string[]>>? FetchKeys { get; init; }
+
     /// <inheritdoc/>
     public IReadOnlyList<Setting> Find(string name) =>
         name switch
@@ -66,8 +69,9 @@ internal sealed class ClusterToJoin : ISettingSource
     )
     {
         var hasJoined = Said(SettingNames.Data) is { } data && File.Exists(Path.Combine(data.Text, FileNameOfCluster));
+        var isEmpty = Said(SettingNames.Data) is { } own && !RetiredStore.IsStore(own.Text);
         var pod = Said(SettingNames.Join) is null
-            ? await JoiningPod.FindAsync(sources, hasJoined, members => ClientAsync(members, WaitTimeout), cancellationToken)
+            ? await JoiningPod.FindAsync(sources, hasJoined, isEmpty, members => ClientAsync(members, WaitTimeout), cancellationToken)
             : null;
         if (pod is not null)
         {
@@ -104,7 +108,6 @@ internal sealed class ClusterToJoin : ISettingSource
         {
             using var members = new ToystoreHttpClient(client with { Timeout = FirstTimeout });
             var status = await members.StatusAsync(cancellationToken);
-            CheckRelease(status);
             if (entry is null)
             {
                 CheckRegion(Said(SettingNames.Region), status);
@@ -124,6 +127,7 @@ internal sealed class ClusterToJoin : ISettingSource
         {
             Join = join,
             Inherited = InheritedSettings.Read(directory),
+            FetchKeys = report is null ? null : stopping => FetchKeysAsync(client, isNew, stopping),
         };
 
         Setting? Said(string name) => sources.Select(source => source.Find(name)).FirstOrDefault(found => found.Count > 0)?[^1];
@@ -142,11 +146,29 @@ internal sealed class ClusterToJoin : ISettingSource
                 .Select(static address => address.ToUri()),
         ];
 
-    private static void CheckRelease(ClusterStatus status)
+    // A node that has run before goes on if the member fails to answer: its cluster may have no key, and the handshake says if it has.
+    private static async Task<string[]> FetchKeysAsync(ToystoreHttpOptions client, bool isNew, CancellationToken cancellationToken)
     {
-        if (status.Members.FirstOrDefault(static member => member.Node?.Level < ClusterLevel.OfOneOrder) is { } outdated)
+        using var members = new ToystoreHttpClient(client);
+        try
         {
-            throw new UsageException($"{outdated.Id} runs a release before 0.7.0, so this node cannot join. Upgrade the members first.");
+            return await members.ExportKeysAsync(cancellationToken);
+        }
+        catch (ClusterUnreachableException e) when (e.IsRejection)
+        {
+            throw new UsageException(
+                $"This node needs the cluster key, and the member did not give it. {e.Message} Set TOYSTORE_TOKEN, or TOYSTORE_USER and TOYSTORE_SECRET of an admin, or the key itself in TOYSTORE_CLUSTER_KEYS."
+            );
+        }
+        catch (ClusterUnreachableException e) when (isNew)
+        {
+            throw new UsageException(
+                $"The member did not say whether the cluster has a key. {e.Message} If it runs 0.9.0 or an older release, upgrade the members first."
+            );
+        }
+        catch (ClusterUnreachableException)
+        {
+            return [];
         }
     }
 

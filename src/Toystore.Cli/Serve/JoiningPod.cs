@@ -5,7 +5,8 @@ namespace Toystore.Cli.Serve;
 
 /// <summary>
 /// The settings with which a pod of a StatefulSet joins its cluster. All pods have the same arguments and founders, so each works out from
-/// its name whether it is a founder. It joins if it comes after the founders, or if its founder is no longer a member.
+/// its name whether it is a founder. It joins if it comes after the founders, if its founder is no longer a member, or if it is the only
+/// founder and has lost its volume.
 /// </summary>
 /// <remarks>
 /// A pod's addresses follow those of the first founder. If <c>toystore-0</c> announces <c>toystore-0.toystore:9101</c> and
@@ -30,11 +31,13 @@ internal sealed class JoiningPod : ISettingSource
     /// <summary>Returns the settings of a pod that joins; null for a founder, and for a node that is no pod.</summary>
     /// <param name="sources">The node's own settings.</param>
     /// <param name="hasJoined">True if the data directory belongs to a node that has joined.</param>
+    /// <param name="isEmpty">True if the data directory has no store.</param>
     /// <param name="clientOf">Returns the options of a client, with a short timeout, for the addresses in a setting.</param>
     /// <param name="cancellationToken">Stops the wait for a member.</param>
     public static async Task<JoiningPod?> FindAsync(
         IReadOnlyList<ISettingSource> sources,
         bool hasJoined,
+        bool isEmpty,
         Func<Setting, Task<ToystoreHttpOptions>> clientOf,
         CancellationToken cancellationToken
     )
@@ -51,7 +54,8 @@ internal sealed class JoiningPod : ISettingSource
         }
 
         var founder = founders.Find(member => member.Peer == self.Peer);
-        var joins = founder is null || hasJoined || await IsGoneAsync(founder, await clientOf(join), cancellationToken);
+        var wouldFoundAlone = isEmpty && founders.Count == 1;
+        var joins = founder is null || hasJoined || await MustJoinAsync(founder, wouldFoundAlone, await clientOf(join), cancellationToken);
         return joins ? new JoiningPod(join, founder ?? self) : null;
 
         IReadOnlyList<Setting> All(string setting) =>
@@ -118,12 +122,13 @@ internal sealed class JoiningPod : ISettingSource
     }
 
     // Nobody answers while the cluster is being founded, or while all pods start at once.
-    private static async Task<bool> IsGoneAsync(ServeMember founder, ToystoreHttpOptions client, CancellationToken cancellationToken)
+    private static async Task<bool> MustJoinAsync(ServeMember founder, bool wouldFoundAlone, ToystoreHttpOptions client, CancellationToken cancellationToken)
     {
         using var members = new ToystoreHttpClient(client);
         try
         {
-            return (await members.TopologyAsync(cancellationToken)).Gone.Contains(founder.Id.ToString());
+            var report = await members.TopologyAsync(cancellationToken);
+            return report.Gone.Contains(founder.Id.ToString()) || (wouldFoundAlone && report.Epoch is not null);
         }
         catch (ClusterUnreachableException)
         {

@@ -86,6 +86,7 @@ internal static class NodeHost
         }
 
         options.ClusterKeys = [.. settings.ClusterKeys];
+        options.FetchKeys = settings.FetchKeys;
         options.Policies =
         [
             .. settings.Policies.Select(each => new PolicyOptions { Prefix = each.Prefix, Policy = ConflictPolicies.NameOf(each.Policy) }),

@@ -41,7 +41,7 @@ internal sealed record ServeSettings
     /// <summary>The founding members by id, this node included. For a node that joins: itself and the members that it found.</summary>
     public required IReadOnlyList<ServeMember> Members { get; init; }
 
-    /// <summary>The regions that vote in a new cluster, the home first; empty for the default.</summary>
+    /// <summary>The regions that vote in a new cluster, the home first; empty if none were given.</summary>
     public IReadOnlyList<string> VotingRegions { get; init; } = [];
 
     /// <summary>The regions of a new cluster that are witnesses.</summary>
@@ -58,6 +58,9 @@ internal sealed record ServeSettings
 
     /// <summary>The secret keys of the cluster as written, the one in use first. The node checks them.</summary>
     public IReadOnlyList<string> ClusterKeys { get; init; } = [];
+
+    /// <summary>Asks the cluster to join for its keys; null for a founder, and if no member answers.</summary>
+    public Func<CancellationToken, Task<string[]>>? FetchKeys { get; init; }
 
     /// <summary>The kind of network between the members, which sets the defaults of membership.</summary>
     public NetworkKind Network { get; init; } = NetworkKind.Lan;

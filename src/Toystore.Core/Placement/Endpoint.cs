@@ -23,6 +23,9 @@ public readonly record struct Endpoint(string Host, int Port)
     /// <summary>True if the host is spelled as <see cref="TryParse"/> spells it and the port is in range.</summary>
     public bool IsValid => Port is > 0 and <= ushort.MaxValue && TrySpell(Host, out var spelled) && spelled == Host;
 
+    /// <summary>True if only this machine can reach the address. No name but <c>localhost</c> counts, since a name can change.</summary>
+    internal bool IsLoopback => Host == "localhost" || (IPAddress.TryParse(Host, out var address) && IPAddress.IsLoopback(address));
+
     /// <summary>
     /// Parses <c>host:port</c> and <c>[IPv6]:port</c>. False for anything else, such as a missing port, or an IPv6 address without brackets
     /// or with a scope (which has a meaning on one machine only).

@@ -110,7 +110,7 @@ internal sealed class ClusterEntry(
     {
         wait.Say(
             words.Count == 0
-                ? $"{setup.Self} is trying to join the cluster, but none of the members that it was given can be reached: {string.Join(", ", setup.Topology.Members.ToArray().Where(member => member.Id != setup.Self).Select(member => $"{member.Id} at {member.PeerEndpoint}"))}."
+                ? $"{setup.Self} is trying to join the cluster, but none of the members that it was given can be reached: {string.Join(", ", setup.Topology.Members.ToArray().Where(member => member.Id != setup.Self).Select(member => $"{member.Id} at {member.PeerEndpoint}"))}. {network.Peers.Health(setup.Topology.MemberIdsExcept(setup.Self)[0]).Problem}".TrimEnd()
                 : $"{setup.Self} is trying to join the cluster, which is not founded yet."
         );
         return timing.BetweenTries;

@@ -35,6 +35,14 @@ internal sealed class ClusterFounding(
             return timing.BetweenTries;
         }
 
+        if (setup.LacksVoters)
+        {
+            wait.Say(
+                "The cluster is not founded: it has several regions, and must be told which of them vote. Restart all nodes with votingRegions in the cluster file (--voting-region, VotingRegions), the home first. Three voters lose nothing when a region is lost, but each write waits for a second region. One voter is faster, but its last writes and locks are lost with it."
+            );
+            return timing.BetweenTries;
+        }
+
         var seeds = list.Nodes.ToArray();
         var runningSeeds = seeds
             .Where(seed => seed == setup.Self || (words.TryGetValue(seed, out var word) && word.Disk != default))

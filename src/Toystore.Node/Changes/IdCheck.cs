@@ -17,6 +17,7 @@ internal sealed class IdCheck(
     KnownTopology known,
     HostedAcceptor acceptor,
     TopologyWait wait,
+    SoleFounderCheck founder,
     IPeerNetwork network,
     TimeProvider time,
     CancellationToken stopping
@@ -72,8 +73,13 @@ internal sealed class IdCheck(
 
     private async ValueTask<string?> FindIdConflictAsync(Topology topology)
     {
-        // A cluster of one needs no check: a second process with this id would share no quorum with this one.
-        if (topology.Members.Length == 1 || topology.Member(setup.Self) is not { PeerEndpoint: var address })
+        // In a cluster of one, a second process with this id would share no quorum with this one. But another cluster may know the id.
+        if (topology.Members.Length == 1)
+        {
+            return await founder.FindProblemAsync(stopping);
+        }
+
+        if (topology.Member(setup.Self) is not { PeerEndpoint: var address })
         {
             return null;
         }

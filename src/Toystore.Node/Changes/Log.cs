@@ -78,6 +78,9 @@ internal static partial class Log
     )]
     public static partial void OfOtherCluster(this ILogger logger, ClusterId cluster, ClusterId wanted);
 
+    [LoggerMessage(1512, LogLevel.Error, "Another cluster knows this node. {Problem}")]
+    public static partial void Disowned(this ILogger logger, string problem);
+
     [LoggerMessage(1600, LogLevel.Information, "This node now drives the slot moves ({Moving} moving, {Pending} pending)")]
     public static partial void Drives(this ILogger logger, int moving, int pending);
 

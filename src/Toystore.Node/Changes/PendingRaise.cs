@@ -43,7 +43,7 @@ internal static class PendingRaise
             return "All members are ready, so it is being raised.";
         }
 
-        var sentences = outdated.Select(static id => $"{id} runs a release before 0.7.0.").ToList();
+        var sentences = outdated.Select(static id => $"{id} runs an older release.").ToList();
         if (outdated.Count > 0)
         {
             sentences.Add("Stop all nodes and start this release on each, or go back to the old release and upgrade through 0.7.0.");

@@ -15,6 +15,7 @@ internal sealed partial class TopologyAgreement
         await Task.Yield();
         await Acceptor.LoadAsync(_loss?.Why, Stopping);
         _loaded.SetResult();
+        await _founder.LoadAsync(Stopping);
         var isFirstStart = _known.Newest is null;
         if (!isFirstStart)
         {

@@ -40,6 +40,7 @@ internal sealed partial class TopologyAgreement : BackgroundLoop
     private readonly RegisterCalls _calls;
     private readonly RegisterSurvey _survey;
     private readonly AmendmentQueue _amendments;
+    private readonly SoleFounderCheck _founder;
     private readonly IdCheck _idCheck;
     private readonly DecreeFetcher _fetcher;
     private readonly DecreeSpreader _spreader;
@@ -85,7 +86,8 @@ internal sealed partial class TopologyAgreement : BackgroundLoop
         _calls = new RegisterCalls(setup.Self, Acceptor, network.Peers, () => Epoch, time);
         _survey = new RegisterSurvey(setup, _known, Acceptor, _calls);
         _amendments = new AmendmentQueue(_calls, time, logger);
-        _idCheck = new IdCheck(setup, _known, Acceptor, _wait, network, time, Stopping);
+        _founder = new SoleFounderCheck(setup, _known, store, time, logger);
+        _idCheck = new IdCheck(setup, _known, Acceptor, _wait, _founder, network, time, Stopping);
         _fetcher = new DecreeFetcher(setup, _known, Acceptor, _calls, _wait, logger, Stopping);
         _spreader = new DecreeSpreader(Self, _known, _calls, random, time, Stopping);
 
@@ -146,6 +148,9 @@ internal sealed partial class TopologyAgreement : BackgroundLoop
     /// <inheritdoc cref="IdCheck.IdTaken"/>
     public Task<NodeId> IdTaken => _idCheck.IdTaken;
 
+    /// <inheritdoc cref="SoleFounderCheck.Disowned"/>
+    public Task Disowned => _founder.Disowned;
+
     /// <summary>Raised when a running node finds that another process is the member with its id. See <see cref="Departure"/>.</summary>
     public event Action? Displaced
     {
@@ -183,6 +188,15 @@ internal sealed partial class TopologyAgreement : BackgroundLoop
 
     /// <inheritdoc cref="DecreeFetcher.HeardOf"/>
     public void HeardOf(NodeId node, Epoch epoch) => _fetcher.HeardOf(node, epoch);
+
+    /// <inheritdoc cref="IPeerHandler.NoteGreeting"/>
+    public void NoteGreeting(PeerGreeting greeting)
+    {
+        if (_founder.Note(greeting))
+        {
+            Wakeup.Set();
+        }
+    }
 
     /// <inheritdoc cref="RegisterSurvey.HearAsync"/>
     public Task<Dictionary<NodeId, RegisterWord>> HearAsync(CancellationToken cancellationToken) => _survey.HearAsync(cancellationToken);

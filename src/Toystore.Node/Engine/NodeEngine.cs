@@ -467,6 +467,7 @@ internal sealed class NodeEngine : IAsyncDisposable
             new MembershipSetup(setup.Self, setup.Topology, setup.Swim, setup.Keys, _seams.Version, options.ClockSkewMax)
             {
                 FillNonce = _seams.FillNonce,
+                KeysChanged = _seams.Network.Use,
                 Meter = _seams.Meter,
             },
             _seams.Store,

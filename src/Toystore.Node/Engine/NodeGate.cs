@@ -1,3 +1,4 @@
+using Toystore.Core.Membership;
 using Toystore.Node.Access;
 using Toystore.Node.Changes;
 using Toystore.Node.Operators;
@@ -29,6 +30,12 @@ internal sealed class NodeGate(IPeerNetwork network, TopologyAgreement agreement
 
     /// <inheritdoc/>
     public void Follow(PeerDirectory directory) => network.Follow(directory);
+
+    /// <inheritdoc/>
+    public void Use(KeyRing keys) => network.Use(keys);
+
+    /// <inheritdoc/>
+    public void NoteGreeting(PeerGreeting greeting) => agreement.NoteGreeting(greeting);
 
     /// <summary>Starts to listen.</summary>
     public ValueTask OpenAsync(CancellationToken cancellationToken) => network.StartAsync(this, cancellationToken);

@@ -1,11 +1,7 @@
 using System.Net;
 using Toystore.Core.Placement;
-using Toystore.Node.Changes;
-using Toystore.Node.Cluster;
-using Toystore.Node.Copies;
 using Toystore.Node.Membership;
 using Toystore.Node.Peers;
-using Toystore.Storage;
 
 namespace Toystore.Node;
 
@@ -21,26 +17,8 @@ internal sealed class NoNetwork : IPeerTransport, IPeerListener, IGossipTranspor
     /// <summary>
     /// True if a node needs no port: its options have nothing by which another node could join it, and none has joined it earlier.
     /// </summary>
-    public static async Task<bool> SuitsAsync(
-        ToystoreOptions options,
-        NodeSetup setup,
-        IStore store,
-        TimeProvider time,
-        CancellationToken cancellationToken
-    )
-    {
-        if (!options.IsStandalone || options is not { ListenPeer: null, Members: [{ Peer: LoneNode.DefaultPeer }] })
-        {
-            return false;
-        }
-
-        var record = await SystemReads.ReadAsync(store, HostedAcceptor.Place, time, cancellationToken);
-        return record.Status == StoreReadStatus.Absent
-            || (
-                HostedAcceptor.NewestOf(record.Bytes) is { } decree
-                && Edition.Of(decree, setup.Topology, default)?.Topology.Members.Length == 1
-            );
-    }
+    public static bool Suits(ToystoreOptions options, Topology? stored) =>
+        options is { IsStandalone: true, ListenPeer: null, Members: [{ Peer: LoneNode.DefaultPeer }] } && stored?.Members.Length == 1;
 
     /// <inheritdoc/>
     public ValueTask<PeerWire> ConnectAsync(EndPoint endpoint, CancellationToken cancellationToken) =>

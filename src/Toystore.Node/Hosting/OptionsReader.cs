@@ -160,6 +160,7 @@ internal static class OptionsReader
                 {
                     Joins = options.Joins,
                     RegionToJoin = regionToJoin,
+                    LacksVoters = regions.All.Count > 1 && options.VotingRegions.Count == 0,
                     ListenPeer = listen,
                     Keys = keys,
                     Swim = swim,
@@ -216,7 +217,8 @@ internal static class OptionsReader
         }
     }
 
-    private static KeyRing ReadKeys(IList<string> texts, List<string> problems)
+    /// <summary>Reads cluster keys in Base64, and adds a sentence to <paramref name="problems"/> for each that is wrong.</summary>
+    public static KeyRing ReadKeys(IList<string> texts, List<string> problems)
     {
         var ring = KeyRing.Empty;
         for (var i = 0; i < texts.Count; i++)

@@ -73,12 +73,16 @@ internal sealed class KeyDistribution
     /// <summary>Creates a seal with the current keys, for the caller alone.</summary>
     public PacketSeal NewSeal() => new(_cluster, Ring, _fill);
 
-    /// <summary>True if the configured keys take precedence over the keys on the disk.</summary>
-    /// <param name="configured">The keys in the configuration.</param>
-    /// <param name="kept">The keys on the disk.</param>
-    /// <param name="configuredThen">The fingerprint of the keys that were configured when the keys on the disk were written.</param>
-    public static bool IsConfiguredAnew(KeyRing configured, KeyRing kept, ulong configuredThen) =>
-        !configured.Keys.IsEmpty && configuredThen != FingerprintOf(configured) && !configured.Keys.SequenceEqual(kept.Keys);
+    /// <summary>Returns the keys with which a node starts: those on its disk, unless the configured ones take precedence.</summary>
+    public static async ValueTask<KeyRing> ReadInForceAsync(KeyRing configured, MembershipRecords records, CancellationToken cancellationToken)
+    {
+        var (kept, configuredThen) = await records.ReadKeysAsync(cancellationToken);
+        return kept is null || IsConfiguredAnew(configured, kept, configuredThen) ? configured : kept;
+    }
+
+    /// <summary>Stores the keys that a node without configured ones has got from its cluster. False if the disk did not take them.</summary>
+    public static ValueTask<bool> StoreGivenAsync(KeyRing given, MembershipRecords records, CancellationToken cancellationToken) =>
+        records.WriteKeysAsync(given, FingerprintOf(KeyRing.Empty), cancellationToken);
 
     /// <summary>Reads the keys from the disk. Until then, this node refuses requests about keys.</summary>
     public async ValueTask BeginAsync(CancellationToken cancellationToken)
@@ -275,6 +279,10 @@ internal sealed class KeyDistribution
         _fill(bytes);
         return new Guid(bytes);
     }
+
+    // True if the configured keys take precedence over those on the disk, which were written when the configured ones had this fingerprint.
+    private static bool IsConfiguredAnew(KeyRing configured, KeyRing kept, ulong configuredThen) =>
+        !configured.Keys.IsEmpty && configuredThen != FingerprintOf(configured) && !configured.Equals(kept);
 
     // Waits for the change before this one. The caller sets the result when its own change has ended.
     private async ValueTask<TaskCompletionSource> TakeTurnAsync()

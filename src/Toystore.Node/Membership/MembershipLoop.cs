@@ -223,6 +223,8 @@ internal sealed partial class MembershipLoop : IAsyncDisposable
         {
             _swim?.Seal = seal;
         }
+
+        _setup.KeysChanged(seal.Keys);
     }
 
     private void Received(Endpoint from, ReadOnlySpan<byte> packet)

@@ -25,6 +25,9 @@ internal sealed record MembershipSetup(
     /// <summary>The source of random bytes that nobody can guess, for nonces.</summary>
     public Action<Span<byte>> FillNonce { get; init; } = RandomNumberGenerator.Fill;
 
+    /// <summary>Called with the keys after each change at run time.</summary>
+    public Action<KeyRing> KeysChanged { get; init; } = static _ => { };
+
     /// <summary>The meter that publishes the metrics of membership; null for none.</summary>
     public Meter? Meter { get; init; }
 

@@ -5,8 +5,8 @@ using Toystore.Node.Peers.Messages;
 namespace Toystore.Node.Peers;
 
 /// <summary>
-/// Limits the requests of guests: nodes that have this cluster's id but are not members. A guest may ask for the topology, and to be let
-/// in. A new node begins in this way, and a member that was removed while it was away learns of that. Other requests are refused.
+/// Limits the requests of guests: nodes that have passed the handshake but are not members. A guest may ask for the topology, and to be
+/// let in. A new node begins in this way, and a member that was removed while it was away learns of that. Other requests are refused.
 /// </summary>
 internal static class Guests
 {

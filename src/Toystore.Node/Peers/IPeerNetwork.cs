@@ -1,4 +1,5 @@
 using System.Net;
+using Toystore.Core.Membership;
 
 namespace Toystore.Node.Peers;
 
@@ -13,6 +14,9 @@ internal interface IPeerNetwork : IAsyncDisposable
     /// longer listed end; new nodes can be reached at once.
     /// </summary>
     void Follow(PeerDirectory directory) { }
+
+    /// <summary>Proves and demands other cluster keys from now on. Connections that have proved none of them end.</summary>
+    void Use(KeyRing keys) { }
 
     /// <summary>
     /// Starts to take requests of other nodes. Throws if the address cannot be bound; the message names the address and the reason.

@@ -38,7 +38,16 @@ internal interface IPeerHandler
     /// <see cref="PeerReply.Failed"/>.
     /// </summary>
     ValueTask<PeerReply> HandleAsync(PeerCall call, CancellationToken cancellationToken);
+
+    /// <summary>Notes that a node has greeted this one, whether or not it was admitted.</summary>
+    void NoteGreeting(PeerGreeting greeting) { }
 }
+
+/// <summary>The greeting of a node that has connected.</summary>
+/// <param name="Hello">The node's hello.</param>
+/// <param name="Remote">The address that the node connected from.</param>
+/// <param name="IsAdmitted">True if the node has passed the handshake. Otherwise anybody may have written the hello.</param>
+internal sealed record PeerGreeting(Hello Hello, string Remote, bool IsAdmitted);
 
 /// <summary>A request as it arrived.</summary>
 /// <param name="From">The node that asks.</param>

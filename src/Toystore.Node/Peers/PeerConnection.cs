@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using Toystore.Core;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
@@ -15,13 +16,15 @@ internal sealed class PeerConnection : IDisposable
     private readonly PeerWire _wire;
     private readonly PeerOptions _options;
     private readonly TimeProvider _time;
+    private readonly KeyProof? _proof;
 
-    private PeerConnection(PeerWire wire, ushort version, PeerOptions options, TimeProvider time)
+    private PeerConnection(PeerWire wire, Handshake handshake, PeerOptions options, TimeProvider time)
     {
+        _proof = handshake.Proof;
         _wire = wire;
         _options = options;
         _time = time;
-        Sender = new FrameSender(options.QueuedBytesMax, time) { Version = version };
+        Sender = new FrameSender(options.QueuedBytesMax, time) { Version = handshake.Version };
         LastHeard = time.GetTimestamp();
     }
 
@@ -89,6 +92,9 @@ internal sealed class PeerConnection : IDisposable
         return reason;
     }
 
+    /// <summary>True if this node's current keys admit the peer, by the proof that it gave in the handshake.</summary>
+    public bool IsAdmitted(NodeId peer) => _options.Keys.Problem(_options.Self, peer, _proof) is null;
+
     /// <summary>Breaks the connection.</summary>
     public void Dispose()
     {
@@ -117,17 +123,17 @@ internal sealed class PeerConnection : IDisposable
                 wire = new TlsWire(wire, tls, time);
             }
 
-            var (problem, version) = await (
+            var handshake = await (
                 wire is TlsWire secure
                     ? ShakeHandsWithTlsAsync(secure, mine, options, time, cancellationToken)
-                    : ShakeHandsAsync(wire, mine, time, either.Token)
+                    : ShakeHandsAsync(wire, mine, options.Keys, time, either.Token)
             );
-            if (problem is null)
+            if (handshake.Problem is not { } problem)
             {
-                return (new PeerConnection(wire, version, options, time), null);
+                return (new PeerConnection(wire, handshake, options, time), null);
             }
 
-            var isOutdated = version > 0 && version < mine.VersionMin;
+            var isOutdated = handshake.Version > 0 && handshake.Version < mine.VersionMin;
             failure = new PeerFailure(PeerState.Refusing, problem) { IsOutdated = isOutdated, HadConnected = true };
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
@@ -220,7 +226,7 @@ internal sealed class PeerConnection : IDisposable
     }
 
     // Checks the certificate before it sends the hello, so that only the expected node receives the hello.
-    private static async Task<(string? Problem, ushort Version)> ShakeHandsWithTlsAsync(
+    private static async Task<Handshake> ShakeHandsWithTlsAsync(
         TlsWire wire,
         Hello mine,
         PeerOptions options,
@@ -232,57 +238,69 @@ internal sealed class PeerConnection : IDisposable
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
         await wire.ConnectAsync(either.Token);
         return wire.Problem(mine.Cluster, mine.Expected) is { } problem
-            ? (problem, default)
-            : await ShakeHandsAsync(wire, mine, time, either.Token);
+            ? new Handshake(problem)
+            : await ShakeHandsAsync(wire, mine, options.Keys, time, either.Token);
     }
 
-    // Returns the problem that keeps the two nodes from talking, or the version that they use.
-    private static async Task<(string? Problem, ushort Version)> ShakeHandsAsync(
+    // The peer proves its keys first, with its hello. This node's proof then leaves ahead of its first request, and costs no round trip.
+    private static async Task<Handshake> ShakeHandsAsync(
         PeerWire wire,
         Hello mine,
+        PeerKeys keys,
         TimeProvider time,
         CancellationToken cancellationToken
     )
     {
-        var writer = new FrameWriter();
-        writer.Hello(mine with { VersionMin = FrameFormat.VersionToGreet, Sent = (ulong)Lateness.Clock(time.GetTimestamp(), time) });
-        var input = wire.Input;
-        await wire.WriteAsync(writer.Written, cancellationToken);
-        while (true)
+        var ring = keys.Ring;
+        var sent = mine with
         {
-            var read = await input.ReadAsync(cancellationToken);
-            var buffer = read.Buffer;
-            if (FrameDecoder.TryTake(ref buffer, FrameFormat.HelloBytesMax, out var header, out var payload, out var malformed))
-            {
-                var farewell = FrameDecoder.Farewell(header, payload);
-                var theirs = default(Hello);
-                var problem =
-                    farewell is not null ? $"{mine.Expected} refuses: {farewell}"
-                    : FrameDecoder.TryHello(header, payload, out theirs) ? Hello.Problem(mine, theirs)
-                    : "The other side is not a Toystore node.";
-                input.AdvanceTo(buffer.Start);
-                if (problem is not null && farewell is null)
-                {
-                    writer.Clear();
-                    writer.Farewell(problem);
-                    await wire.WriteAsync(writer.Written, cancellationToken);
-                }
+            VersionMin = FrameFormat.VersionToGreet,
+            Sent = (ulong)Lateness.Clock(time.GetTimestamp(), time),
+            Nonce = keys.NonceFor(ring),
+        };
+        var writer = new FrameWriter();
+        writer.Hello(sent);
+        await wire.WriteAsync(writer.Written, cancellationToken);
+        writer.Clear();
 
-                return (problem, Hello.CommonVersion(mine, theirs));
-            }
-
-            if (malformed is not null)
-            {
-                return ($"The other side is not a Toystore node: {malformed}.", default);
-            }
-
-            input.AdvanceTo(buffer.Start, buffer.End);
-            if (read.IsCompleted)
-            {
-                throw new IOException("closed during the handshake");
-            }
+        var answer = await HandshakeFrame.ReadAsync(wire.Input, cancellationToken);
+        if (answer.Malformed is { } malformed)
+        {
+            return new Handshake($"The other side is not a Toystore node: {malformed}.");
         }
+
+        if (answer.Farewell is { } farewell)
+        {
+            return new Handshake($"{mine.Expected} refuses: {farewell}");
+        }
+
+        var isHello = FrameDecoder.TryHello(answer.Header, answer.Payload, out var theirs);
+        var problem = isHello ? Hello.Problem(mine, theirs) : "The other side is not a Toystore node.";
+        var hellos = new HelloPair(sent, theirs);
+        KeyProof? proof = null;
+        if (problem is null && hellos.HasProofs)
+        {
+            var frame = await HandshakeFrame.ReadAsync(wire.Input, cancellationToken);
+            proof = frame.ProofBy(ConnectionSide.Answerer, hellos);
+        }
+
+        problem ??= keys.Problem(mine.Node, theirs.Node, proof);
+        if (problem is not null)
+        {
+            writer.Farewell(problem);
+            await wire.WriteAsync(writer.Written, cancellationToken);
+        }
+        else if (hellos.HasProofs)
+        {
+            writer.Proof(KeyProof.Tags(ConnectionSide.Caller, hellos, ring));
+            await wire.WriteAsync(writer.Written, cancellationToken);
+        }
+
+        return new Handshake(problem, Hello.CommonVersion(mine, theirs), proof);
     }
+
+    // The outcome of a handshake: the problem that keeps the two nodes from talking, or their version and the peer's proof.
+    private sealed record Handshake(string? Problem, ushort Version = 0, KeyProof? Proof = null);
 }
 
 /// <summary>The reason why there is no connection.</summary>

@@ -8,7 +8,7 @@ namespace Toystore.Node.Peers;
 /// Keeps the connection of one lane (<see cref="PeerLane"/>) to a peer: connects at the first use, and reconnects when the connection
 /// breaks. Requests that arrive during the first attempt to connect are parked: they wait in a list. After a failed attempt requests fail
 /// at once, until an attempt in the background succeeds. A connection whose time is up (<see cref="PeerConnection.TimeToReplacement"/>) is
-/// replaced while requests go on.
+/// replaced while requests go on. So is one that proved other cluster keys than this node has now.
 /// </summary>
 internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLink link)
 {
@@ -28,6 +28,7 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
     private TaskCompletionSource<bool>? _pause;
     private bool _retriesAtOnce;
     private int _attempts; // used only by the loop
+    private Task _keysChanged = Task.CompletedTask; // since the last attempt began; used only by the loop
     private Task? _running;
 
     /// <summary>The current connection; null if there is none.</summary>
@@ -166,13 +167,13 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
     }
 
     // Waits until the running connection is due for replacement, and opens its successor. Returns null if the running connection ends
-    // first, or never needs replacing.
+    // first.
     private async Task<PeerConnection?> OpenNextAsync(PeerConnection connection, Task running)
     {
         try
         {
             string? loggedProblem = null;
-            while (connection.TimeToReplacement is { } left && !await EndsWithinAsync(running, left))
+            while (await FallsDueAsync(connection, running))
             {
                 var (next, failure) = await OpenAsync(link.Stopping);
                 if (next is not null)
@@ -185,6 +186,12 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
                     loggedProblem = failure.Problem;
                     link.NotReplaced(lane, failure.Problem);
                 }
+
+                if (!connection.IsAdmitted(peer))
+                {
+                    connection.Dispose();
+                    break;
+                }
             }
         }
         catch (Exception) when (link.Stopping.IsCancellationRequested)
@@ -193,6 +200,23 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
         }
 
         return null;
+    }
+
+    // Returns false if the connection ends before it is due for replacement.
+    private async Task<bool> FallsDueAsync(PeerConnection connection, Task running)
+    {
+        if (connection.TimeToReplacement is { } left)
+        {
+            using var waiting = new CancellationTokenSource();
+            await Task.WhenAny(running, _keysChanged, Task.Delay(left, link.Time, waiting.Token));
+            waiting.Cancel();
+        }
+        else
+        {
+            await Task.WhenAny(running, _keysChanged);
+        }
+
+        return !running.IsCompleted;
     }
 
     private async Task<string> RunUntilStoppedAsync(PeerConnection connection)
@@ -287,6 +311,7 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
 
     private async Task<(PeerConnection?, PeerFailure?)> OpenAsync(CancellationToken stopping)
     {
+        _keysChanged = link.Options.Keys.Changed;
         var directory = link.Directory();
         if (!directory.Members.TryGetValue(peer, out var endpoint))
         {

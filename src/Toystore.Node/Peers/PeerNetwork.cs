@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
 using Toystore.Core;
+using Toystore.Core.Membership;
 using Toystore.Core.Placement;
 using Toystore.Node.Peers.Messages;
 
@@ -59,6 +60,9 @@ internal sealed class PeerNetwork : IPeerNetwork
         _links.Follow(before);
         _server?.Follow(directory);
     }
+
+    /// <inheritdoc/>
+    public void Use(KeyRing keys) => _options.Keys.Use(keys);
 
     /// <inheritdoc/>
     public async ValueTask StartAsync(IPeerHandler handler, CancellationToken cancellationToken)

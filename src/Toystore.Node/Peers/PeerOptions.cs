@@ -1,4 +1,5 @@
 using Toystore.Core;
+using Toystore.Core.Membership;
 using Toystore.Node.Peers.Messages;
 
 namespace Toystore.Node.Peers;
@@ -14,6 +15,9 @@ internal sealed record PeerOptions
 
     /// <summary>The use of TLS; null (the default) for plain connections only.</summary>
     public PeerTls? Tls { get; init; }
+
+    /// <summary>The keys that this node proves and demands. None by default, as in a cluster on loopback.</summary>
+    public PeerKeys Keys { get; init; } = new(KeyRing.Empty);
 
     /// <summary>The oldest version spoken; <see cref="FrameFormat.VersionMin"/> except in tests.</summary>
     public ushort VersionMin { get; init; } = FrameFormat.VersionMin;
@@ -57,7 +61,7 @@ internal sealed record PeerOptions
 
     /// <summary>
     /// The timeout for the handshake of TLS and the hellos together, which begins anew once there is a connection. 3 s by default, since
-    /// the first handshake of a process loads a library.
+    /// the first handshake of a process loads a library. The accepting side waits as long for a <see cref="KeyProof"/>.
     /// </summary>
     public TimeSpan TlsTimeout { get; init; } = TimeSpan.FromSeconds(3);
 

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
 using Toystore.Core;
+using Toystore.Core.Membership;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Runtime;
 using Toystore.Storage;
@@ -29,6 +30,8 @@ internal sealed class PeerSession
     private PeerWire _wire; // replaced once, before the hello, if the peer begins with TLS
     private int _receivingThreadId; // the thread that is serving a batch of requests, and flushes the answers after it; 0 for none
     private Hello _peer;
+    private KeyProof? _proof;
+    private KeyRing? _admittedUnder; // the keys that the proof was last checked against
     private PeerDirectory? _directory; // the directory that _isMember was looked up in
     private volatile bool _isMember;
     private Lateness _lateness; // used only by the receive loop
@@ -176,7 +179,7 @@ internal sealed class PeerSession
                     return false;
                 }
 
-                return await AnswerHelloAsync(directory);
+                return await AdmitAsync(directory);
             }
 
             input.AdvanceTo(buffer.Start, buffer.End);
@@ -192,28 +195,66 @@ internal sealed class PeerSession
         }
     }
 
-    private async Task<bool> AnswerHelloAsync(PeerDirectory directory)
+    private async Task<bool> AdmitAsync(PeerDirectory directory)
     {
-        var mine = _server.Options.HelloIn(directory, expected: default, _peer.Lane, _peer.Session);
-        var problem = TlsProblem() ?? Hello.Problem(mine, _peer);
-        var writer = new FrameWriter();
+        var problem = TlsProblem();
         if (problem is null)
         {
-            _sender.Version = Hello.CommonVersion(mine, _peer);
-            writer.Hello(mine);
+            problem = await AnswerHelloAsync(directory);
+            _server.Handler.NoteGreeting(new PeerGreeting(_peer, _remote, IsAdmitted: problem is null));
         }
-        else
-        {
-            if (!_server.TryTakeOwnHello(_peer))
-            {
-                _server.Refused(_peer.Node, _remote, problem);
-            }
 
-            writer.Farewell(problem);
+        if (problem is null)
+        {
+            return true;
+        }
+
+        if (!_server.TryTakeOwnHello(_peer))
+        {
+            _server.Refused(_peer.Node, _remote, problem);
+        }
+
+        var writer = new FrameWriter();
+        writer.Farewell(problem);
+        await _wire.WriteAsync(writer.Written, _closed.Token);
+        return false;
+    }
+
+    // Returns the reason why the peer is refused; null if it is admitted.
+    private async Task<string?> AnswerHelloAsync(PeerDirectory directory)
+    {
+        var options = _server.Options;
+        var ring = options.Keys.Ring;
+        var mine = options.HelloIn(directory, expected: default, _peer.Lane, _peer.Session) with { Nonce = options.Keys.NonceFor(ring) };
+        var hellos = new HelloPair(_peer, mine);
+        var problem = Hello.Problem(mine, _peer) ?? (hellos.HasProofs ? null : options.Keys.Problem(options.Self, _peer.Node, proof: null));
+        if (problem is not null)
+        {
+            return problem;
+        }
+
+        _sender.Version = Hello.CommonVersion(mine, _peer);
+        var writer = new FrameWriter();
+        writer.Hello(mine);
+        if (hellos.HasProofs)
+        {
+            writer.Proof(KeyProof.Tags(ConnectionSide.Answerer, hellos, ring));
         }
 
         await _wire.WriteAsync(writer.Written, _closed.Token);
-        return problem is null;
+        return hellos.HasProofs ? await CheckProofAsync(hellos) : null;
+    }
+
+    private async Task<string?> CheckProofAsync(HelloPair hellos)
+    {
+        var options = _server.Options;
+        using var timeout = new CancellationTokenSource(options.TlsTimeout, _server.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(_closed.Token, timeout.Token);
+        var frame = await HandshakeFrame.ReadAsync(_wire.Input, either.Token);
+        _proof = frame.ProofBy(ConnectionSide.Caller, hellos);
+        return _proof is not null ? options.Keys.Problem(options.Self, _peer.Node, _proof)
+            : frame.Farewell is { } farewell ? $"{_peer.Node} says: {farewell}"
+            : $"{_peer.Node} did not prove the cluster key.";
     }
 
     // Checked before the hello, so that a stranger learns nothing about the cluster.
@@ -323,6 +364,7 @@ internal sealed class PeerSession
             throw new PeerProtocolException($"a frame of type {(byte)header.Type} is not a request");
         }
 
+        RequireAdmission();
         var late = header.Sent is not { } sent
             ? 0
             : _lateness.Of(sent, Lateness.Clock(arrived, _server.Time), Lateness.Clock(began, _server.Time))
@@ -384,6 +426,24 @@ internal sealed class PeerSession
         Interlocked.Increment(ref _served);
         Interlocked.Add(ref _servedBytes, bytes);
         RentCall().Await(header, bytes, answer);
+    }
+
+    // Ends a connection that was admitted without a key, or by a key that has been removed since.
+    private void RequireAdmission()
+    {
+        var options = _server.Options;
+        var ring = options.Keys.Ring;
+        if (ReferenceEquals(ring, _admittedUnder))
+        {
+            return;
+        }
+
+        if (options.Keys.Problem(options.Self, _peer.Node, _proof) is not null)
+        {
+            throw new PeerProtocolException("it has proved none of the present cluster keys");
+        }
+
+        _admittedUnder = ring;
     }
 
     // Looked up once for each directory, because every request needs the result.

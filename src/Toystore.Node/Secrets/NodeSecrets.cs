@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Toystore.Node.Backup;
 using Toystore.Node.Cluster;
-using Toystore.Node.Membership;
 using Toystore.Node.Peers;
 using Toystore.Settings;
 using Toystore.Storage;
@@ -27,35 +26,11 @@ internal sealed record NodeSecrets(PeerTls? Tls, DiskKey? DiskKey, DiskKey? OldD
 
     /// <summary>Returns the store that the node is to use. Disposes of <paramref name="store"/> if the node cannot start with it.</summary>
     /// <exception cref="StoreException">The store has secrets under another key.</exception>
-    /// <exception cref="SettingsException">TLS is required, and the gossip would go in the clear.</exception>
-    public async Task<IStore> UnlockAsync(
-        IStore store,
-        NodeSetup setup,
-        TimeProvider time,
-        ILogger logger,
-        CancellationToken cancellationToken
-    )
+    public async Task<IStore> UnlockAsync(IStore store, TimeProvider time, ILogger logger, CancellationToken cancellationToken)
     {
         try
         {
-            store = await WrappingStore.OpenAsync(store, DiskKey, OldDiskKey, time, logger, cancellationToken);
-            if (Tls is { AllowsPlain: false })
-            {
-                var records = new MembershipRecords(store, setup.Topology.ClusterId, logger);
-                var (storedKeys, configuredEarlier) = await records.ReadKeysAsync(cancellationToken);
-                var gossipKeys =
-                    storedKeys is null || KeyDistribution.IsConfiguredAnew(setup.Keys, storedKeys, configuredEarlier)
-                        ? setup.Keys
-                        : storedKeys;
-                if (!gossipKeys.Seals)
-                {
-                    throw Refusal(
-                        "PeerTls (--peer-tls) is require, but gossip would be unencrypted. Give all nodes a key in ClusterKeys (TOYSTORE_CLUSTER_KEYS); or start with prefer, and run `toystore keys add` and `toystore keys use` first."
-                    );
-                }
-            }
-
-            return store;
+            return await WrappingStore.OpenAsync(store, DiskKey, OldDiskKey, time, logger, cancellationToken);
         }
         catch
         {

@@ -90,6 +90,28 @@ internal sealed class GuardedCluster(ClusterServices cluster, Caller caller)
             static report => report.Done
         );
 
+    /// <summary>
+    /// Returns the cluster keys in Base64, the one in use first, for a node that joins. Their holder can do everything, so the caller must
+    /// have shown a credential, even where clients need none.
+    /// </summary>
+    public async ValueTask<string[]> ExportKeysAsync()
+    {
+        var ring = cluster.Node!.KeyRing;
+        if (ring.Keys.IsEmpty)
+        {
+            caller.Require(Info);
+            return [];
+        }
+
+        if (!caller.Identity.IsProved)
+        {
+            throw new NotAllowedException("The cluster keys go only to a client that shows the token, or logs in as an admin.");
+        }
+
+        string[] keys = [.. ring.Keys.Select(static key => Convert.ToBase64String(key.Secret))];
+        return await OrderAsync(Secrets, "give the cluster keys to a joining node", () => ValueTask.FromResult(keys), static _ => true);
+    }
+
     /// <inheritdoc/>
     public async ValueTask<TopologyReport> TopologyAsync(CancellationToken cancellationToken = default) =>
         await With(Info).Topology!.TopologyAsync(cancellationToken);

@@ -8,7 +8,8 @@ internal sealed class ClusterRoutes(
     ClusterKeyRoutes? keys,
     TopologyRoutes? topology,
     ChangeRoutes? changes,
-    InspectionRoutes? inspection
+    InspectionRoutes? inspection,
+    SecretRoute? secret
 )
 {
     private readonly RepairRoute _repair = new(cluster);
@@ -23,6 +24,11 @@ internal sealed class ClusterRoutes(
         if (path is "keys" && keys is not null)
         {
             return keys.Handle(context);
+        }
+
+        if (path is "secret" && secret is not null)
+        {
+            return secret.Handle(context);
         }
 
         if (path.StartsWith("topology", StringComparison.Ordinal) && topology is not null)

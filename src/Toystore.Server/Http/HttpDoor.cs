@@ -233,7 +233,8 @@ internal sealed class HttpDoor(
             cluster.Keys is null ? null : new ClusterKeyRoutes(guarded, its),
             cluster.Topology is null ? null : new TopologyRoutes(guarded, its),
             cluster.Changes is null ? null : new ChangeRoutes(guarded, its),
-            cluster.Inspection is null ? null : new InspectionRoutes(guarded)
+            cluster.Inspection is null ? null : new InspectionRoutes(guarded),
+            cluster.Node is null ? null : new SecretRoute(guarded)
         );
     }
 

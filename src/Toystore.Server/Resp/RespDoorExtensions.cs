@@ -33,7 +33,7 @@ public static class RespDoorExtensions
             nameof(ListenForRedis),
             nameof(RespDoorOptions),
             server.ApplicationServices.GetService<RespDoorOptions>()?.TrustsClients == true,
-            ToystoreServerOptions.IsOnlyHere(at.Host)
+            at.IsLoopback
         );
         return server.ListenForRedis(at, null, listen => listen.Use(hosted.RequireGuard<ConnectionDelegate>), hosted.Access);
     }

@@ -75,7 +75,7 @@ public sealed class PlayTests : LocalClusterTests
     [Fact]
     public async Task Somebody_switches_off_the_link_between_regions_and_fills_the_cart_on_both_sides()
     {
-        await StartWithAsync(["--regions", "2", "--delay", "80ms", "--request-timeout", "5s"]);
+        await StartWithAsync(["--regions", "2", "--voters", "east", "--delay", "80ms", "--request-timeout", "5s"]);
         await using var browser = await Browser.StartAsync();
         var visit = await browser.OpenAsync(new Uri($"http://{Members()[0].Http}"), "");
         await visit.SeesAsync(visit.Page.GetByRole(AriaRole.Row, new() { Name = "n4" }).GetByText("west"));

@@ -9,7 +9,7 @@ namespace Toystore.EndToEnd.Processes;
 /// </summary>
 internal static class EarlierBuild
 {
-    /// <summary>The commit of 0.7.0, the oldest release that runs in a cluster with this build.</summary>
+    /// <summary>The commit of 0.7.0, the oldest release of the newest level.</summary>
     public const string OldestPeer = "cecd115";
 
     /// <summary>The commit of the last release, 0.8.0.</summary>

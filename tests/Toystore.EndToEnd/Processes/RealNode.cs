@@ -71,6 +71,10 @@ internal sealed class RealNode(string id, NodePlace place, IReadOnlyList<int> po
     /// <summary>All that its processes have printed.</summary>
     public string Text => string.Join($"\n--- {id} is started again ---\n", _runs.Select(run => run.Text));
 
+    // Members off loopback need a cluster key.
+    private string[] AllVariables =>
+        place.Host == NodePlace.Loopback.Host ? Variables : [$"TOYSTORE_CLUSTER_KEYS={Convert.ToBase64String(new byte[32])}", .. Variables];
+
     /// <summary>Returns the level that a data directory is marked with. Releases that do not know it refuse the directory.</summary>
     public static int LevelOf(string dataDirectory) =>
         int.Parse(File.ReadLines(Path.Combine(dataDirectory, "STORE")).First()["toystore store ".Length..], CultureInfo.InvariantCulture);
@@ -79,7 +83,7 @@ internal sealed class RealNode(string id, NodePlace place, IReadOnlyList<int> po
     public void Start() =>
         _runs.Add(
             RunningProcess.Toystore(
-                Variables is [] ? place.Before : [.. place.Before, "env", .. Variables],
+                AllVariables is [] ? place.Before : [.. place.Before, "env", .. AllVariables],
                 ServeWords(["--data", DataDirectory, .. Flags]),
                 Token,
                 Program,

@@ -10,12 +10,13 @@ namespace Toystore.EndToEnd.Regions;
 public sealed class RegionTests : LocalClusterTests
 {
     private static readonly string[] TwoRegions = ["--regions", "2", "--delay", "80ms", "--durability", "os"];
+    private static readonly string[] EastVotes = [.. TwoRegions, "--voters", "east"];
     private static readonly int[] Numbers = [.. Enumerable.Range(0, 12)];
 
     [Fact]
     public async Task Carts_take_items_in_both_regions_during_a_cut_and_have_all_afterwards_and_deleted_keys_stay_deleted()
     {
-        var dev = await StartWithAsync([.. TwoRegions, "--request-timeout", "60s"]);
+        var dev = await StartWithAsync([.. EastVotes, "--request-timeout", "60s"]);
         using var east = Connect(1);
         using var west = Connect(4);
         await AddAsync(east, "bread");
@@ -66,7 +67,7 @@ public sealed class RegionTests : LocalClusterTests
     public async Task Local_requests_are_answered_while_global_ones_wait_for_a_frozen_home()
     {
         // Neither a timeout nor the failure detector may release a request that waits for east.
-        var dev = await StartWithAsync([.. TwoRegions, "--request-timeout", "60s"], KeyValuePair.Create("TOYSTORE_PROBE_INTERVAL", "1m"));
+        var dev = await StartWithAsync([.. EastVotes, "--request-timeout", "60s"], KeyValuePair.Create("TOYSTORE_PROBE_INTERVAL", "1m"));
         using var west = Connect(4);
         using var local = await RawRedis.ConnectAsync(7104 + Offset, Cancel);
         using var global = await RawRedis.ConnectAsync(7104 + Offset, Cancel);

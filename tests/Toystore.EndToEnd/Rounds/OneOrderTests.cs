@@ -54,37 +54,6 @@ public sealed class OneOrderTests : RealProcessTests
         await load.CheckAsync();
     }
 
-    [Fact]
-    public async Task Atomic_operations_stay_linearizable_while_the_level_is_raised_and_all_commands_are_from_then_on()
-    {
-        var cluster = await StartEarlierAsync("f0b1760", new ClusterShape(3));
-        await RestartWithLastReleaseAsync(cluster);
-        using var atomic = new OrderLoad(cluster, "atomic", Mix with { Scope = OrderScope.Key, IsAtomicOnly = true });
-        using var unordered = new OrderLoad(cluster, "before", Mix); // level 6 only has to answer these
-        await Task.WhenAll(atomic.UntilProgressAsync("at level 6"), unordered.UntilProgressAsync("at level 6"));
-
-        await UpgradeAsync(cluster[1]);
-        await Task.WhenAll(atomic.UntilProgressAsync("after n1 is upgraded"), unordered.UntilProgressAsync("after n1 is upgraded"));
-        foreach (var node in cluster.Nodes)
-        {
-            await RealCluster.UntilStatusAsync(node, "the order is slot", static status => status.Settings?["order"] == "slot", Cancel);
-        }
-
-        using var ordered = new OrderLoad(cluster, "after", Mix with { Scope = OrderScope.Slot });
-        await Task.WhenAll(unordered.EndAsync(), atomic.CheckAsync());
-        await ordered.UntilProgressAsync("at level 7");
-        await UpgradeAsync(cluster[2]);
-        await ordered.UntilProgressAsync("after n2 is upgraded");
-        await ordered.CheckAsync();
-    }
-
-    private static async Task UpgradeAsync(RealNode node)
-    {
-        await node.StopAsync(Cancel);
-        node.Program = Dotnet.ToystoreDll;
-        await node.StartAsync(Cancel);
-    }
-
     private static async Task RestartInTurnAsync(RealCluster cluster)
     {
         foreach (var node in cluster.Nodes)

@@ -27,7 +27,7 @@ public sealed class OldPeerTests : RealProcessTests
         await RestartAsync(upgraded, Dotnet.ToystoreDll);
         foreach (var node in upgraded)
         {
-            await ExpectWaitingAsync(node, level, "n3 runs a release before 0.7.0");
+            await ExpectWaitingAsync(node, level, "n3 runs an older release");
         }
 
         await RestartAsync(upgraded, earlier);

@@ -37,8 +37,6 @@ public sealed class TombstoneDowngradeTests : RealProcessTests
         // The third node crashes before the backup makes it save anything.
         await cluster[3].KillAsync();
         var place = Path.Combine(Root, "backups");
-        cluster[3].Program = lastRelease;
-        await cluster[3].StartAsync(Cancel);
         (await ToystoreAsync("backup", place, "--node", cluster[1].HttpAddress)).Expect(0);
         await cluster.KillAllAsync();
         foreach (var node in cluster.Nodes)

@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Healing;
+using Toystore.Core.Membership;
 using Toystore.Core.Placement;
 using Toystore.Node;
 using Toystore.Node.Cluster;
@@ -115,6 +116,7 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                         world.PeerOptions with
                         {
                             Self = Id,
+                            Keys = new PeerKeys(await KeysAsync(store)) { FillNonce = world.For($"handshakes {index} life {_lives}").NextBytes },
                         },
                         setup.Topology,
                         listen: null,
@@ -174,6 +176,11 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
             world.EndTrouble();
         }
     }
+
+    private async ValueTask<KeyRing> KeysAsync(IStore store) =>
+        disk.Visible(MembershipRecords.KeysKey) is { Length: > 0 }
+            ? await KeyDistribution.ReadInForceAsync(setup.Keys, new MembershipRecords(store, setup.Topology.ClusterId, _log), default)
+            : setup.Keys;
 
     // A joining node waits until it is admitted, a removed one forever, and one of an old cluster until that is raised.
     private async Task RiseAsync(Life life, NodeLifetime running)

@@ -1,3 +1,4 @@
+using Toystore.Core.Membership;
 using Toystore.Simulation.Faults;
 using Toystore.Simulation.Scheduling;
 
@@ -9,12 +10,15 @@ internal static class SimulationRun
     /// <summary>Seeds that differ by a multiple of this are <em>variants</em>: only their shape and their faults are the same.</summary>
     public const ulong VariantStep = 1_000_000_000;
 
+    /// <summary>The first seed whose nodes have a cluster key. The seeds below it are too many to change what each of them does.</summary>
+    public const ulong FirstWithKey = 1000 * VariantStep;
+
     /// <summary>Runs a seed to its end, or to the first thing that is wrong. Everything happens on the calling thread.</summary>
     public static RunResult Run(ulong seed, RunOptions? options = null)
     {
         var shape = Shape.Draw(seed % VariantStep);
         var faults = options?.Faults ?? FaultSchedule.Draw(seed % VariantStep, shape);
-        var world = new World(seed, shape, options?.Listener);
+        var world = new World(seed, shape, options?.Listener, seed >= FirstWithKey ? OneKey() : null);
         var scenario = new Scenario(world, faults);
         try
         {
@@ -46,5 +50,12 @@ internal static class SimulationRun
             shape.ToString(),
             faults
         );
+    }
+
+    private static KeyRing OneKey()
+    {
+        _ = ClusterKey.TryCreate(new byte[32], out var key);
+        _ = KeyRing.Empty.Add(key!, out var ring);
+        return ring;
     }
 }

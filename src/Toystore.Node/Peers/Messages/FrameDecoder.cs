@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using Toystore.Core;
 using Toystore.Core.Bytes;
+using Toystore.Core.Membership;
 using Toystore.Core.Placement;
 
 namespace Toystore.Node.Peers.Messages;
@@ -133,9 +134,16 @@ internal static class FrameDecoder
         var fingerprint = from.U64();
         var lane = (PeerLane)from.U8((int)PeerLane.Bulk);
         var sent = max >= FrameFormat.VersionMin ? from.U64() : 0; // the hello of a peer that will be refused may end here
-        hello = new Hello(min, max, cluster, node, expected, header.Epoch, fingerprint, lane, header.RequestId) { Sent = sent };
+        var nonce = max >= FrameFormat.VersionMin && !from.IsAtEnd ? from.Guid() : Guid.Empty;
+        hello = new Hello(min, max, cluster, node, expected, header.Epoch, fingerprint, lane, header.RequestId) { Sent = sent, Nonce = nonce };
         return !from.HasFailed && node != default;
     }
+
+    /// <summary>Returns the tags of a <see cref="KeyProof"/>; null if the frame is no proof.</summary>
+    public static byte[][]? Proof(in FrameHeader header, in ReadOnlySequence<byte> payload) =>
+        header.Type == FrameType.Proof && payload.Length % KeyProof.TagBytes == 0 && payload.Length <= KeyRing.KeysMax * KeyProof.TagBytes
+            ? [.. payload.ToArray().Chunk(KeyProof.TagBytes)]
+            : null;
 
     /// <summary>Returns the reason in a farewell; null if the frame is no farewell.</summary>
     public static string? Farewell(in FrameHeader header, in ReadOnlySequence<byte> payload)

@@ -27,7 +27,7 @@ internal static class FrameFormat
     public const uint Magic = 0x53594F54;
 
     /// <summary>The oldest version that this release speaks.</summary>
-    public const ushort VersionMin = 12;
+    public const ushort VersionMin = 14;
 
     /// <summary>
     /// The oldest version that the first hello of a connection names. A peer of any release then greets, and can be told to upgrade.
@@ -35,7 +35,7 @@ internal static class FrameFormat
     public const ushort VersionToGreet = 1;
 
     /// <summary>The newest version that this release speaks.</summary>
-    public const ushort VersionMax = 13;
+    public const ushort VersionMax = 14;
 
     /// <summary>The longest frame accepted before the handshake is over, in bytes.</summary>
     public const int HelloBytesMax = 8 * 1024;
@@ -326,6 +326,9 @@ internal enum FrameType : byte
 
     /// <summary>The last frame of a side that closes the connection, with the reason in a sentence.</summary>
     Farewell = 129,
+
+    /// <summary>The second frame of each side, if both have a cluster key: <see cref="KeyProof"/>.</summary>
+    Proof = 130,
 }
 
 /// <summary>The header of a frame that has arrived whole and with the right checksum.</summary>

@@ -89,6 +89,23 @@ internal sealed class FrameWriter : IBufferWriter<byte>
         U64(hello.Fingerprint);
         U8((byte)hello.Lane);
         U64(hello.Sent);
+        if (hello.HasKey)
+        {
+            Guid(hello.Nonce);
+        }
+
+        End();
+    }
+
+    /// <summary>Appends the tags of a <see cref="KeyProof"/> as one frame.</summary>
+    public void Proof(byte[][] tags)
+    {
+        Begin(FrameType.Proof, requestId: 0, default, microsecondsLeft: 0);
+        foreach (var tag in tags)
+        {
+            tag.CopyTo(Next(tag.Length));
+        }
+
         End();
     }
 

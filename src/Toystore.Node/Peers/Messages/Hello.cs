@@ -41,6 +41,12 @@ internal readonly record struct Hello(
     /// <summary>The sender's monotonic clock in µs when it sent the hello.</summary>
     public ulong Sent { get; init; }
 
+    /// <summary>Random bits for the <see cref="KeyProof"/>s of this connection; empty if the sender has no cluster key.</summary>
+    public Guid Nonce { get; init; }
+
+    /// <summary>True if the sender says that it has a cluster key.</summary>
+    public bool HasKey => Nonce != Guid.Empty;
+
     /// <summary>Returns the version that two sides use. Check <see cref="Problem"/> first.</summary>
     public static ushort CommonVersion(in Hello one, in Hello other) => Math.Min(one.VersionMax, other.VersionMax);
 

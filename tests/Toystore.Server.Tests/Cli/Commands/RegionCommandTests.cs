@@ -117,7 +117,7 @@ public sealed class RegionCommandTests : IDisposable
     }
 
     [Theory]
-    [InlineData("", "east")]
+    [InlineData("--voters east", "east")]
     [InlineData("--voters west,east", "west east")]
     [InlineData("--witness north=x1 --tls", "east west north")]
     public async Task A_founder_reads_the_layout_that_init_wrote(string flags, string voting)
@@ -147,9 +147,11 @@ public sealed class RegionCommandTests : IDisposable
     [InlineData("--for kubernetes --region east=a", "is for systemd")]
     [InlineData("--for systemd --region east", "and its machines")]
     [InlineData("--for systemd --hosts a --voters east", "needs a region")]
-    [InlineData("--for systemd --region east=a,b,c --witness north=d", "last of three")]
-    [InlineData(TwoRegions + " --hosts a", "omit --hosts")]
-    [InlineData(TwoRegions + " --region east=a", "more than once")]
+    [InlineData("--for systemd --region east=a,b,c --witness north=d --voters east,north", "last of three")]
+    [InlineData(TwoRegions, "Say which regions vote")]
+    [InlineData(TwoRegions + " --region north=n1,n2,n3", "With --voters east,west,north the loss")]
+    [InlineData(TwoRegions + " --voters east --hosts a", "omit --hosts")]
+    [InlineData(TwoRegions + " --region east=a --voters east", "more than once")]
     [InlineData(TwoRegions + " --witness north=e1", "each machine once")]
     [InlineData(TwoRegions + " --voters south", "no region south")]
     public async Task Init_writes_nothing_for_impossible_regions(string flags, string text)
@@ -185,7 +187,7 @@ public sealed class RegionCommandTests : IDisposable
         await Assert.ThrowsAsync<UsageException>(() =>
             files.WriteAsync(plan, Topology, replaces: false, TestContext.Current.CancellationToken)
         );
-        await RunAsync(ExitCode.Done, $"init DIR {TwoRegions} --tls");
+        await RunAsync(ExitCode.Done, $"init DIR {TwoRegions} --voters east --tls");
         await files.WriteAsync(plan, Topology, replaces: false, TestContext.Current.CancellationToken);
         Assert.True(File.Exists(Path.Combine(_directory, "certs", "n7.pem")));
         Assert.Contains("TOYSTORE_JOIN=https://e1:8101", File.ReadLines(Path.Combine(_directory, "region-south", "n7.env")));

@@ -124,7 +124,7 @@ public sealed class DevNetworkTests : IDisposable
     {
         var cluster =
             regions > 0
-                ? DevCluster.InRegions(Guid.Empty, regions, hasWitness: false, "os")
+                ? DevCluster.InRegions(Guid.Empty, regions, hasWitness: false, ["east"], "os")
                 : DevCluster.New(Guid.Empty, 6, zones, 3, null, null, "os");
         var network = Distant(cluster);
         Assert.Equal(
@@ -136,7 +136,7 @@ public sealed class DevNetworkTests : IDisposable
     [Fact]
     public void A_cut_link_separates_only_its_two_regions_including_nodes_that_join_them()
     {
-        var cluster = DevCluster.InRegions(Guid.Empty, 2, hasWitness: true, "os");
+        var cluster = DevCluster.InRegions(Guid.Empty, 2, hasWitness: true, ["east", "west", "witness"], "os");
         var network = Distant(cluster);
         var cut = DevFaults.None.WithLink("west", "east", isCut: true);
         Become(cut);

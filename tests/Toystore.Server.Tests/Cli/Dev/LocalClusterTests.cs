@@ -44,20 +44,26 @@ public sealed class LocalClusterTests : IDisposable
     [InlineData("use --witness with --regions 2", "--witness")]
     [InlineData("omit --nodes", "--regions", "2", "--nodes", "4")]
     [InlineData("holds a cluster without regions", "--regions", "2")]
+    [InlineData("Say which regions vote", "--regions", "2", "--fresh")]
+    [InlineData("--voters east,west,north", "--regions", "3", "--fresh")]
+    [InlineData("name some of east, west", "--regions", "2", "--voters", "north", "--fresh")]
+    [InlineData("use it with --regions", "--voters", "east")]
     public async Task Invalid_dev_commands_are_usage_errors(string sentence, params string[] words)
     {
         File.WriteAllText(ClusterFile, Cluster().ToJson());
         Assert.Equal(ExitCode.Usage, await _terminal.RunAsync(["dev", .. words, "--data", _directory]));
         Assert.Contains(sentence, _terminal.Error, StringComparison.Ordinal);
+        Assert.True(File.Exists(ClusterFile));
     }
 
     [Theory]
     [InlineData("n4 is not a region", "cut", "east", "n4")]
     [InlineData("n6 in east, west.", "kill", "north")]
     [InlineData("holds a cluster with the regions east, west.", "--regions", "2", "--witness")]
+    [InlineData("founded with other voters", "--regions", "2", "--voters", "west")]
     public async Task Regions_that_a_cluster_does_not_have_are_usage_errors(string sentence, params string[] words)
     {
-        File.WriteAllText(ClusterFile, DevCluster.InRegions(Guid.Empty, 2, hasWitness: false, "os").ToJson());
+        File.WriteAllText(ClusterFile, DevCluster.InRegions(Guid.Empty, 2, hasWitness: false, ["east"], "os").ToJson());
         Assert.Equal(ExitCode.Usage, await _terminal.RunAsync(["dev", .. words, "--data", _directory]));
         Assert.Contains(sentence, _terminal.Error, StringComparison.Ordinal);
     }

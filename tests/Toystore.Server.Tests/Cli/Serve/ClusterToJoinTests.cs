@@ -15,22 +15,31 @@ public sealed class ClusterToJoinTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Theory]
-    [InlineData(6, ExitCode.Usage)]
-    [InlineData(7, ExitCode.Done)]
-    public async Task A_node_joins_only_members_that_run_a_release_it_can_talk_to(int supported, int exitCode)
+    [InlineData(200, ExitCode.Done, "")]
+    [InlineData(403, ExitCode.Usage, "TOYSTORE_USER and TOYSTORE_SECRET of an admin")]
+    [InlineData(404, ExitCode.Usage, "upgrade the members first")]
+    public async Task A_new_node_joins_only_if_a_member_gives_it_the_keys(int status, int exitCode, string advice)
     {
-        var status = $$"""
-            {"cluster":"c","epoch":"1.1","asked":"n1","healthy":true,"summary":"s","n":3,"copies":1,"r":2,"w":2,"level":6,
-             "members":[{"id":"n1","zone":"a","weight":1,"peer":"127.0.0.1:8","reachable":true,"node":{"level":{{supported}} } }]}
+        const string Status = """
+            {"cluster":"c","epoch":"1.1","asked":"n1","healthy":true,"summary":"s","n":3,"copies":1,"r":2,"w":2,"members":[]}
             """;
         await using var member = await ScriptedNode.StartAsync(context =>
-            ScriptedNode.WriteAsync(context, 200, context.Request.Path == "/v1/cluster/status" ? status : Topology)
+            context.Request.Path.Value switch
+            {
+                "/v1/cluster/secret" => ScriptedNode.WriteAsync(context, status, """["key"]"""),
+                "/v1/cluster/status" => ScriptedNode.WriteAsync(context, 200, Status),
+                _ => ScriptedNode.WriteAsync(context, 200, Topology),
+            }
         );
-        using var terminal = new TestTerminal { StartNode = static (_, _) => Task.FromResult(ExitCode.Done) };
+        using var terminal = new TestTerminal
+        {
+            StartNode = static async (settings, cancellationToken) =>
+                await settings.FetchKeys!(cancellationToken) is ["key"] ? ExitCode.Done : ExitCode.Failed,
+        };
         Assert.Equal(
             exitCode,
             await terminal.RunAsync("serve", "--join", member.HostAndPort, "--peer", "127.0.0.1:9", "--data", _directory)
         );
-        Assert.Equal(supported == 6, terminal.Error.Contains("n1 runs a release before 0.7.0", StringComparison.Ordinal));
+        Assert.Contains(advice, terminal.Error, StringComparison.Ordinal);
     }
 }

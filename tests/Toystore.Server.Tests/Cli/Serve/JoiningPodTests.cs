@@ -41,7 +41,16 @@ public sealed class JoiningPodTests : IDisposable
         Assert.StartsWith("joins n5", await StartAsync("toystore-1", refusing), StringComparison.Ordinal);
     }
 
-    private async Task<string> StartAsync(string pod, ScriptedNode member)
+    [Fact]
+    public async Task The_only_founder_joins_under_its_id_if_it_is_empty_and_its_cluster_answers()
+    {
+        await using var refusing = await ScriptedNode.StartWithProblemAsync(503, "unavailable");
+        Assert.StartsWith("founds n1", await StartAsync("toystore-0", refusing, founderCount: 1), StringComparison.Ordinal);
+        await using var member = await StartMemberAsync();
+        Assert.StartsWith("joins n1", await StartAsync("toystore-0", member, founderCount: 1), StringComparison.Ordinal);
+    }
+
+    private async Task<string> StartAsync(string pod, ScriptedNode member, int founderCount = 3)
     {
         ServeSettings? started = null;
         using var terminal = new TestTerminal
@@ -53,7 +62,7 @@ public sealed class JoiningPodTests : IDisposable
             },
         };
         var founders =
-            from founder in Enumerable.Range(1, 3).Select(Member)
+            from founder in Enumerable.Range(1, founderCount).Select(Member)
             select $"{founder.Id},zone={founder.Zone},peer={founder.Peer},http={founder.Http},redis={founder.Redis}";
         terminal.Environment.Add("TOYSTORE_MEMBERS", string.Join(';', founders));
         terminal.Environment.Add("TOYSTORE_PODS_JOIN", member.HostAndPort);

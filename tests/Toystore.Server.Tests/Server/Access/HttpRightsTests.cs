@@ -24,6 +24,7 @@ public sealed class HttpRightsTests
         {
             node.Backup.To = node.DataDirectory + "/backups";
             node.Backup.Every = null;
+            node.ClusterKeys.Add(Convert.ToBase64String(new byte[32]));
         });
         using var document = JsonDocument.Parse(Page.OpenApi.Content);
         foreach (var path in document.RootElement.GetProperty("paths").EnumerateObject())

@@ -89,7 +89,7 @@ public sealed class OpenApiTests
         static bool NeedsNoNode(string scene) =>
             !scene.Contains("/v1/access/", StringComparison.Ordinal)
             && !scene.Contains("/v1/backup", StringComparison.Ordinal)
-            && scene.Split(' ')[1] is not ("/v1/cluster/slow" or "/v1/cluster/hot" or "/v1/cluster/big");
+            && scene.Split(' ')[1] is not ("/v1/cluster/slow" or "/v1/cluster/hot" or "/v1/cluster/big" or "/v1/cluster/secret");
     }
 
     [Fact]

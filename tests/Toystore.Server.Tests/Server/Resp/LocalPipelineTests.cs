@@ -47,6 +47,7 @@ public sealed class LocalPipelineTests : IAsyncLifetime
 
         static void Configure(ToystoreOptions options)
         {
+            options.VotingRegions.Add("east");
             options.R = 2;
             options.W = 2;
             options.RequestsMax = 20;

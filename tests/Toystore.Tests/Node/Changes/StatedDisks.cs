@@ -14,7 +14,7 @@ internal sealed class StatedDisks(Func<Topology> topology) : IClusterView
 
     public HashSet<string> Away { get; } = [];
 
-    /// <summary>Members that are refused, because they run a release before 0.7.0.</summary>
+    /// <summary>Members that are refused, because they run an older release.</summary>
     public HashSet<string> Outdated { get; } = [];
 
     public ValueTask<ClusterStatus> StatusAsync(CancellationToken cancellationToken = default)

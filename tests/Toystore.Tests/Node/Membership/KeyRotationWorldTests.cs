@@ -151,7 +151,7 @@ public sealed class KeyRotationWorldTests
         });
 
     [Fact]
-    public void A_member_that_missed_the_rotation_reports_both_fingerprints_and_recovers_when_given_the_key()
+    public void A_member_that_missed_the_rotation_is_refused_with_advice_and_recovers_when_given_the_key()
     {
         var world = World(1, [A]);
         world.Loop.Run(async () =>
@@ -169,6 +169,7 @@ public sealed class KeyRotationWorldTests
             await away.StartAsync();
             await world.Loop.PassAsync(20 * Second);
             Assert.Equal(Print(A), Ring(away).ToString());
+            Assert.Contains("toystore keys add", away.Engine!.Peers.Health(world.Nodes[0].Id).Problem);
             Assert.All(world.Nodes.Take(4), node =>
                 Assert.All(world.Nodes.Take(4), other => Assert.Equal(MemberState.Alive, StateOf(node, other)))
             );
@@ -179,10 +180,7 @@ public sealed class KeyRotationWorldTests
             await world.Loop.PassAsync(20 * Second);
             AssertAllAlive(world);
         });
-
-        var complaint = world.Violations.First!.ToString();
-        Assert.Contains($"it has {Print(B)} and here is {Print(A)}", complaint);
-        Assert.Contains("toystore keys add", complaint);
+        Assert.Null(world.Violations.First);
     }
 
     [Fact]

@@ -9,7 +9,8 @@ public sealed class OutdatedPeerTests
     [Theory]
     [InlineData(1)]
     [InlineData(11)]
-    public async Task A_release_before_protocol_12_is_refused_and_known_to_be_outdated(int version)
+    [InlineData(13)]
+    public async Task A_release_before_protocol_14_is_refused_and_known_to_be_outdated(int version)
     {
         await using var both = await Speaking(asker: FrameFormat.VersionMax, answerer: version).ListenAsync();
         var refusal = Assert.IsType<PeerReply.Unreachable>(await both.AskAsync(Neighbours.Digest('a')));
@@ -18,9 +19,9 @@ public sealed class OutdatedPeerTests
     }
 
     [Fact]
-    public async Task A_caller_of_a_release_before_protocol_12_is_told_to_upgrade()
+    public async Task A_caller_of_a_release_before_protocol_14_is_told_to_upgrade()
     {
-        await using var both = await Speaking(asker: 11, answerer: FrameFormat.VersionMax).ListenAsync();
+        await using var both = await Speaking(asker: 13, answerer: FrameFormat.VersionMax).ListenAsync();
         var refusal = Assert.IsType<PeerReply.Unreachable>(await both.AskAsync(Neighbours.Digest('a')));
         Assert.Contains("upgrade n1", refusal.Detail, StringComparison.Ordinal);
     }
