@@ -294,6 +294,7 @@ public sealed partial class ToystoreNode
             Self = setup.Self,
             Tls = secrets.Tls,
             Keys = keys,
+            WatchesFirstMember = setup.Joins,
             QueuedBytesMax = MemoryBudgets.OfProcess.PeerQueue,
             ServedBytesMax = MemoryBudgets.OfProcess.PeerRequests,
         };

@@ -16,9 +16,6 @@ namespace Toystore.Node.Jobs;
 /// </remarks>
 internal sealed class ScriptDigests
 {
-    /// <summary>The first version of the peer protocol that has digests.</summary>
-    public const ushort VersionMin = 13;
-
     private const int SourceBytesMin = 256; // a digest would save too little
     private const int SourceBytesMax = 1 << 20; // a larger source would evict many others
     private const int SentMax = 4096;

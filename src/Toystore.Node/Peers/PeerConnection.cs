@@ -157,7 +157,7 @@ internal sealed class PeerConnection : IDisposable
                 wire is not null
                     ? new PeerFailure(PeerState.Suspect, $"{mine.Expected} at {endpoint} closed the connection instead of greeting.")
                 : error is SocketError.ConnectionRefused
-                    ? new PeerFailure(PeerState.Refusing, $"Nothing listens at {endpoint}, where {mine.Expected} should be.")
+                    ? new PeerFailure(PeerState.Refusing, $"Nothing listens at {endpoint}, where {mine.Expected} should be.") { IsPortClosed = true }
                 : new PeerFailure(PeerState.Suspect, $"{mine.Expected} at {endpoint} cannot be reached: {e.Message}");
         }
         catch
@@ -313,6 +313,9 @@ internal sealed record PeerFailure(PeerState State, string Problem)
     /// True if the peer runs a release that is too old for this node. Only an upgrade helps; after that, the peer connects by itself.
     /// </summary>
     public bool IsOutdated { get; init; }
+
+    /// <summary>True if the peer's machine has answered that nothing listens at the port.</summary>
+    public bool IsPortClosed { get; init; }
 
     /// <summary>True if the connection was accepted, and the handshake was refused, timed out, or failed at TLS.</summary>
     public bool HadConnected { get; init; }

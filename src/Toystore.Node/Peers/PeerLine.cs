@@ -127,7 +127,7 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
                 {
                     Fail(failure!);
                     link.WatchSilence();
-                    pause = await PauseAsync(failure!.IsOutdated ? PauseIfOutdated : pause);
+                    pause = await PauseAsync(PauseAfter(failure!, pause));
                     continue;
                 }
 
@@ -268,6 +268,19 @@ internal sealed class PeerLine(NodeId peer, PeerLane lane, ulong session, PeerLi
         waiting.Cancel();
         return first == running;
     }
+
+    private TimeSpan PauseAfter(PeerFailure failure, TimeSpan usual) =>
+        failure.IsOutdated ? PauseIfOutdated
+        : failure.IsPortClosed && IsWatchingFirstMember() ? link.Options.BackoffMin
+        : usual;
+
+    // Two watchers are enough, however large the cluster is.
+    private bool IsWatchingFirstMember() =>
+        lane == PeerLane.Data
+        && link.Options.WatchesFirstMember
+        && link.Directory().Members.Keys.Order().Take(3).ToArray() is [var first, .. var watchers]
+        && first == peer
+        && watchers.Contains(link.Options.Self);
 
     // Waits before the next attempt, and returns the length of the pause after that.
     private async Task<TimeSpan> PauseAsync(TimeSpan longest)

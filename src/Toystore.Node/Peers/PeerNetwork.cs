@@ -62,7 +62,15 @@ internal sealed class PeerNetwork : IPeerNetwork
     }
 
     /// <inheritdoc/>
-    public void Use(KeyRing keys) => _options.Keys.Use(keys);
+    /// <remarks>Members that refused the earlier keys are tried again at once.</remarks>
+    public void Use(KeyRing keys)
+    {
+        _options.Keys.Use(keys);
+        foreach (var member in _directory.Members.Keys.Order())
+        {
+            _links.HeardFrom(member);
+        }
+    }
 
     /// <inheritdoc/>
     public async ValueTask StartAsync(IPeerHandler handler, CancellationToken cancellationToken)

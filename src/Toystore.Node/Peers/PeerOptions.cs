@@ -71,6 +71,12 @@ internal sealed record PeerOptions
     /// <summary>The longest pause between attempts to connect. 1 s by default.</summary>
     public TimeSpan BackoffMax { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>
+    /// True for a node that has joined its cluster, whose first member may therefore have founded it alone. If that member restarts on an
+    /// empty disk, only a call tells it that it is not new, so its closed port is tried again after <see cref="BackoffMin"/>.
+    /// </summary>
+    public bool WatchesFirstMember { get; init; }
+
     /// <summary>The number of timeouts in a row that make a peer suspect. 3 by default.</summary>
     public int SuspectAfter { get; init; } = 3;
 

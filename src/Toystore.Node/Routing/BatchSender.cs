@@ -167,7 +167,7 @@ internal sealed partial class BatchSender(
     {
         var node = search.Choice.Node!.Value;
         Array.ForEach(batch.Jobs, static job => job.Footprint?.Clear()); // of earlier attempts
-        var digests = peers.Health(node).Version >= ScriptDigests.VersionMin ? ownLeader.Scripts.Choose(node, batch.Jobs) : null;
+        var digests = peers.Health(node).IsConnected ? ownLeader.Scripts.Choose(node, batch.Jobs) : null;
 
         // A large change is not repeatable: its receipt has no replies, and a new leader could cut it short between its write sets.
         var canBeRepeated = CanBeRepeated(batch) && !(batch.Receipt is not null && LargeChange.HasTime(deadline, time));

@@ -28,9 +28,6 @@ internal sealed class Load(WriteHistory history) : IDisposable
     /// <summary>How often a request that was not done is sent again after a moment, as the same one.</summary>
     public int Retries { get; init; }
 
-    /// <summary>Every fourth round goes to one of so many keys that all clients write; 0: each keeps to its own.</summary>
-    public int SharedKeys { get; init; }
-
     /// <summary>Requests that have ended.</summary>
     public int Requests => Volatile.Read(ref _requests);
 
@@ -56,7 +53,7 @@ internal sealed class Load(WriteHistory history) : IDisposable
     {
         for (var round = 0; !_ending.IsCancellationRequested; round++)
         {
-            var key = SharedKeys > 0 && round % 4 == 0 ? $"shared/{round / 4 % SharedKeys}" : $"{name}/{round % 40}";
+            var key = $"{name}/{round % 40}";
             var isDone = await TurnAsync(
                 client,
                 key,

@@ -39,17 +39,6 @@ public sealed class ScriptDigestTests
         );
 
     [Fact]
-    public void A_leader_of_version_12_always_gets_the_source() =>
-        Run(
-            async (cluster, list) =>
-            {
-                cluster.Link(4, 1).Version = 12;
-                Assert.Equal(["1", "2"], [await PushAsync(cluster, list, "a"), await PushAsync(cluster, list, "b")]);
-                Assert.Equal([true, true], HaveSources(cluster));
-            }
-        );
-
-    [Fact]
     public void A_leader_that_has_restarted_gets_the_source_again_and_no_job_overtakes_the_script() =>
         Run(
             async (cluster, list) =>
