@@ -51,7 +51,7 @@ internal static class ContainerNodes
         return isPublished ? KeepData(cluster) : cluster;
     }
 
-    /// <summary>Gives a volume to each node that has none. It is mounted at the home directory, which belongs to the image's user.</summary>
+    /// <summary>Gives a volume to each node that has none, at the home directory, which belongs to the image's user.</summary>
     public static IResourceBuilder<ToystoreResource> KeepData(IResourceBuilder<ToystoreResource> cluster)
     {
         var withoutVolume = cluster.Resource.Nodes.Cast<ContainerResource>().Where(static node => MountsAtHome(node).Count == 0);

@@ -52,7 +52,7 @@ public static class ToystoreHostingExtensions
     }
 
     /// <summary>
-    /// Keeps the data between runs of the app host. Without this, each run starts with an empty cluster. Published nodes always keep theirs.
+    /// Keeps the data between runs of the app host. Without this, each run starts with an empty cluster. Published nodes always keep it.
     /// </summary>
     /// <param name="cluster">The cluster.</param>
     /// <param name="path">For local processes: the directory, relative to the app host's; <c>.toystore/NAME</c> by default. Containers get

@@ -26,9 +26,10 @@ internal static class VoterChoice
             return names;
         }
 
-        var three = regions.Count >= RegionLayout.VotingMax
-            ? $"--voters {string.Join(',', names.Take(RegionLayout.VotingMax))}"
-            : "a third region, which can be a --witness,";
+        var three =
+            regions.Count >= RegionLayout.VotingMax
+                ? $"--voters {string.Join(',', names.Take(RegionLayout.VotingMax))}"
+                : "a third region, which can be a --witness,";
         throw new UsageException(
             $"Say which regions vote. With {three} the loss of a region loses nothing, but each write waits for a second region. With --voters {names[0]} writes are faster, but if {names[0]} is lost, its last writes and locks are lost with it."
         );

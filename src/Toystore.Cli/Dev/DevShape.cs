@@ -28,7 +28,9 @@ internal sealed record DevShape(int? Nodes, int? Zones, int? N, int? R, int? W, 
         var areDistinctRegions = voters.Intersect(names).Count() == voters.Length;
         return areDistinctRegions && !voters.Take(RegionLayout.VotingMax - 1).Contains(DevCluster.WitnessRegion)
             ? voters
-            : throw new UsageException($"--voters is '{Voters}': name some of {string.Join(", ", names)}, each once, and a witness only as the third.");
+            : throw new UsageException(
+                $"--voters is '{Voters}': name some of {string.Join(", ", names)}, each once, and a witness only as the third."
+            );
     }
 
     /// <summary>Throws if no cluster can have this shape.</summary>

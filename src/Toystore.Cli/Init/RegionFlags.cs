@@ -17,11 +17,7 @@ internal sealed class RegionFlags
         Description = "Like --region, for a region that only breaks ties. One machine is enough.",
         HelpName = "NAME=HOST",
     };
-    private readonly Option<string?> _voters = new("--voters")
-    {
-        Description = VoterChoice.Description,
-        HelpName = "NAME,...",
-    };
+    private readonly Option<string?> _voters = new("--voters") { Description = VoterChoice.Description, HelpName = "NAME,..." };
     private readonly Option<string[]> _prefixes = new("--local-prefix")
     {
         Description = "Keys that are read and written in the client's region; repeatable.",

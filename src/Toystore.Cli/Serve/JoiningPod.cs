@@ -122,7 +122,12 @@ internal sealed class JoiningPod : ISettingSource
     }
 
     // Nobody answers while the cluster is being founded, or while all pods start at once.
-    private static async Task<bool> MustJoinAsync(ServeMember founder, bool wouldFoundAlone, ToystoreHttpOptions client, CancellationToken cancellationToken)
+    private static async Task<bool> MustJoinAsync(
+        ServeMember founder,
+        bool wouldFoundAlone,
+        ToystoreHttpOptions client,
+        CancellationToken cancellationToken
+    )
     {
         using var members = new ToystoreHttpClient(client);
         try

@@ -81,6 +81,13 @@ internal static partial class Log
     [LoggerMessage(1512, LogLevel.Error, "Another cluster knows this node. {Problem}")]
     public static partial void Disowned(this ILogger logger, string problem);
 
+    [LoggerMessage(
+        1513,
+        LogLevel.Warning,
+        "{Node} (from {Remote}) takes this node for a member of cluster {Cluster}. This node has data of its own, and goes on. If it is that member and has lost its disk, export what it has, {HowToRejoin}"
+    )]
+    public static partial void ClaimIgnored(this ILogger logger, NodeId node, string remote, ClusterId cluster, string howToRejoin);
+
     [LoggerMessage(1600, LogLevel.Information, "This node now drives the slot moves ({Moving} moving, {Pending} pending)")]
     public static partial void Drives(this ILogger logger, int moving, int pending);
 

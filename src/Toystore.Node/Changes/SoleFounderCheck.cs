@@ -39,7 +39,11 @@ internal sealed class SoleFounderCheck(NodeSetup setup, KnownTopology known, ISt
     /// <summary>Completes when a claim has counted.</summary>
     public Task Disowned => _disowned.Task;
 
-    private bool Applies => setup is { Joins: false, Topology.Members.Length: 1 } && known.TopologyOrOptions is { Members.Length: 1, Former.Length: 0 };
+    private bool Applies =>
+        setup is { Joins: false, Topology.Members.Length: 1 } && known.TopologyOrOptions is { Members.Length: 1, Former.Length: 0 };
+
+    private string HowToRejoin =>
+        $"empty its directory, and start it with `--id {setup.Self} --peer {setup.Member.PeerEndpoint} --join HOST:PORT`, naming the HTTP address of a member. In an application, set Joins and ClusterId, and add a member to Members.";
 
     private string RecordHead => $"{setup.Member.PeerEndpoint}\n";
 
@@ -60,7 +64,7 @@ internal sealed class SoleFounderCheck(NodeSetup setup, KnownTopology known, ISt
         }
     }
 
-    /// <summary>Notes a greeting, from any thread. Returns true if it is a claim, which <see cref="FindProblemAsync"/> then judges.</summary>
+    /// <summary>Notes a greeting, from any thread. Returns true for a claim, which <see cref="FindProblemAsync"/> judges.</summary>
     public bool Note(PeerGreeting greeting)
     {
         if (!Applies || !IsClaim(greeting.Hello))
@@ -102,20 +106,31 @@ internal sealed class SoleFounderCheck(NodeSetup setup, KnownTopology known, ISt
         return _problem;
     }
 
-    // A node that joins has no topology, or one that it got from this node.
+    // A node that joins has no topology, or one that it got from this node. That may be one ahead, if this node crashed while deciding it.
     private bool IsClaim(Hello hello) =>
         hello.Expected == setup.Self
         && hello.Node != setup.Self
-        && hello.Epoch.Number > (hello.Cluster == setup.Topology.ClusterId ? Math.Max(1, known.Epoch.Number) : 0);
+        && hello.Epoch.Number > (hello.Cluster == setup.Topology.ClusterId ? Math.Max(1, known.Epoch.Number) + 1 : 0);
 
     private async ValueTask<bool> CountsAsync(Claim claim, CancellationToken cancellationToken)
     {
-        if (claim.Greeting.IsAdmitted || (claim.IsEarly && _isDiskNew))
+        var greeting = claim.Greeting;
+        if (!IsClaim(greeting.Hello))
+        {
+            return false; // it arrived before the topology was read from the disk
+        }
+
+        if (greeting.IsAdmitted || (claim.IsEarly && _isDiskNew))
         {
             return true;
         }
 
-        _hasData = _hasData || known.Epoch.Number > 1 || await HasRecordsAsync(cancellationToken);
+        if (!_hasData && (known.Epoch.Number > 1 || await HasRecordsAsync(cancellationToken)))
+        {
+            _hasData = true;
+            logger.ClaimIgnored(greeting.Hello.Node, greeting.Remote, greeting.Hello.Cluster, HowToRejoin);
+        }
+
         return !_hasData;
     }
 
@@ -139,8 +154,7 @@ internal sealed class SoleFounderCheck(NodeSetup setup, KnownTopology known, ISt
         var self = setup.Self;
         var hello = greeting.Hello;
         return $"{hello.Node} (from {greeting.Remote}) knows this node as {self} of cluster {hello.Cluster}, but this disk does not know {hello.Node}. So {self} has probably lost its disk, and serves nothing. "
-            + $"To bring it back, empty its directory, and start it with `--id {self} --peer {setup.Member.PeerEndpoint} --join HOST:PORT`, naming the HTTP address of a member. In an application, set Joins and ClusterId, and add a member to Members. "
-            + "If this node is meant to be a cluster of its own, start it with another peer address.";
+            + $"To bring it back, {HowToRejoin} If this node is meant to be a cluster of its own, start it with another peer address.";
     }
 
     private void Disown(string problem)

@@ -74,13 +74,17 @@ internal sealed class KeyDistribution
     public PacketSeal NewSeal() => new(_cluster, Ring, _fill);
 
     /// <summary>Returns the keys with which a node starts: those on its disk, unless the configured ones take precedence.</summary>
-    public static async ValueTask<KeyRing> ReadInForceAsync(KeyRing configured, MembershipRecords records, CancellationToken cancellationToken)
+    public static async ValueTask<KeyRing> ReadInForceAsync(
+        KeyRing configured,
+        MembershipRecords records,
+        CancellationToken cancellationToken
+    )
     {
         var (kept, configuredThen) = await records.ReadKeysAsync(cancellationToken);
         return kept is null || IsConfiguredAnew(configured, kept, configuredThen) ? configured : kept;
     }
 
-    /// <summary>Stores the keys that a node without configured ones has got from its cluster. False if the disk did not take them.</summary>
+    /// <summary>Stores the keys that a node without configured ones has got from its cluster. False if the disk refused.</summary>
     public static ValueTask<bool> StoreGivenAsync(KeyRing given, MembershipRecords records, CancellationToken cancellationToken) =>
         records.WriteKeysAsync(given, FingerprintOf(KeyRing.Empty), cancellationToken);
 

@@ -157,7 +157,10 @@ internal sealed class PeerConnection : IDisposable
                 wire is not null
                     ? new PeerFailure(PeerState.Suspect, $"{mine.Expected} at {endpoint} closed the connection instead of greeting.")
                 : error is SocketError.ConnectionRefused
-                    ? new PeerFailure(PeerState.Refusing, $"Nothing listens at {endpoint}, where {mine.Expected} should be.") { IsPortClosed = true }
+                    ? new PeerFailure(PeerState.Refusing, $"Nothing listens at {endpoint}, where {mine.Expected} should be.")
+                    {
+                        IsPortClosed = true,
+                    }
                 : new PeerFailure(PeerState.Suspect, $"{mine.Expected} at {endpoint} cannot be reached: {e.Message}");
         }
         catch

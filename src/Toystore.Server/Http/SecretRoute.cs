@@ -3,7 +3,7 @@ using Toystore.Server.Access;
 
 namespace Toystore.Server.Http;
 
-/// <summary>The route <c>/v1/cluster/secret</c>, from which a joining node gets the cluster keys. It is a POST, which nobody caches.</summary>
+/// <summary>The route <c>/v1/cluster/secret</c>, where a joining node gets the cluster keys. A POST, so that nobody caches it.</summary>
 internal sealed class SecretRoute(GuardedCluster cluster)
 {
     public ValueTask Handle(HttpContext context) =>

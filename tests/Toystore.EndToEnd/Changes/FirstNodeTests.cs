@@ -37,7 +37,17 @@ public sealed class FirstNodeTests : RealProcessTests
         Directory.Delete(first.DataDirectory, recursive: true);
         await Task.WhenAll(cluster.Nodes.Skip(1).Select(static node => node.StartAsync(Cancel)));
         first.Variables = [];
-        first.Flags = ["--join", second.HttpAddress, "--peer", first.PeerAddress, "--http", first.HttpAddress, "--redis", first.RedisAddress];
+        first.Flags =
+        [
+            "--join",
+            second.HttpAddress,
+            "--peer",
+            first.PeerAddress,
+            "--http",
+            first.HttpAddress,
+            "--redis",
+            first.RedisAddress,
+        ];
         await first.StartAsync(Cancel);
         await Polling.UntilAsync("n1 has the lock", async () => await AskAsync(first, "GET", "lock") == "$3\r\nann\r\n", Cancel);
     }

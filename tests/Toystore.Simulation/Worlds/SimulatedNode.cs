@@ -116,7 +116,10 @@ internal sealed class SimulatedNode(World world, int index, NodeSetup setup, Nod
                         world.PeerOptions with
                         {
                             Self = Id,
-                            Keys = new PeerKeys(await KeysAsync(store)) { FillNonce = world.For($"handshakes {index} life {_lives}").NextBytes },
+                            Keys = new PeerKeys(await KeysAsync(store))
+                            {
+                                FillNonce = world.For($"handshakes {index} life {_lives}").NextBytes,
+                            },
                         },
                         setup.Topology,
                         listen: null,

@@ -70,7 +70,16 @@ internal sealed class World : IClusterUnderTest
                 Rate = 1 + (shape.DriftMax * ((2 * clocks.NextDouble()) - 1)),
                 Ahead = shape.SkewMax * ((2 * clocks.NextDouble()) - 1),
             };
-            var setup = i < shape.Members ? Setup with { Self = Setup.Topology.Members[i].Id } : Spread(Topologies.JoinerOf(shape, i)) with { Keys = Setup.Keys };
+            var setup =
+                i < shape.Members
+                    ? Setup with
+                    {
+                        Self = Setup.Topology.Members[i].Id,
+                    }
+                    : Spread(Topologies.JoinerOf(shape, i)) with
+                    {
+                        Keys = Setup.Keys,
+                    };
             Network.Add(setup.Self, PeerDirectory.EndPointOf(setup.Member.PeerEndpoint));
             Nodes.Add(new SimulatedNode(this, i, setup, clock, new SimulatedDisk(setup.Self.ToString(), shape.Shards)));
         }

@@ -101,7 +101,10 @@ public sealed class LoneNodeTests
     {
         using var host = Application(TimeProvider.System, [("Store", "Memory"), .. settings]);
         var options = host.Services.GetRequiredService<IOptions<ToystoreOptions>>().Value;
-        return NoNetwork.Suits(options, await StoredTopology.ReadAsync(OptionsReader.Read(options, out _)!, store, TimeProvider.System, Cancel));
+        return NoNetwork.Suits(
+            options,
+            await StoredTopology.ReadAsync(OptionsReader.Read(options, out _)!, store, TimeProvider.System, Cancel)
+        );
     }
 
     private static IHost Application(TimeProvider time, params (string Name, string Value)[] settings)

@@ -4,7 +4,7 @@ using Toystore.Tests.Storage;
 
 namespace Toystore.Tests.Node;
 
-/// <summary>The nodes that start with and without a cluster key, and whom they admit. Only their announced names are off loopback.</summary>
+/// <summary>Nodes with and without a cluster key, and whom they admit. Only their announced names are off loopback.</summary>
 public sealed class StartingKeysTests : IDisposable
 {
     private const string Elsewhere = "elsewhere.invalid:9101";

@@ -135,7 +135,11 @@ internal static class FrameDecoder
         var lane = (PeerLane)from.U8((int)PeerLane.Bulk);
         var sent = max >= FrameFormat.VersionMin ? from.U64() : 0; // the hello of a peer that will be refused may end here
         var nonce = max >= FrameFormat.VersionMin && !from.IsAtEnd ? from.Guid() : Guid.Empty;
-        hello = new Hello(min, max, cluster, node, expected, header.Epoch, fingerprint, lane, header.RequestId) { Sent = sent, Nonce = nonce };
+        hello = new Hello(min, max, cluster, node, expected, header.Epoch, fingerprint, lane, header.RequestId)
+        {
+            Sent = sent,
+            Nonce = nonce,
+        };
         return !from.HasFailed && node != default;
     }
 

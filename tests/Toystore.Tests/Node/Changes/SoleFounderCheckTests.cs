@@ -1,9 +1,10 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Toystore.Core;
+using Toystore.Core.Agreement;
 using Toystore.Core.Placement;
 using Toystore.Node;
 using Toystore.Node.Changes;
+using Toystore.Node.Cluster;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Storage;
@@ -48,11 +49,37 @@ public sealed class SoleFounderCheckTests
         var check = await StartAsync();
         Hello[] hellos =
         [
-            Claim with { Expected = new(3) },
-            Claim with { Epoch = default },
-            Claim with { Cluster = new(new Guid(LocalNode.Cluster)), Epoch = new Epoch(7, 1) },
+            Claim with
+            {
+                Expected = new(3),
+            },
+            Claim with
+            {
+                Epoch = default,
+            },
+            Claim with
+            {
+                Cluster = new(new Guid(LocalNode.Cluster)),
+                Epoch = new Epoch(7, 2),
+            },
         ];
         Assert.All(hellos, hello => Assert.False(check.Note(new PeerGreeting(hello, "there", IsAdmitted: true))));
+        Assert.Null(await check.FindProblemAsync(Cancel));
+    }
+
+    [Fact]
+    public async Task A_greeting_that_came_before_the_disk_was_read_is_judged_by_the_topology_on_it()
+    {
+        var setup = OptionsReader.Read(LocalNode.Of(1, "127.0.0.1:9101").Options, out _)!;
+        var known = new KnownTopology(setup);
+        var check = new SoleFounderCheck(setup, known, _store, _time, NullLogger.Instance);
+        Assert.True(check.Note(new PeerGreeting(Claim with { Cluster = setup.Topology.ClusterId }, "there", IsAdmitted: true)));
+
+        var edition = Edition.First(setup.Topology, setup.Self, default, "The cluster was founded.");
+        AcceptorName[] acceptors = [new(setup.Self, new DiskId(1))];
+        var first = Decree.First(setup.Seeds!, Claim.Epoch.Lineage, acceptors, edition.Encode());
+        known.Newest = new KnownDecree(first.Next(acceptors, first.Value).Next(acceptors, first.Value), edition);
+        await check.LoadAsync(Cancel);
         Assert.Null(await check.FindProblemAsync(Cancel));
     }
 

@@ -121,7 +121,17 @@ public sealed class KeyProofTests
     {
         var hellos = new HelloPair(OfAsker, RawPeer.Hello with { Nonce = Guid.AllBitsSet });
         var tags = KeyProof.Tags(ConnectionSide.Caller, hellos, Ring("a"));
-        HelloPair[] others = [hellos with { Caller = OfAsker with { Node = new(3) } }, hellos with { Answerer = hellos.Answerer with { Node = new(3) } }];
+        HelloPair[] others =
+        [
+            hellos with
+            {
+                Caller = OfAsker with { Node = new(3) },
+            },
+            hellos with
+            {
+                Answerer = hellos.Answerer with { Node = new(3) },
+            },
+        ];
         Assert.True(new KeyProof(ConnectionSide.Caller, hellos, tags).ProvesKeyOf(Ring("a")));
         Assert.All(others, other => Assert.False(new KeyProof(ConnectionSide.Caller, other, tags).ProvesKeyOf(Ring("a"))));
     }
@@ -162,7 +172,8 @@ public sealed class KeyProofTests
         await both.AskUntilAsync(Neighbours.Digest('a'), reply =>
         {
             Assert.False(isAnswerer && reply is PeerReply.HeldDigest);
-            return reply is PeerReply.Unreachable { Detail: var detail } && detail.Contains("TOYSTORE_CLUSTER_KEYS", StringComparison.Ordinal);
+            return reply is PeerReply.Unreachable { Detail: var detail }
+                && detail.Contains("TOYSTORE_CLUSTER_KEYS", StringComparison.Ordinal);
         });
     }
 
