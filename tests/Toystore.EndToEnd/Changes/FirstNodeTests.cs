@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Toystore.EndToEnd.Processes;
 using Toystore.EndToEnd.Redis;
 
@@ -59,12 +60,19 @@ public sealed class FirstNodeTests : RealProcessTests
             () => node.Process.Text.Contains($"--id n1 --peer {node.PeerAddress} --join", StringComparison.Ordinal),
             Cancel
         );
-        using var client = node.Connect();
         await Polling.UntilAsync(
             "n1 refuses reads",
             async () =>
-                await client.GetAsync("lock", null, Cancel) is ReadOutcome.Unavailable { Detail: var detail }
-                && detail.Contains("has probably lost its disk", StringComparison.Ordinal),
+            {
+                try
+                {
+                    return (await AskAsync(node, "GET", "lock")).Contains("has probably lost its disk", StringComparison.Ordinal);
+                }
+                catch (SocketException)
+                {
+                    return false; // it does not listen yet
+                }
+            },
             Cancel
         );
         Assert.StartsWith("-", await AskAsync(node, "SET", "lock", "bob", "NX"), StringComparison.Ordinal);
