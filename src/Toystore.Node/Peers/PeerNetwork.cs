@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
 using Toystore.Core;
+using Toystore.Core.Membership;
 using Toystore.Core.Placement;
 using Toystore.Node.Peers.Messages;
 
@@ -58,6 +59,17 @@ internal sealed class PeerNetwork : IPeerNetwork
         _directory = directory;
         _links.Follow(before);
         _server?.Follow(directory);
+    }
+
+    /// <inheritdoc/>
+    /// <remarks>Members that refused the earlier keys are tried again at once.</remarks>
+    public void Use(KeyRing keys)
+    {
+        _options.Keys.Use(keys);
+        foreach (var member in _directory.Members.Keys.Order())
+        {
+            _links.HeardFrom(member);
+        }
     }
 
     /// <inheritdoc/>
