@@ -35,11 +35,9 @@ internal sealed class ClusterFounding(
             return timing.BetweenTries;
         }
 
-        if (setup.LacksVoters)
+        if (setup.WhyNotToFound is { } problem)
         {
-            wait.Say(
-                "The cluster is not founded: it has several regions, and must be told which of them vote. Restart all nodes with votingRegions in the cluster file (--voting-region, VotingRegions), the home first. Three voters lose nothing when a region is lost, but each write waits for a second region. One voter is faster, but its last writes and locks are lost with it."
-            );
+            wait.Say($"The cluster is not founded: {problem}");
             return timing.BetweenTries;
         }
 

@@ -15,9 +15,9 @@ namespace Toystore.Node.Changes;
 /// not new, and founds a second cluster. But the members keep calling its address, and their hellos name its id and a topology that it
 /// does not have. Such a hello is a <em>claim</em>.
 /// <para>
-/// A claim that has passed the handshake comes from this node's own cluster, and always counts. Any other may be a stray call, as when the
-/// node has drawn a new cluster id. It counts only if the node has no data, or in the first seconds of a new disk, within which members
-/// that were already calling get through. A claim that has counted is stored, and holds for as long as the node keeps its peer address.
+/// A proved claim comes from this node's own cluster, and always counts. Any other may be a stray call. It counts only if the node has no
+/// data, or in the first seconds of a new disk, within which members that were already calling get through. A claim that has counted is
+/// stored, and holds for as long as the node keeps its peer address. A stranger's claim is not stored, so a restart undoes it.
 /// </para>
 /// <para>The node does not rejoin by itself: a new node at a reused address would put its users' data into somebody else's cluster.</para>
 /// </remarks>
@@ -73,7 +73,7 @@ internal sealed class SoleFounderCheck(NodeSetup setup, KnownTopology known, ISt
         }
 
         var claim = new Claim(greeting, IsEarly: time.GetElapsedTime(_started) < NewDiskTime);
-        if (greeting.IsAdmitted)
+        if (greeting.Trust == CallerTrust.Proved)
         {
             Volatile.Write(ref _claim, claim);
         }
@@ -96,10 +96,13 @@ internal sealed class SoleFounderCheck(NodeSetup setup, KnownTopology known, ISt
         if (_problem is null && Interlocked.Exchange(ref _claim, null) is { } claim && await CountsAsync(claim, cancellationToken))
         {
             var problem = Describe(claim.Greeting);
-            var record = SystemRecord.Encode(Place, Encoding.UTF8.GetBytes(RecordHead + problem));
+            if (claim.Greeting.Trust != CallerTrust.Stranger)
+            {
+                // If the disk refuses the record, the node still stops, and the members claim it again at its next start.
+                var record = SystemRecord.Encode(Place, Encoding.UTF8.GetBytes(RecordHead + problem));
+                await store.WriteAsync(new StoreBatch().Put(Place, record), Durability.Fsync, cancellationToken);
+            }
 
-            // If the disk refuses the record, the node still stops, and the members claim it again at its next start.
-            await store.WriteAsync(new StoreBatch().Put(Place, record), Durability.Fsync, cancellationToken);
             Disown(problem);
         }
 
@@ -120,7 +123,7 @@ internal sealed class SoleFounderCheck(NodeSetup setup, KnownTopology known, ISt
             return false; // it arrived before the topology was read from the disk
         }
 
-        if (greeting.IsAdmitted || (claim.IsEarly && _isDiskNew))
+        if (greeting.Trust == CallerTrust.Proved || (claim.IsEarly && _isDiskNew))
         {
             return true;
         }
@@ -153,8 +156,10 @@ internal sealed class SoleFounderCheck(NodeSetup setup, KnownTopology known, ISt
     {
         var self = setup.Self;
         var hello = greeting.Hello;
+        var otherwise =
+            greeting.Trust == CallerTrust.Stranger ? "stop the caller, and restart this node" : "start it with another peer address";
         return $"{hello.Node} (from {greeting.Remote}) knows this node as {self} of cluster {hello.Cluster}, but this disk does not know {hello.Node}. So {self} has probably lost its disk, and serves nothing. "
-            + $"To bring it back, {HowToRejoin} If this node is meant to be a cluster of its own, start it with another peer address.";
+            + $"To bring it back, {HowToRejoin} If this node is meant to be a cluster of its own, {otherwise}.";
     }
 
     private void Disown(string problem)

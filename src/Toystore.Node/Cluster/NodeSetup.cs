@@ -32,10 +32,8 @@ internal sealed record NodeSetup(NodeId Self, Topology Topology)
     public SeedList? Seeds =>
         Joins ? null : new(Array.ConvertAll(Topology.Members.ToArray(), member => member.Id), BitConverter.GetBytes(Topology.Fingerprint));
 
-    /// <summary>
-    /// True if the options have several regions and do not say which vote. They then fit an existing cluster, but found no new one.
-    /// </summary>
-    public bool LacksVoters { get; init; }
+    /// <summary>The reason why options that fit an existing cluster found no new one, and what to do; null if they may found one.</summary>
+    public string? WhyNotToFound { get; init; }
 
     /// <summary>The level at which a cluster is founded. Only tests lower it, to get a cluster that has to be raised.</summary>
     public int LevelToFound { get; init; } = ClusterLevel.Newest;

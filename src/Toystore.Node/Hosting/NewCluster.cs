@@ -16,4 +16,18 @@ internal static class NewCluster
 
     /// <summary>The Redis mode: one server with sixteen databases.</summary>
     public const RedisMode Mode = RedisMode.Standalone;
+
+    /// <summary>Returns the reason why a node must not found a cluster with its options, and what to do; null if it may.</summary>
+    public static string? ProblemOf(ToystoreOptions options, RegionLayout regions)
+    {
+        if (regions.All.Count > 1 && options.VotingRegions.Count == 0)
+        {
+            return "it has several regions, and must be told which of them vote. Restart all nodes with votingRegions in the cluster file (--voting-region, VotingRegions), the home first. Three voters lose nothing when a region is lost, but each write waits for a second region. One voter is faster, but its last writes and locks are lost with it.";
+        }
+
+        var prefixes = options.Policies.Select(static policy => policy.Prefix).Concat(options.LocalPrefixes);
+        return prefixes.FirstOrDefault(static prefix => prefix.EndsWith('*')) is { } pattern
+            ? $"the prefix '{pattern}' is not a pattern, and would match no key. Restart all nodes with '{pattern.TrimEnd('*')}'."
+            : null;
+    }
 }

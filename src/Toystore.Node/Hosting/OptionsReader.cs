@@ -160,7 +160,7 @@ internal static class OptionsReader
                 {
                     Joins = options.Joins,
                     RegionToJoin = regionToJoin,
-                    LacksVoters = regions.All.Count > 1 && options.VotingRegions.Count == 0,
+                    WhyNotToFound = NewCluster.ProblemOf(options, regions),
                     ListenPeer = listen,
                     Keys = keys,
                     Swim = swim,

@@ -46,8 +46,21 @@ internal interface IPeerHandler
 /// <summary>The greeting of a node that has connected.</summary>
 /// <param name="Hello">The node's hello.</param>
 /// <param name="Remote">The address that the node connected from.</param>
-/// <param name="IsAdmitted">True if the node has passed the handshake. Otherwise anybody may have written the hello.</param>
-internal sealed record PeerGreeting(Hello Hello, string Remote, bool IsAdmitted);
+/// <param name="Trust">The evidence for who wrote the hello.</param>
+internal sealed record PeerGreeting(Hello Hello, string Remote, CallerTrust Trust);
+
+/// <summary>The evidence for who has called a node.</summary>
+internal enum CallerTrust
+{
+    /// <summary>None: the caller was refused, and anybody may have written its hello.</summary>
+    Stranger,
+
+    /// <summary>The caller was refused, but only this machine can reach the node.</summary>
+    SameMachine,
+
+    /// <summary>The caller has passed the handshake, or has proved the node's cluster key.</summary>
+    Proved,
+}
 
 /// <summary>A request as it arrived.</summary>
 /// <param name="From">The node that asks.</param>

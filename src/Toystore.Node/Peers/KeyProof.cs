@@ -57,4 +57,10 @@ internal sealed record HelloPair(Hello Caller, Hello Answerer)
 {
     /// <summary>True if both sides have a key, so that each sends a <see cref="KeyProof"/>.</summary>
     public bool HasProofs => Caller.HasKey && Answerer.HasKey;
+
+    /// <summary>
+    /// True if the caller takes the answerer for a member, but the answerer has another cluster id. Both sides prove their keys before they
+    /// refuse each other, which tells a first node that has lost its disk that the caller is no stranger.
+    /// </summary>
+    public bool IsForeignCall => HasProofs && Caller.Cluster != Answerer.Cluster && Caller.Expected == Answerer.Node;
 }

@@ -280,22 +280,24 @@ internal sealed class PeerConnection : IDisposable
         var isHello = FrameDecoder.TryHello(answer.Header, answer.Payload, out var theirs);
         var problem = isHello ? Hello.Problem(mine, theirs) : "The other side is not a Toystore node.";
         var hellos = new HelloPair(sent, theirs);
+        var exchangesProofs = problem is null ? hellos.HasProofs : hellos.IsForeignCall;
         KeyProof? proof = null;
-        if (problem is null && hellos.HasProofs)
+        if (exchangesProofs)
         {
             var frame = await HandshakeFrame.ReadAsync(wire.Input, cancellationToken);
             proof = frame.ProofBy(ConnectionSide.Answerer, hellos);
         }
 
-        problem ??= keys.Problem(mine.Node, theirs.Node, proof);
-        if (problem is not null)
-        {
-            writer.Farewell(problem);
-            await wire.WriteAsync(writer.Written, cancellationToken);
-        }
-        else if (hellos.HasProofs)
+        var keyProblem = keys.Problem(mine.Node, theirs.Node, proof);
+        problem ??= keyProblem;
+        if (exchangesProofs && keyProblem is null)
         {
             writer.Proof(KeyProof.Tags(ConnectionSide.Caller, hellos, ring));
+            await wire.WriteAsync(writer.Written, cancellationToken);
+        }
+        else if (problem is not null)
+        {
+            writer.Farewell(problem);
             await wire.WriteAsync(writer.Written, cancellationToken);
         }
 

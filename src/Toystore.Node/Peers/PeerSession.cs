@@ -201,7 +201,7 @@ internal sealed class PeerSession
         if (problem is null)
         {
             problem = await AnswerHelloAsync(directory);
-            _server.Handler.NoteGreeting(new PeerGreeting(_peer, _remote, IsAdmitted: problem is null));
+            _server.Handler.NoteGreeting(new PeerGreeting(_peer, _remote, TrustIn(isAdmitted: problem is null)));
         }
 
         if (problem is null)
@@ -228,7 +228,7 @@ internal sealed class PeerSession
         var mine = options.HelloIn(directory, expected: default, _peer.Lane, _peer.Session) with { Nonce = options.Keys.NonceFor(ring) };
         var hellos = new HelloPair(_peer, mine);
         var problem = Hello.Problem(mine, _peer) ?? (hellos.HasProofs ? null : options.Keys.Problem(options.Self, _peer.Node, proof: null));
-        if (problem is not null)
+        if (problem is not null && !hellos.IsForeignCall)
         {
             return problem;
         }
@@ -242,7 +242,16 @@ internal sealed class PeerSession
         }
 
         await _wire.WriteAsync(writer.Written, _closed.Token);
-        return hellos.HasProofs ? await CheckProofAsync(hellos) : null;
+        var keyProblem = hellos.HasProofs ? await CheckProofAsync(hellos) : null;
+        return problem ?? keyProblem;
+    }
+
+    private CallerTrust TrustIn(bool isAdmitted)
+    {
+        var keys = _server.Options.Keys;
+        return isAdmitted || _proof?.ProvesKeyOf(keys.Ring) == true ? CallerTrust.Proved
+            : keys.IsExposed ? CallerTrust.Stranger
+            : CallerTrust.SameMachine;
     }
 
     private async Task<string?> CheckProofAsync(HelloPair hellos)

@@ -104,6 +104,13 @@ public sealed class ClusterDefaultsTests
         });
 
     [Fact]
+    public void A_policy_whose_prefix_is_a_pattern_founds_no_cluster() => AgreementWorld.Run(3, static async world =>
+        {
+            await RestartAllAsync(world, WithPolicies(("cart:*", "siblings")));
+            Assert.Contains("'cart:*' is not a pattern", world[0].Agreement.Problem, StringComparison.Ordinal);
+        });
+
+    [Fact]
     public void Naming_the_empty_prefix_replaces_all_policies() => AgreementWorld.Run(3, static async world =>
         {
             await RestartAllAsync(world, WithPolicies(("", "siblings"), ("cache:", "lww")));

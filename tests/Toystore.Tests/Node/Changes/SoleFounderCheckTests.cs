@@ -39,7 +39,7 @@ public sealed class SoleFounderCheckTests
 
         _time.Advance(TimeSpan.FromSeconds(seconds));
         var hello = isAdmitted ? Claim with { Cluster = new(new Guid(LocalNode.Cluster)) } : Claim;
-        Assert.True(check.Note(new PeerGreeting(hello, "there", isAdmitted)));
+        Assert.True(check.Note(new PeerGreeting(hello, "there", isAdmitted ? CallerTrust.Proved : CallerTrust.SameMachine)));
         Assert.Equal(stops, await check.FindProblemAsync(Cancel) is not null);
     }
 
@@ -63,7 +63,7 @@ public sealed class SoleFounderCheckTests
                 Epoch = new Epoch(7, 2),
             },
         ];
-        Assert.All(hellos, hello => Assert.False(check.Note(new PeerGreeting(hello, "there", IsAdmitted: true))));
+        Assert.All(hellos, hello => Assert.False(check.Note(new PeerGreeting(hello, "there", CallerTrust.Proved))));
         Assert.Null(await check.FindProblemAsync(Cancel));
     }
 
@@ -73,7 +73,7 @@ public sealed class SoleFounderCheckTests
         var setup = OptionsReader.Read(LocalNode.Of(1, "127.0.0.1:9101").Options, out _)!;
         var known = new KnownTopology(setup);
         var check = new SoleFounderCheck(setup, known, _store, _time, NullLogger.Instance);
-        Assert.True(check.Note(new PeerGreeting(Claim with { Cluster = setup.Topology.ClusterId }, "there", IsAdmitted: true)));
+        Assert.True(check.Note(new PeerGreeting(Claim with { Cluster = setup.Topology.ClusterId }, "there", CallerTrust.Proved)));
 
         var edition = Edition.First(setup.Topology, setup.Self, default, "The cluster was founded.");
         AcceptorName[] acceptors = [new(setup.Self, new DiskId(1))];
@@ -132,12 +132,53 @@ public sealed class SoleFounderCheckTests
     public async Task A_claim_holds_at_later_starts_until_the_node_has_another_address()
     {
         var check = await StartAsync();
-        check.Note(new PeerGreeting(Claim, "there", IsAdmitted: false));
+        check.Note(new PeerGreeting(Claim, "there", CallerTrust.SameMachine));
         var problem = await check.FindProblemAsync(Cancel);
         Assert.Contains("--id n1 --peer 127.0.0.1:9101 --join", problem, StringComparison.Ordinal);
 
         Assert.Equal(problem, await (await StartAsync()).FindProblemAsync(Cancel));
         Assert.Null(await (await StartAsync("127.0.0.1:9102")).FindProblemAsync(Cancel));
+    }
+
+    [Fact]
+    public async Task A_restart_undoes_the_claim_of_a_stranger()
+    {
+        var check = await StartAsync();
+        check.Note(new PeerGreeting(Claim, "there", CallerTrust.Stranger));
+        Assert.Contains("restart this node", await check.FindProblemAsync(Cancel), StringComparison.Ordinal);
+        Assert.Null(await (await StartAsync()).FindProblemAsync(Cancel));
+    }
+
+    [Fact]
+    [Integration]
+    public async Task A_member_with_the_key_stops_a_first_node_that_has_another_cluster_id_and_has_taken_writes()
+    {
+        using var files = new TemporaryDirectory();
+        string[] peers = [LocalNode.FreeAddress(), LocalNode.FreeAddress()];
+        await using var first = LocalNode.Of(1, peers[0]);
+        await using var second = LocalNode.Of(2, peers);
+        first.Options.ClusterKeys = [Convert.ToBase64String(new byte[32])];
+        second.Options.ClusterKeys = first.Options.ClusterKeys;
+        second.Options.Joins = true;
+        second.Options.Store = StoreKind.RocksDb;
+        second.Options.DataDirectory = files["second"];
+        await first.StartAsync();
+        await second.StartAsync();
+        await second.UntilWritableAsync();
+        await second.DisposeAsync();
+
+        first.Options.ClusterId = OtherCluster;
+        first.Options.Store = StoreKind.RocksDb;
+        first.Options.DataDirectory = files["lost"];
+        await first.StartAsync();
+        await first.UntilWritableAsync();
+        await first.Node.SetAsync("k", "v", cancellationToken: Cancel);
+        await first.StartAsync(); // its disk is not new any more
+
+        await second.StartAsync();
+        await LocalNode.UntilAsync(() => Task.FromResult(first.Node.Problem?.Contains("--id n1", StringComparison.Ordinal) == true));
+        await first.DisposeAsync();
+        await second.DisposeAsync();
     }
 
     private async Task<SoleFounderCheck> StartAsync(string peer = "127.0.0.1:9101")
