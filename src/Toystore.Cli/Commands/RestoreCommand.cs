@@ -107,7 +107,12 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
                 ? _arguments.BackupAsync(parsed, archive, parsed.GetValue(_prefix), cancellationToken)
                 : archive.BackupAsync(state.Order.Backup, cancellationToken)
         );
-        state ??= RestoreRun.Begin(target, OrderOf(parsed, mode, backup));
+        if (state is null)
+        {
+            state = RestoreRun.Begin(target, OrderOf(parsed, mode, backup));
+            state.InheritsHalfCollection = parsed.GetValue(_anew) && await AbandonAsync(archive, state, cancellationToken);
+        }
+
         await terminal.Error.WriteLineAsync(
             $"Backup {backup.Id} of {BackupTexts.Time(backup.Begun)}: {Sizes.Count(backup.Summary.Keys, "key")}, {BackupTexts.State(backup.Summary)}."
         );
@@ -122,6 +127,17 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
             IsDryRun = isDryRun,
             SkipsDamage = parsed.GetValue(_skipDamaged),
         };
+        if (
+            parsed.GetValue(_prefix) is { Length: > 0 } prefix
+            && !parsed.GetValue(_resume)
+            && !await run.MaySelectAnyKeyAsync(cancellationToken)
+        )
+        {
+            throw new NotFoundException(
+                $"Nothing was written, because the backup has no key that begins with '{prefix}'. Check the prefix, or choose another backup with --at."
+            );
+        }
+
         await BackupProgressBar.ShowAsync(terminal, "Looking for work queues", run.PrepareAsync(cancellationToken), () => run.Searched);
         if (run.StateProblem is { } stateless)
         {
@@ -203,12 +219,42 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
         if (!parsed.GetValue(_resume) || said != order)
         {
             throw new UsageException(
-                $"A restore into this cluster is not finished: {ordered}. Continue it with these options and --resume, or abandon it with --anew. If you abandon it, a large collection may stay half restored unless you add --replace."
+                $"A restore into this cluster is not finished: {ordered}. Continue it with these options and --resume, or abandon it with --anew."
             );
         }
 
         await terminal.Error.WriteLineAsync($"Resuming the restore of {BackupTexts.Time(state.Begun)}: {ordered}.");
         return state;
+    }
+
+    // Returns true if the unfinished restore may have left half a collection. The next one must then replace it.
+    private static async Task<bool> AbandonAsync(Archive archive, RestoreState next, CancellationToken cancellationToken)
+    {
+        var written = "";
+        try
+        {
+            var unfinished = await RestoreRun.UnfinishedAsync(archive, next.Cluster, cancellationToken);
+            if (unfinished is null || !unfinished.MayLeaveHalfCollection())
+            {
+                return false;
+            }
+
+            written = unfinished.Order.To ?? unfinished.Order.Prefix;
+        }
+        catch (BackupException problem) when (problem.IsDamage)
+        {
+            // Without its state, any key may be the one.
+        }
+
+        var replaces = next.Order.Mode is RestoreMode.Replace or RestoreMode.Exact;
+        if (!replaces || !written.StartsWith(next.Order.To ?? next.Order.Prefix, StringComparison.Ordinal))
+        {
+            throw new UsageException(
+                $"The unfinished restore may have written half of a large collection, which this one would keep. Finish it with --resume, or use --anew with --replace{(written.Length == 0 ? ", for all keys" : $", for all keys under '{written}'")}."
+            );
+        }
+
+        return true;
     }
 
     private async Task CheckAsync(
@@ -248,11 +294,7 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
         string[] lines =
         [
             isDryRun ? "Nothing was written. Keys:" : "The restore is finished. Keys:",
-            .. BackupTexts
-                .Outcomes(state, isDryRun)
-                .DefaultIfEmpty(
-                    backup.Summary.Keys == 0 ? "the backup has none. `toystore backup list` shows earlier ones." : "none has this prefix."
-                ),
+            .. BackupTexts.Outcomes(state, isDryRun).DefaultIfEmpty("the backup has none. `toystore backup list` shows earlier ones."),
         ];
         var document = new
         {

@@ -79,6 +79,31 @@ internal sealed class Archive(IBackupPlace place, string cluster, BackupKey key)
                 : $"The backup {backup.Id} is encrypted with the key {backup.Key}, and --backup-key names the key {key.Fingerprint}."
             );
 
+    /// <summary>
+    /// Throws if this archive has no key, and would put plain text beside encrypted backups of its cluster. A cluster without backups goes
+    /// by those of the others, since it may have replaced one of them.
+    /// </summary>
+    public async Task RefusePlainBesideEncryptedAsync(CancellationToken cancellationToken)
+    {
+        if (key.Fingerprint is not null)
+        {
+            return;
+        }
+
+        var manifests = await ManifestsAsync(cancellationToken);
+        foreach (var other in manifests.Count > 0 ? [] : await ClustersAsync(place, cancellationToken))
+        {
+            manifests.AddRange(await new Archive(place, other, key).ManifestsAsync(cancellationToken));
+        }
+
+        if (manifests.FindLast(static backup => backup.Key is not null) is { } encrypted)
+        {
+            throw new BackupException(
+                $"{place} has backups that are encrypted with the key {encrypted.Key}, and this one would not be. Pass the key's file with --backup-key, or use another place for unencrypted backups."
+            );
+        }
+    }
+
     /// <summary>Notes at the place that it has backups of this cluster.</summary>
     public Task IntroduceAsync(CancellationToken cancellationToken) =>
         WrapFailureAsync(place, "written", place.PutAsync(Clusters + cluster, default, cancellationToken));
@@ -281,6 +306,21 @@ internal sealed class Archive(IBackupPlace place, string cluster, BackupKey key)
     {
         await WrapFailureAsync(place, verb, (Task)call);
         return await call;
+    }
+
+    // Returns the readable manifests of backups and of unfinished runs.
+    private async Task<List<BackupManifest>> ManifestsAsync(CancellationToken cancellationToken)
+    {
+        var manifests = await ReadableAsync(await BackupsAsync(cancellationToken), null, cancellationToken);
+        foreach (var (id, _) in await RunsAsync(cancellationToken))
+        {
+            if (await ReadIfWholeAsync(RunFile(id), BackupJson.Default.BackupManifest, cancellationToken) is { } begun)
+            {
+                manifests.Add(begun);
+            }
+        }
+
+        return manifests;
     }
 
     private Task<byte[]?> GetAsync(string name, CancellationToken cancellationToken) =>

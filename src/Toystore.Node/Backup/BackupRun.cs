@@ -56,6 +56,7 @@ internal sealed class BackupRun
     )
     {
         var state = await cluster.AskAsync(its => its.BackupStateAsync(cancellationToken), cancellationToken);
+        await archive.RefusePlainBesideEncryptedAsync(cancellationToken);
         var basis = isFull ? null : await NewestAsync(archive, prefix, cancellationToken);
         var id = string.Create(
             CultureInfo.InvariantCulture,
@@ -101,6 +102,7 @@ internal sealed class BackupRun
             var isOvertaken = begun?.Begun < finished;
             if (begun?.Prefix == prefix && begun.Key == archive.Key.Fingerprint && begun.Lineage == state.Lineage && !isOvertaken)
             {
+                await archive.RefusePlainBesideEncryptedAsync(cancellationToken);
                 var run = new BackupRun(cluster, archive, begun);
                 for (var row = 0; row < BackupManifest.RowCount; row++)
                 {

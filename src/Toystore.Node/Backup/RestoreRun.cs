@@ -13,6 +13,8 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
 {
     private const string GoneMeanwhile =
         "A client emptied, deleted or replaced it during the restore. Stop the clients that remove its elements, and restore it again.";
+    private const string MayBeHalf =
+        "It differs from the backup, and may be the half that an interrupted restore has left: a read-only place cannot record those. If so, restore it with --replace and its name as --prefix.";
     private const int EntriesAtOnce = 3000;
     private const int BytesAtOnce = 6 << 20;
     private const int BatchesAtOnce = 3;
@@ -63,6 +65,32 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
     /// <summary>Returns the state of the unfinished restore into the cluster with a name; null if there is none.</summary>
     public static Task<RestoreState?> UnfinishedAsync(Archive archive, string target, CancellationToken cancellationToken) =>
         archive.ReadAsync(FileOf(target), BackupJson.Default.RestoreState, cancellationToken);
+
+    /// <summary>Reads the backup up to the first key with the order's prefix. Returns false if it has none, and is not damaged.</summary>
+    public async Task<bool> MaySelectAnyKeyAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            foreach (var (index, note) in backup.Rows.Index())
+            {
+                var row = await _archive.RowAsync(note, cancellationToken);
+                var reader = new RowReader(_archive, row);
+                foreach (var (at, chunk) in row.Slots.SelectMany(static (slot, at) => slot.Chunks.Select(chunk => (at, chunk))))
+                {
+                    if ((await reader.ReadAsync((index * BackupRow.SlotCount) + at, chunk, cancellationToken)).Exists(IsSelected))
+                    {
+                        return true;
+                    }
+                }
+            }
+
+            return false;
+        }
+        catch (BackupException problem) when (problem.IsDamage)
+        {
+            return true; // the restore stops at the damage, or reports it
+        }
+    }
 
     /// <summary>
     /// Makes sure that the cluster may be written, decides the fates of work queues, and stores the state in the place of any earlier one.
@@ -239,6 +267,12 @@ internal sealed class RestoreRun(RetryingCluster cluster, Archive archive, Backu
             var (outcome, problem) = await IsUnchangedAsync(entry, nextParts(), cancellationToken)
                 ? (Restored.Same, null)
                 : (await SendAsync([entry with { Part = entry.Part with { Elements = [] } }], cancellationToken))[0];
+            if (outcome == Restored.Kept && StateProblem is not null)
+            {
+                outcome = Restored.Refused;
+                problem = MayBeHalf;
+            }
+
             state.Count(outcome, entry.Key, problem);
             state.Decided = outcome is Restored.Added or Restored.Replaced && !IsDryRun ? outcome : null;
             await SaveStateAsync(isDue: state.Decided is not null, cancellationToken);

@@ -46,6 +46,9 @@ internal sealed record RestoreState(Guid Id, string Cluster, DateTimeOffset Begu
     /// </summary>
     public Restored? Decided { get; set; }
 
+    /// <summary>True if this restore has taken the place of one that left half a collection, which it is to replace.</summary>
+    public bool InheritsHalfCollection { get; set; }
+
     /// <summary>The work queues that are not done yet; null until their fates are decided.</summary>
     public List<PlannedQueue>? Queues { get; set; }
 
@@ -65,6 +68,9 @@ internal sealed record RestoreState(Guid Id, string Cluster, DateTimeOffset Begu
     /// The slots in which an exact restore may have left keys, since the backup or the cluster could not tell all of theirs.
     /// </summary>
     public SortedSet<int> InexactSlots { get; set; } = [];
+
+    /// <summary>True if abandoning the restore may leave half a collection, which looks like a client's value.</summary>
+    public bool MayLeaveHalfCollection() => Decided is not null || InheritsHalfCollection;
 
     /// <summary>Counts a key.</summary>
     public void Count(Restored outcome, Core.Key key, string? problem = null)

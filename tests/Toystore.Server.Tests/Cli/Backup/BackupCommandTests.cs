@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Toystore.Cli;
+using Toystore.Node.Backup;
 using Toystore.Tests.Server.Access;
 
 namespace Toystore.Tests.Cli.Backup;
@@ -31,6 +32,7 @@ public sealed class BackupCommandTests : IDisposable
         using var first = JsonDocument.Parse(_output);
         await redis.AskAsync("SET k second");
         await RunAsync("backup PLACE --backup-key PLACE/key", says: "2 keys, complete, key ");
+        await RunAsync("backup PLACE", ExitCode.Failed, "Pass the key's file with --backup-key");
         await RunAsync("backup list PLACE", says: first.RootElement.GetProperty("id").GetString());
         await RunAsync("backup verify PLACE --rehearse --backup-key PLACE/key", says: "2 were restored");
         await RunAsync("restore PLACE", ExitCode.Failed, "is encrypted");
@@ -99,6 +101,46 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_prefix_that_no_key_of_the_backup_has_fails_a_restore_and_deletes_nothing()
+    {
+        await using var server = await StartAsync();
+        await server.Node.SetAsync("shop:a", "v", cancellationToken: Cancel);
+        await RunAsync("backup PLACE");
+        await server.Node.SetAsync("new:a", "v", cancellationToken: Cancel);
+        foreach (var options in (string[])["", " --dry-run", " --exact"])
+        {
+            await RunAsync($"restore PLACE --prefix new:{options}", ExitCode.NotFound, "no key that begins with 'new:'");
+        }
+
+        Assert.True(await server.Node.ExistsAsync("new:a", Cancel));
+        await RunAsync("restore PLACE --prefix shop:");
+    }
+
+    [Fact]
+    public async Task A_restore_that_has_left_half_a_collection_is_abandoned_only_for_one_that_replaces_it()
+    {
+        await using var server = await StartAsync();
+        await server.Node.CallAsync("RPUSH", ["list", .. Enumerable.Range(0, 2100).Select(static number => $"{number}")], Cancel);
+        await RunAsync("backup PLACE");
+        await server.Node.RemoveAsync("list", Cancel);
+        var target = await server.Node.Backup.BackupStateAsync(Cancel);
+        var archive = new Archive(new DirectoryPlace(_folder.FullName), target.Cluster, BackupKey.None);
+        var id = Assert.Single(await archive.BackupsAsync(Cancel));
+        var killed = RestoreRun.Begin(target, new RestoreOrder(id, RestoreMode.Missing, "", null, null));
+        killed.Decided = Restored.Added;
+        await archive.WriteAsync($"{Archive.Restores}{killed.Cluster}.json", killed, BackupJson.Default.RestoreState, Cancel);
+        await server.Node.CallAsync("RPUSH", ["list", "0"], Cancel);
+
+        foreach (var options in (string[])["", " --beside", " --replace --to old/", " --exact --prefix l"])
+        {
+            await RunAsync($"restore PLACE --anew{options}", ExitCode.Usage, "half of a large collection");
+        }
+
+        await RunAsync("restore PLACE --anew --replace", says: "1 was replaced");
+        await RunAsync("restore PLACE --anew");
+    }
+
+    [Fact]
     public async Task A_node_backs_up_to_its_own_place_on_request()
     {
         await using var server = await StartAsync(node =>
@@ -112,6 +154,9 @@ public sealed class BackupCommandTests : IDisposable
         await File.WriteAllTextAsync($"{_folder}/key", Convert.ToBase64String(new byte[32]), Cancel);
         await RunAsync("restore PLACE --backup-key PLACE/key", ExitCode.Failed, "is not encrypted");
         await RunAsync("backup verify PLACE --sample 1%", says: "undamaged");
+
+        await RunAsync("backup PLACE --backup-key PLACE/key");
+        await RunAsync("backup", ExitCode.Failed, "has backups that are encrypted");
     }
 
     [Fact]

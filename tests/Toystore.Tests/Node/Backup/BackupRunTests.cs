@@ -251,6 +251,38 @@ public sealed class BackupRunTests
                 ];
         });
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void No_plain_backup_is_begun_or_resumed_beside_an_encrypted_one(bool isFinished) =>
+        BackupWorld.Run(async world =>
+        {
+            await world.FillAsync(3);
+            var plain = world.Archive;
+            await world.BackUpAsync();
+            await world.Cluster.PassAsync(5);
+            await BackupRun.BeginAsync(world.Patient, plain, "", isFull: false, default);
+            var encrypted = await BackupRun.BeginAsync(
+                world.Patient,
+                new Archive(world.Place, plain.Cluster, SomeKey),
+                "",
+                isFull: false,
+                default
+            );
+            if (isFinished)
+            {
+                await encrypted.FinishAsync(default);
+            }
+
+            var files = world.Place.Files.Count;
+            var successor = new Archive(world.Place, $"{Guid.Empty}", BackupKey.None);
+            var cancel = TestContext.Current.CancellationToken;
+            await Assert.ThrowsAsync<BackupException>(() => BackupRun.BeginAsync(world.Patient, plain, "p", isFull: true, cancel));
+            await Assert.ThrowsAsync<BackupException>(() => BackupRun.ResumeAsync(world.Patient, plain, "", cancel));
+            await Assert.ThrowsAsync<BackupException>(() => BackupRun.BeginAsync(world.Patient, successor, "", isFull: false, cancel));
+            Assert.Equal(files, world.Place.Files.Count);
+        });
+
     [Fact]
     public void Entries_that_are_cut_or_changed_are_refused_or_read_and_never_throw()
     {

@@ -327,6 +327,30 @@ public sealed class RestoreRunTests
         });
 
     [Fact]
+    public void A_second_restore_from_a_read_only_place_does_not_pass_half_a_collection_as_kept() =>
+        BackupWorld.Run(async world =>
+        {
+            await world.AddAsync("hash", CollectionType.Hash, 2100);
+            var backup = await world.BackUpAsync();
+            await world.DeleteAllAsync();
+            world.Place.ChangesLeft = 0;
+            var watched = new WatchedCluster(world.Node, static asked =>
+                asked is RestoreBatch { Entries: [{ Part.IsFirst: false }] } ? throw new BackupException("killed") : Task.CompletedTask
+            );
+            var first = new RestoreRun(
+                new(watched, default, world.Cluster.Time),
+                world.Archive,
+                backup,
+                await world.BeginRestoreAsync(backup)
+            );
+            await Assert.ThrowsAsync<BackupException>(() => first.RunAsync(TestContext.Current.CancellationToken));
+
+            var state = await world.BeginRestoreAsync(backup);
+            await new RestoreRun(world.Patient, world.Archive, backup, state).RunAsync(default);
+            Assert.Equal([Restored.Refused], state.Counts.Keys);
+        });
+
+    [Fact]
     public void A_place_that_may_only_be_read_restores_and_says_that_it_cannot_resume() =>
         BackupWorld.Run(async world =>
         {
