@@ -51,7 +51,7 @@ internal sealed class QueueCopy(StoredQueue queue)
         var batch = new List<byte[]>();
         var groups = 0;
         var bytes = 0L;
-        foreach (var group in rows[false].Chunk(1).Concat(jobs.Select(static job => job.ToArray())))
+        foreach (var group in rows[false].Chunk(1).Concat(jobs.Select(job => Repaired([.. job])).Where(static job => job.Length > 0)))
         {
             var size = group.Sum(static row => BytesOf(row.Element));
             if (groups == GroupsAtOnce || (groups > 0 && bytes + size > BytesAtOnce))
@@ -86,6 +86,24 @@ internal sealed class QueueCopy(StoredQueue queue)
             row.Element.ExpiresAt?.ToUnixTimeMilliseconds() ?? 0,
         ];
         return arguments.Select(static argument => KeyCommand.BytesOf(argument).ToArray());
+    }
+
+    // An export reads the keys of a running queue one by one. A job that was added or finished meanwhile may lack its payload or state,
+    // and one that moved may be in two sorted sets, and would run twice. Keys without a clock are another program's, and stay as they are.
+    private Row[] Repaired(Row[] job)
+    {
+        if (!_parts.ContainsKey(QueuePart.Clock))
+        {
+            return job;
+        }
+
+        var parts = job.Select(static row => row.Part).ToHashSet();
+        var laterPlaces = parts
+            .Where(static part => part is QueuePart.Waiting or QueuePart.Leased or QueuePart.Dead)
+            .Order()
+            .Skip(1)
+            .ToList();
+        return parts.IsSupersetOf([QueuePart.Jobs, QueuePart.States]) ? Array.FindAll(job, row => !laterPlaces.Contains(row.Part)) : [];
     }
 
     private static long BytesOf(CollectionElement element) => (long)element.Name.Length + element.Value.Length;

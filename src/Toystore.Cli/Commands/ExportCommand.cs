@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Runtime.CompilerServices;
 using Toystore.Cli.Moving;
 using Toystore.Cli.Moving.Directories;
 using Toystore.Cli.Moving.Lines;
@@ -34,7 +35,7 @@ internal static class ExportCommand
             Description = "Only keys that begin with this text. The prefix is removed from the exported names.",
         };
         var database = RequestChoices.Database(
-            description: "Export only this database, as if it were database 0. [default: all, or 0 for DIR and for an address with /DB]"
+            description: "Export only this database, as if it were database 0. [default: all. DIR and an address with /DB take database 0, if no other has keys]"
         );
         var parallel = RequestChoices.Positive("--parallel", "The number of concurrent requests. [default: 16]");
         var retryFor = Durations.Option(
@@ -43,10 +44,10 @@ internal static class ExportCommand
             TimeSpan.FromSeconds(60)
         );
         var policy = RequestChoices.Policy("lww exports the last write if a key has several values. [default: the cluster's setting]");
+        var extras = new ExtraOptions("the files of DIR, or the keys of the server, that the cluster lacks");
         var command = new Command(
             "export",
-            "Export values and collections to files or to Redis. In DIR, a / in a key separates directories. "
-                + "Parts that are not valid file names, or that lead out of DIR, are percent-encoded."
+            "Export values and collections to files or to Redis. In DIR, a / in a key separates directories."
         )
         {
             directory,
@@ -55,6 +56,8 @@ internal static class ExportCommand
             authority,
             prefix,
             database,
+            extras.Keep,
+            extras.Delete,
             parallel,
             retryFor,
             policy,
@@ -75,6 +78,13 @@ internal static class ExportCommand
                 );
             }
 
+            var extraFate = extras.Read(parsed);
+            var address = place?.Contains("://", StringComparison.Ordinal) is true ? RedisAddress.Parse(place, terminal.Environment) : null;
+            if (extraFate != ExtraFate.Refuse && place is not null && address is null)
+            {
+                throw new UsageException("--keep-extra and --delete-extra are for a directory or a server. A file is replaced whole.");
+            }
+
             using var client = new ToystoreHttpClient(shared.ClientOptions(parsed) with { Agent = "toystore-export" });
             var options = new MoveOptions
             {
@@ -89,35 +99,55 @@ internal static class ExportCommand
                 Timeout = parsed.GetValue(shared.Timeout),
             };
             var json = parsed.GetValue(shared.Json);
+            var chosen = parsed.GetValue(database);
+            var only = chosen ?? (place is null || address?.Database is not null ? 0 : null);
+            var report = new MoveReport();
+            var account = new DirectoryReport();
+            var retries = new Retries(options.RetryFor, place is null ? account.Tally : report.Tally);
+            var check = new ExportCheck(client, options, reads, retries, extraFate);
             if (place is null)
             {
-                var account = new DirectoryReport();
-                var exporter = new Exporter(client.InDatabase(parsed.GetValue(database) ?? 0), options, reads, account);
-                return await account.RunAsync(terminal, json, exporter.RunAsync, cancellationToken);
+                return await account.RunAsync(terminal, json, ExportFilesAsync, cancellationToken);
             }
 
-            var report = new MoveReport();
-            var retries = new Retries(options.RetryFor, report.Tally);
-            var address = place.Contains("://", StringComparison.Ordinal) ? RedisAddress.Parse(place, terminal.Environment) : null;
             await using var redis = address is null
                 ? null
                 : await RedisConnection.OpenAsync(address, parsed.GetValue(authority), client, cancellationToken);
             var sink = redis is null
                 ? FileSink(place, parsed.GetValue(valkey), terminal, report)
                 : new RedisForm(new RedisSink(redis, report), report);
-            var keys = new ClusterSource(client, options, reads, retries)
-            {
-                Only = parsed.GetValue(database) ?? (address?.Database is null ? null : 0),
-            }.ReadAsync(cancellationToken);
             return await MoveProgress.RunAsync(
                 terminal,
                 place == "-" ? terminal.Error : terminal.Output,
                 json,
-                keys,
+                ReadKeysAsync(redis, cancellationToken),
                 sink,
                 report,
                 cancellationToken
             );
+
+            Task CheckDatabasesAsync(CancellationToken token) => only == chosen ? Task.CompletedTask : check.RequireOneDatabaseAsync(token);
+
+            async Task ExportFilesAsync(CancellationToken token)
+            {
+                await CheckDatabasesAsync(token);
+                await check.SettleExtraFilesAsync(chosen ?? 0, account, token);
+                await new Exporter(client.InDatabase(chosen ?? 0), options, reads, account).RunAsync(token);
+            }
+
+            async IAsyncEnumerable<KeyPart> ReadKeysAsync(RedisConnection? target, [EnumeratorCancellation] CancellationToken token)
+            {
+                await CheckDatabasesAsync(token);
+                if (target is not null)
+                {
+                    await check.SettleExtraKeysAsync(target, only, report, token);
+                }
+
+                await foreach (var part in new ClusterSource(client, options, reads, retries) { Only = only }.ReadAsync(token))
+                {
+                    yield return part;
+                }
+            }
         });
         return command;
     }

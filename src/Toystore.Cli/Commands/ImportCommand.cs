@@ -41,14 +41,7 @@ internal static class ImportCommand
         var durability = RequestChoices.Durability();
         var policy = RequestChoices.WritePolicy("lww and replace overwrite the current value; siblings keeps both. [default: lww]");
         var queues = QueuesOption.Create();
-        var keepExtra = new Option<bool>("--keep-extra")
-        {
-            Description = "Keep the cluster's keys under the prefix that the source server lacks. [default: stop before writing]",
-        };
-        var deleteExtra = new Option<bool>("--delete-extra")
-        {
-            Description = "Delete the cluster's keys under the prefix that the source server lacks.",
-        };
+        var extras = new ExtraOptions("the cluster's keys under the prefix that the source server or RDB file lacks");
         var command = new Command(
             "import",
             "Import the files of a directory, or the keys of Redis or of a file, into the cluster. Running it again replaces them."
@@ -59,8 +52,8 @@ internal static class ImportCommand
             database,
             into,
             queues,
-            keepExtra,
-            deleteExtra,
+            extras.Keep,
+            extras.Delete,
             asFiles,
             authority,
             parallel,
@@ -104,15 +97,7 @@ internal static class ImportCommand
                 throw new UsageException("--files is for a directory.");
             }
 
-            if (parsed.GetValue(deleteExtra) && (address is null || parsed.GetValue(keepExtra)))
-            {
-                throw new UsageException(
-                    address is null
-                        ? "--delete-extra is for a running server. An import of files deletes nothing."
-                        : "Choose one of --keep-extra and --delete-extra."
-                );
-            }
-
+            var extraFate = extras.Read(parsed);
             var fate = QueuesOption.Read(parsed.GetValue(queues));
             var completeBase = address is null && from != "-" && !parsed.GetValue(asFiles) ? RedisDirectory.CompleteBase(from) : null;
             from = completeBase ?? from;
@@ -126,9 +111,14 @@ internal static class ImportCommand
 
             if (Directory.Exists(from))
             {
-                if (!parsed.GetValue(asFiles) && RedisDirectory.CheckFiles(from) is { } note)
+                if (extraFate == ExtraFate.Delete)
                 {
-                    await terminal.Error.WriteLineAsync(note);
+                    throw new UsageException(ExtraKeys.NeedsWholeSource);
+                }
+
+                if (!parsed.GetValue(asFiles))
+                {
+                    RedisDirectory.CheckFiles(from);
                 }
 
                 options = options with { Directory = Path.GetFullPath(from) };
@@ -145,12 +135,12 @@ internal static class ImportCommand
                 return await account.RunAsync(terminal, json, token => importer.RunAsync(files, token), cancellationToken);
             }
 
-            var report = new MoveReport();
-            if (address is null && completeBase is null && RedisDirectory.NoteOnLaterWrites(from) is { } later)
+            if (address is null && completeBase is null)
             {
-                report.Remark(later);
+                RedisDirectory.CheckSnapshot(from);
             }
 
+            var report = new MoveReport();
             var retries = new Retries(options.RetryFor, report.Tally);
             if (address is { Database: null })
             {
@@ -168,14 +158,17 @@ internal static class ImportCommand
             var sink = new ClusterSink(client, options, writes, retries, report);
             var queueImport = new QueueImport(client, fate, retries);
             var import = new KeyImport(options, queueImport, sink, report);
-            var extra = parsed.GetValue(keepExtra)
-                ? null
-                : new ExtraKeys(client, options, queueImport, retries, report) { Deletes = parsed.GetValue(deleteExtra) };
+            var extra =
+                extraFate == ExtraFate.Keep
+                    ? null
+                    : new ExtraKeys(client, options, queueImport, retries, report) { Deletes = extraFate == ExtraFate.Delete };
             var keys = redis is not null
                 ? import.ReadAsync(redis, choice, extra, cancellationToken)
                 : import.ReadAsync(
                     new FileSource(from == "-" ? "The input" : from, choice, report) { IsCompleteBase = completeBase is not null },
                     file!,
+                    choice,
+                    extra,
                     cancellationToken
                 );
             return await MoveProgress.RunAsync(terminal, terminal.Output, json, keys, sink, report, cancellationToken);

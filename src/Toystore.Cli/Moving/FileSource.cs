@@ -18,11 +18,14 @@ internal sealed class FileSource(string name, DatabaseChoice choice, MoveReport 
     /// <summary>Called with each part while the file is checked.</summary>
     public Action<KeyPart>? Checking { get; set; }
 
-    /// <summary>Called between the check and the first key. It may throw to stop the import.</summary>
-    public Func<CancellationToken, Task>? BeforeKeys { get; set; }
+    /// <summary>
+    /// Called between the check and the first key, and may throw to stop the import. For an RDB file, which holds all keys of a server, it
+    /// gets a sequence that reads them once more; otherwise null.
+    /// </summary>
+    public Func<IEnumerable<KeyPart>?, CancellationToken, Task>? BeforeKeys { get; set; }
 
     /// <summary>Returns the parts of all keys. The first bytes of the content say what it is.</summary>
-    /// <exception cref="MoveStoppedException">The file is of another kind, damaged, or cut short.</exception>
+    /// <exception cref="MoveStoppedException">The file is empty, of another kind, damaged, or cut short.</exception>
     public async IAsyncEnumerable<KeyPart> ReadAsync(Stream input, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var file = new ImportFile(input, name);
@@ -35,8 +38,13 @@ internal sealed class FileSource(string name, DatabaseChoice choice, MoveReport 
             throw Refusal(e, NothingImported);
         }
 
+        var length = file.Content.Length;
+        if (length == 0)
+        {
+            throw new MoveStoppedException($"{name} is empty. Check that the command that wrote it has succeeded.", ExitCode.Failed);
+        }
+
         var keys = 0L;
-        var length = Math.Max(1, file.Content.Length);
         foreach (var part in Parts(file, new MoveReport(), NothingImported))
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -45,14 +53,10 @@ internal sealed class FileSource(string name, DatabaseChoice choice, MoveReport 
             report.Checked = (double)file.Content.Position / length;
         }
 
-        if (file.Content.Length == 0)
-        {
-            report.Remark("The input is empty. Check that the command that wrote it has succeeded.");
-        }
-
         report.Checked = null;
         report.KeysExpected = keys;
-        await (BeforeKeys?.Invoke(cancellationToken) ?? Task.CompletedTask);
+        var snapshot = file.IsRdb ? Parts(file, new MoveReport(), NothingImported) : null;
+        await (BeforeKeys?.Invoke(snapshot, cancellationToken) ?? Task.CompletedTask);
         foreach (var part in Parts(file, report, "It changed during the import, and only a part of it was imported."))
         {
             yield return part;

@@ -10,9 +10,15 @@ namespace Toystore.Cli.Moving;
 /// </summary>
 internal sealed class KeyImport(MoveOptions options, QueueImport queues, IKeySink sink, MoveReport report)
 {
-    /// <summary>Returns the parts of a file's keys.</summary>
+    /// <summary>Returns the parts of a file's keys. <paramref name="extra"/> is null to keep the keys that an RDB file lacks.</summary>
     /// <exception cref="MoveStoppedException">The file or the cluster fails the check.</exception>
-    public IAsyncEnumerable<KeyPart> ReadAsync(FileSource source, Stream input, CancellationToken cancellationToken)
+    public IAsyncEnumerable<KeyPart> ReadAsync(
+        FileSource source,
+        Stream input,
+        DatabaseChoice choice,
+        ExtraKeys? extra,
+        CancellationToken cancellationToken
+    )
     {
         source.Checking = part =>
         {
@@ -21,7 +27,19 @@ internal sealed class KeyImport(MoveOptions options, QueueImport queues, IKeySin
                 queues.Expect(key, page.Type);
             }
         };
-        source.BeforeKeys = queues.PlanAsync;
+        source.BeforeKeys = async (snapshot, token) =>
+        {
+            if (snapshot is null && extra is { Deletes: true })
+            {
+                throw new MoveStoppedException(ExtraKeys.NeedsWholeSource, ExitCode.Usage);
+            }
+
+            await queues.PlanAsync(token);
+            if (snapshot is not null && extra is not null)
+            {
+                await extra.DeleteAsync(await extra.FindAsync(snapshot, choice, token), token);
+            }
+        };
         return WithoutQueuesAsync(source.ReadAsync(input, cancellationToken), cancellationToken);
     }
 

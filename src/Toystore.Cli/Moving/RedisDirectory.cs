@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Toystore.Cli.Moving.Rdb;
 
 namespace Toystore.Cli.Moving;
@@ -7,7 +6,7 @@ namespace Toystore.Cli.Moving;
 /// Recognises the directories in which Redis keeps its data. Without that, an import would store their files as values, or take an RDB file
 /// for the whole when the append-only files beside it have later writes.
 /// </summary>
-internal static partial class RedisDirectory
+internal static class RedisDirectory
 {
     private const int EntriesMax = 1000; // a directory with more is not that of Redis
     private const string AsFiles = "To store the files themselves as values, add --files.";
@@ -31,11 +30,9 @@ internal static partial class RedisDirectory
             : throw new UsageException($"'{path}' {what}. {files.Advice}{(isDirectory ? $"\n{AsFiles}" : "")}");
     }
 
-    /// <summary>
-    /// Checks a directory whose files are to become values. Returns a note if it has Redis's data among other files; otherwise null.
-    /// </summary>
-    /// <exception cref="UsageException">It is Redis's data directory, and has nothing else.</exception>
-    public static string? CheckFiles(string directory)
+    /// <summary>Checks a directory whose files are to become values.</summary>
+    /// <exception cref="UsageException">It has the data of a Redis server.</exception>
+    public static void CheckFiles(string directory)
     {
         var entries = EntriesOf(directory);
         var logs = entries.Select(LogIn).OfType<AppendOnlyFiles>().ToList();
@@ -46,19 +43,20 @@ internal static partial class RedisDirectory
                 ? $"Its keys are in the append-only file (AOF) {single.Name}. {AppendOnlyFiles.Remedy}"
             : data is [var newest, ..] ? $"Import its keys with: toystore import {Path.Join(directory, newest.Name)}"
             : null;
-        return advice is null ? null
-            : entries.TrueForAll(static entry => ServerFile().IsMatch(entry.Name) || LogIn(entry) is not null)
-                ? throw new UsageException($"'{directory}' is the data directory of a Redis server. {advice}\n{AsFiles}")
-            : $"Note: '{directory}' has data of a Redis server, which is imported as files, like the rest. {advice}";
+        if (advice is not null)
+        {
+            throw new UsageException($"'{directory}' has the data of a Redis server. {advice}\n{AsFiles}");
+        }
     }
 
-    /// <summary>Returns a note if an RDB file lies beside append-only files that were written later; otherwise null.</summary>
-    public static string? NoteOnLaterWrites(string path)
+    /// <summary>Checks a file whose keys are to be imported.</summary>
+    /// <exception cref="UsageException">It is an RDB file beside append-only files that were written later.</exception>
+    public static void CheckSnapshot(string path)
     {
         var file = new FileInfo(path);
         if (!IsDataFile(file))
         {
-            return null;
+            return;
         }
 
         var later = EntriesOf(file.DirectoryName!)
@@ -69,9 +67,12 @@ internal static partial class RedisDirectory
             .FirstOrDefault(each =>
                 each.Name.Contains(".aof", StringComparison.Ordinal) && IsDataFile(each) && each.LastWriteTimeUtc > file.LastWriteTimeUtc
             );
-        return later is null
-            ? null
-            : $"The append-only file (AOF) {later.Name} is newer than {file.Name}, and may have later writes. To get them: {AppendOnlyFiles.Remedy}";
+        if (later is not null)
+        {
+            throw new UsageException(
+                $"The append-only file (AOF) {later.Name} is newer than {file.Name}, and may have later writes. {AppendOnlyFiles.Remedy}\nTo import the older snapshot, copy it to another directory."
+            );
+        }
     }
 
     private static List<FileSystemInfo> EntriesOf(string directory)
@@ -110,7 +111,4 @@ internal static partial class RedisDirectory
             return false;
         }
     }
-
-    [GeneratedRegex(@"^\.|^lost\+found$|\.(rdb|aof|conf|acl|log|pid|sock)\b")]
-    private static partial Regex ServerFile();
 }

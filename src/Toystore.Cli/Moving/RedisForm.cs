@@ -43,7 +43,10 @@ internal sealed class RedisForm(IKeySink sink, MoveReport report) : IKeySink
     {
         if (values.All.Count > 1)
         {
-            report.Remark("Redis holds one value per key: it gets the last of several concurrent values.", values.Name);
+            report.LeaveOut(
+                "Redis holds one value per key, and gets only the last of these keys' concurrent values. Resolve them first, or accept that with --policy lww.",
+                values.Name
+            );
         }
 
         if (values.All[^1] is { ContentType: not null } or { ContentEncoding: not null })

@@ -4,12 +4,13 @@ namespace Toystore.Cli.Moving.Directories;
 
 /// <summary>
 /// The account of an import or export of a directory. Unlike a <see cref="MoveReport"/>, which groups keys by reason, it lists every file
-/// that failed or was renamed, so that a script can deal with each.
+/// that failed, or was renamed or deleted, so that a script can deal with each.
 /// </summary>
 internal sealed class DirectoryReport
 {
     private readonly ConcurrentQueue<Failure> _failures = new();
     private readonly ConcurrentQueue<Rename> _renames = new();
+    private readonly List<string> _deletions = [];
 
     public Tally Tally { get; } = new("file");
 
@@ -21,6 +22,9 @@ internal sealed class DirectoryReport
 
     /// <summary>Records a key whose file has another name.</summary>
     public void Renamed(string key, string file) => _renames.Enqueue(new Rename(key, file));
+
+    /// <summary>Records a file that was deleted before the export, because the cluster lacks its key.</summary>
+    public void Deleted(string file) => _deletions.Add(file);
 
     /// <summary>Runs the move with its progress, and prints the report, also if the move was stopped. Returns the exit code.</summary>
     public async Task<int> RunAsync(Terminal terminal, bool json, Func<CancellationToken, Task> move, CancellationToken cancellationToken)
@@ -66,11 +70,13 @@ internal sealed class DirectoryReport
                 Seconds = seconds,
                 Renames = renames,
                 Failures = failures,
+                Deletions = _deletions,
             };
             await Json.PrintAsync(terminal, document);
             return;
         }
 
+        await terminal.WarnAsync(_deletions.Select(static file => $"{file}: deleted, because the cluster lacks its key"));
         await terminal.WarnAsync(renames.Select(static rename => $"{rename.Key}: written as {rename.File}"));
         await terminal.WarnAsync(failures.Select(static failure => $"{failure.File}: {failure.Reason}"));
         var links = Tally.Skipped == 0 ? "" : $", {Tally.Skipped} skipped (links, special files, expired collections and skipped queues)";

@@ -7,9 +7,9 @@ using Toystore.Storage.Rocks;
 namespace Toystore.Cli.Moving.Directories;
 
 /// <summary>
-/// Writes values and collections to files below a directory, and never outside it: names that would lead out are escaped, and links on the
-/// way are refused. A file appears under its name completely or not at all. All files are synced together at the end, which is why they are
-/// no <see cref="NewFile"/>s.
+/// Writes values and collections to files below a directory, and never outside it: names that would lead out are escaped or refused, and
+/// links on the way are refused. A file appears under its name completely or not at all. All files are synced together at the end, which is
+/// why they are no <see cref="NewFile"/>s.
 /// </summary>
 internal sealed class Exporter(IToystore store, MoveOptions options, ReadOptions reads, DirectoryReport report)
 {
@@ -45,17 +45,10 @@ internal sealed class Exporter(IToystore store, MoveOptions options, ReadOptions
         var outcome = await _retries.GetAsync(store, key, reads, cancellationToken);
         switch (outcome)
         {
-            case ReadOutcome.Found { Values: [{ ExpiresAt: not null }] }:
-                report.Failed(shown, "it expires, and a plain file cannot hold that: export it with --to FILE.jsonl");
+            case ReadOutcome.Found { Values: [var value] } when LossOf(value, path, escaped) is { } loss:
+                report.Failed(shown, $"{loss}: export it with --to FILE.jsonl");
                 break;
             case ReadOutcome.Found { Values: [var value] }:
-                if (CollectionFile.Is(path, value.Bytes.Span))
-                {
-                    // Under its own name this value would be imported as a collection.
-                    path = $"{path[..^CollectionFile.Suffix.Length]}%2E{CollectionFile.Suffix[1..]}";
-                    escaped = true;
-                }
-
                 await WriteAsync(shown, path, escaped, async file =>
                 {
                     await file.WriteAsync(value.Bytes, cancellationToken);
@@ -81,6 +74,14 @@ internal sealed class Exporter(IToystore store, MoveOptions options, ReadOptions
                 break;
         }
     }
+
+    // Returns what an import of the value's file would get wrong; null if nothing. Unlike that of a collection, the file has no header.
+    private static string? LossOf(Value value, string path, bool escaped) =>
+        value.ExpiresAt is not null ? "it expires, and a plain file cannot hold that"
+        : value.ContentEncoding is not null ? "it has a content encoding, and a plain file cannot hold that"
+        : escaped ? "no file can have this name"
+        : CollectionFile.Is(path, value.Bytes.Span) ? "its file would be imported as a collection"
+        : null;
 
     // Returns false if the collection was deleted meanwhile, or has failed.
     private async Task<bool> CopyAsync(Key key, string shown, ReadOnlyMemory<byte> header, Stream file, CancellationToken cancellationToken)

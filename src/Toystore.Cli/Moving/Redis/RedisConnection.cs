@@ -115,19 +115,24 @@ internal sealed class RedisConnection : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns a section of <c>INFO</c>; null if the server refuses it.</summary>
-    public Task<string?> InfoAsync(IServer server, string section) => TextAsync(server, "INFO", section);
-
-    /// <summary>Returns the reply to a request for text; null if the server refuses it.</summary>
-    public async Task<string?> TextAsync(IServer server, string command, string argument)
+    /// <summary>Returns the reply to <c>INFO</c> or <c>CLUSTER</c>, without which a move cannot tell that it is complete.</summary>
+    /// <exception cref="MoveStoppedException">The server refuses the request.</exception>
+    public async Task<string> RequireTextAsync(IServer server, string command, string argument)
     {
         try
         {
-            return (string?)await AskAsync(server, command, argument);
+            return (string?)await AskAsync(server, command, argument) ?? "";
         }
-        catch (RedisServerException)
+        catch (RedisServerException e) when (e.Message.Split(' ')[0] is "LOADING" or "BUSY")
         {
-            return null;
+            throw new MoveStoppedException($"{ReasonOf(e)} Run the command again when it has finished.", ExitCode.Unavailable);
+        }
+        catch (RedisServerException e)
+        {
+            throw new MoveStoppedException(
+                $"Redis at {_address} refuses {command}, so it is unknown whether it has all its keys, and keeps them. Grant the user +{command}, or move an RDB file. {ReasonOf(e)}",
+                ExitCode.Failed
+            );
         }
     }
 
@@ -244,7 +249,7 @@ internal sealed class RedisConnection : IAsyncDisposable
 
     private async Task<IReadOnlyList<IServer>> FindServersAsync(IServer named, IClusterView cluster, CancellationToken cancellationToken)
     {
-        var about = await InfoAsync(named, "server") ?? "";
+        var about = await RequireTextAsync(named, "INFO", "server");
         if (about.Contains("toystore_version:", StringComparison.Ordinal))
         {
             // The first page of a collection would replace the rest that is still to be read.

@@ -128,7 +128,7 @@ internal sealed partial class RedisSource(RedisConnection redis, DatabaseChoice 
         var counts = new SortedDictionary<long, long> { [redis.Database] = 0 };
         foreach (var server in redis.Servers)
         {
-            foreach (Match line in DatabaseLine().Matches(await redis.InfoAsync(server, "keyspace") ?? ""))
+            foreach (Match line in DatabaseLine().Matches(await redis.RequireTextAsync(server, "INFO", "keyspace")))
             {
                 var number = Number(line.Groups[1]);
                 var keys = Number(line.Groups[2]);

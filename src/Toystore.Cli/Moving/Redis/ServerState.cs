@@ -16,7 +16,7 @@ internal sealed class ServerState
     private readonly Dictionary<string, string> _fields = [];
     private readonly string _slots;
 
-    /// <summary>Reads the replies of a server. A reply that is missing raises no doubt.</summary>
+    /// <summary>Reads the replies of a server. A field that is missing raises no doubt.</summary>
     /// <param name="name">The address of the server.</param>
     /// <param name="fields">The text of <c>INFO</c> and of <c>CLUSTER INFO</c>.</param>
     /// <param name="nodes">The text of <c>CLUSTER NODES</c>.</param>
@@ -37,9 +37,6 @@ internal sealed class ServerState
             .FirstOrDefault(static columns => columns is [_, _, var flags, ..] && flags.Split(',').Contains("myself"));
         _slots = string.Join(' ', own?.Skip(FirstSlotColumn) ?? []);
     }
-
-    /// <summary>True if the server has told its role.</summary>
-    public bool IsKnown => Field("role") is not null;
 
     /// <summary>True for a replica.</summary>
     public bool IsReplica => Field("role") is "slave" or "replica";

@@ -22,14 +22,7 @@ internal sealed class ServerWatch(RedisConnection redis, bool isSource, MoveRepo
             _before.Add(await CheckAsync(server));
         }
 
-        if (_before.Exists(static state => !state.IsKnown))
-        {
-            var doubt = isSource
-                ? "is a replica without its master, and whether other databases or nodes have keys too"
-                : "has evicted keys";
-            report.Remark($"Redis refuses INFO, so it is unknown whether it {doubt}. Grant the user +info.");
-        }
-        else if (_before.Exists(static state => state.IsReplica))
+        if (_before.Exists(static state => state.IsReplica))
         {
             report.Remark("Redis is a replica, so it may lack the latest writes of its master.");
         }
@@ -47,7 +40,7 @@ internal sealed class ServerWatch(RedisConnection redis, bool isSource, MoveRepo
                 throw problem;
             }
 
-            if (!isSource && before.IsKnown && after.EvictedSince(before) is > 0 and var evicted)
+            if (!isSource && after.EvictedSince(before) is > 0 and var evicted)
             {
                 report.LeaveOut(
                     "Redis reached its maxmemory during the export, and evicted this many keys, exported ones or others. Raise maxmemory, and export again.",
@@ -60,9 +53,9 @@ internal sealed class ServerWatch(RedisConnection redis, bool isSource, MoveRepo
 
     private async Task<ServerState> CheckAsync(IServer server)
     {
-        var fields = string.Join('\n', await Task.WhenAll(Sections.Select(section => redis.InfoAsync(server, section))));
+        var fields = string.Join('\n', await Task.WhenAll(Sections.Select(section => redis.RequireTextAsync(server, "INFO", section))));
         var (cluster, nodes) = redis.IsCluster
-            ? (await redis.TextAsync(server, "CLUSTER", "INFO"), await redis.TextAsync(server, "CLUSTER", "NODES"))
+            ? (await redis.RequireTextAsync(server, "CLUSTER", "INFO"), await redis.RequireTextAsync(server, "CLUSTER", "NODES"))
             : (null, null);
         var state = new ServerState(EndPointCollection.ToString(server.EndPoint), $"{fields}\n{cluster}", nodes ?? "");
         return (isSource ? state.ProblemAsSource() : state.ProblemAsTarget()) is { } problem ? throw problem : state;

@@ -56,15 +56,14 @@ public sealed class DirectoryTests : IDisposable
     }
 
     [Fact]
-    public async Task A_key_that_points_outside_the_export_directory_is_escaped_and_reported()
+    public async Task A_key_that_points_outside_the_export_directory_is_refused()
     {
         _values["../x"] = [7];
         await using var node = await StoreAsync();
         var terminal = new TestTerminal();
-        Assert.Equal(ExitCode.Done, await terminal.RunAsync("export", Path.Combine(_directory, "to"), "--node", node.HostAndPort));
-        Assert.True(File.Exists(Path.Combine(_directory, "to", "%2E%2E", "x")));
-        Assert.False(File.Exists(Path.Combine(_directory, "x")));
-        Assert.Contains("../x: written as", terminal.Error, StringComparison.Ordinal);
+        Assert.Equal(ExitCode.Failed, await terminal.RunAsync("export", Path.Combine(_directory, "to"), "--node", node.HostAndPort));
+        Assert.Empty(Directory.GetFiles(_directory, "*", SearchOption.AllDirectories));
+        Assert.Contains("../x: no file can have this name", terminal.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -232,7 +231,10 @@ public sealed class DirectoryTests : IDisposable
         await using var node = verb == "export" ? await StoreAsync() : await ScriptedNode.StartWithProblemAsync(413, "too-large");
         await WriteAsync(Path.Combine(_directory, "other"), [1]);
         var terminal = new TestTerminal();
-        Assert.Equal(ExitCode.Failed, await terminal.RunAsync(verb, _directory, "--json", "--parallel", "1", "--node", node.HostAndPort));
+        Assert.Equal(
+            ExitCode.Failed,
+            await terminal.RunAsync(verb, _directory, "--keep-extra", "--json", "--parallel", "1", "--node", node.HostAndPort)
+        );
         using var report = System.Text.Json.JsonDocument.Parse(terminal.Output);
         Assert.Equal(verb == "export" ? "f/g" : "other", report.RootElement.GetProperty("failures")[0].GetProperty("file").GetString());
     }
@@ -247,7 +249,7 @@ public sealed class DirectoryTests : IDisposable
         Assert.StartsWith("Not all keys could be listed.", terminal.Error, StringComparison.Ordinal);
         using var report = System.Text.Json.JsonDocument.Parse(terminal.Output);
         Assert.Equal(
-            ["files", "bytes", "retries", "skipped", "seconds", "renames", "failures"],
+            ["files", "bytes", "retries", "skipped", "seconds", "renames", "failures", "deletions"],
             report.RootElement.EnumerateObject().Select(static property => property.Name)
         );
     }

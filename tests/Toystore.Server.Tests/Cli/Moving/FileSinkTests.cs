@@ -101,7 +101,8 @@ public sealed class FileSinkTests : IDisposable
     public async Task Redis_gets_the_last_of_several_values_and_that_is_counted()
     {
         Assert.Equal(["cart: \u00ff"], await ReadAsync(await WriteAsync("keys.rdb", [Siblings]), "keys.rdb"));
-        Assert.Equal(["cart", "cart"], _report.Remarks.SelectMany(remark => remark.Names));
+        Assert.Equal(["cart"], _report.LeftOut.SelectMany(lost => lost.Names));
+        Assert.Equal(["cart"], _report.Remarks.SelectMany(remark => remark.Names));
     }
 
     [Fact]

@@ -64,12 +64,7 @@ public sealed class ImportFileTests
         Assert.Contains(problem, await RefusalAsync(Bytes(file)), StringComparison.Ordinal);
 
     [Fact]
-    public async Task An_empty_input_gets_a_note()
-    {
-        var report = new MoveReport();
-        Assert.Empty(await ReadAsync([], "-", report));
-        Assert.Contains("is empty", Assert.Single(report.Remarks).Reason, StringComparison.Ordinal);
-    }
+    public async Task An_empty_input_is_refused() => Assert.Contains("is empty", await RefusalAsync([]), StringComparison.Ordinal);
 
     [Fact]
     public async Task A_gzipped_tar_file_is_refused_as_a_tar_file() =>

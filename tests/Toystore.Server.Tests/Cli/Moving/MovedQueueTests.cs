@@ -102,6 +102,26 @@ public sealed class MovedQueueTests : IAsyncLifetime
         Assert.Equal(["first", "second", "new"], await DrainAsync());
     }
 
+    [Theory]
+    [InlineData("ZADD queue:{shipping}:leased 1 a", 1)] // it was leased between the reads of two keys
+    [InlineData("ZADD queue:{shipping}:dead 1 a", 1)]
+    [InlineData("ZREM queue:{shipping}:waiting a", 1)] // it moved the other way
+    [InlineData("HDEL queue:{shipping}:states a", 0)] // it was enqueued or finished meanwhile
+    [InlineData("HDEL queue:{shipping}:jobs a", 0)]
+    public async Task A_job_that_changes_during_an_export_is_imported_once_or_leaves_no_trace(string tear, int jobs)
+    {
+        await _queue.EnqueueAsync("torn", new EnqueueOptions { Id = "a" }, Cancel);
+        var words = tear.Split(' ');
+        await _store.CallAsync(words[0], [.. words[1..]], Cancel);
+        await RunAsync("export --to @keys.jsonl");
+        await RunAsync("import @keys.jsonl --queues replace");
+        var counts = await _queue.GetCountsAsync(Cancel);
+        Assert.Equal(counts with { Ready = 2 + jobs, Leased = 0, Dead = 0 }, counts);
+
+        await _queue.EnqueueAsync("torn", new EnqueueOptions { Id = "a" }, Cancel);
+        Assert.Equal(["first", "second", "torn"], await DrainAsync());
+    }
+
     private async Task<List<string>> DrainAsync()
     {
         var values = new List<string>();

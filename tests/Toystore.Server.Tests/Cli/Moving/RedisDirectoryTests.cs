@@ -78,27 +78,27 @@ public sealed class RedisDirectoryTests : IDisposable
     }
 
     [Fact]
-    public async Task A_stray_RDB_file_among_other_files_gets_a_note()
+    public async Task An_RDB_file_among_other_files_is_refused()
     {
         Write("dump.rdb", Snapshot);
         Write("index.html", "<p>");
-        Assert.Equal(ExitCode.Done, await ImportAsync(""));
-        Assert.Contains("has data of a Redis server", _terminal.Error, StringComparison.Ordinal);
-        Assert.Equal(2, _keys.Count);
+        Assert.Equal(ExitCode.Usage, await ImportAsync(""));
+        Assert.Contains("has the data of a Redis server", _terminal.Error, StringComparison.Ordinal);
+        Assert.Empty(_keys);
     }
 
     [Theory]
     [InlineData(-1, true)]
     [InlineData(1, false)]
-    public async Task An_RDB_file_gets_a_note_if_the_append_only_files_are_newer(int hours, bool isNoted)
+    public async Task An_RDB_file_is_refused_if_the_append_only_files_are_newer(int hours, bool isRefused)
     {
         WriteLog(Commands);
         File.SetLastWriteTimeUtc(
             Write("dump.rdb", Snapshot),
             File.GetLastWriteTimeUtc(Path.Combine(_directory, Increment)).AddHours(hours)
         );
-        Assert.Equal(ExitCode.Done, await ImportAsync("dump.rdb"));
-        Assert.Equal(isNoted, _terminal.Error.Contains("may have later writes", StringComparison.Ordinal));
+        Assert.Equal(isRefused ? ExitCode.Usage : ExitCode.Done, await ImportAsync("dump.rdb"));
+        Assert.Equal(isRefused, _terminal.Error.Contains("may have later writes", StringComparison.Ordinal));
     }
 
     private void WriteLog(string commands)
@@ -122,7 +122,9 @@ public sealed class RedisDirectoryTests : IDisposable
         {
             if (context.Request.Method == "GET")
             {
-                return ScriptedNode.WriteAsync(context, 403, ""); // the status
+                return context.Request.Path == "/v1/keys"
+                    ? ScriptedNode.WriteAsync(context, 200, """{"keys":[],"next":null}""")
+                    : ScriptedNode.WriteAsync(context, 403, ""); // the status
             }
 
             lock (_keys)

@@ -104,6 +104,52 @@ public sealed class RunningRedisTests : IAsyncLifetime
         Assert.Equal(0, (int)await _redis.AskAsync("DBSIZE"));
     }
 
+    [Theory]
+    [InlineData("import @")]
+    [InlineData("import @/0 --delete-extra")]
+    [InlineData("export --to @ --delete-extra")]
+    public async Task Nothing_moves_if_Redis_refuses_INFO(string words)
+    {
+        await StartRedisAsync();
+        await _server.Node.SetAsync("here", "v", cancellationToken: Cancel);
+        await _redis.AskAsync("SET", "there", "v");
+        await _redis.AskAsync("ACL", "SETUSER", "u", "on", ">secret", "~*", "+@all", "-info");
+        await RunAsync(words.Replace("@", $"redis://u:secret@{_address.Authority}", StringComparison.Ordinal), ExitCode.Failed);
+        Assert.Contains("Grant the user +INFO", _terminal.Error, StringComparison.Ordinal);
+        Assert.Equal(["here"], await KeysAsync(0));
+        Assert.Equal("there", await RedisKeysAsync());
+    }
+
+    [Fact]
+    public async Task A_second_export_stops_until_it_is_told_to_keep_or_delete_what_the_cluster_lacks()
+    {
+        await StartRedisAsync();
+        await _server.Node.CallAsync("MSET", ["shop:price", "3", "shop:session", "ann"], Cancel);
+        await _server.Node.CallAsync("SADD", ["shop:tags", "tea"], Cancel);
+        await _server.Node.InDatabase(5).SetAsync("shop:other", "v", cancellationToken: Cancel);
+        await RunAsync("export --to REDIS/1 --prefix shop:", ExitCode.Failed);
+        Assert.Contains("database 5 has keys too", _terminal.Error, StringComparison.Ordinal);
+        await RunAsync("export --to REDIS --prefix shop:");
+        await RunAsync("export --to REDIS --prefix shop:");
+        await _server.Node.RemoveAsync("shop:session", Cancel);
+        await _server.Node.SetAsync("shop:price", "4", cancellationToken: Cancel);
+
+        await RunAsync("export --to REDIS --prefix shop:", ExitCode.Failed);
+        Assert.Contains("the cluster lacks, such as session.", _terminal.Error, StringComparison.Ordinal);
+        Assert.Equal("3", (string?)await _redis.AskAsync("GET", "price"));
+
+        await RunAsync("export --to REDIS --prefix shop: --keep-extra");
+        await RunAsync("export --to REDIS/5 --prefix shop: --db 0 --delete-extra");
+        Assert.Equal("price session tags", await RedisKeysAsync());
+
+        await RunAsync("export --to REDIS --prefix shop: --delete-extra");
+        Assert.Equal("price tags", await RedisKeysAsync());
+        Assert.Contains("db5:keys=1,", (string?)await _redis.AskAsync("INFO", "keyspace"), StringComparison.Ordinal);
+    }
+
+    private async Task<string> RedisKeysAsync() =>
+        string.Join(' ', ((string[])(await _redis.AskAsync("KEYS", "*"))!).Order(StringComparer.Ordinal));
+
     private Task StartRedisAsync() => _redis.StartAsync("--bind", _address.Host, "--port", $"{_address.Port}");
 
     private async Task<List<string>> KeysAsync(int database) =>

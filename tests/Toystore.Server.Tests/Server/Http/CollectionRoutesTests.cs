@@ -149,12 +149,12 @@ public sealed class CollectionRoutesTests : IDisposable
     }
 
     [Fact]
-    public async Task A_value_that_looks_like_the_file_of_a_collection_is_exported_under_another_name()
+    public async Task A_value_that_looks_like_the_file_of_a_collection_is_not_exported_to_a_directory()
     {
         await using var door = await Door.OpenAsync();
         await door.Put("/v1/keys/k.toystore.jsonl", Header);
-        Assert.Equal(ExitCode.Done, await new TestTerminal().RunAsync("export", _directory, "--node", door.Address.Authority));
-        Assert.Equal("k%2Etoystore.jsonl", Path.GetFileName(Assert.Single(Directory.GetFiles(_directory))));
+        Assert.Equal(ExitCode.Failed, await new TestTerminal().RunAsync("export", _directory, "--node", door.Address.Authority));
+        Assert.Empty(Directory.GetFiles(_directory));
     }
 
     [Theory]
