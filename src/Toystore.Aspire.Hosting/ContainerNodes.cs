@@ -79,7 +79,7 @@ internal static class ContainerNodes
         return cluster;
     }
 
-    private static List<ContainerMountAnnotation> MountsAtHome(IResource node) =>
+    private static List<ContainerMountAnnotation> MountsAtHome(ContainerResource node) =>
         [.. node.Annotations.OfType<ContainerMountAnnotation>().Where(static mount => mount.Target == Home)];
 
     // Each publisher has its own host names, such as store-n1-service in Kubernetes. Local containers have the names of their resources.

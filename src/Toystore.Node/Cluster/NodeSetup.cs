@@ -65,5 +65,5 @@ internal sealed record NodeSetup(NodeId Self, Topology Topology)
     /// <summary>True if a cluster has this node at its own address, and has or had every member that the options list.</summary>
     public bool Describes(Topology cluster) =>
         cluster.Member(Self)?.PeerEndpoint == Member.PeerEndpoint
-        && Topology.MemberIds().All(id => cluster.HasMember(id) || cluster.FormerMember(id) is not null);
+        && Topology.Members.ToArray().All(listed => cluster.Member(listed.Id) is not null || cluster.FormerMember(listed.Id) is not null);
 }
