@@ -70,7 +70,8 @@ public static class ToystoreWorkerHosting
     /// <param name="job">Creates the job for an occurrence. Several instances may call it for the same one.</param>
     /// <param name="timeZone">The time zone of the expression; null for UTC.</param>
     /// <exception cref="ArgumentException">
-    /// The name or the expression is invalid, or the queue already has a schedule of this name.
+    /// The name or the expression is invalid, the expression is one of AWS or Quartz that would mean something else here, or the queue
+    /// already has a schedule of this name.
     /// </exception>
     public static IServiceCollection AddToystoreRecurringJob<T>(
         this IServiceCollection services,
@@ -85,6 +86,7 @@ public static class ToystoreWorkerHosting
         ArgumentNullException.ThrowIfNull(cron);
         ArgumentNullException.ThrowIfNull(job);
         WorkQueueOptions.RequireRange(name.Length, 1, 200);
+        CronSchedule.RefuseOtherDialects(cron);
         var schedule = CronSchedule.Parse(cron, timeZone ?? TimeZoneInfo.Utc);
         var key = (queue, name);
         if (services.Any(service => service.ServiceType == typeof(CronSchedule) && key.Equals(service.ServiceKey)))
@@ -121,8 +123,7 @@ public static class ToystoreWorkerHosting
             .AddSingleton<JobHandler>(provider =>
             {
                 var options = registration.OptionsIn(provider);
-                var typed = registration.QueueIn(provider, options);
-                return new JobHandler<T, THandler>(typed, typeOf(typed.Commands.Store), QueueTraces.LoggerOf(provider));
+                return new JobHandler<T, THandler>(registration.QueueIn(provider, options));
             });
     }
 

@@ -25,7 +25,7 @@ internal sealed class CronSchedule
     private CronSchedule(string cron, TimeZoneInfo zone)
     {
         _zone = zone;
-        _fields = cron.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
+        _fields = FieldsOf(cron);
         _expression = CronExpression.Parse(cron, _fields.Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard);
         _isInterval = _fields is [var macro]
             ? macro.Equals("@hourly", StringComparison.OrdinalIgnoreCase) || macro.StartsWith("@every", StringComparison.OrdinalIgnoreCase)
@@ -38,18 +38,26 @@ internal sealed class CronSchedule
     /// <summary>The id of the time zone.</summary>
     public string Zone => _zone.Id;
 
-    /// <summary>A sentence about how the expression is read, if it looks like one of another dialect; otherwise null.</summary>
-    public string? DialectWarning =>
-        _fields switch
+    /// <summary>True if both the day and the weekday have to match, where crontab runs when either does.</summary>
+    public bool HasDayAndWeekday => _fields is [.., not ("*" or "?"), _, not ("*" or "?")];
+
+    /// <summary>Throws if an expression has the <c>?</c> of AWS or Quartz, and would mean something else here.</summary>
+    /// <exception cref="ArgumentException">The expression is such a one.</exception>
+    public static void RefuseOtherDialects(string cron)
+    {
+        var problem = FieldsOf(cron) switch
         {
             [_, _, "?", _, _, _] or [_, _, _, _, "?", _] =>
-                "Its first field is the second, but its ? suggests that the last is the year, as in AWS. Remove the year",
-            [_, _, _, "?", _, [>= '0' and <= '9', ..]] =>
-                "Its weekdays count from Sunday as 0, but its ? suggests Quartz, where Sunday is 1. Name them, as in MON-FRI",
-            [.., not ("*" or "?"), _, not ("*" or "?")] =>
-                "It runs only when both the day and the weekday match, where crontab runs when either does. Use two schedules for that",
+                "looks like one of AWS, whose last field is the year, but the first of six fields is the second here. Remove the year",
+            [_, _, .., "?", _, var weekdays] when weekdays.Split(',', '-').Any(static day => day is [>= '0' and <= '9', ..]) =>
+                "looks like one of Quartz or AWS, where Sunday is 1, but Sunday is 0 here. Name the weekdays, as in MON-FRI",
             _ => null,
         };
+        if (problem is not null)
+        {
+            throw new ArgumentException($"The cron expression \"{cron}\" {problem}.", nameof(cron));
+        }
+    }
 
     /// <summary>Parses an expression of five fields, or of six with the seconds first.</summary>
     /// <exception cref="ArgumentException">The expression is invalid, or never occurs.</exception>
@@ -124,6 +132,8 @@ internal sealed class CronSchedule
 
         return latest;
     }
+
+    private static string[] FieldsOf(string cron) => cron.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries);
 
     private static DateTime WholeSecond(DateTime time) => time.AddTicks(-(time.Ticks % TimeSpan.TicksPerSecond));
 

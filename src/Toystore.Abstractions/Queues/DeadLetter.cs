@@ -8,7 +8,7 @@ namespace Toystore.Queues;
 /// <param name="FailedAt">The time when the job was dead-lettered.</param>
 public sealed record DeadLetter<T>(string Id, ReadOnlyMemory<byte> Payload, int Attempts, string Error, DateTimeOffset FailedAt)
 {
-    /// <summary>True if the payload could be deserialized.</summary>
+    /// <summary>True if the job is of this type, or of one that derives from it, and its payload could be deserialized.</summary>
     public bool IsReadable { get; init; }
 
     /// <summary>The object that was enqueued; <c>default</c> unless <see cref="IsReadable"/>.</summary>
@@ -16,4 +16,7 @@ public sealed record DeadLetter<T>(string Id, ReadOnlyMemory<byte> Payload, int 
 
     /// <summary>The full name of the type that was enqueued; empty for a job that 0.7.0 has enqueued.</summary>
     public string Type { get; init; } = "";
+
+    /// <inheritdoc cref="JobTypeName.Stable"/>
+    internal string StableType { get; init; } = "";
 }

@@ -3,8 +3,7 @@ using Microsoft.Extensions.Logging;
 namespace Toystore.Queues;
 
 /// <summary>
-/// Announces a host and its types to one queue, every 15 s, and warns of the jobs there that no live host can run. A type that is
-/// registered goes only to hosts that have it.
+/// Announces a host and its types to one queue, every 15 s, and warns of the jobs there that no live host can run.
 /// </summary>
 internal sealed class HostPresence(QueueCommands queue, IEnumerable<Consumer> consumers, ILogger logger) : IDisposable
 {

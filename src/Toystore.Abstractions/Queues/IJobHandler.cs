@@ -18,5 +18,5 @@ public interface IJobHandler<T>
 /// <param name="Attempt">The number of this attempt, from 1.</param>
 public sealed record Job<T>(string Id, T Value, int Attempt = 1);
 
-/// <summary>Thrown by a handler to dead-letter its job without further attempts.</summary>
+/// <summary>Thrown by a handler to dead-letter its job without further attempts. Its error is the message, and then the cause.</summary>
 public sealed class DeadLetterException(string message, Exception? innerException = null) : Exception(message, innerException);

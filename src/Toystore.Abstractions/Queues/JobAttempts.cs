@@ -56,6 +56,10 @@ internal sealed class JobAttempts(JobHandler handler, IServiceProvider services,
             _logger.AttemptFailed(job.Attempt, job.Id, Queue, problem);
             return problem switch
             {
+                DeadLetterException { InnerException: { } cause } => new(
+                    SettleAction.DeadLetter,
+                    $"{problem.Message}{Environment.NewLine}Caused by {ErrorText.Of(cause)}"
+                ),
                 DeadLetterException => new(SettleAction.DeadLetter, problem.Message),
                 OperationCanceledException when cancellation.IsCancellationRequested => new(
                     SettleAction.Abandon,

@@ -31,11 +31,6 @@ internal sealed class JobRunner(
     /// <summary>Returns when the job has run, or will not.</summary>
     public async Task<Settling> RunAsync(JobLease lease)
     {
-        if (!handler.Fits(lease.Job))
-        {
-            return Settle(lease, SettleAction.Decline, handler.Shape);
-        }
-
         try
         {
             return await RunInGateAsync(lease);

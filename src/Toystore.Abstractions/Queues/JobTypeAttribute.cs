@@ -2,7 +2,7 @@ namespace Toystore.Queues;
 
 /// <summary>
 /// Gives a type of job a stable name, so that its class can be renamed or moved while jobs wait. Without one, the full name of the class
-/// identifies the type.
+/// identifies the type. The names of a generic type's arguments are part of its own.
 /// </summary>
 /// <param name="name">The stable name, 1 to 200 characters.</param>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Struct | AttributeTargets.Interface | AttributeTargets.Enum, Inherited = false)]

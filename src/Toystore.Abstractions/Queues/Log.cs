@@ -22,19 +22,16 @@ internal static partial class Log
     [LoggerMessage(2505, LogLevel.Warning, "The worker for the queue {Queue} stopped with unfinished jobs. Their leases will expire")]
     public static partial void StoppedUnfinished(this ILogger logger, string queue);
 
-    [LoggerMessage(
-        2506,
-        LogLevel.Warning,
-        "Job {JobId} in the queue {Queue} was enqueued as {Enqueued}, but is read as {Read}. Unless the two have the same JSON, use a "
-            + "queue for each type, or register a worker for each. This is logged once"
-    )]
-    public static partial void OtherType(this ILogger logger, string jobId, string queue, string enqueued, string read);
-
     [LoggerMessage(2507, LogLevel.Warning, "Cannot enqueue the recurring job {Name} in the queue {Queue}. This instance keeps trying")]
     public static partial void CannotRecur(this ILogger logger, string name, string queue, Exception problem);
 
-    [LoggerMessage(2508, LogLevel.Warning, "The recurring job {Name} in the queue {Queue} may not run when it is meant to. {Reason}")]
-    public static partial void OtherDialect(this ILogger logger, string name, string queue, string reason);
+    [LoggerMessage(
+        2508,
+        LogLevel.Warning,
+        "The recurring job {Name} in the queue {Queue} runs only when both the day and the weekday match, where crontab runs when either "
+            + "does. Use two schedules for that"
+    )]
+    public static partial void NeedsDayAndWeekday(this ILogger logger, string name, string queue);
 
     [LoggerMessage(
         2509,
@@ -43,8 +40,13 @@ internal static partial class Log
     )]
     public static partial void WaitsForStart(this ILogger logger, string queue);
 
-    [LoggerMessage(2510, LogLevel.Warning, "An option of the worker for the queue {Queue} may not do what is meant. {Reason}")]
-    public static partial void DoubtfulOption(this ILogger logger, string queue, string reason);
+    [LoggerMessage(
+        2510,
+        LogLevel.Warning,
+        "The worker for the queue {Queue} has a ShutdownTimeout of {Timeout}, but the host cancels jobs after {HostTimeout}. Raise "
+            + "HostOptions.ShutdownTimeout too"
+    )]
+    public static partial void HostStopsSooner(this ILogger logger, string queue, TimeSpan timeout, TimeSpan hostTimeout);
 
     [LoggerMessage(
         2511,
@@ -52,13 +54,6 @@ internal static partial class Log
         "The handler of job {JobId} in the queue {Queue} has returned, but cleaning up after it failed. The job is completed"
     )]
     public static partial void FailedAfterHandler(this ILogger logger, string jobId, string queue, Exception problem);
-
-    [LoggerMessage(
-        2512,
-        LogLevel.Warning,
-        "Jobs of {Type} in the queue {Queue} have several handlers ({Handlers}), and each job goes to only one of them. Use a queue for each"
-    )]
-    public static partial void SeveralHandlers(this ILogger logger, string type, string queue, string handlers);
 
     [LoggerMessage(
         2513,
@@ -72,14 +67,14 @@ internal static partial class Log
         2514,
         LogLevel.Warning,
         "Jobs of {Type} wait in the queue {Queue} ({Jobs} now), and no running host has a handler for them. Start one that has. If the "
-            + "class was renamed, list the old name in the FormerNames of its [JobType]"
+            + "class was renamed, or the producer has another, list that name in the FormerNames of its [JobType]"
     )]
     public static partial void Stranded(this ILogger logger, string type, string queue, long jobs);
 
     [LoggerMessage(
         2515,
         LogLevel.Warning,
-        "Cannot register this host's job types in the queue {Queue}, so a host with one handler may take them. This host keeps trying"
+        "Cannot register this host and its job types in the queue {Queue}, so operators do not see it. This host keeps trying"
     )]
     public static partial void CannotAnnounce(this ILogger logger, string queue, Exception problem);
 

@@ -44,7 +44,8 @@ internal sealed partial class QueueCommands
 
     /// <summary>
     /// Returns up to <paramref name="count"/> jobs, and at most 100, from a position in their list: 0, or <see cref="JobPage.Next"/>.
-    /// Waiting jobs are in the order of their due times, and running ones in that of their leases' ends. Read rights are enough.
+    /// Waiting jobs are in the order of their due times, and running ones in that of their leases' ends. The delayed jobs include the
+    /// retries. Dead and completed jobs have no such list. Read rights are enough.
     /// </summary>
     public async Task<JobPage> ListJobsAsync(JobState state, long position, int count, CancellationToken cancellationToken)
     {
@@ -74,7 +75,7 @@ internal sealed partial class QueueCommands
     public Task SetPausedAsync(bool isPaused, CancellationToken cancellationToken) =>
         WriteAsync("Changing the pause", isPaused ? QueueScripts.Pause : QueueScripts.Resume, WideKeys(), [], cancellationToken);
 
-    /// <summary>Forgets a type that no live host has. Its jobs then go to a host's only handler, if they fit it.</summary>
+    /// <summary>Takes a type that no live host has off the queue's list. Its jobs stay.</summary>
     public async Task<ChangeOutcome> ForgetTypeAsync(string type, CancellationToken cancellationToken)
     {
         Key[] scriptKeys = [.. WideKeys(NewId()), .. HostKeys];
@@ -89,7 +90,7 @@ internal sealed partial class QueueCommands
     private static List<string> NamesOf(CommandOutcome reply) =>
         [.. Items(reply).Select(static name => $"{name}").Distinct().Order(StringComparer.Ordinal)];
 
-    // A type has several kinds if some of its jobs were declined, or its class was renamed.
+    // A type has several kinds if its class was renamed, or a worker of 0.9.0 has declined some of its jobs.
     private static List<StrandedJobs> StrandedOf(CommandOutcome reply) =>
         [
             .. Items(reply)

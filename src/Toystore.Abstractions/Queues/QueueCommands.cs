@@ -123,6 +123,22 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
     public async ValueTask<WorkQueueCounts> CountAsync(CancellationToken cancellationToken) =>
         CountsOf(await ReadAsync("Counting jobs", QueueScripts.Count, _keys, [], cancellationToken));
 
+    /// <summary>Looks a job up by its id. Returns null if the queue does not know it. Read rights are enough.</summary>
+    public async ValueTask<JobStatus?> FindAsync(string id, CancellationToken cancellationToken)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(id);
+        var reply = await ReadAsync($"Looking for job {id}", QueueScripts.FindJob, WideKeys(), [id], cancellationToken);
+        return Items(reply) is [var state, var type, var attempts, var due, var error]
+            ? new JobStatus(id, Enum.Parse<JobState>($"{state}"))
+            {
+                Type = $"{type}",
+                Attempts = (int)Number(attempts),
+                DueAt = Number(due) > 0 ? TimeOf(due) : null,
+                Error = Bytes(error).IsEmpty ? null : $"{error}",
+            }
+            : null;
+    }
+
     /// <summary>Returns the present dead letters, without their values. A job that fails again meanwhile is not repeated.</summary>
     public async IAsyncEnumerable<DeadLetter<T>> DeadLettersAsync<T>([EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -145,6 +161,7 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
                 yield return new DeadLetter<T>($"{letter[0]}", Bytes(letter[1]), (int)Number(letter[2]), $"{letter[3]}", TimeOf(letter[4]))
                 {
                     Type = $"{letter[6]}",
+                    StableType = $"{letter[7]}",
                 };
                 from = $"({letter[5]}";
             }
@@ -241,15 +258,15 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
             options.Capacity,
             job.Type.Class,
             job.Type.Stable,
+            job.DueAt is { } due ? Milliseconds(due - DateTimeOffset.UnixEpoch) : "",
         ];
 
     private static Delivery DeliveryOf(IReadOnlyList<CommandOutcome> job, string token) =>
         new($"{job[0]}", token, Bytes(job[1]), (int)Number(job[2]), TimeSpan.FromMilliseconds(Number(job[3])), $"{job[4]}", $"{job[5]}")
         {
-            Type = $"{job[6]}",
+            Type = new($"{job[6]}", $"{job[9]}"),
             IsSuspect = IsTrue(job[7]),
             Consumer = (int)Number(job[8]) - 1,
-            IsOfOtherType = IsTrue(job[9]),
         };
 
     private static WorkQueueCounts CountsOf(CommandOutcome reply)
@@ -270,4 +287,8 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
 }
 
 /// <summary>A job that is about to be enqueued. <c>Type</c> is the type that its payload was made of.</summary>
-internal sealed record NewJob(string Id, ReadOnlyMemory<byte> Payload, JobTypeName Type, TimeSpan Delay);
+internal sealed record NewJob(string Id, ReadOnlyMemory<byte> Payload, JobTypeName Type, TimeSpan Delay)
+{
+    /// <summary>The due time, if one was given. <c>Delay</c> is then the time until it, by the local clock.</summary>
+    public DateTimeOffset? DueAt { get; init; }
+}

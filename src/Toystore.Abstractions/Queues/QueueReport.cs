@@ -34,22 +34,6 @@ internal sealed record HostReport(string Name, DateTimeOffset SeenAt, IReadOnlyL
 /// <summary>The due jobs of one type that no live host can run.</summary>
 internal sealed record StrandedJobs(string Type, long Count);
 
-/// <summary>The lists of a queue's jobs. The script uses the same names.</summary>
-internal enum JobState
-{
-    /// <summary>Jobs that are due.</summary>
-    Ready,
-
-    /// <summary>Jobs that are not due yet, including retries.</summary>
-    Delayed,
-
-    /// <summary>Jobs that are leased.</summary>
-    Running,
-
-    /// <summary>Delayed jobs that have failed an attempt.</summary>
-    Retrying,
-}
-
 /// <summary>A page of jobs. <c>Next</c> is the position of the next page; null after the last. A page before it may be empty.</summary>
 internal sealed record JobPage(IReadOnlyList<JobReport> Jobs, long? Next);
 

@@ -55,12 +55,11 @@ internal static partial class QueueScripts
     public const string Leave = "return redis.call('HDEL', KEYS[1], ARGV[1])";
 
     /// <summary>
-    /// Forgets a type with all of its names, so that its jobs go to a host's only handler. Argument: one of its names. Returns 1 if it was
-    /// registered, 0 if not, and -1 if a live host has it.
+    /// Forgets a type with all of its names. Argument: one of its names. Returns 1 if it was registered, 0 if not, and -1 if a live host
+    /// has it.
     /// </summary>
     public const string ForgetType = $$"""
         {{WideHeader}}
-        {{Parking}}
         {{Hosts}}
         if call('EXISTS', receipt) == 1 then return 1 end
         local shown = call('HGET', types, ARGV[1])
@@ -76,7 +75,6 @@ internal static partial class QueueScripts
         for i = 1, #all, 2 do
           if all[i + 1] == shown and not inUse[all[i]] then call('HDEL', types, all[i]) end
         end
-        signalParked()
         call('SET', receipt, 1, 'PX', {{ReceiptMilliseconds}})
         return 1
         """;
@@ -97,7 +95,7 @@ internal static partial class QueueScripts
           for _, head in ipairs(allHeads()) do
             local isStranded = not head.isStale
             for _, host in ipairs(live) do
-              for _, consumer in ipairs(host.consumers) do isStranded = isStranded and not accepts(consumer, head.state) end
+              for _, consumer in ipairs(host.consumers) do isStranded = isStranded and rankOf(consumer, head.state) == 0 end
             end
             if isStranded then
               table.insert(found, {head.state.name or head.state.type or '', call('ZLEXCOUNT', index, '[' .. head.kind, '(' .. head.kind .. '~')})

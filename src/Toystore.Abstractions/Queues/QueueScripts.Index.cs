@@ -8,8 +8,9 @@ namespace Toystore.Queues;
 /// waiting   refund1  mail1  refund2 | mail2  refund3     the index has three entries, so a scan begins at mail2
 /// index     MAIL 10:01 mail1,  REFUND 10:00 refund1,  REFUND 10:02 refund2
 /// </code>
-/// An entry is a hash of the job's <em>kind</em> (its type, and who has declined it), its due time and its id. Producers and workers of
-/// 0.8.0 change <c>waiting</c> without the index, so receivers check it as they go, and drop it when it is wrong.
+/// An entry is a hash of the job's <em>kind</em> (its type, and the mark of a worker of 0.9.0 that has declined it, since both releases
+/// must agree on the entries), its due time and its id. Producers and workers of 0.8.0 change <c>waiting</c> without the index, so
+/// receivers check it as they go, and drop it when it is wrong.
 /// </content>
 internal static partial class QueueScripts
 {
@@ -65,21 +66,25 @@ internal static partial class QueueScripts
         """;
 
     // A stable name decides if both the job and the consumer have one, since another type may have got the old name of a class.
+    // The rank says how well a consumer suits a job: its own class, another of its names, its nearest base type, any type, or 0 for not.
     private const string Matching = """
-        local registered = {}
-        local function isRegistered(name)
-          if registered[name] == nil then registered[name] = call('HEXISTS', types, name) == 1 end
-          return registered[name]
-        end
         local function isOwn(consumer, state)
           if state.name and consumer.names[state.name] then return true end
           if state.name and consumer.isNamed then return false end
           return (state.type or '') == '' or consumer.names[state.type] == true
         end
-        local function accepts(consumer, state)
-          if consumer.takes == 'All' or isOwn(consumer, state) then return true end
-          if consumer.takes == 'None' or string.find(state.declined or '', consumer.shape, 1, true) then return false end
-          return not isRegistered(state.type) and not (state.name and isRegistered(state.name))
+        local function isAmong(subtypes, name, class)
+          return name and subtypes[name] or subtypes[class] == 'Unnamed' or subtypes[class] and not name
+        end
+        local function definitionOf(name) return name and string.match(name, '^[^%[]*') end
+        local function isDerived(consumer, state)
+          if isAmong(consumer.derived, state.name, state.type) then return true end
+          return string.sub(state.type, -2) ~= '[]' and isAmong(consumer.generic, definitionOf(state.name), definitionOf(state.type))
+        end
+        local function rankOf(consumer, state)
+          if isOwn(consumer, state) then return consumer.class == state.type and 2000 or 1000 end
+          if consumer.derived and isDerived(consumer, state) then return 2 + consumer.depth end
+          return consumer.takes == 'All' and 1 or 0
         end
         """;
 }

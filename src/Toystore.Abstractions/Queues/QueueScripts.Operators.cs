@@ -52,9 +52,7 @@ internal static partial class QueueScripts
         return {skip < count and skip or -1, page}
         """;
 
-    /// <summary>
-    /// Makes a waiting job due, and offers it again to handlers that have declined it. Argument: its id. Returns 1 if it was there.
-    /// </summary>
+    /// <summary>Makes a waiting job due. Argument: its id. Returns 1 if it was there.</summary>
     public const string RunNow = $$"""
         {{WideHeader}}
         {{States}}
@@ -63,9 +61,7 @@ internal static partial class QueueScripts
         {{Parking}}
         local source = waiting
         {{Take}}
-        state.declined = nil
         if tonumber(score) < now + 1 then
-          save(id, state)
           call('ZADD', waiting, score, id)
         else
           schedule(id, state, now)

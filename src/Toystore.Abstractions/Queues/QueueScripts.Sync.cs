@@ -138,7 +138,6 @@ internal static partial class QueueScripts
           parkIfInFront(id, state)
           hasScheduled = true
         end
-        actions.Decline = actions.Release
         local function settle(id, holder, action, problem, at, detail)
           local state = stateOf(id)
           if state.token ~= holder then return false end
@@ -147,11 +146,7 @@ internal static partial class QueueScripts
             save(id, state)
             return true
           end
-          if action == 'Decline' then
-            state.declined = string.sub(problem .. (state.declined or ''), 1, 64)
-          elseif action ~= 'Complete' and action ~= 'Release' then
-            noteError(id, state, problem, detail)
-          end
+          if action ~= 'Complete' and action ~= 'Release' then noteError(id, state, problem, detail) end
           state.token = nil
           call('ZREM', leased, id)
           actions[action](id, state, takeRules(state), at)
@@ -169,17 +164,19 @@ internal static partial class QueueScripts
         """;
 
     // Parked jobs are older than all others, so they go first. A scan reads at most 500 jobs, and the next request goes on with it.
-    // Workers of 0.8.0 take the heads, whose entries are then removed one by one. A job's own class goes before one that had its name.
+    // Workers of 0.8.0 take the heads, whose entries are then removed one by one.
+    // A job waits for the consumer that suits it best, even if that one is busy.
     private const string Leasing = """
         local bytes = 0
         local function isFull() return #received >= batchMax or bytes >= bytesMax end
         local function consumerFor(state)
-          local hasClass = false
-          for _, consumer in ipairs(consumers) do hasClass = hasClass or consumer.class == state.type and isOwn(consumer, state) end
+          local best, chosen = 1, nil
           for _, consumer in ipairs(consumers) do
-            local isPassedOver = hasClass and consumer.class ~= state.type
-            if consumer.free > 0 and not isPassedOver and accepts(consumer, state) then return consumer end
+            local rank = rankOf(consumer, state)
+            if rank > best then best, chosen = rank, nil end
+            if rank == best and consumer.free > 0 then chosen = chosen or consumer end
           end
+          return chosen
         end
         local function lease(id, state, due, consumer)
           local payload = call('HGET', jobs, id)
@@ -192,8 +189,8 @@ internal static partial class QueueScripts
           table.insert(record.received, id)
           local waited = now - math.floor(tonumber(due))
           local isSuspect = state.excused and state.attempts >= consumer.rules[1] and 1 or 0
-          local parent, trace, isOther = state.traceparent or '', state.tracestate or '', isOwn(consumer, state) and 0 or 1
-          table.insert(received, {id, payload, state.attempts, waited, parent, trace, state.type or '', isSuspect, consumer.number, isOther})
+          local parent, trace, name = state.traceparent or '', state.tracestate or '', state.name or ''
+          table.insert(received, {id, payload, state.attempts, waited, parent, trace, state.type or '', isSuspect, consumer.number, name})
           consumer.free, free, bytes = consumer.free - 1, free - 1, bytes + #payload
         end
         local function freshHeads()
@@ -250,6 +247,7 @@ internal static partial class QueueScripts
 
     // Once the clock has stepped back, the delays, leases and deduplication windows that began in its future begin again. The hash `clock`
     // has the latest time at which the queue was written, and a cursor in each sorted set meanwhile. Returns true if there is more.
+    // A job that is due at a given time keeps that time.
     private const string Rewinding = """
         local function rewindPage(key, name, cursor, restart)
           if not cursor then return false end
@@ -268,7 +266,9 @@ internal static partial class QueueScripts
           local cursors = call('HMGET', clock, 'waiting', 'leased', 'completed')
           local hasDelays = rewindPage(waiting, 'waiting', cursors[1], function(id, due)
             local state = stateOf(id)
-            if (state.at or 0) > horizon then schedule(id, state, now + math.max(0, math.floor(due) - state.at)) end
+            if (state.at or 0) <= horizon then return end
+            local delay = state.dueAt and state.attempts == 0 and state.dueAt - now or math.floor(due) - state.at
+            schedule(id, state, now + math.max(0, delay), state.dueAt)
           end)
           local hasLeases = rewindPage(leased, 'leased', cursors[2], function(id)
             call('ZADD', leased, 'LT', now + math.max(consumers[1].lease, stateOf(id).lease or 0), id)

@@ -13,8 +13,8 @@ internal static partial class QueueScripts
     public const string IsFull = "The queue is full";
 
     /// <summary>
-    /// Adds a job, or returns 0 if its id is known. Arguments: id, payload, delay, trace parent and state, capacity, class and stable name.
-    /// With a receipt, a repeated call returns 1 if the first one did.
+    /// Adds a job, or returns 0 if its id is known. Arguments: id, payload, delay, trace parent and state, capacity, class, stable name,
+    /// and a due time that replaces the delay unless it is empty. With a receipt, a repeated call returns 1 if the first one did.
     /// </summary>
     public const string Enqueue = $$"""
         {{Header}}
@@ -30,7 +30,8 @@ internal static partial class QueueScripts
         if ARGV[4] ~= '' then state.traceparent, state.tracestate = ARGV[4], ARGV[5] end
         local isAdded, problem = pcall(function()
           call('HSET', jobs, id, ARGV[2])
-          schedule(id, state, now + ARGV[3])
+          local dueAt = tonumber(ARGV[9])
+          schedule(id, state, dueAt and math.max(now, dueAt) or now + ARGV[3], dueAt)
         end)
         if not isAdded then
           problem = type(problem) == 'table' and problem.err or problem
@@ -51,6 +52,21 @@ internal static partial class QueueScripts
         return counts()
         """;
 
+    /// <summary>Returns the parts of a <see cref="JobStatus"/>, or an empty list if the id is unknown. Argument: the id.</summary>
+    public const string FindJob = $$"""
+        {{WideHeader}}
+        {{States}}
+        {{Details}}
+        local id = ARGV[1]
+        local state, due = stateOf(id), tonumber(call('ZSCORE', waiting, id) or '')
+        local function found(name, at) return {name, state.name or state.type or '', state.attempts, at or 0, errorOf(id, state)} end
+        if due then return found(due < now + 1 and 'Ready' or state.attempts > 0 and 'Retrying' or 'Delayed', due) end
+        if call('ZSCORE', leased, id) then return found('Running', tonumber(state.due or 0)) end
+        if call('ZSCORE', dead, id) then return found('Dead') end
+        if tonumber(call('ZSCORE', completed, id) or 0) > now then return found('Completed') end
+        return {}
+        """;
+
     /// <summary>
     /// Returns the highest score of all dead letters, and a page of them. Arguments: a range of scores. Dead letters have unique scores.
     /// </summary>
@@ -63,7 +79,8 @@ internal static partial class QueueScripts
         for i = 1, #found, 2 do
           local payload, state = call('HGET', jobs, found[i]) or '', stateOf(found[i])
           local score = found[i + 1]
-          table.insert(page, {found[i], payload, state.attempts, errorOf(found[i], state), tonumber(score), score, state.type or ''})
+          local problem = errorOf(found[i], state)
+          table.insert(page, {found[i], payload, state.attempts, problem, tonumber(score), score, state.type or '', state.name or ''})
           bytes = bytes + #payload
           if bytes >= 1048576 then break end
         end
@@ -134,8 +151,8 @@ internal static partial class QueueScripts
             call('PERSIST', clock)
           end
         end
-        local function schedule(id, state, due)
-          state.at = now
+        local function schedule(id, state, due, dueAt)
+          state.at, state.dueAt = now, dueAt
           save(id, state)
           local limit = due + 1 - step
           local before = call('ZREVRANGEBYSCORE', waiting, limit, due, 'WITHSCORES', 'LIMIT', 0, 1)[2]

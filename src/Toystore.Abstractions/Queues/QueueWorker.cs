@@ -23,8 +23,10 @@ internal sealed class QueueWorker : IDisposable
     private bool _hasLoggedOutage;
 
     /// <summary>Creates a worker for handlers of the same queue.</summary>
+    /// <exception cref="InvalidOperationException">Two handlers are for the same type.</exception>
     public QueueWorker(List<JobHandler> handlers, JobGate gate, IServiceProvider services)
     {
+        RefuseRivals(handlers);
         Queue = handlers[0].Queue;
         _logger = QueueTraces.LoggerOf(services);
         _metrics = services.GetService<IMeterFactory>() is { } meters ? new(meters.Create(QueueTraces.Name), Queue.Name) : null;
@@ -77,6 +79,25 @@ internal sealed class QueueWorker : IDisposable
         _stopping.Cancel();
         _presence.Dispose();
         _lanes.ForEach(static lane => lane.Runner.Abort());
+    }
+
+    // A class may have the former name of another, and then gets the jobs of that name. One handler may be registered twice.
+    private static void RefuseRivals(List<JobHandler> handlers)
+    {
+        var byType = handlers.GroupBy(static handler => handler.Type.Shown);
+        var byGivenName = handlers
+            .SelectMany(static handler => handler.Type.All.Except([handler.Type.Class]), static (handler, name) => (handler, name))
+            .GroupBy(static pair => pair.name, static pair => pair.handler);
+        foreach (var same in byType.Concat(byGivenName))
+        {
+            if (same.DistinctBy(static handler => (handler.Class, handler.Type.Class)).ToList() is [var first, var second, ..])
+            {
+                throw new InvalidOperationException(
+                    $"Jobs of {same.Key} in the queue {first.Queue.Name} have two handlers, {first.Class.Name} and {second.Class.Name}, "
+                        + "and each job would go to only one of them. Use a queue for each, or one handler that does both."
+                );
+            }
+        }
     }
 
     private static async Task DrainAsync(Lane lane, CancellationToken cancellationToken)

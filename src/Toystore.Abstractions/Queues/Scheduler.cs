@@ -13,12 +13,9 @@ internal sealed class Scheduler(IEnumerable<Schedule> schedules, IServiceProvide
     /// <inheritdoc/>
     protected override void Inspect()
     {
-        foreach (var schedule in _schedules)
+        foreach (var schedule in _schedules.Where(static schedule => schedule.Cron.HasDayAndWeekday))
         {
-            if (schedule.Cron.DialectWarning is { } warning)
-            {
-                Logger.OtherDialect(schedule.Name, schedule.Queue.Name, warning);
-            }
+            Logger.NeedsDayAndWeekday(schedule.Name, schedule.Queue.Name);
         }
     }
 

@@ -56,17 +56,14 @@ internal sealed record Delivery(
     string TraceState
 )
 {
-    /// <summary>The name of the type that was enqueued; empty if the producer has recorded none.</summary>
-    public string Type { get; init; } = "";
+    /// <summary>The names of the type that was enqueued; empty if the producer has recorded none.</summary>
+    public JobTypeName Type { get; init; } = new("");
 
     /// <summary>True if a worker has died while running this job, and another such death would dead-letter it.</summary>
     public bool IsSuspect { get; init; }
 
     /// <summary>The position of the job's consumer in the request, from 0.</summary>
     public int Consumer { get; init; }
-
-    /// <summary>True if the job was enqueued as a type that is not its consumer's.</summary>
-    public bool IsOfOtherType { get; init; }
 }
 
 /// <summary>The end of a lease.</summary>
@@ -90,9 +87,6 @@ internal enum SettleAction
 
     /// <summary>Puts the job back in its place, without counting the attempt.</summary>
     Release,
-
-    /// <summary>Puts the job back like <see cref="Release"/>, and records the shape, given as the error, that it does not fit.</summary>
-    Decline,
 
     /// <summary>Keeps the lease, and records that the job now runs alone, so that it is to blame if its worker dies.</summary>
     Isolate,

@@ -1,6 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Text.Json;
-using Microsoft.Extensions.Logging;
 
 namespace Toystore.Queues;
 
@@ -13,31 +11,21 @@ namespace Toystore.Queues;
 public sealed class WorkQueue<T>
 {
     private readonly QueueCommands _commands;
-    private readonly ObjectFormat<T> _format;
-    private bool _hasWarned;
+    private readonly Lazy<QueueReceiver> _receiver; // a producer need not look for subtypes
 
-    internal WorkQueue(QueueCommands commands, ObjectFormat<T> format)
+    internal WorkQueue(QueueCommands commands, JobFormat<T> format)
     {
         _commands = commands;
-        _format = format;
-        Receiver = new QueueReceiver(commands, [new Consumer(Type, commands.Options, OtherTypes.All)]);
+        Format = format;
+        _receiver = new(() => new QueueReceiver(commands, [format.ToConsumer(commands.Options, takesAll: format.ReadsAnyType)]));
     }
 
     /// <summary>The name of the queue.</summary>
     public string Name => _commands.Name;
 
-    /// <summary>True if the type is one that reads the payloads of all others.</summary>
-    internal static bool ReadsAnyType =>
-        typeof(T) == typeof(object)
-        || typeof(T) == typeof(byte[])
-        || typeof(T) == typeof(ReadOnlyMemory<byte>)
-        || typeof(T).Assembly == typeof(JsonElement).Assembly;
+    internal JobFormat<T> Format { get; }
 
-    /// <summary>The names of the type.</summary>
-    /// <exception cref="ArgumentException">The type's attribute has an invalid name.</exception>
-    internal static JobTypeName Type => field ??= JobTypeName.Of(typeof(T));
-
-    internal QueueReceiver Receiver { get; }
+    internal QueueReceiver Receiver => _receiver.Value;
 
     internal QueueCommands Commands => _commands;
 
@@ -63,7 +51,17 @@ public sealed class WorkQueue<T>
     public ValueTask<bool> CancelAsync(string id, CancellationToken cancellationToken = default) =>
         _commands.TakeAsync(QueueScripts.Cancel, id, cancellationToken);
 
-    /// <summary>Waits for the next job, and leases it. Jobs that cannot be deserialized are dead-lettered and skipped.</summary>
+    /// <summary>
+    /// Looks a job up by its id, whatever its type. Returns null if there is none: it was never enqueued, was cancelled or deleted, or was
+    /// completed before the <see cref="WorkQueueOptions.DeduplicationWindow"/>.
+    /// </summary>
+    public ValueTask<JobStatus?> FindAsync(string id, CancellationToken cancellationToken = default) =>
+        _commands.FindAsync(id, cancellationToken);
+
+    /// <summary>
+    /// Waits for the next job of this type, or of one that derives from it, and leases it. Jobs of other types wait, unless this one is
+    /// <c>object</c>, bytes or JSON. Jobs that cannot be deserialized are dead-lettered and skipped.
+    /// </summary>
     /// <exception cref="ToystoreException">The queue has been unavailable for 30 s, or the user lacks a right.</exception>
     public async ValueTask<ReceivedJob<T>> ReceiveAsync(CancellationToken cancellationToken = default) =>
         (await TryReceiveAsync(Timeout.InfiniteTimeSpan, cancellationToken))!;
@@ -77,8 +75,7 @@ public sealed class WorkQueue<T>
         var began = Time.GetTimestamp();
         while (await Receiver.ReceiveAsync(consumer: 0, limit - Time.GetElapsedTime(began), cancellationToken) is { } lease)
         {
-            WarnOfOtherType(lease.Job, IHasOrigin.LoggerOf(_commands.Store));
-            if (TryRead(lease.Job.Payload, out var value, out var error))
+            if (Format.TryRead(lease.Job.Type, lease.Job.Payload, out var value, out var error))
             {
                 return new ReceivedJob<T>(Receiver, lease, value);
             }
@@ -97,7 +94,15 @@ public sealed class WorkQueue<T>
     public IAsyncEnumerable<DeadLetter<T>> DeadLettersAsync(CancellationToken cancellationToken = default) =>
         _commands
             .DeadLettersAsync<T>(cancellationToken)
-            .Select(letter => TryRead(letter.Payload, out var value, out _) ? letter with { IsReadable = true, Value = value } : letter);
+            .Select(letter =>
+                Format.TryRead(new(letter.Type, letter.StableType), letter.Payload, out var value, out _)
+                    ? letter with
+                    {
+                        IsReadable = true,
+                        Value = value,
+                    }
+                    : letter
+            );
 
     /// <summary>Enqueues a dead letter again, starting at attempt 1. Returns false if there is none with this id.</summary>
     public ValueTask<bool> RetryDeadLetterAsync(string id, CancellationToken cancellationToken = default) =>
@@ -114,35 +119,11 @@ public sealed class WorkQueue<T>
     internal NewJob Prepare(T job, EnqueueOptions? options)
     {
         ArgumentNullException.ThrowIfNull(job);
-        options?.Validate();
-        var type = typeof(T) == typeof(object) ? JobTypeName.Of(job.GetType()) : Type;
-        return new NewJob(options?.Id ?? QueueCommands.NewId(), _format.ToBytes(job), type, options?.Delay ?? TimeSpan.Zero);
-    }
-
-    /// <summary>Logs the first job that was enqueued as another type, unless this queue reads payloads of any type.</summary>
-    internal void WarnOfOtherType(Delivery job, ILogger logger)
-    {
-        if (job.IsOfOtherType && !ReadsAnyType && !Interlocked.Exchange(ref _hasWarned, true))
-        {
-            logger.OtherType(job.Id, Name, job.Type, Type.Class);
-        }
-    }
-
-    /// <summary>Deserializes a payload, or returns false and the reason.</summary>
-    internal bool TryRead(ReadOnlyMemory<byte> payload, [NotNullWhen(true)] out T? value, out string error)
-    {
-        try
-        {
-            value = _format.FromBytes(Name, payload);
-            error = value is null ? "The payload is null." : "";
-            return value is not null;
-        }
-        catch (Exception problem) // converters and constructors may throw anything
-        {
-            value = default;
-            error = $"The payload cannot be read as {typeof(T).Name}: {(problem.InnerException ?? problem).Message}";
-            return false;
-        }
+        var now = Time.GetUtcNow();
+        options?.Validate(now);
+        var (payload, type) = Format.Write(job);
+        var delay = options?.DueAt is { } due && due > now ? due - now : options?.Delay ?? TimeSpan.Zero;
+        return new NewJob(options?.Id ?? QueueCommands.NewId(), payload, type, delay) { DueAt = options?.DueAt };
     }
 
     private async Task<bool> SendAsync(NewJob job, bool keepsReceipt, CancellationToken cancellationToken)

@@ -1,13 +1,13 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Configuration;
+using Toystore.Settings;
 
 namespace Toystore.Queues;
 
 /// <summary>The rules for a queue's jobs. Producers apply <see cref="Capacity"/>, and a job gets the rest from its receiver.</summary>
 public class WorkQueueOptions
 {
-    /// <summary>The advice for a time of whole days, without its full stop.</summary>
-    internal const string BareNumbers = "In configuration a bare number means days, so write five seconds as \"00:00:05\"";
-
     private static readonly TimeSpan Year = TimeSpan.FromDays(365);
 
     /// <summary>
@@ -36,10 +36,38 @@ public class WorkQueueOptions
     /// </summary>
     public int Capacity { get; set; } = 100_000;
 
+    // Applications bind these options themselves, and .NET's binder reads "5" as five days. A second property for the same key is the only
+    // way to tell that from five days that were meant, however the binder is called. It sets only public properties.
+
+    /// <summary>The text of <see cref="Lease"/> in the configuration. Only the binder sets it.</summary>
+    [ConfigurationKeyName(nameof(Lease))]
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public string? LeaseText { get; set; }
+
+    /// <summary>The text of <see cref="RetryDelay"/> in the configuration. Only the binder sets it.</summary>
+    [ConfigurationKeyName(nameof(RetryDelay))]
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public string? RetryDelayText { get; set; }
+
+    /// <summary>The text of <see cref="MaxRetryDelay"/> in the configuration. Only the binder sets it.</summary>
+    [ConfigurationKeyName(nameof(MaxRetryDelay))]
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public string? MaxRetryDelayText { get; set; }
+
+    /// <summary>The text of <see cref="DeduplicationWindow"/> in the configuration. Only the binder sets it.</summary>
+    [ConfigurationKeyName(nameof(DeduplicationWindow))]
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public string? DeduplicationWindowText { get; set; }
+
     /// <summary>Returns a copy that later changes do not affect.</summary>
     /// <exception cref="ArgumentOutOfRangeException">An option is out of range.</exception>
+    /// <exception cref="SettingsException">The configuration has a time that would be read as days by mistake.</exception>
     internal virtual WorkQueueOptions ValidatedCopy()
     {
+        RequireClearTime(LeaseText, nameof(Lease));
+        RequireClearTime(RetryDelayText, nameof(RetryDelay));
+        RequireClearTime(MaxRetryDelayText, nameof(MaxRetryDelay));
+        RequireClearTime(DeduplicationWindowText, nameof(DeduplicationWindow));
         RequireRange(Lease, TimeSpan.FromSeconds(1), TimeSpan.FromDays(1));
         RequireRange(Capacity, 1, int.MaxValue);
         RequireRange(MaxAttempts, 1, int.MaxValue);
@@ -55,8 +83,17 @@ public class WorkQueueOptions
     {
         if (value.CompareTo(min) < 0 || value.CompareTo(max) > 0)
         {
-            var advice = value is TimeSpan { Days: > 0 } time && time.Ticks % TimeSpan.TicksPerDay == 0 ? $" {BareNumbers}." : "";
-            throw new ArgumentOutOfRangeException(name, value, $"{name} must be between {min} and {max}.{advice}");
+            throw new ArgumentOutOfRangeException(name, value, $"{name} must be between {min} and {max}.");
+        }
+    }
+
+    /// <summary>Throws if the configuration's text for a time is read as days by mistake.</summary>
+    private protected void RequireClearTime(string? text, string name)
+    {
+        if (!string.IsNullOrEmpty(text) && !SettingReader.IsClearTime(text))
+        {
+            var problem = $"{name} of a work queue is \"{text}\" in the configuration, which .NET reads as days.";
+            throw new SettingsException(GetType(), [$"{problem} Write 00:00:05 for five seconds, or 5.00:00:00 for five days."]);
         }
     }
 }

@@ -20,17 +20,18 @@ internal sealed class WorkerChecks(IEnumerable<JobHandler> registered, IServiceP
     /// <inheritdoc/>
     protected override void Inspect()
     {
-        var hostTimeout = ShutdownTimeoutOfHost();
-        var warnings = _handlers.SelectMany(handler => WarningsOf(handler.Options, hostTimeout).Select(text => (handler.Queue.Name, text)));
-        foreach (var (queue, warning) in warnings.Distinct())
+        if (ShutdownTimeoutOfHost() is not { } hostTimeout)
         {
-            Logger.DoubtfulOption(queue, warning);
+            return;
         }
 
-        var byType = _handlers.GroupBy(static handler => (handler.Queue.Identity, Type: handler.Type.Shown));
-        foreach (var same in byType.Where(static same => same.Count() > 1))
+        var timeouts = _handlers.Select(static handler => (handler.Queue.Name, handler.Options.ShutdownTimeout)).Distinct();
+        foreach (var (queue, timeout) in timeouts)
         {
-            Logger.SeveralHandlers(same.Key.Type, same.First().Queue.Name, string.Join(", ", same.Select(static handler => handler.Name)));
+            if (timeout > hostTimeout && timeout != new WorkerOptions().ShutdownTimeout)
+            {
+                Logger.HostStopsSooner(queue, timeout, hostTimeout);
+            }
         }
     }
 
@@ -42,31 +43,6 @@ internal sealed class WorkerChecks(IEnumerable<JobHandler> registered, IServiceP
                 .DistinctBy(static queue => queue.Identity)
                 .Select(queue => WatchListAsync(queue, stopping))
         );
-
-    // .NET's configuration reads a bare number as days.
-    private static IEnumerable<string> WarningsOf(WorkerOptions options, TimeSpan? hostTimeout)
-    {
-        (string Name, TimeSpan Time, int DaysMin)[] times =
-        [
-            (nameof(options.RetryDelay), options.RetryDelay, 1),
-            (nameof(options.Lease), options.Lease, 1),
-            (nameof(options.Timeout), options.Timeout ?? TimeSpan.Zero, 1),
-            (nameof(options.ShutdownTimeout), options.ShutdownTimeout, 1),
-            (nameof(options.MaxRetryDelay), options.MaxRetryDelay, 8),
-            (nameof(options.DeduplicationWindow), options.DeduplicationWindow, 32),
-        ];
-        foreach (
-            var (name, time, _) in times.Where(static each => each.Time.Ticks % TimeSpan.TicksPerDay == 0 && each.Time.Days >= each.DaysMin)
-        )
-        {
-            yield return $"{name} is {time.Days} {(time.Days == 1 ? "day" : "days")}. {WorkQueueOptions.BareNumbers}";
-        }
-
-        if (options.ShutdownTimeout > hostTimeout && options.ShutdownTimeout != new WorkerOptions().ShutdownTimeout)
-        {
-            yield return $"ShutdownTimeout is {options.ShutdownTimeout}, but the host cancels jobs after {hostTimeout}. Raise HostOptions.ShutdownTimeout too";
-        }
-    }
 
     // The type is in the package of the host, which a library should not bring.
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = UsesHostOptions)]

@@ -1,3 +1,6 @@
+using System.ComponentModel;
+using Microsoft.Extensions.Configuration;
+
 namespace Toystore.Queues;
 
 /// <summary>The options for one type of job in a hosted worker.</summary>
@@ -25,9 +28,21 @@ public sealed class WorkerOptions : WorkQueueOptions
     /// <summary>Selects a keyed store or another database; null for the application's <see cref="IToystore"/>.</summary>
     public Func<IServiceProvider, IToystore>? Store { get; set; }
 
+    /// <summary>The text of <see cref="Timeout"/> in the configuration. Only the binder sets it.</summary>
+    [ConfigurationKeyName(nameof(Timeout))]
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public string? TimeoutText { get; set; }
+
+    /// <summary>The text of <see cref="ShutdownTimeout"/> in the configuration. Only the binder sets it.</summary>
+    [ConfigurationKeyName(nameof(ShutdownTimeout))]
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public string? ShutdownTimeoutText { get; set; }
+
     /// <inheritdoc/>
     internal override WorkQueueOptions ValidatedCopy()
     {
+        RequireClearTime(TimeoutText, nameof(Timeout));
+        RequireClearTime(ShutdownTimeoutText, nameof(ShutdownTimeout));
         RequireRange(Concurrency, 1, 1000);
         RequireRange(ShutdownTimeout, TimeSpan.Zero, TimeSpan.FromDays(1));
         if (Timeout is { } timeout && timeout != System.Threading.Timeout.InfiniteTimeSpan)

@@ -87,6 +87,12 @@ internal sealed class SettingReader(Func<string, string> nameOf, IReadOnlyList<s
         }
     }
 
+    /// <summary>True if .NET's binder reads a text as the time that it looks like. It reads <c>5</c> and <c>24:00:00</c> as days.</summary>
+    public static bool IsClearTime(string text) =>
+        TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out _)
+        && (text == "0" || text.Contains(':', StringComparison.Ordinal))
+        && !IsDaysByMistake(text);
+
     [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = AreFlat)]
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = AreFlat)]
     private void Take(Type type, IConfigurationSection setting)
@@ -148,14 +154,7 @@ internal sealed class SettingReader(Func<string, string> nameOf, IReadOnlyList<s
             return duration.ToString("c", CultureInfo.InvariantCulture);
         }
 
-        if (
-            type == typeof(TimeSpan)
-            && (
-                !TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out _)
-                || !(text == "0" || text.Contains(':', StringComparison.Ordinal))
-                || IsDaysByMistake(text)
-            )
-        )
+        if (type == typeof(TimeSpan) && !IsClearTime(text))
         {
             wanted = "a duration like 5s or 00:00:05 for five seconds, or 1d for a day";
         }

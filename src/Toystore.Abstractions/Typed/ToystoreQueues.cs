@@ -22,8 +22,7 @@ public static class ToystoreQueues
     {
         ArgumentNullException.ThrowIfNull(store);
         ArgumentNullException.ThrowIfNull(type);
-        var format = new ObjectFormat<T>(store, type) { Needed = NeededMembers.ParametersAndSetters };
-        return new(new QueueCommands(store, new QueueKeys(name), (options ?? new()).ValidatedCopy()), format);
+        return new(new QueueCommands(store, new QueueKeys(name), (options ?? new()).ValidatedCopy()), new JobFormat<T>(store, type));
     }
 
     /// <summary>Adds a job to a work queue if the transaction commits. The reply is 1, or 0 if the queue already knows the id.</summary>

@@ -38,11 +38,7 @@ internal static class ControlCommands
     {
         var command = new Command("forget", "Forget a type or a schedule that no running host has.");
         var choice = new QueueChoice(command);
-        var type = new Option<string?>("--type")
-        {
-            Description = "A type of job. Its jobs then go to a host's only handler, if they fit it.",
-            HelpName = "NAME",
-        };
+        var type = new Option<string?>("--type") { Description = "A type of job. Its jobs stay in the queue.", HelpName = "NAME" };
         var schedule = new Option<string?>("--schedule") { Description = "A schedule.", HelpName = "NAME" };
         command.Add(type);
         command.Add(schedule);

@@ -1,9 +1,10 @@
 using System.CommandLine;
+using System.Text.Json;
 using Toystore.Queues;
 
 namespace Toystore.Cli.Queues;
 
-/// <summary>The commands that list, run and cancel the jobs that are waiting or running.</summary>
+/// <summary>The commands that look a job up, and that list, run and cancel the jobs that are waiting or running.</summary>
 internal static class JobCommands
 {
     private const int JobsShown = 100;
@@ -36,6 +37,32 @@ internal static class JobCommands
                 await terminal.Output.WriteLineAsync("There may be more. --limit shows them.");
             }
 
+            return ExitCode.Done;
+        });
+        return command;
+    }
+
+    /// <summary>Creates <c>job</c>.</summary>
+    public static Command Find(SharedOptions shared, Terminal terminal)
+    {
+        var command = new Command("job", "Show the state and the last error of one job, or that it was completed.");
+        var choice = new QueueChoice(command);
+        var id = new Argument<string>("ID") { Description = "The id of the job." };
+        command.Add(id);
+        command.Does(terminal, async (parsed, cancellationToken) =>
+        {
+            using var client = shared.Connect(parsed);
+            var queue = await choice.FindAsync(parsed, client, cancellationToken);
+            var wanted = parsed.GetRequiredValue(id);
+            if (wanted.Length == 0 || await queue.FindAsync(wanted, cancellationToken) is not { } job)
+            {
+                await terminal.Error.WriteLineAsync(
+                    $"The queue {queue.Name} has no job {wanted}. It remembers a completed job only for its DeduplicationWindow."
+                );
+                return ExitCode.NotFound;
+            }
+
+            await terminal.PrintAsync(parsed.GetValue(shared.Json), DocumentOf(job), string.Join('\n', LinesOf(job)));
             return ExitCode.Done;
         });
         return command;
@@ -87,6 +114,41 @@ internal static class JobCommands
 
         return new JobPage(jobs, position);
     }
+
+    private static string NameOf(JobState state) => JsonNamingPolicy.CamelCase.ConvertName(state.ToString());
+
+    private static IEnumerable<string> LinesOf(JobStatus job)
+    {
+        yield return SafeText.InOneLine(job.Id);
+        yield return $"  state     {NameOf(job.State)}";
+        if (job.State == JobState.Completed)
+        {
+            yield break;
+        }
+
+        yield return $"  type      {(job.Type.Length > 0 ? SafeText.InOneLine(job.Type) : "not recorded")}";
+        yield return $"  attempts  {Sizes.Count(job.Attempts)}";
+        if (job.DueAt is { } due)
+        {
+            yield return FormattableString.Invariant($"  due       {due:u}");
+        }
+
+        if (job.Error is { } error)
+        {
+            yield return $"  error     {error.ReplaceLineEndings("\n            ")}";
+        }
+    }
+
+    private static object DocumentOf(JobStatus job) =>
+        new
+        {
+            job.Id,
+            State = NameOf(job.State),
+            job.Type,
+            Due = job.DueAt,
+            job.Attempts,
+            job.Error,
+        };
 
     private static string[] RowOf(JobReport job) =>
         [

@@ -16,6 +16,7 @@ internal static class QueueCommand
             List(shared, terminal),
             Show(shared, terminal),
             JobCommands.List(shared, terminal),
+            JobCommands.Find(shared, terminal),
             JobCommands.Run(shared, terminal),
             JobCommands.Cancel(shared, terminal),
             DeadLetterCommands.Dead(shared, terminal),

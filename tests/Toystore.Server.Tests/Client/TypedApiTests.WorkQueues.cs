@@ -56,7 +56,8 @@ public abstract partial class TypedApiTests
     public async Task Failed_and_unreadable_jobs_become_dead_letters_that_can_be_retried_or_deleted()
     {
         var queue = Store.GetWorkQueue<Item>("q", new() { MaxAttempts = 2, RetryDelay = TimeSpan.Zero });
-        var unreadable = await Store.GetWorkQueue<byte[]>("q").EnqueueAsync([0, 255], cancellationToken: Cancel);
+        const string unreadable = "unreadable";
+        await queue.Commands.EnqueueAsync(new(unreadable, new byte[] { 0, 255 }, queue.Format.Name, default), keepsReceipt: false, Cancel);
         var failing = await queue.EnqueueAsync(new Item("eggs", 1), cancellationToken: Cancel);
         await (await queue.ReceiveAsync(Cancel)).DisposeAsync();
         Assert.True(await (await queue.ReceiveAsync(Cancel)).AbandonAsync("épuisé", Cancel));

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using Toystore.Queues;
 
 namespace Toystore.Tests.Queues;
@@ -46,29 +47,31 @@ public sealed class CronScheduleTests
     }
 
     [Theory]
-    [InlineData("0 12 * * ? *", "AWS")]
-    [InlineData("0 12 ? * MON *", "AWS")]
-    [InlineData("0 0 12 ? * 2-6", "Quartz")]
-    [InlineData("0 9 1 * MON", "crontab")]
+    [InlineData("0 12 * * ? *", "year")]
+    [InlineData("0 12 * * ? 2027", "year")]
+    [InlineData("0 12 ? * MON *", "year")]
+    [InlineData("0 0 12 ? * 2-6", "Sunday")]
+    [InlineData("0 0 12 ? * MON,6", "Sunday")]
+    [InlineData("0 0 12 ? * 6#3", "Sunday")]
+    [InlineData("0 12 ? * 2", "Sunday")]
     [InlineData("0 0 12 ? * MON-FRI", null)]
+    [InlineData("0 0 12 ? * FRI#3", null)]
     [InlineData("0 0 12 * * ?", null)]
     [InlineData("0 9 * * 1-5", null)]
     [InlineData("@daily", null)]
-    public void An_expression_of_another_dialect_is_recognized(string cron, string? dialect)
+    public void An_expression_of_another_dialect_is_refused_if_it_means_something_else_here(string cron, string? reason)
     {
-        string? warning;
-        try
-        {
-            warning = CronSchedule.Parse(cron, TimeZoneInfo.Utc).DialectWarning;
-        }
-        catch (ArgumentException refusal) when (dialect is not null)
-        {
-            Assert.Contains("not a cron expression", refusal.Message, StringComparison.Ordinal);
-            return;
-        }
-
-        Assert.Matches(dialect ?? "^$", warning ?? "");
+        var problem = Record.Exception(() => new ServiceCollection().AddToystoreRecurringJob("q", "n", cron, static _ => 1));
+        Assert.Matches(reason is null ? "^$" : $"looks like one of .*{reason}", problem?.Message ?? "");
     }
+
+    [Theory]
+    [InlineData("0 9 1 * MON", true)]
+    [InlineData("0 0 12 ? * MON-FRI", false)]
+    [InlineData("0 9 * * 1-5", false)]
+    [InlineData("@daily", false)]
+    public void An_expression_that_has_both_a_day_and_a_weekday_is_recognized(string cron, bool hasBoth) =>
+        Assert.Equal(hasBoth, CronSchedule.Parse(cron, TimeZoneInfo.Utc).HasDayAndWeekday);
 
     private static void Check(TimeZoneInfo zone)
     {

@@ -7,7 +7,7 @@ namespace Toystore.Tests.Queues;
 /// <summary>The commands of a queue's scripts, when the disks or a collection are full.</summary>
 public sealed class FullDiskQueueTests
 {
-    private static ReadOnlyMemory<byte> AnyJob => Consumer.ToJson([new Consumer(new(""), new(), OtherTypes.All)]);
+    private static ReadOnlyMemory<byte> AnyJob => Consumer.ToJson([new Consumer(new(""), new(), takesAll: true)]);
 
     [Theory]
     [InlineData(1, 3)]
@@ -55,7 +55,7 @@ public sealed class FullDiskQueueTests
             await commands.EnqueueAsync(new("mail", new byte[1], new("Mail"), default), keepsReceipt: false, CancellationToken.None);
             await FillDisksAsync(cluster);
 
-            var mails = Consumer.ToJson([new Consumer(new("Mail"), new(), OtherTypes.None)]);
+            var mails = Consumer.ToJson([new Consumer(new("Mail"), new())]);
             var mail = Assert.Single((await commands.SyncAsync(new("worker", 1, 0, mails, Wanted: [1], [], []))).Received);
             var failure = new Settlement(mail, SettleAction.DeadLetter, new string('x', 1000));
             var refusal = await Assert.ThrowsAsync<ToystoreException>(() =>

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 using Toystore.Queues;
 using Toystore.Tests.Storage.Redis;
 
@@ -75,38 +77,86 @@ public sealed class HostLifeTests
     }
 
     [Theory]
-    [InlineData("RetryDelay", "5", "RetryDelay is 5 days")]
-    [InlineData("MaxRetryDelay", "300", "MaxRetryDelay is 300 days")]
-    [InlineData("Lease", "1", "Lease is 1 day")]
-    [InlineData("ShutdownTimeout", "00:02:00", "the host cancels jobs after 00:00:30")]
-    [InlineData("RetryDelay", "00:10:00", null)]
-    public async Task An_option_that_cannot_be_meant_or_that_the_host_overrides_is_warned_of(string name, string text, string? warning)
+    [InlineData("RetryDelay", "5")]
+    [InlineData("RetryDelay", "24:00:00")]
+    [InlineData("MaxRetryDelay", "300")]
+    [InlineData("DeduplicationWindow", "10")]
+    [InlineData("Lease", "30")]
+    [InlineData("Timeout", "20")]
+    [InlineData("ShutdownTimeout", "1")]
+    public async Task A_time_that_the_binder_reads_as_days_by_mistake_stops_the_start_however_it_is_bound(string name, string text)
+    {
+        var section = SectionOf(name, text);
+        Action<IServiceCollection>[] ways =
+        [
+            services => services.Configure<WorkerOptions>("q", section).AddToystoreWorker<string, Handler>("q"),
+            services => services.AddToystoreWorker<string, Handler>("q", section.Bind),
+            services => services.AddSingleton(_store.GetWorkQueue<string>("q", section.Get<WorkerOptions>())),
+        ];
+        foreach (var way in ways)
+        {
+            var refusal = await Assert.ThrowsAnyAsync<OptionsValidationException>(async () =>
+            {
+                using var host = Build(way);
+                await host.StartAsync(Cancel);
+            });
+            Assert.StartsWith($"{name} of a work queue is \"{text}\"", refusal.Message, StringComparison.Ordinal);
+        }
+    }
+
+    [Theory]
+    [InlineData("RetryDelay", "5.00:00:00")]
+    [InlineData("RetryDelay", "00:00:05")]
+    [InlineData("RetryDelay", "0")]
+    [InlineData("Timeout", "")]
+    public async Task A_time_that_is_spelt_out_or_set_in_code_is_meant(string name, string text)
     {
         using var host = Build(services =>
-            services.AddToystoreWorker<string, Handler>("q", options =>
-                typeof(WorkerOptions).GetProperty(name)!.SetValue(options, TimeSpan.Parse(text, formatProvider: null))
-            )
+            services
+                .Configure<WorkerOptions>("q", SectionOf(name, text))
+                .AddToystoreWorker<string, Handler>("q", static options => options.MaxRetryDelay = TimeSpan.FromDays(300))
         );
         await host.StartAsync(Cancel);
-        Assert.Matches(warning ?? "^$", WarningsOf(host, 2510).SingleOrDefault(""));
+        Assert.DoesNotContain(host.Services.GetFakeLogCollector().GetSnapshot(), static record => record.Id.Id is >= 2500 and < 2600);
     }
 
     [Fact]
-    public async Task A_type_with_two_handlers_and_a_list_of_the_queues_name_are_warned_of()
+    public async Task A_shutdown_timeout_that_the_host_overrides_is_warned_of()
+    {
+        using var host = Build(static services =>
+            services.AddToystoreWorker<string, Handler>("q", static options => options.ShutdownTimeout = TimeSpan.FromMinutes(2))
+        );
+        await host.StartAsync(Cancel);
+        Assert.Contains("the host cancels jobs after 00:00:30", Assert.Single(WarningsOf(host, 2510)), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Two_handlers_for_one_type_stop_the_start()
+    {
+        using var host = Build(static services =>
+            services.AddToystoreWorker<string, Handler>("q").AddToystoreWorker<string, UndisposableHandler>("q")
+        );
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync(Cancel));
+        Assert.Contains("two handlers, Handler and UndisposableHandler", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_list_of_the_queues_name_is_warned_of()
     {
         using var host = Build(static services =>
             services
                 .AddToystoreWorker<string, Handler>("q")
-                .AddToystoreWorker<string, UndisposableHandler>("q")
-                .AddToystoreWorker<string, Handler>("other")
+                .AddToystoreWorker<string, Handler>("q")
+                .AddToystoreWorker<string, UndisposableHandler>("other")
         );
         await host.StartAsync(Cancel);
-        Assert.Contains("(Handler, UndisposableHandler)", Assert.Single(WarningsOf(host, 2512)), StringComparison.Ordinal);
-
         await _store.GetQueue<string>("q").EnqueueAsync("item", Cancel);
         await UntilAsync(() => WarningsOf(host, 2513).Count > 0);
         Assert.StartsWith("The list q has 1 item", Assert.Single(WarningsOf(host, 2513)), StringComparison.Ordinal);
     }
+
+    private static IConfiguration SectionOf(string name, string text) =>
+        new ConfigurationBuilder().AddInMemoryCollection([new($"Jobs:{name}", text)]).Build().GetSection("Jobs");
 
     private static List<string> WarningsOf(IHost host, int id) =>
         [.. host.Services.GetFakeLogCollector().GetSnapshot().Where(record => record.Id == id).Select(static record => record.Message)];

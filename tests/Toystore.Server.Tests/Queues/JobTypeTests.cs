@@ -41,7 +41,7 @@ public sealed class JobTypeTests
     }
 
     [Fact]
-    public async Task A_forgotten_type_goes_to_the_only_handler_but_a_type_of_a_live_host_cannot_be_forgotten()
+    public async Task A_forgotten_type_keeps_its_jobs_and_a_type_of_a_live_host_cannot_be_forgotten()
     {
         using var letters = await new QueueHost(_store).On<Letter>().StartAsync();
         using var mails = await new QueueHost(_store).On<Mail>().StartAsync();
@@ -51,39 +51,69 @@ public sealed class JobTypeTests
         await UntilStrandedAsync();
 
         Assert.Equal(ChangeOutcome.Done, await Queue.ForgetTypeAsync($"{typeof(Letter)}", Cancel));
-        Assert.Equal("letter", await mails.NextAsync());
+        await EnqueueAsync("mail", new Mail("ann"));
+        Assert.Equal("mail", await mails.NextAsync());
+        var report = await Queue.DescribeAsync(Cancel);
+        Assert.Equal([$"{typeof(Mail)}"], report.Types);
+        Assert.Equal([new($"{typeof(Letter)}", 1)], report.Stranded);
         Assert.Equal(ChangeOutcome.NotFound, await Queue.ForgetTypeAsync($"{typeof(Letter)}", Cancel));
     }
 
     [Fact]
-    public async Task A_payload_that_does_not_fit_the_only_handler_waits_and_holds_up_no_other_of_its_type()
+    public async Task Jobs_of_other_types_wait_visibly_beside_the_only_handler_whatever_their_members()
     {
-        await EnqueueAsync("refund", new Refund("order", 5));
-        await EnqueueAsync("other members", JsonElement.Parse("""{"cents":5}"""));
-        await EnqueueAsync("unreadable", JsonElement.Parse("""{"to":5}"""));
-        await EnqueueAsync("no object", 5);
-        await EnqueueAsync("fitting", JsonElement.Parse("""{"to":"ann"}"""));
+        await EnqueueAsync("letter", new Letter("ann"));
+        await EnqueueAsync("json", JsonElement.Parse("""{"to":"ann"}"""));
+        await EnqueueAsync("anonymous", new { To = "ann" });
+        await EnqueueAsync("mail", new Mail("ann"));
         using var host = await new QueueHost(_store).On<Mail>().StartAsync();
-        Assert.Equal("fitting", await host.NextAsync());
-        await RedisServer.UntilAsync("the others wait", async () =>
-            (await Queue.DescribeAsync(Cancel)).Stranded.Sum(static jobs => jobs.Count) == 3 && (await Queue.CountAsync(Cancel)).Dead == 1
-        );
+        Assert.Equal("mail", await host.NextAsync());
+        Assert.Equal(3, (await Queue.DescribeAsync(Cancel)).Stranded.Sum(static jobs => jobs.Count));
         Assert.All((await Queue.ListJobsAsync(JobState.Ready, 0, 10, Cancel)).Jobs, static job => Assert.Equal(0, job.Attempts));
 
-        using var refunds = await new QueueHost(_store).On<Refund>().On<Letter>().StartAsync();
-        Assert.Equal("refund", await refunds.NextAsync());
+        using var letters = await new QueueHost(_store).On<Letter>().StartAsync();
+        Assert.Equal("letter", await letters.NextAsync());
         Assert.Equal(0, host.Unclaimed);
     }
 
-    [Theory]
-    [InlineData("""{"order":"a","cents":5}""", true)]
-    [InlineData("""{"Order":"a","cents":5,"more":1}""", true)]
-    [InlineData("""{"$id":"1","order":"a"}""", true)]
-    [InlineData("""{"order":"a","amount":5}""", false)]
-    [InlineData("""{"to":"ann"}""", false)]
-    [InlineData("{}", false)]
-    public void A_payload_fits_if_it_has_only_more_members_or_only_fewer(string json, bool fits) =>
-        Assert.Equal(fits, PayloadFit.Fits(System.Text.Encoding.UTF8.GetBytes(json), ObjectFormat.TypeOf<Refund>(_store)));
+    [Fact]
+    public async Task A_receiver_gets_its_own_type_and_jobs_without_one_and_reads_no_dead_letter_of_another()
+    {
+        await EnqueueAsync("letter", new Letter("ann"));
+        await Queue.EnqueueAsync(new("untyped", """{"to":"ann"}"""u8.ToArray(), new(""), default), keepsReceipt: false, Cancel);
+        await EnqueueAsync("mail", new Mail("ann"));
+        var mails = _store.GetWorkQueue<Mail>("q");
+        Assert.Equal(["untyped", "mail"], (await mails.DrainAsync()).Select(static job => job.Id));
+        Assert.Equal([new($"{typeof(Letter)}", 1)], (await Queue.DescribeAsync(Cancel)).Stranded);
+
+        var letters = _store.GetWorkQueue<RenamedNotice>("q");
+        await (await letters.ReceiveAsync(Cancel)).DeadLetterAsync("Rejected.", Cancel);
+        Assert.False((await mails.DeadLettersAsync(Cancel).SingleAsync(Cancel)).IsReadable);
+        Assert.Equal(new("ann"), (await letters.DeadLettersAsync(Cancel).SingleAsync(Cancel)).Value);
+    }
+
+    [Fact]
+    public async Task Type_arguments_are_part_of_a_type_with_their_stable_and_former_names()
+    {
+        await EnqueueAsync("mail", new Envelope<Mail>(new("ann")));
+        await EnqueueAsync("former", new Envelope<Letter>(new("ann")));
+        await EnqueueAsync("stable", new Envelope<Notice>(new("ann")));
+        await EnqueueAsync("list", new List<Notice[]> { new[] { new Notice("ann") } });
+        Assert.Equal(
+            ["former", "stable"],
+            (await _store.GetWorkQueue<Envelope<RenamedNotice>>("q").DrainAsync()).Select(static job => job.Id)
+        );
+        Assert.Equal("list", Assert.Single(await _store.GetWorkQueue<List<RenamedNotice[]>>("q").DrainAsync()).Id);
+        Assert.Equal([new($"envelope[{typeof(Mail)}]", 1)], (await Queue.DescribeAsync(Cancel)).Stranded);
+    }
+
+    [Fact]
+    public async Task Two_classes_of_one_stable_name_stop_the_start()
+    {
+        using var host = new QueueHost(_store).On<Notice>().On<RenamedNotice>();
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(host.StartAsync);
+        Assert.StartsWith("Jobs of notice in the queue q have two handlers", refusal.Message, StringComparison.Ordinal);
+    }
 
     [Fact]
     public async Task A_renamed_class_gets_the_jobs_of_its_stable_and_its_former_names()
@@ -99,7 +129,6 @@ public sealed class JobTypeTests
             ["before the name", "before the renaming", "now"],
             [await host.NextAsync(), await host.NextAsync(), await host.NextAsync()]
         );
-        Assert.Empty(host.MessagesOf(2506));
     }
 
     [Fact]
@@ -111,11 +140,7 @@ public sealed class JobTypeTests
     }
 
     [Fact]
-    public void An_empty_stable_name_and_one_of_a_generic_type_are_refused()
-    {
-        Assert.Throws<ArgumentException>(() => _store.GetWorkQueue<Nameless>("q"));
-        Assert.Throws<ArgumentException>(() => _store.GetWorkQueue<Envelope<Mail>>("q"));
-    }
+    public void An_empty_stable_name_is_refused() => Assert.Throws<ArgumentException>(() => _store.GetWorkQueue<Nameless>("q"));
 
     [Fact]
     public async Task A_class_that_has_the_former_name_of_another_gets_its_own_jobs()
@@ -153,7 +178,7 @@ public sealed class JobTypeTests
     }
 
     [Fact]
-    public async Task A_handler_of_json_and_a_plain_receiver_get_registered_types_too()
+    public async Task A_handler_or_a_receiver_of_bytes_or_json_gets_every_type()
     {
         using (var letters = await new QueueHost(_store).On<Letter>().StartAsync())
         {
@@ -161,7 +186,7 @@ public sealed class JobTypeTests
         }
 
         await EnqueueAsync("first", new Letter("ann"));
-        Assert.Equal("first", Assert.Single(await _store.GetWorkQueue<Mail>("q").DrainAsync()).Id);
+        Assert.Equal("first", Assert.Single(await _store.GetWorkQueue<byte[]>("q").DrainAsync()).Id);
         await EnqueueAsync("second", new Letter("ann"));
         using var host = await new QueueHost(_store).On<JsonElement>().StartAsync();
         Assert.Equal("second", await host.NextAsync());
@@ -219,8 +244,6 @@ public sealed class JobTypeTests
     private sealed record Mail(string To);
 
     private sealed record Letter(string To);
-
-    private sealed record Refund(string Order, int Cents);
 
     [JobType("notice")]
     private sealed record Notice(string To);

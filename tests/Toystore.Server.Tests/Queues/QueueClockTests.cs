@@ -45,6 +45,20 @@ public sealed class QueueClockTests
     }
 
     [Fact]
+    public async Task A_job_that_is_due_at_a_given_time_keeps_that_time()
+    {
+        var rightTime = _time.GetUtcNow() - Day;
+        await _queue.EnqueueAsync("soon", new() { DueAt = rightTime.AddHours(1) }, Cancel);
+        await _queue.EnqueueAsync("later", new() { DueAt = rightTime.AddHours(25) }, Cancel);
+        _time.Ahead = TimeSpan.Zero;
+        Assert.Empty(await _queue.DrainAsync());
+        _time.Advance(TimeSpan.FromHours(2));
+        Assert.Equal("soon", Assert.Single(await _queue.DrainAsync()).Value);
+        _time.Advance(TimeSpan.FromHours(23));
+        Assert.Equal("later", Assert.Single(await _queue.DrainAsync()).Value);
+    }
+
+    [Fact]
     public async Task The_lease_of_a_dead_worker_ends_after_its_own_length()
     {
         await EnqueueAsync("a");

@@ -16,6 +16,9 @@ internal sealed class QueueHost : IDisposable
 
     public IServiceCollection Services => _builder.Services;
 
+    /// <summary>The services of the host, once it has started.</summary>
+    public IServiceProvider Provider => _host!.Services;
+
     /// <summary>The application's store, once the host has started.</summary>
     public IToystore Store => _host!.Services.GetRequiredService<IToystore>();
 

@@ -43,10 +43,10 @@ public sealed class QueueHostingTests
     }
 
     [Fact]
-    public async Task The_only_handler_of_a_queue_gets_every_job_and_warns_once_of_another_type()
+    public async Task The_only_handler_of_a_queue_gets_no_job_of_another_type()
     {
         await _store.GetWorkQueue<Letter>("q").EnqueueAsync(new Letter("ann"), cancellationToken: Cancel);
-        await _store.GetWorkQueue<Letter>("q").EnqueueAsync(new Letter("ann"), cancellationToken: Cancel);
+        await _store.GetWorkQueue<Mail>("q").EnqueueAsync(new Mail("bob"), cancellationToken: Cancel);
         using var host = await StartAsync(static services =>
             services
                 .AddToystoreWorker<Mail, Recorder>("q")
@@ -55,10 +55,8 @@ public sealed class QueueHostingTests
                     options.Store = static at => at.GetRequiredService<IToystore>().InDatabase(1)
                 )
         );
-        await UntilDrainedAsync(ready: 0);
-
-        Assert.Equal([new Mail("ann"), new Mail("ann")], _handled.Jobs);
-        Assert.Single(host.Services.GetFakeLogCollector().GetSnapshot(), static record => record.Id == 2506);
+        await UntilDrainedAsync(ready: 1);
+        Assert.Equal([new Mail("bob")], _handled.Jobs);
     }
 
     [Fact]

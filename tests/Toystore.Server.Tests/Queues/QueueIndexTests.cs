@@ -79,7 +79,7 @@ public sealed class QueueIndexTests
         Assert.Equal(["mail"], await ReceiveAsync(Mails));
     }
 
-    private static ReadOnlyMemory<byte> ConsumerOf(string type) => Consumer.ToJson([new Consumer(new(type), new(), OtherTypes.None)]);
+    private static ReadOnlyMemory<byte> ConsumerOf(string type) => Consumer.ToJson([new Consumer(new(type), new())]);
 
     private async Task PassAsync(int refunds)
     {

@@ -1,9 +1,14 @@
+using System.Text.Json.Serialization;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Toystore.Queues;
 using Toystore.Tests.Queues;
+using Toystore.Tests.Storage.Redis;
 using Run = System.Func<string, object[], System.Threading.Tasks.Task<object?>>;
 
 namespace Toystore.Tests.Released;
 
-/// <summary>The packages of 0.7.0, of 0.8.0 and of today share a queue.</summary>
+/// <summary>The packages of earlier releases and of today share a queue.</summary>
 public sealed class ReleasedQueueTests
 {
     private readonly InMemoryToystore _store = new();
@@ -28,6 +33,7 @@ public sealed class ReleasedQueueTests
     [Theory]
     [InlineData("cecd115")]
     [InlineData("0.8.0")]
+    [InlineData("0.9.0")]
     public async Task An_earlier_release_takes_and_adds_jobs_among_those_that_a_host_has_parked(string release)
     {
         var old = new ReleasedLibraries(release);
@@ -45,6 +51,40 @@ public sealed class ReleasedQueueTests
         await numbers.NextAsync();
     }
 
+    [Fact]
+    public async Task Hosts_of_the_last_release_and_of_today_share_a_queue_and_each_runs_what_the_other_has_passed_over()
+    {
+        var old = new ReleasedLibraries("0.9.0");
+        var events = _store.GetWorkQueue<OrderEvent>("q");
+        await old.Bind(Calls.EnqueueEventAsync)(RunAsync, "old event");
+        await events.EnqueueAsync(new Placed("17", 3), new() { Id = "new event" }, Cancel);
+        await _store.GetWorkQueue<Mail>("q").EnqueueAsync(new("ann"), new() { Id = "mail", DueAt = DateTimeOffset.UnixEpoch }, Cancel);
+        using var bystander = await new QueueHost(_store).On<Uri>().StartAsync();
+        await UntilAsync(static report => report.Stranded.Sum(static jobs => jobs.Count) == 3);
+
+        // The only handler of that release declines the events, and marks them.
+        using var mailer = await old.Bind(Calls.StartForMailsAsync)(RunAsync);
+        await UntilAsync(static report => report is { Counts: (2, 0, 0, 0), Hosts.Count: 2 });
+        Assert.Equal(JobState.Completed, (await events.FindAsync("mail", Cancel))?.State);
+
+        using var host = await new QueueHost(_store).On<OrderEvent>().StartAsync();
+        Assert.Equal(["new event", "old event"], ((string[])[await host.NextAsync(), await host.NextAsync()]).Order());
+        await UntilAsync(static report => report.Counts is (0, 0, 0, 0));
+        await mailer.StopAsync(Cancel);
+    }
+
+    [Fact]
+    public async Task The_only_handler_of_the_last_release_runs_a_derived_job_of_today()
+    {
+        var events = _store.GetWorkQueue<OrderEvent>("q");
+        var id = await events.EnqueueAsync(new Placed("17", 3), cancellationToken: Cancel);
+        using var host = await new ReleasedLibraries("0.9.0").Bind(Calls.StartForEventsAsync)(RunAsync);
+        await RedisServer.UntilAsync("the job is completed", async () =>
+            await events.FindAsync(id, Cancel) is { State: JobState.Completed }
+        );
+        await host.StopAsync(Cancel);
+    }
+
     private static object? PlainOf(CommandOutcome reply) =>
         reply switch
         {
@@ -57,6 +97,23 @@ public sealed class ReleasedQueueTests
     private async Task<object?> RunAsync(string name, object[] arguments) =>
         PlainOf(await _store.CallAsync(name, arguments, CancellationToken.None));
 
+    private Task UntilAsync(Func<QueueReport, bool> holds) =>
+        RedisServer.UntilAsync("the queue has that state", async () =>
+            holds(await new QueueCommands(_store, new("q"), new()).DescribeAsync(Cancel))
+        );
+
+    private sealed record Mail(string To);
+
+    [JsonDerivedType(typeof(Placed), "placed")]
+    private abstract record OrderEvent(string Order);
+
+    private sealed record Placed(string Order, int Items) : OrderEvent(Order);
+
+    private sealed class Handler<T> : IJobHandler<T>
+    {
+        public Task HandleAsync(Job<T> job, CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+
     /// <summary>The calls of an application, which run with either set of libraries.</summary>
     private static class Calls
     {
@@ -68,6 +125,22 @@ public sealed class ReleasedQueueTests
             var job = await new Bridge(run).GetWorkQueue<string>("q").ReceiveAsync();
             await job.DeadLetterAsync("Rejected.");
             return job.Value;
+        }
+
+        public static async Task EnqueueEventAsync(Run run, string id) =>
+            await new Bridge(run).GetWorkQueue<OrderEvent>("q").EnqueueAsync(new Placed("18", 1), new() { Id = id });
+
+        public static Task<IHost> StartForMailsAsync(Run run) => StartAsync<Mail>(run);
+
+        public static Task<IHost> StartForEventsAsync(Run run) => StartAsync<OrderEvent>(run);
+
+        private static async Task<IHost> StartAsync<T>(Run run)
+        {
+            var builder = Host.CreateEmptyApplicationBuilder(null);
+            builder.Services.AddSingleton<IToystore>(new Bridge(run)).AddToystoreWorker<T, Handler<T>>("q");
+            var host = builder.Build();
+            await host.StartAsync();
+            return host;
         }
     }
 

@@ -89,6 +89,20 @@ public sealed class QueueCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_job_is_looked_up_by_its_id()
+    {
+        Assert.Equal(ExitCode.Done, await RunAsync("queue job operated job7 --json"));
+        var dead = JsonElement.Parse(_terminal.Output);
+        Assert.Equal(("dead", 1), (dead.GetProperty("state").GetString(), dead.GetProperty("attempts").GetInt32()));
+        Assert.Equal(ExitCode.Done, await RunAsync("queue job operated job7"));
+        Assert.Matches(@"job7\n +state +dead\n +type +System.String\n +attempts +1\n +error +No such \\u001b\[31muser.", _terminal.Output);
+
+        var completed = Assert.Single(await _queue.DrainAsync());
+        Assert.Equal(ExitCode.Done, await RunAsync($"queue job operated {completed.Id}"));
+        Assert.Matches($@"{completed.Id}\n +state +completed", _terminal.Output);
+    }
+
+    [Fact]
     public async Task A_queue_is_paused_and_resumed_but_a_misspelt_one_is_not()
     {
         Assert.Equal(ExitCode.NotFound, await RunAsync("queue pause opperated"));

@@ -11,10 +11,11 @@ public sealed class UnknownNameTests
         .. ((string[])["show", "jobs", "dead", "retry --all", "delete --all", "pause", "resume", "forget --type T"]).Select(static verb =>
             ($"queue {verb} nothing", ExitCode.NotFound, "There is no queue nothing")
         ),
-        .. ((string[])["run", "cancel", "retry", "delete", "trigger"]).Select(static verb =>
+        .. ((string[])["job", "run", "cancel", "retry", "delete", "trigger"]).Select(static verb =>
             ($"queue {verb} nothing one", ExitCode.NotFound, "There is no queue nothing")
         ),
         ("queue show mail --db 1", ExitCode.NotFound, "There is no queue mail in database 1"),
+        ("queue job mail nothing", ExitCode.NotFound, "has no job nothing"),
         ("queue cancel mail nothing", ExitCode.NotFound, "has no waiting or running job nothing"),
         ("queue resume mail --schedule nothing", ExitCode.NotFound, "has no schedule nothing"),
         ("queue forget mail --type nothing", ExitCode.NotFound, "has no type nothing"),

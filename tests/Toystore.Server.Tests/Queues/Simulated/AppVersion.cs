@@ -9,7 +9,7 @@ internal enum JobKind
     /// <summary>Has several attempts. Every version has it.</summary>
     Mail,
 
-    /// <summary>Has the same members as a mail, so only its registration keeps it from the handler of mails.</summary>
+    /// <summary>Has the same members as a mail, so only its type keeps it from the handler of mails.</summary>
     Reminder,
 
     /// <summary>Must not be tried twice.</summary>
