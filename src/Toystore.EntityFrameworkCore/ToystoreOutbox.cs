@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using Microsoft.EntityFrameworkCore.Infrastructure;
-using Microsoft.Extensions.DependencyInjection;
 using Toystore;
 using Toystore.EntityFrameworkCore;
 using Toystore.Queues;
@@ -15,74 +13,101 @@ namespace Microsoft.EntityFrameworkCore;
 /// </summary>
 public static class ToystoreOutbox
 {
+    private const int TraceHeaderLengthMax = 512;
+
     /// <summary>Adds the outbox's table to a model. The application's own migrations create it.</summary>
     /// <param name="model">The model of a context.</param>
     /// <param name="table">The name of the table.</param>
     public static ModelBuilder AddToystoreOutbox(this ModelBuilder model, string table = "ToystoreOutbox")
     {
         ArgumentNullException.ThrowIfNull(model);
-        return model.Entity<OutboxRow>(row =>
-        {
-            row.ToTable(table);
-            row.HasKey(static each => each.Id);
-            row.HasIndex(static each => new
-            {
-                each.Queue,
-                each.QueueDatabase,
-                each.AddedTicks,
-            });
-            row.Property(static each => each.Id).HasMaxLength(32);
-            row.Property(static each => each.Queue).HasMaxLength(200);
-            row.Property(static each => each.JobId).HasMaxLength(256);
-        });
+        return model.Entity<OutboxRow>(row => OutboxTable.Map(row, table));
+    }
+
+    /// <summary>Says that another application runs the relay of this context's database, so that it may commit jobs without one.</summary>
+    public static TBuilder UseExternalToystoreRelay<TBuilder>(this TBuilder options)
+        where TBuilder : DbContextOptionsBuilder
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        options.AddInterceptors(OutboxInterceptor.WithExternalRelay);
+        return options;
     }
 
     /// <summary>
     /// Adds a job to a context, and returns its id. It is stored by the next <c>SaveChanges</c>, and enqueued once that is committed. This
-    /// call does not need the cluster.
+    /// call does not need the cluster. If an execution strategy repeats it, the job replaces that of the failed attempt.
     /// </summary>
     /// <exception cref="ArgumentException">The job is null, or an option is out of range.</exception>
-    /// <exception cref="InvalidOperationException">The model of the context has no outbox.</exception>
+    /// <exception cref="InvalidOperationException">The model of the context has no outbox, or no relay would enqueue the job.</exception>
     public static string Enqueue<T>(this DbContext context, WorkQueue<T> queue, T job, EnqueueOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(queue);
-        RequireOutbox(context);
+        var jobs = ContextJobs.Of(context);
         var prepared = queue.Prepare(job, options);
+        var target = jobs.Relay.NameOf(queue.Commands);
+        jobs.Relay.Require(target);
         var now = queue.Commands.Time.GetUtcNow();
-        context.Add(
-            new OutboxRow
-            {
-                Id = QueueCommands.NewId(),
-                Queue = queue.Name,
-                QueueDatabase = queue.Commands.Identity.Database,
-                IsInOtherStore = ServicesOf(context)?.GetService<IToystore>() is { } store && !queue.Commands.IsIn(store),
-                JobId = prepared.Id,
-                JobType = prepared.Type.Class,
-                JobTypeName = prepared.Type.Stable.Length > 0 ? prepared.Type.Stable : null,
-                Payload = prepared.Payload.ToArray(),
-                AddedTicks = now.UtcTicks,
-                DueMilliseconds = prepared.Delay > TimeSpan.Zero ? (now + prepared.Delay).ToUnixTimeMilliseconds() : 0,
-                TraceParent = Activity.Current?.Id,
-                TraceState = Activity.Current?.TraceStateString,
-            }
-        );
-        OutboxSignal.NoteJobIn(context);
-        return prepared.Id;
-    }
-
-    /// <summary>Throws unless the model of a context has the outbox.</summary>
-    internal static void RequireOutbox(DbContext context)
-    {
-        if (context.Model.FindEntityType(typeof(OutboxRow)) is null)
+        var due = prepared.Delay > TimeSpan.Zero ? prepared.DueAt ?? now + prepared.Delay : prepared.DueAt;
+        var row = new OutboxRow
         {
-            throw new InvalidOperationException(
-                $"{context.GetType().Name} has no outbox. Call modelBuilder.AddToystoreOutbox() in OnModelCreating, and add a migration."
-            );
-        }
+            Id = QueueCommands.NewId(),
+            Lane = target.Lane,
+            Queue = target.Name,
+            QueueDatabase = target.Database,
+            IsInOtherStore = target.IsInOtherStore,
+            JobId = prepared.Id,
+            JobType = prepared.Type.Class,
+            JobTypeName = prepared.Type.Stable,
+            Payload = prepared.Payload.ToArray(),
+            AddedTicks = StoreOutboxes.Of(queue.Commands.Store).NextTicks(now),
+            DueMilliseconds = due is { } time ? Math.Max(0, QueueCommands.Milliseconds(time - DateTimeOffset.UnixEpoch)) : 0,
+            TraceParent = Storable(Activity.Current?.Id),
+            TraceState = Storable(Activity.Current?.TraceStateString),
+        };
+        jobs.Add(row, hasRandomId: options?.Id is null);
+        return row.JobId;
     }
 
-    // A context that was created by hand has no services of the application.
-    private static IServiceProvider? ServicesOf(DbContext context) =>
-        context.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>()?.ApplicationServiceProvider;
+    /// <summary>
+    /// Withdraws a job, so that it never runs. Returns false if there is none with this id, or a worker has it. Before the job's commit,
+    /// this call does not need the cluster. Afterwards it does, and a rollback does not undo it.
+    /// </summary>
+    /// <param name="context">The context that has added the job or, after its commit, any context of that database.</param>
+    /// <param name="queue">The queue of the job.</param>
+    /// <param name="id">The id that <see cref="Enqueue"/> has returned.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <exception cref="ToystoreException">The job is committed, and the cluster is unavailable.</exception>
+    public static async Task<bool> WithdrawAsync<T>(
+        this DbContext context,
+        WorkQueue<T> queue,
+        string id,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        ArgumentNullException.ThrowIfNull(queue);
+        ArgumentException.ThrowIfNullOrEmpty(id);
+        var jobs = ContextJobs.Of(context);
+        var target = jobs.Relay.NameOf(queue.Commands);
+        if (await jobs.WithdrawUncommittedAsync(target.Lane, id, cancellationToken))
+        {
+            return true;
+        }
+
+        // A relay may have read the rows, so only their receipts can stop it. The job is in the queue by then, or will never be.
+        var table = new OutboxTable(context);
+        var rows = await table.FindForApplicationAsync(target, id, cancellationToken);
+        var isWithdrawn = rows.Count > 0 && await queue.Commands.WithdrawOutboxRowsAsync(rows, cancellationToken);
+        if (isWithdrawn)
+        {
+            await table.DeleteForApplicationAsync(rows, cancellationToken);
+        }
+
+        return await queue.CancelAsync(id, cancellationToken) || isWithdrawn;
+    }
+
+    // Callers supply the headers of a trace, which must not make the database or the cluster refuse a job.
+    private static string Storable(string? header) =>
+        header is { Length: <= TraceHeaderLengthMax } && !header.AsSpan().ContainsAnyExceptInRange(' ', '~') ? header : "";
 }

@@ -16,7 +16,7 @@ internal sealed record OutboxJob(
 /// <summary>A queue that an application has registered, whatever the type of its jobs.</summary>
 internal sealed record RegisteredQueue(QueueCommands Commands);
 
-/// <content>The calls of a relay, which moves the rows of an outbox into the queue. None of them is retried.</content>
+/// <content>The calls that move the rows of an outbox into the queue. Those of a relay are not retried.</content>
 internal sealed partial class QueueCommands
 {
     /// <summary>Returns the time by which the queue judges deadlines.</summary>
@@ -40,9 +40,23 @@ internal sealed partial class QueueCommands
 
         Key[] scriptKeys = [.. _keys, .. jobs.Select(job => OutboxReceiptOf(job.RowId))];
         var command = ToystoreTransactions.EvalOf(QueueScripts.EnqueueFromOutbox, scriptKeys, arguments);
-        return await RunAsync("Enqueueing jobs of an outbox", command, cancellationToken) is CommandOutcome.Number(var count)
-            ? (int)count
-            : null;
+        try
+        {
+            var reply = await RunAsync("Enqueueing jobs of an outbox", command, cancellationToken);
+            return reply is CommandOutcome.Number(var count) ? (int)count : null;
+        }
+        catch (ToystoreException full) when (full.Message.Contains("A collection has to fit into", StringComparison.Ordinal))
+        {
+            // The cluster says "too large", but no row is at fault.
+            throw new ToystoreException($"{QueueScripts.IsFull}. {full.Message}") { Reason = ToystoreError.QueueFull };
+        }
+    }
+
+    /// <summary>Keeps all relays from enqueueing some rows. Returns false if they have enqueued all of them.</summary>
+    public async Task<bool> WithdrawOutboxRowsAsync(List<string> rowIds, CancellationToken cancellationToken)
+    {
+        Key[] receipts = [.. rowIds.Select(OutboxReceiptOf)];
+        return IsTrue(await WriteAsync("Withdrawing a job", QueueScripts.WithdrawOutboxRows, receipts, [], cancellationToken));
     }
 
     /// <summary>Lets the receipts of rows expire soon, once those are deleted.</summary>

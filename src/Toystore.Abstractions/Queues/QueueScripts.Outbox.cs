@@ -32,14 +32,26 @@ internal static partial class QueueScripts
               local state = newState(class, name)
               if parent ~= '' then state.traceparent, state.tracestate = parent, trace end
               call('HSET', jobs, id, payload)
-              schedule(id, state, math.max(now, tonumber(due)))
+              schedule(id, state, math.max(now, tonumber(due)), due ~= '0' and tonumber(due) or nil)
               noteTime()
               wake()
             end
-            call('SET', rowReceipt, 1, 'EX', 30 * 86400)
+            call('SET', rowReceipt, 1, 'EX', {{OutboxReceiptSeconds}})
           end
         end
         return rows
+        """;
+
+    /// <summary>
+    /// Stores receipts for the rows that have none, so that relays skip them. Keys: the receipts. Returns 1 if any row is withdrawn.
+    /// </summary>
+    public const string WithdrawOutboxRows = $$"""
+        local isWithdrawn = 0
+        for _, receipt in ipairs(KEYS) do
+          redis.call('SET', receipt, 'withdrawn', 'NX', 'EX', {{OutboxReceiptSeconds}})
+          if redis.call('GET', receipt) == 'withdrawn' then isWithdrawn = 1 end
+        end
+        return isWithdrawn
         """;
 
     /// <summary>Lets the receipts of deleted rows expire in ten minutes. Keys: the receipts.</summary>
@@ -47,4 +59,6 @@ internal static partial class QueueScripts
         for _, receipt in ipairs(KEYS) do redis.call('EXPIRE', receipt, 600, 'LT') end
         return 1
         """;
+
+    private const string OutboxReceiptSeconds = "30 * 86400";
 }

@@ -1,75 +1,38 @@
 using System.Data.Common;
 using System.Diagnostics;
-using System.Diagnostics.Metrics;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Diagnostics.Metrics.Testing;
-using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Toystore.EntityFrameworkCore;
 using Toystore.Queues;
 using Toystore.Tests.Queues;
-using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.EntityFrameworkCore;
 
-/// <summary>
-/// An outbox in a real database, with a store in memory. Its clock stands still, so relays poll only when a test moves it.
-/// </summary>
-public abstract class OutboxTests : IAsyncLifetime
+/// <summary>The guarantees of the outbox, for each database and model. This part is about the relay.</summary>
+public abstract partial class OutboxTests<TShop>(TestDatabase database) : OutboxFixture<TShop>(database)
+    where TShop : Shop
 {
-    private readonly FakeTimeProvider _time = new(new DateTimeOffset(2027, 1, 1, 0, 0, 0, TimeSpan.Zero));
-    private readonly InMemoryToystore _store;
-    private readonly List<IHost> _hosts = [];
-
-    protected OutboxTests() => _store = new InMemoryToystore(_time);
-
-    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
-
-    private WorkQueue<string> Queue => _store.GetWorkQueue<string>("q");
-
-    public async ValueTask InitializeAsync()
-    {
-        await using var shop = Connect();
-        await shop.Database.EnsureCreatedAsync(Cancel);
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        foreach (var host in _hosts)
-        {
-            await host.StopAsync(Cancel);
-            host.Dispose();
-        }
-
-        await using var shop = Connect();
-        await shop.Database.EnsureDeletedAsync(Cancel);
-        GC.SuppressFinalize(this);
-    }
+    private static readonly string TooLarge = new('x', 300_000);
 
     [Fact]
     public async Task A_commit_wakes_the_relay_and_a_job_that_is_rolled_back_never_runs()
     {
-        var host = await StartAsync();
-        await using var scope = host.Services.CreateAsyncScope();
-        var shop = scope.ServiceProvider.GetRequiredService<Shop>();
-        shop.Enqueue(Queue, "saved");
-        await shop.SaveChangesAsync(Cancel);
+        var host = await StartIdleAsync();
+        await CommitAsync(host, "saved");
         await UntilRowsAsync(0, polls: false);
 
         foreach (var job in (string[])["rolled back", "committed"])
         {
-            await using var transaction = await shop.Database.BeginTransactionAsync(Cancel);
-            shop.Enqueue(Queue, job);
-            await shop.SaveChangesAsync(Cancel);
-            if (job == "committed")
-            {
-                await transaction.CommitAsync(Cancel);
-            }
-            else
-            {
-                await transaction.RollbackAsync(Cancel);
-            }
+            await RequestAsync(host, shop => shop.Database.CreateExecutionStrategy()
+                    .ExecuteAsync(async () =>
+                    {
+                        await using var transaction = await shop.Database.BeginTransactionAsync(Cancel);
+                        shop.Enqueue(Queue, job);
+                        await shop.SaveChangesAsync(Cancel);
+                        await (job == "committed" ? transaction.CommitAsync(Cancel) : transaction.RollbackAsync(Cancel));
+                    }));
         }
 
         await UntilRowsAsync(0, polls: false);
@@ -77,31 +40,103 @@ public abstract class OutboxTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Jobs_outlast_an_outage_of_a_day_and_keep_their_ids_their_due_times_and_their_traces()
+    public async Task A_relay_polls_although_the_clock_of_the_store_stands_still()
     {
-        _store.IsAvailable = false;
-        var host = await StartAsync();
-        using var age = new MetricCollector<double>(
-            host.Services.GetRequiredService<IMeterFactory>(),
-            "Toystore.Queues",
-            "toystore.outbox.age"
+        await StartIdleAsync(register: static services => services.AddSingleton(static provider => new RelayServices(provider)));
+        await CommitAsync(shop => shop.Enqueue(Queue, "job"));
+        await UntilRowsAsync(0, polls: false);
+        Assert.Equal(["job"], await JobsAsync());
+    }
+
+    [Fact]
+    public async Task A_connection_that_reads_uncommitted_rows_shows_the_relay_none()
+    {
+        var host = await StartIdleAsync(new AfterOpening(Database.ReadUncommitted));
+        await using var shop = Connect();
+        await using var transaction = await shop.Database.BeginTransactionAsync(Cancel);
+        shop.Enqueue(Queue, "rolled back");
+        await shop.SaveChangesAsync(Cancel);
+        Time.Advance(TimeSpan.FromHours(1));
+        using var age = AgeOf(host);
+
+        await PollAsync(host);
+
+        Assert.All(age.GetMeasurementSnapshot(), static measured => Assert.Equal(0, measured.Value));
+        await transaction.RollbackAsync(Cancel);
+        Assert.Empty(await JobsAsync());
+    }
+
+    [Fact]
+    public async Task Relays_make_no_transaction_of_the_application_fail_and_keep_the_order_of_each()
+    {
+        var hosts = await Task.WhenAll(StartAsync(), StartAsync(), StartAsync());
+        var callers = Numbers(Database.HasConcurrentWriters ? 6 : 1);
+        var committing = Task.WhenAll(
+            callers.Select(async caller =>
+            {
+                foreach (var order in Numbers(20))
+                {
+                    await using var shop = Connect();
+                    await using var transaction = await shop.Database.BeginTransactionAsync(Cancel);
+                    foreach (var step in (string[])["charge", "ship"])
+                    {
+                        shop.AddOrder($"{caller}/{order} {step}");
+                        shop.Enqueue(Queue, $"{caller}/{order} {step}");
+                        await shop.SaveChangesAsync(Cancel);
+                    }
+
+                    await transaction.CommitAsync(Cancel);
+                }
+            })
         );
+        await UntilAsync(() => committing.IsCompleted);
+        await committing;
+
+        await UntilRowsAsync(0);
+        var byOrder = (await JobsAsync()).Select(static job => job.Split(' ')).ToLookup(static job => job[0], static job => job[1]);
+        Assert.Equal(20 * callers.Count, byOrder.Count);
+        Assert.All(byOrder, static steps => Assert.Equal(["charge", "ship"], steps));
+        Assert.Equal(0, hosts.Sum(static host => WarningsOf(host)));
+    }
+
+    [Fact]
+    public async Task Jobs_outlast_an_outage_of_a_day_and_keep_their_ids_their_dueTimes_and_their_traces()
+    {
+        Store.IsAvailable = false;
+        var host = await StartAsync();
+        using var age = AgeOf(host);
         using var request = new Activity("request").Start();
         await CommitAsync(shop =>
         {
             shop.Enqueue(Queue, "overdue", new() { Id = "1", Delay = TimeSpan.FromHours(1) });
             shop.Enqueue(Queue, "tomorrow", new() { Delay = TimeSpan.FromHours(36) });
         });
-        _time.Advance(TimeSpan.FromDays(1));
-        await UntilAsync(() => Task.FromResult(age.LastMeasurement?.Value >= 86_400 && WarningsOf(host) == 1));
+        Time.Advance(TimeSpan.FromDays(1));
+        await UntilAsync(() => age.LastMeasurement?.Value >= 86_400 && WarningsOf(host) == 1);
 
-        _store.IsAvailable = true;
+        Store.IsAvailable = true;
         await UntilRowsAsync(0);
-        Assert.Contains(request.Id!, $"{await _store.CallAsync("HGET", ["queue:{q}:states", "1"], Cancel)}", StringComparison.Ordinal);
+        Assert.Contains(request.Id!, $"{await Store.CallAsync("HGET", ["queue:{q}:states", "1"], Cancel)}", StringComparison.Ordinal);
         Assert.Equal([new("1", "overdue")], await Queue.DrainAsync());
-        _time.Advance(TimeSpan.FromHours(12));
+        Time.Advance(TimeSpan.FromHours(12));
         Assert.Equal(["tomorrow"], await JobsAsync());
         Assert.Equal(1, WarningsOf(host));
+    }
+
+    [Fact]
+    public async Task A_job_keeps_its_real_type_and_the_time_at_which_it_is_due()
+    {
+        var due = Time.GetUtcNow().AddDays(3);
+        var queue = Store.GetWorkQueue<Notice>("q");
+        await CommitAsync(shop => shop.Enqueue(queue, new Reminder("text", 2), new() { Id = "1", DueAt = due }));
+        Time.Advance(TimeSpan.FromDays(1));
+        await StartAsync();
+        await UntilRowsAsync(0);
+
+        var status = await queue.FindAsync("1", Cancel);
+        Assert.Equal((JobState.Delayed, due, typeof(Reminder).ToString()), (status?.State, status?.DueAt, status?.Type));
+        Time.Advance(TimeSpan.FromDays(2));
+        Assert.Equal(new Reminder("text", 2), Assert.Single(await Store.GetWorkQueue<Reminder>("q").DrainAsync()).Value);
     }
 
     [Fact]
@@ -109,11 +144,11 @@ public abstract class OutboxTests : IAsyncLifetime
     {
         await CommitAsync(shop => shop.Enqueue(Queue, "once"));
         var dying = await StartAsync(interceptor: new NoDeletes());
-        await UntilAsync(() => Task.FromResult(WarningsOf(dying) == 1));
+        await UntilAsync(() => WarningsOf(dying) == 1);
         await dying.StopAsync(Cancel);
         Assert.Equal(["once"], await JobsAsync());
 
-        _time.Advance(TimeSpan.FromDays(2));
+        Time.Advance(TimeSpan.FromDays(2));
         await StartAsync();
         await UntilRowsAsync(0);
         Assert.Empty(await JobsAsync());
@@ -123,7 +158,7 @@ public abstract class OutboxTests : IAsyncLifetime
     public async Task A_relay_that_is_paused_for_longer_than_a_receipt_lasts_repeats_no_job()
     {
         await CommitAsync(shop => shop.Enqueue(Queue, "once"));
-        var paused = new PausedStore(_store);
+        var paused = new PausedStore(Store);
         await StartAsync(paused);
         await paused.Reached.Task.WaitAsync(Cancel);
         await StartAsync();
@@ -131,8 +166,8 @@ public abstract class OutboxTests : IAsyncLifetime
         Assert.Equal(["once"], await JobsAsync());
         await UntilAsync(async () =>
         {
-            _time.Advance(TimeSpan.FromHours(1));
-            return !await _store.KeysAsync("queue:{q}:receipt:outbox:", Cancel).AnyAsync(Cancel);
+            Time.Advance(TimeSpan.FromHours(1));
+            return !await Store.KeysAsync("queue:{q}:receipt:outbox:", Cancel).AnyAsync(Cancel);
         });
 
         paused.Resumed.SetResult();
@@ -161,45 +196,22 @@ public abstract class OutboxTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_full_queue_or_a_row_that_is_too_large_holds_up_no_other()
-    {
-        var full = _store.GetWorkQueue<string>("full");
-        await CommitAsync(shop =>
-        {
-            shop.Enqueue(full, "first");
-            shop.Enqueue(full, "second");
-            shop.Enqueue(Queue, new string('x', 17 << 20));
-            shop.Enqueue(Queue, "small");
-            shop.Enqueue(_store.InDatabase(3).GetWorkQueue<string>("q"), "elsewhere");
-        });
-        var host = await StartAsync(register: static services =>
-            services.AddToystoreQueue<string>("full", static options => options.Capacity = 1)
-        );
-        await UntilAsync(async () => await CountRowsAsync() == 2 && WarningsOf(host) == 2);
-        Assert.Equal(["small"], await JobsAsync());
-        Assert.Equal("elsewhere", Assert.Single(await _store.InDatabase(3).GetWorkQueue<string>("q").DrainAsync()).Value);
-
-        Assert.Single(await full.DrainAsync());
-        await UntilRowsAsync(1);
-    }
-
-    [Fact]
     public async Task A_relay_that_does_not_know_a_queue_of_another_cluster_leaves_its_rows()
     {
-        var other = new InMemoryToystore(_time);
+        var other = new InMemoryToystore(Time);
         other.IsAvailable = false;
         var deployed = await StartAsync(register: services =>
             services.AddToystoreQueue<string>("q").Configure<WorkerOptions>("q", options => options.Store = _ => other)
         );
         await using (var scope = deployed.Services.CreateAsyncScope())
         {
-            var shop = scope.ServiceProvider.GetRequiredService<Shop>();
+            var shop = scope.ServiceProvider.GetRequiredService<TShop>();
             shop.Enqueue(scope.ServiceProvider.GetRequiredService<WorkQueue<string>>(), "refund");
             await shop.SaveChangesAsync(Cancel);
         }
 
         var old = await StartAsync();
-        await UntilAsync(() => Task.FromResult(WarningsOf(old) == 1));
+        await UntilAsync(() => WarningsOf(old) == 1);
         other.IsAvailable = true;
         await UntilRowsAsync(0);
         Assert.Empty(await JobsAsync());
@@ -207,70 +219,166 @@ public abstract class OutboxTests : IAsyncLifetime
     }
 
     [Fact]
-    public void A_context_without_the_outbox_in_its_model_says_what_to_add()
+    public async Task The_jobs_of_a_transaction_keep_their_order_and_rows_that_are_too_large_are_passed_over()
     {
-        var options = new DbContextOptionsBuilder();
-        UseDatabase(options);
-        using var context = new DbContext(options.Options);
-        var problem = Assert.Throws<InvalidOperationException>(() => context.Enqueue(Queue, "job"));
-        Assert.Contains("AddToystoreOutbox()", problem.Message, StringComparison.Ordinal);
-    }
-
-    /// <summary>Chooses a database that is the same for one test, and differs from that of any other.</summary>
-    protected abstract void UseDatabase(DbContextOptionsBuilder options);
-
-    private static int WarningsOf(IHost host) =>
-        host.Services.GetFakeLogCollector().GetSnapshot().Count(static record => record.Id == 3100);
-
-    private Shop Connect()
-    {
-        var options = new DbContextOptionsBuilder<Shop>();
-        UseDatabase(options);
-        return new Shop(options.Options);
-    }
-
-    private async Task CommitAsync(Action<Shop> add)
-    {
-        await using var shop = Connect();
-        add(shop);
-        await shop.SaveChangesAsync(Cancel);
-    }
-
-    private async Task<int> CountRowsAsync()
-    {
-        await using var shop = Connect();
-        return await shop.Set<OutboxRow>().CountAsync(Cancel);
-    }
-
-    private async Task<IEnumerable<string>> JobsAsync() => (await Queue.DrainAsync()).Select(static job => job.Value);
-
-    private Task UntilRowsAsync(int rows, bool polls = true) => UntilAsync(async () => await CountRowsAsync() == rows, polls);
-
-    private Task UntilAsync(Func<Task<bool>> holds, bool polls = true) => RedisServer.UntilAsync("the relay has done that", () =>
+        await CommitAsync(shop =>
         {
-            _time.Advance(TimeSpan.FromSeconds(polls ? 0.1 : 0));
-            return holds();
+            foreach (var (index, job) in Numbers(250).Index())
+            {
+                shop.Enqueue(Queue, index % 20 == 0 ? TooLarge : job);
+            }
         });
-
-    private async Task<IHost> StartAsync(
-        IToystore? store = null,
-        IInterceptor? interceptor = null,
-        Action<IServiceCollection>? register = null
-    )
-    {
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddFakeLogging().AddSingleton(store ?? _store).AddToystoreOutbox<Shop>();
-        builder.Services.AddDbContext<Shop>(options => UseDatabase(options.AddInterceptors(interceptor is null ? [] : [interceptor])));
-        register?.Invoke(builder.Services);
-        var host = builder.Build();
-        _hosts.Add(host);
-        await host.StartAsync(Cancel);
-        return host;
+        var hosts = await Task.WhenAll(StartAsync(), StartAsync());
+        await UntilAsync(async () => await CountRowsAsync() == 13 && hosts.Sum(static host => WarningsOf(host, 3102)) >= 13);
+        Assert.Equal(Numbers(250).Where(static (_, index) => index % 20 != 0), await JobsAsync());
     }
 
-    private sealed class Shop(DbContextOptions<Shop> options) : DbContext(options)
+    [Fact]
+    public async Task A_refused_row_is_enqueued_once_the_limit_is_raised_though_an_older_one_is_still_too_large()
     {
-        protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddToystoreOutbox();
+        await CommitAsync(shop =>
+        {
+            shop.Enqueue(Queue, TooLarge + TooLarge);
+            shop.Enqueue(Queue, TooLarge);
+        });
+        var before = await StartAsync();
+        await UntilAsync(() => WarningsOf(before, 3102) == 2);
+        await before.StopAsync(Cancel);
+
+        Store = new InMemoryToystore(Time) { ValueBytesMax = 400_000 };
+        await StartAsync();
+        await UntilRowsAsync(1);
+        Assert.Equal([TooLarge], await JobsAsync());
+    }
+
+    [Fact]
+    public async Task A_full_queue_holds_up_no_other_not_even_one_of_a_similar_name()
+    {
+        var full = Store.GetWorkQueue<string>("Q");
+        await CommitAsync(shop =>
+        {
+            Numbers(3).ForEach(job => shop.Enqueue(full, job));
+            shop.Enqueue(Queue, "small");
+            shop.Enqueue(Store.InDatabase(3).GetWorkQueue<string>("Q"), "elsewhere");
+        });
+        var host = await StartAsync(register: static services =>
+            services.AddToystoreQueue<string>("Q", static options => options.Capacity = 1)
+        );
+        await UntilAsync(async () => await CountRowsAsync() == 2 && WarningsOf(host) == 1);
+        Assert.Equal(["small"], await JobsAsync());
+        Assert.Equal(["elsewhere"], await JobsAsync(Store.InDatabase(3).GetWorkQueue<string>("Q")));
+
+        List<string> ran = [];
+        await UntilAsync(async () =>
+        {
+            ran.AddRange(await JobsAsync(full));
+            return ran.Count == 3;
+        });
+        Assert.Equal(Numbers(3), ran);
+    }
+
+    [Fact]
+    public async Task A_queue_that_has_no_memory_left_is_full_and_keeps_the_order_of_its_rows()
+    {
+        Store = new InMemoryToystore(Time) { CollectionBytesMax = 1 << 20 };
+        var jobs = Numbers(5).ConvertAll(static number => number + TooLarge);
+        await CommitAsync(shop => jobs.Append("small").ToList().ForEach(job => shop.Enqueue(Queue, job)));
+        var host = await StartAsync();
+        await UntilAsync(() => WarningsOf(host) == 1);
+
+        List<string> ran = [];
+        await UntilAsync(async () =>
+        {
+            ran.AddRange(await JobsAsync());
+            return ran.Count == 6;
+        });
+        Assert.Equal([.. jobs, "small"], ran);
+        Assert.Equal(0, WarningsOf(host, 3102));
+    }
+
+    [Fact]
+    public async Task A_queue_whose_cluster_hangs_holds_up_no_other()
+    {
+        var hung = new PausedStore(new InMemoryToystore(Time));
+        var host = await StartIdleAsync(register: services =>
+            services.AddToystoreQueue<string>("hung").Configure<WorkerOptions>("hung", options => options.Store = _ => hung)
+        );
+        await RequestAsync(host, shop =>
+        {
+            shop.Enqueue(host.Services.GetRequiredService<WorkQueue<string>>(), "stuck");
+            return shop.SaveChangesAsync(Cancel);
+        });
+        await hung.Reached.Task.WaitAsync(Cancel);
+
+        await CommitAsync(shop => shop.Enqueue(Queue, "free"));
+        await UntilRowsAsync(1);
+        Assert.Equal(["free"], await JobsAsync());
+    }
+
+    [Fact]
+    public async Task A_queue_is_found_behind_more_stuck_queues_than_a_poll_visits()
+    {
+        var queues = Numbers(150).ConvertAll(name => Store.GetWorkQueue<string>(name));
+        var free = queues.MaxBy(static queue => new OutboxQueue(queue.Name, 0, false).Lane)!;
+        await CommitAsync(shop =>
+        {
+            queues.ForEach(queue => shop.Enqueue(queue, "job"));
+            foreach (var row in shop.Set<OutboxRow>().Local.Where(row => row.Queue != free.Name))
+            {
+                row.IsInOtherStore = true;
+            }
+        });
+        await StartAsync();
+        await UntilRowsAsync(149);
+        Assert.Equal(["job"], await JobsAsync(free));
+    }
+
+    [Fact]
+    public async Task Commits_and_polls_do_not_read_a_backlog()
+    {
+        const int Backlog = 4000;
+        var full = Store.GetWorkQueue<string>("Q");
+        await CommitAsync(shop => Numbers(Backlog).ForEach(job => shop.Enqueue(full, job)));
+        var rowsRead = 0L;
+        var host = await StartIdleAsync(Database.NewMeter(rows => Interlocked.Add(ref rowsRead, rows)), static services =>
+            services.AddToystoreQueue<string>("Q", static options => options.Capacity = 1)
+        );
+
+        foreach (var job in Numbers(5))
+        {
+            await CommitAsync(host, job);
+            await UntilRowsAsync(Backlog - 1, polls: false);
+        }
+
+        await PollAsync(host, 5);
+        Assert.InRange(Interlocked.Read(ref rowsRead), 1, Backlog * 3 / 4);
+        Assert.Equal(Numbers(5), await JobsAsync());
+    }
+
+    [Fact]
+    public async Task An_idle_relay_logs_nothing()
+    {
+        var host = await StartIdleAsync();
+        var log = host.Services.GetFakeLogCollector();
+        log.Clear();
+        await PollAsync(host, 10);
+        Assert.DoesNotContain(log.GetSnapshot(), static record => record.Level >= LogLevel.Information);
+    }
+
+    protected static List<string> Numbers(int count) => [.. Enumerable.Range(0, count).Select(static number => $"{number:000}")];
+
+    private sealed class AfterOpening(string statement) : DbConnectionInterceptor
+    {
+        public override async Task ConnectionOpenedAsync(
+            DbConnection connection,
+            ConnectionEndEventData eventData,
+            CancellationToken cancellationToken = default
+        )
+        {
+            await using var command = connection.CreateCommand();
+            command.CommandText = statement;
+            await command.ExecuteNonQueryAsync(cancellationToken);
+        }
     }
 
     private sealed class NoDeletes : DbCommandInterceptor

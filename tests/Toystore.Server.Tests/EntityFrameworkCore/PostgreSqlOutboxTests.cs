@@ -1,15 +1,38 @@
 using System.Diagnostics;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 
 namespace Toystore.Tests.EntityFrameworkCore;
 
 [Integration]
-public sealed class PostgreSqlOutboxTests(PostgreSqlServer server) : OutboxTests, IClassFixture<PostgreSqlServer>
+public sealed class PostgreSqlOutboxTests(PostgreSqlServer server)
+    : ServerOutboxTests<Shop>(new PostgreSqlDatabase(server)),
+        IClassFixture<PostgreSqlServer>
 {
-    private readonly string _database = $"outbox_{Guid.NewGuid():N}";
+    [Fact]
+    public Task Jobs_run_with_a_compiled_model() => RunJobWithCompiledModelAsync();
+}
 
-    protected override void UseDatabase(DbContextOptionsBuilder options) =>
-        options.UseNpgsql($"Host=127.0.0.1;Port={server.Port};Username=postgres;Database={_database}");
+[Integration]
+public sealed class DemandingPostgreSqlOutboxTests(PostgreSqlServer server)
+    : ServerOutboxTests<DemandingShop>(new PostgreSqlDatabase(server)),
+        IClassFixture<PostgreSqlServer>;
+
+internal sealed class PostgreSqlDatabase(PostgreSqlServer server) : TestDatabase
+{
+    public override string ReadUncommitted => "SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL READ UNCOMMITTED";
+
+    public override void Use(DbContextOptionsBuilder options, string name, bool retries) =>
+        options.UseNpgsql($"Host=127.0.0.1;Port={server.Port};Username=postgres;Password=unused;Database={Prefix}_{name}", npgsql =>
+        {
+            if (retries)
+            {
+                npgsql.EnableRetryOnFailure();
+            }
+        });
+
+    public override IInterceptor NewMeter(Action<long> report) =>
+        new TransactionMeter("SELECT pg_stat_get_xact_tuples_returned(oid) FROM pg_class WHERE relname LIKE '%Outbox%'", report);
 }
 
 /// <summary>A PostgreSQL server of Debian's in a folder of its own, which starts when its port is first asked for.</summary>

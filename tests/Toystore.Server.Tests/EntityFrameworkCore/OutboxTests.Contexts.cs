@@ -1,0 +1,332 @@
+using System.Data.Common;
+using System.Diagnostics;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
+using Microsoft.Extensions.DependencyInjection;
+using Toystore.Tests.Queues;
+
+namespace Toystore.Tests.EntityFrameworkCore;
+
+/// <content>The application's side: retries, withdrawing, and tenants.</content>
+public abstract partial class OutboxTests<TShop>
+{
+    [Fact]
+    public async Task Long_names_and_whatever_a_caller_sends_as_its_trace_fit_the_table()
+    {
+        var queue = Store.GetWorkQueue<Dictionary<string, List<string>>>(new string('ü', 200));
+        var id = new string('é', 256);
+        foreach (var state in (string[])[new('a', 512), new('a', 300_000), "a=\0"])
+        {
+            using var request = new Activity("request") { TraceStateString = state }.Start();
+            await CommitAsync(shop =>
+                shop.Enqueue(queue, new() { ["a long key"] = [state[..2]] }, state.Length == 512 ? new() { Id = id } : null)
+            );
+        }
+
+        await StartAsync();
+        await UntilRowsAsync(0);
+        Assert.Contains(
+            new string('a', 512),
+            $"{await Store.CallAsync("HGET", [$"queue:{{{queue.Name}}}:states", id], Cancel)}",
+            StringComparison.Ordinal
+        );
+        Assert.Equal(3, (await queue.DrainAsync()).Count);
+    }
+
+    [Theory]
+    [InlineData(Fault.Save, false)]
+    [InlineData(Fault.Save, true)]
+    [InlineData(Fault.Commit, false)]
+    [InlineData(Fault.Commit, true)]
+    public async Task A_strategy_that_repeats_a_transaction_commits_only_the_jobs_of_its_last_attempt(Fault fault, bool clears)
+    {
+        var outage = new Outage();
+        var host = await StartIdleAsync(outage);
+        var attempt = 0;
+        await RequestAsync(host, shop =>
+        {
+            shop.Enqueue(Queue, "before");
+            shop.SaveChanges();
+            return RetryAsync(shop, async () =>
+            {
+                attempt++;
+                if (clears)
+                {
+                    shop.ChangeTracker.Clear();
+                }
+
+                await using var transaction = await shop.Database.BeginTransactionAsync(Cancel);
+                shop.AddOrder($"{attempt}");
+                await shop.SaveChangesAsync(Cancel);
+                shop.Enqueue(Queue, "same");
+                shop.Enqueue(Queue, "same");
+                shop.Enqueue(Queue, $"attempt {attempt}");
+                outage.Strike(attempt < 3 ? shop : null, fault);
+                await shop.SaveChangesAsync(acceptAllChangesOnSuccess: false, Cancel);
+                await transaction.CommitAsync(Cancel);
+            });
+        });
+        await UntilRowsAsync(0, polls: false);
+        Assert.Equal(["before", "same", "same", "attempt 3"], await JobsAsync());
+    }
+
+    [Fact]
+    public async Task A_strategy_that_repeats_a_commit_whose_reply_was_lost_runs_its_job_once()
+    {
+        var outage = new Outage();
+        var host = await StartIdleAsync(outage);
+        List<string> ids = [];
+        await RequestAsync(host, shop => RetryAsync(shop, async () =>
+            {
+                await using var transaction = await shop.Database.BeginTransactionAsync(Cancel);
+                ids.Add(shop.Enqueue(Queue, "job"));
+                await shop.SaveChangesAsync(Cancel);
+                outage.Strike(ids.Count == 1 ? shop : null, Fault.Reply);
+                await transaction.CommitAsync(Cancel);
+            }));
+        await UntilRowsAsync(0);
+        Assert.Equal([ids[0], ids[0]], ids);
+        Assert.Equal(["job"], await JobsAsync());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_attempt_that_would_commit_a_change_without_its_job_throws(bool hasTransaction)
+    {
+        var outage = new Outage();
+        var host = await StartIdleAsync(outage);
+        await CommitAsync(static shop => shop.AddOrder("1"));
+        var problem = await Assert.ThrowsAsync<InvalidOperationException>(() => RequestAsync(host, shop => RetryAsync(shop, async () =>
+                {
+                    await using var transaction = hasTransaction ? await shop.Database.BeginTransactionAsync(Cancel) : null;
+                    var order = await shop.Set<Order>().AsTracking().SingleAsync(Cancel);
+                    if (order.State == "new")
+                    {
+                        order.State = "paid";
+                        shop.Enqueue(Queue, "ship");
+                        outage.Strike(shop, Fault.Save);
+                    }
+
+                    await shop.SaveChangesAsync(Cancel);
+                    await (transaction?.CommitAsync(Cancel) ?? Task.CompletedTask);
+                })));
+        Assert.Contains("ChangeTracker.Clear()", problem.Message, StringComparison.Ordinal);
+        await using var after = Connect();
+        Assert.Equal("new", (await after.Set<Order>().SingleAsync(Cancel)).State);
+    }
+
+    [Fact]
+    public async Task A_job_is_kept_if_only_its_save_is_repeated()
+    {
+        var outage = new Outage();
+        var host = await StartIdleAsync(outage);
+        var attempt = 0;
+        await RequestAsync(host, shop =>
+        {
+            shop.Enqueue(Queue, "job");
+            return RetryAsync(shop, () =>
+            {
+                outage.Strike(attempt++ == 0 ? shop : null, Fault.Save);
+                return shop.SaveChangesAsync(Cancel);
+            });
+        });
+        await UntilRowsAsync(0, polls: false);
+        Assert.Equal(2, attempt);
+        Assert.Equal(["job"], await JobsAsync());
+    }
+
+    [Fact]
+    public async Task A_job_is_withdrawn_before_its_commit_without_the_cluster()
+    {
+        Store.IsAvailable = false;
+        await using var shop = Connect();
+        await using var transaction = await shop.Database.BeginTransactionAsync(Cancel);
+        var saved = shop.Enqueue(Queue, "saved");
+        shop.Enqueue(Queue, "kept");
+        await shop.SaveChangesAsync(Cancel);
+        var added = shop.Enqueue(Queue, "added");
+
+        Assert.True(await shop.WithdrawAsync(Queue, saved, Cancel));
+        Assert.True(await shop.WithdrawAsync(Queue, added, Cancel));
+
+        await shop.SaveChangesAsync(Cancel);
+        await transaction.CommitAsync(Cancel);
+        Store.IsAvailable = true;
+        await StartAsync();
+        await UntilRowsAsync(0);
+        Assert.Equal(["kept"], await JobsAsync());
+    }
+
+    [Fact]
+    public async Task A_committed_job_is_withdrawn_although_a_relay_has_read_its_row()
+    {
+        await CommitAsync(shop =>
+        {
+            shop.Enqueue(Queue, "withdrawn", new() { Id = "a" });
+            shop.Enqueue(Queue, "kept", new() { Id = "A" });
+        });
+        var paused = new PausedStore(Store);
+        await StartAsync(paused);
+        await paused.Reached.Task.WaitAsync(Cancel);
+
+        await using var other = Connect();
+        Assert.False(await other.WithdrawAsync(Store.GetWorkQueue<string>("Q"), "a", Cancel));
+        Assert.True(await other.WithdrawAsync(Queue, "a", Cancel));
+        Assert.Equal(1, await CountRowsAsync());
+
+        paused.Resumed.SetResult();
+        await UntilRowsAsync(0);
+        Assert.Equal(["kept"], await JobsAsync());
+    }
+
+    [Fact]
+    public async Task An_enqueued_job_is_withdrawn_unless_a_worker_has_it()
+    {
+        var host = await StartAsync(interceptor: new NoDeletes()); // so the rows are still there
+        await using var shop = Connect();
+        var running = shop.Enqueue(Queue, "running");
+        var waiting = shop.Enqueue(Queue, "waiting");
+        await shop.SaveChangesAsync(Cancel);
+        await UntilAsync(() => WarningsOf(host) == 1);
+        var job = await Queue.ReceiveAsync(Cancel);
+
+        Assert.False(await shop.WithdrawAsync(Queue, running, Cancel));
+        Assert.True(await shop.WithdrawAsync(Queue, waiting, Cancel));
+
+        await job.CompleteAsync(Cancel);
+        await StartAsync();
+        await UntilRowsAsync(0);
+        Assert.Empty(await JobsAsync());
+    }
+
+    [Fact]
+    public async Task The_jobs_of_every_named_database_run_though_another_is_down_and_a_new_one_needs_no_restart()
+    {
+        string[] tenants = ["missing", "north"];
+        await CreateAsync("north");
+        await CreateAsync("south");
+        await CommitAsync(shop => shop.Enqueue(Queue, "left over"), "north");
+        var host = await StartAsync(register: services => services.AddToystoreOutbox(_ => tenants, (_, name) => ShopOfTenant(name)));
+        await UntilAsync(async () => await CountRowsAsync("north") == 0 && WarningsOf(host) == 1);
+
+        await using var south = ShopOfTenant("south");
+        var problem = Assert.Throws<InvalidOperationException>(() => south.Enqueue(Queue, "unnamed"));
+        Assert.Contains("(databases, open)", problem.Message, StringComparison.Ordinal);
+        tenants = [.. tenants, "south"];
+        south.Enqueue(Queue, "new");
+        await south.SaveChangesAsync(Cancel);
+
+        await UntilAsync(async () => await CountRowsAsync("south") == 0, polls: false);
+        Assert.Equal(["left over", "new"], await JobsAsync());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_job_is_not_committed_in_a_database_that_is_chosen_after_it_was_added(bool byInterceptor)
+    {
+        await CreateAsync("north");
+        await using var north = Connect("north");
+        var tenant = new TenantSwitch();
+        var host = await StartIdleAsync(tenant);
+        var problem = await Assert.ThrowsAnyAsync<Exception>(() => RequestAsync(host, shop =>
+            {
+                shop.Enqueue(Queue, "job");
+                tenant.ConnectionString.Value = north.Database.GetConnectionString();
+                if (!byInterceptor)
+                {
+                    shop.Database.SetConnectionString(tenant.ConnectionString.Value);
+                }
+
+                return shop.SaveChangesAsync(Cancel);
+            }));
+        Assert.StartsWith("No relay reads", problem.GetBaseException().Message, StringComparison.Ordinal);
+        Assert.Equal(0, await CountRowsAsync("north"));
+    }
+
+    [Fact]
+    public async Task Jobs_that_are_committed_before_the_start_run_after_it()
+    {
+        var host = Build();
+        await CommitAsync(host, "seeded");
+        Assert.Equal(1, await CountRowsAsync());
+        await host.StartAsync(Cancel);
+        await UntilRowsAsync(0, polls: false);
+        Assert.Equal(["seeded"], await JobsAsync());
+    }
+
+    private static Task RetryAsync(TShop shop, Func<Task> work) =>
+        new Retrying(shop.GetService<ExecutionStrategyDependencies>()).ExecuteAsync(work);
+
+    private TShop ShopOfTenant(string name) => ShopOf(Configure(new DbContextOptionsBuilder(), name));
+
+    private sealed class TenantSwitch : DbConnectionInterceptor
+    {
+        public AsyncLocal<string?> ConnectionString { get; } = new();
+
+        public override ValueTask<InterceptionResult> ConnectionOpeningAsync(
+            DbConnection connection,
+            ConnectionEventData eventData,
+            InterceptionResult result,
+            CancellationToken cancellationToken = default
+        )
+        {
+            if (ConnectionString.Value is { } chosen)
+            {
+                connection.ConnectionString = chosen;
+            }
+
+            return new(result);
+        }
+    }
+
+    /// <summary>Fails the next save or commit of one context.</summary>
+    private sealed class Outage : DbTransactionInterceptor, IDbCommandInterceptor
+    {
+        private DbContext? _victim;
+        private Fault _fault;
+
+        public void Strike(DbContext? victim, Fault fault)
+        {
+            _victim = victim;
+            _fault = fault;
+        }
+
+        public ValueTask<InterceptionResult<DbDataReader>> ReaderExecutingAsync(
+            DbCommand command,
+            CommandEventData eventData,
+            InterceptionResult<DbDataReader> result,
+            CancellationToken cancellationToken = default
+        ) => Strikes(eventData, Fault.Save) ? throw new TimeoutException() : new(result);
+
+        public override async ValueTask<InterceptionResult> TransactionCommittingAsync(
+            DbTransaction transaction,
+            TransactionEventData eventData,
+            InterceptionResult result,
+            CancellationToken cancellationToken = default
+        )
+        {
+            if (Strikes(eventData, Fault.Reply))
+            {
+                await transaction.CommitAsync(cancellationToken);
+                throw new TimeoutException();
+            }
+
+            return Strikes(eventData, Fault.Commit) ? throw new TimeoutException() : result;
+        }
+
+        private bool Strikes(DbContextEventData eventData, Fault fault) =>
+            fault == _fault && Interlocked.CompareExchange(ref _victim, null, eventData.Context) == eventData.Context;
+    }
+}
+
+/// <summary>The step of a transaction that fails.</summary>
+public enum Fault
+{
+    Save,
+    Commit,
+    Reply,
+}
