@@ -3,6 +3,8 @@ using System.Diagnostics;
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using OpenTelemetry;
+using OpenTelemetry.Trace;
 using Toystore.Client;
 using Toystore.Locks;
 using Toystore.Node;
@@ -89,6 +91,34 @@ public sealed class ClientTracingTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Polls_make_no_spans_in_HttpClient_or_a_database_driver_under_a_sampler_that_ignores_parents()
+    {
+        using var driver = new ActivitySource("driver");
+        var exporter = new SpanExporter();
+        using var provider = Sdk.CreateTracerProviderBuilder()
+            .SetSampler(new AlwaysOnSampler())
+            .AddSource("System.Net.Http", driver.Name)
+            .AddProcessor(new SimpleActivityExportProcessor(exporter))
+            .Build();
+        await PollAsync();
+        await QueryAsync();
+        Assert.Equal(["System.Net.Http", "driver"], exporter.Spans.Select(static span => span.Source.Name));
+
+        async Task PollAsync()
+        {
+            Untraced.Begin();
+            Assert.False(Sdk.SuppressInstrumentation); // that would drop the poll's warnings too
+            await QueryAsync();
+        }
+
+        async Task QueryAsync()
+        {
+            using var query = driver.StartActivity("query");
+            await Client.IncrementAsync("n", 1, Cancel);
+        }
+    }
+
+    [Fact]
     public async Task Polls_and_heartbeats_make_no_spans_whatever_the_sampler_is()
     {
         _samplesAll = true;
@@ -120,6 +150,21 @@ public sealed class ClientTracingTests : IAsyncLifetime
                 .Store.KeysAsync("", Cancel)
                 .FirstAsync(static key => $"{key}".EndsWith("}:l", StringComparison.Ordinal), Cancel);
             return await _node.Store.ExecuteAsync(KeyCommand.Of("PEXPIRETIME", key), Cancel);
+        }
+    }
+
+    private sealed class SpanExporter : BaseExporter<Activity>
+    {
+        public ConcurrentQueue<Activity> Spans { get; } = [];
+
+        public override ExportResult Export(in Batch<Activity> batch)
+        {
+            foreach (var span in batch)
+            {
+                Spans.Enqueue(span);
+            }
+
+            return ExportResult.Success;
         }
     }
 }
