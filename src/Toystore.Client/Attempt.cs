@@ -5,6 +5,9 @@ namespace Toystore.Client;
 /// <summary>Connections to one node that carry attempts.</summary>
 internal interface IAttemptCarrier
 {
+    /// <summary>The watch over the connections.</summary>
+    SilenceWatch Watch { get; }
+
     /// <summary>Stops working for an attempt whose call has ended.</summary>
     void Abandon(Attempt attempt);
 }

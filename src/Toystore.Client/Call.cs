@@ -36,10 +36,17 @@ internal readonly record struct Call(CallKind Kind, TimeSpan Limit)
     /// <summary>True if the call concerns the node that answers it, so that only the listed nodes may get it.</summary>
     public bool IsForListedNode { get; init; }
 
-    /// <summary>
-    /// True if the node may wait for an element. It gets a request of its own, so that it notices when the caller has left.
-    /// </summary>
+    /// <summary>True if the node may wait for an element.</summary>
     public bool MayBlock { get; init; }
+
+    /// <summary>
+    /// True if the call may travel on a shared connection, given its size. One that waits for an element and takes it gets a request of its
+    /// own, so that the node notices when the caller has left.
+    /// </summary>
+    public bool MayShare => Shared is not null && (!MayBlock || Shared.OnlyWaits);
+
+    /// <summary>True for a write that its caller can repeat. Its outcome is unknown as soon as its node is found silent.</summary>
+    public bool IsRepeatable { get; init; }
 
     /// <summary>True if cancelling ends the call only until it is sent, because its reply may hold what it has removed.</summary>
     public bool MustBeAwaited { get; init; }

@@ -9,6 +9,8 @@ internal sealed class CallHistory(CancellationTokenRegistration whenDisposed) : 
     private static readonly TimeSpan BackoffMax = TimeSpan.FromMilliseconds(200);
 
     private readonly Dictionary<NodeLink, Sent> _troubles = []; // the latest of each node
+    private Sent? _stale;
+    private Sent? _noQuorum;
     private TimeSpan _backoff = TimeSpan.FromMilliseconds(10);
 
     /// <summary>The nodes that have been tried since the last pause.</summary>
@@ -25,6 +27,15 @@ internal sealed class CallHistory(CancellationTokenRegistration whenDisposed) : 
 
     /// <summary>The number of such answers.</summary>
     public int Refusals { get; private set; }
+
+    /// <summary>The nodes that lack the call's quorum.</summary>
+    public List<NodeLink> WithoutQuorum { get; } = [];
+
+    /// <summary>The answer that the call settles for if no node serves it: a stale read, or else a refusal. Null if it has none.</summary>
+    public Sent? Answer => _stale ?? Refusal ?? _noQuorum;
+
+    /// <summary>The time at which a read settles for its stale answer; null if it has none.</summary>
+    public TimeSpan? SettlesAt { get; private set; }
 
     /// <summary>The attempt that the budget has paid for; null if there was none.</summary>
     public SecondTry? SecondTry { get; set; }
@@ -52,6 +63,10 @@ internal sealed class CallHistory(CancellationTokenRegistration whenDisposed) : 
         if (verdict == Verdict.NodeTrouble)
         {
             _troubles[attempt.Link] = result;
+        }
+        else if (verdict == Verdict.NoQuorum)
+        {
+            NoteNoQuorum(attempt.Link, result, now);
         }
         else if (Refusals++ == 0)
         {
@@ -94,7 +109,7 @@ internal sealed class CallHistory(CancellationTokenRegistration whenDisposed) : 
         }
 
         var troubles = _troubles.Values;
-        return Refusal
+        return Answer
             ?? troubles.FirstOrDefault(static trouble => trouble is Sent.Answered { Answer.Status: not HttpStatusCode.BadGateway })
             ?? troubles.FirstOrDefault(static trouble => trouble is Sent.Answered or Sent.Lost)
             ?? ConnectionFailures.Summarize([.. _troubles.Select(static each => (each.Key.Address, (Sent.Unreached)each.Value))]);
@@ -105,5 +120,19 @@ internal sealed class CallHistory(CancellationTokenRegistration whenDisposed) : 
     {
         whenDisposed.Dispose();
         SecondTry?.Dispose();
+    }
+
+    private void NoteNoQuorum(NodeLink node, Sent result, TimeSpan now)
+    {
+        WithoutQuorum.Add(node);
+        if (Replies.IsStale(result))
+        {
+            _stale ??= result;
+            SettlesAt ??= now + RetryBudget.Slow;
+        }
+        else
+        {
+            _noQuorum ??= result;
+        }
     }
 }

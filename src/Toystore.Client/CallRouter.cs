@@ -1,4 +1,5 @@
 using System.Net;
+using Toystore.Calls;
 using Toystore.Core.Placement;
 
 namespace Toystore.Client;
@@ -11,6 +12,12 @@ internal enum Verdict
 
     /// <summary>The node cannot serve calls now, and another one may.</summary>
     NodeTrouble,
+
+    /// <summary>
+    /// The node lacks the call's quorum, which a node on the other side of a partition may have. It has refused the call at once, which
+    /// costs the cluster no work, or has answered a stale read.
+    /// </summary>
+    NoQuorum,
 
     /// <summary>The node has not done the call, and other nodes may well answer the same.</summary>
     Refused,
@@ -57,15 +64,18 @@ internal sealed class CallRouter : INodeEvents, IDisposable
     }
 
     /// <summary>Returns the best node for a call that is not among <paramref name="tried"/>; null if none is left.</summary>
-    public NodeLink? Choose(in Call call, List<NodeLink>? tried)
+    /// <param name="call">The call.</param>
+    /// <param name="tried">The nodes to leave out.</param>
+    /// <param name="wasRefused">True to take owners that the ring has as down before the nodes that are no owners.</param>
+    public NodeLink? Choose(in Call call, List<NodeLink>? tried, bool wasRefused = false)
     {
         if (call.OnlyAt is { } only)
         {
             return Find([only], turn: 0, NodeState.Ready, tried) ?? Find([only], turn: 0, NodeState.Avoided, tried);
         }
 
-        var owners = call.Key.Length > 0 ? Nodes.OwnersOf(Slot.Of(call.Key)) : [];
-        if (call.Shared is { SuitsAnyOwner: true } && !call.MayBlock && FindPreferred(owners, tried) is { } preferred)
+        var owners = OwnersOf(call);
+        if (call.Shared is { SuitsAnyOwner: true } && !call.MayBlock && FindPreferred(owners.Up, tried) is { } preferred)
         {
             return preferred;
         }
@@ -73,7 +83,8 @@ internal sealed class CallRouter : INodeEvents, IDisposable
         var turn = Interlocked.Increment(ref _turn);
         foreach (var state in (ReadOnlySpan<NodeState>)[NodeState.Ready, NodeState.Avoided])
         {
-            var node = Find(owners, call.Kind == CallKind.Read ? turn : 0, state, tried)
+            var node = Find(owners.Up, call.Kind == CallKind.Read ? turn : 0, state, tried)
+                ?? Find(wasRefused ? owners.Down : [], turn: 0, state, tried)
                 ?? Find(Nodes.Listed, turn, state, tried)
                 ?? Find(call.IsForListedNode ? [] : Nodes.Discovered, turn, state, tried);
             if (node is not null)
@@ -91,9 +102,17 @@ internal sealed class CallRouter : INodeEvents, IDisposable
     /// </summary>
     public NodeLink? ChooseForSecondTry(in Call call, List<NodeLink> tried, bool maySameNode)
     {
-        var other = Choose(call, tried);
+        var other = Choose(call, tried, wasRefused: true);
         var mayRepeat = maySameNode && (call.Kind == CallKind.Read || CandidatesOf(call).Count == 1);
         return mayRepeat && other is not { Monitor.State: NodeState.Ready } ? Choose(call, tried: null) : other;
+    }
+
+    /// <summary>True if so many owners of a call's key lack its quorum that no side of a partition can have it.</summary>
+    public bool HasNoMajority(in Call call, List<NodeLink> withoutQuorum)
+    {
+        var owners = call.Shared is SharedCall.Commands ? SlotOwners.Unknown : OwnersOf(call); // their key is only a guess
+        var lacking = owners.Up.Concat(owners.Down).Count(withoutQuorum.Contains);
+        return lacking > 1 && 2 * lacking >= owners.Count;
     }
 
     /// <summary>Judges the result of an attempt, and leaves its node if that is to blame.</summary>
@@ -121,7 +140,9 @@ internal sealed class CallRouter : INodeEvents, IDisposable
                 return Verdict.NodeTrouble;
             default:
                 NoteAnswer(attempt, result, now);
-                return result is Sent.Answered { Answer.IsRefusal: true } ? Verdict.Refused : Verdict.Served;
+                return LacksQuorum(result, now - attempt.Since) && CandidatesOf(attempt.Call).Count > 1 ? Verdict.NoQuorum
+                    : result is Sent.Answered { Answer.IsRefusal: true } ? Verdict.Refused
+                    : Verdict.Served;
         }
     }
 
@@ -203,6 +224,11 @@ internal sealed class CallRouter : INodeEvents, IDisposable
 
     private static bool IsAboutOneNode(in Call call) => call.OnlyAt is not null || call.IsForListedNode;
 
+    private static bool LacksQuorum(Sent result, TimeSpan took) =>
+        Replies.IsStale(result) || (result is Sent.Answered({ IsRefusal: true, Problem.Name: "unavailable" }) && took < RetryBudget.Quick);
+
+    private SlotOwners OwnersOf(in Call call) => call.Key.Length > 0 ? Nodes.OwnersOf(Slot.Of(call.Key)) : SlotOwners.Unknown;
+
     private void NoteAnswer(Attempt attempt, Sent result, TimeSpan now)
     {
         var monitor = attempt.Link.Monitor;
@@ -219,8 +245,7 @@ internal sealed class CallRouter : INodeEvents, IDisposable
         }
 
         // A node that drains closes its connections. After a stale read, another owner may have a majority.
-        var isStale = result is Sent.Succeeded(ReadOutcome { MayBeStale: true }) || (answer is not null && Replies.IsStale(answer));
-        if (isStale || answer is { Headers.ConnectionClose: true, Status: not HttpStatusCode.RequestEntityTooLarge })
+        if (Replies.IsStale(result) || answer is { Headers.ConnectionClose: true, Status: not HttpStatusCode.RequestEntityTooLarge })
         {
             monitor.Doubt();
         }

@@ -29,13 +29,15 @@ internal sealed class ConnectionSharing(NodeLink link, ClientContext context) : 
     /// <summary>Sends an attempt on the connection, or has it wait there. Returns false if it needs a request of its own.</summary>
     public bool TrySend(Attempt attempt)
     {
-        if (attempt.Call is not { MayBlock: false, Shared.IsSmall: true })
+        if (attempt.Call is not { MayShare: true, Shared.IsSmall: true })
         {
             return false;
         }
 
         var connection = Connection ?? OpenIfDue();
-        return connection is not null && (connection.IsOpen || link.Pool.Underway >= RequestsMax) && connection.TrySend(attempt);
+        return connection is not null
+            && (connection.IsOpen || attempt.Call.MayBlock || link.Pool.Underway >= RequestsMax)
+            && connection.TrySend(attempt);
     }
 
     /// <summary>Opens no further connection.</summary>
@@ -75,8 +77,7 @@ internal sealed class ConnectionSharing(NodeLink link, ClientContext context) : 
             var result = await link.Pool.AskAsync(CreateUpgrade());
             if (result is Sent.Streaming(var response))
             {
-                var takesTraces = response.Headers.NonValidated.Contains(TraceField.Header);
-                connection.Open(await response.Content.ReadAsStreamAsync(), takesTraces);
+                connection.Open(await response.Content.ReadAsStreamAsync());
                 return;
             }
 
@@ -101,7 +102,6 @@ internal sealed class ConnectionSharing(NodeLink link, ClientContext context) : 
         context.Sign(request);
         request.Headers.Connection.Add("Upgrade");
         request.Headers.Upgrade.ParseAdd(SharedCall.Protocol);
-        request.Headers.Add(TraceField.Header, TraceField.Version);
         return request;
     }
 }

@@ -104,15 +104,16 @@ internal sealed class Discovery(CallRouter router, TimeSpan interval)
         {
             _wanted = wanted;
             _verified.IntersectWith(wanted);
-            unverified = [.. wanted.Where(address => !_verified.Contains(address) && IsUp(ring, address))];
+            unverified = [.. wanted.Where(address => !_verified.Contains(address))];
         }
 
         // The former members are kept until their successors are known, in case these are all that the client has left.
-        if (unverified.Count == 0)
+        if (!unverified.Exists(address => IsUp(ring, address)))
         {
             Publish(ring);
         }
 
+        // A member that is down for this node may be on the other side of a partition, and serve what this node cannot.
         await Task.WhenAll(unverified.Select(address => VerifyAsync(address, ring)));
     }
 
@@ -134,6 +135,10 @@ internal sealed class Discovery(CallRouter router, TimeSpan interval)
             {
                 _verified.Add(address);
             }
+        }
+        else if (!IsUp(ring, address))
+        {
+            return;
         }
 
         Publish(ring);

@@ -2,13 +2,23 @@ using Toystore.Core.Placement;
 
 namespace Toystore.Client;
 
+/// <summary>The owners of a slot, in order of preference.</summary>
+/// <param name="Up">The owners that are up, as seen by the node that has reported the ring.</param>
+/// <param name="Down">The other owners with an address, which may only be on the other side of a partition.</param>
+/// <param name="Count">The number of all owners, with or without an address.</param>
+internal sealed record SlotOwners(NodeLink[] Up, NodeLink[] Down, int Count)
+{
+    /// <summary>The owners while the ring is not known.</summary>
+    public static readonly SlotOwners Unknown = new([], [], 0);
+}
+
 /// <summary>The nodes that a client knows: the listed ones, and the members that it has discovered. Safe to use from any thread.</summary>
 internal sealed class KnownNodes : IDisposable
 {
     private readonly Func<Uri, NodeLink> _createLink;
     private readonly Lock _lock = new(); // guards the replacing of the two arrays, and _isDisposed
     private volatile NodeLink[] _discovered = [];
-    private volatile NodeLink[][]? _owners; // for each slot, in order of preference
+    private volatile SlotOwners[]? _owners;
     private bool _isDisposed;
 
     /// <summary>Begins with the listed nodes.</summary>
@@ -27,8 +37,8 @@ internal sealed class KnownNodes : IDisposable
     /// <summary>All nodes, the listed ones first.</summary>
     public List<NodeLink> All => [.. Listed, .. _discovered];
 
-    /// <summary>Returns the owners of a slot that are up, in order of preference; none while they are not known.</summary>
-    public NodeLink[] OwnersOf(Slot slot) => _owners?[slot.Index] ?? [];
+    /// <summary>Returns the owners of a slot.</summary>
+    public SlotOwners OwnersOf(Slot slot) => _owners?[slot.Index] ?? SlotOwners.Unknown;
 
     /// <summary>Replaces the members and the owners. Calls that are under way at a former member go on.</summary>
     /// <param name="ring">The ring, as a node has reported it.</param>
@@ -47,10 +57,9 @@ internal sealed class KnownNodes : IDisposable
             var members = addresses
                 .Values.Distinct()
                 .ToDictionary(static each => each, each => known.GetValueOrDefault(each) ?? _createLink(each));
-            var up = ring.Members.Where(member => member.Up && addresses.ContainsKey(member.Id));
             former = [.. _discovered.Except(members.Values)];
             _discovered = [.. members.Values.Except(Listed)];
-            _owners = OwnersOf(ring, up.ToDictionary(static member => member.Id, member => members[addresses[member.Id]]));
+            _owners = OwnersOf(ring, addresses.ToDictionary(static each => each.Key, each => members[each.Value]));
         }
 
         Array.ForEach(former, static node => node.Dispose());
@@ -67,14 +76,20 @@ internal sealed class KnownNodes : IDisposable
         All.ForEach(static node => node.Dispose());
     }
 
-    private static NodeLink[][] OwnersOf(RingStatus ring, Dictionary<string, NodeLink> members)
+    private static SlotOwners[] OwnersOf(RingStatus ring, Dictionary<string, NodeLink> members)
     {
-        var owners = new NodeLink[Slot.Count][];
-        Array.Fill(owners, []);
+        var up = ring.Members.Where(static member => member.Up).Select(static member => member.Id).ToHashSet();
+        var owners = new SlotOwners[Slot.Count];
+        Array.Fill(owners, SlotOwners.Unknown);
         foreach (var range in ring.Ranges.Where(range => range.First >= 0 && range.First <= range.Last && range.Last < Slot.Count))
         {
-            NodeLink[] links = [.. range.Owners.Select(members.GetValueOrDefault).OfType<NodeLink>()];
-            Array.Fill(owners, links, range.First, range.Last - range.First + 1);
+            var byIsUp = range.Owners.Where(members.ContainsKey).ToLookup(up.Contains, id => members[id]);
+            Array.Fill(
+                owners,
+                new SlotOwners([.. byIsUp[true]], [.. byIsUp[false]], range.Owners.Count),
+                range.First,
+                range.Last - range.First + 1
+            );
         }
 
         return owners;

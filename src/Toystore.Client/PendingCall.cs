@@ -31,7 +31,7 @@ internal sealed class PendingCall(CallRouter router, Call call) : IDisposable
 
     private CallHistory History => _history ??= new CallHistory(Context.Disposed.UnsafeRegister(WakeCall, this));
 
-    private int SharingWeight => _call is { Shared: not null, MayBlock: false } ? 1 : 0;
+    private int SharingWeight => _call.MayShare ? 1 : 0;
 
     private bool FailsFast => _call.FailsFast || Context.Options.IsInteractive || FailFast.IsActive;
 
@@ -169,7 +169,7 @@ internal sealed class PendingCall(CallRouter router, Call call) : IDisposable
         router.Budget.NoteOverload();
         var node = unanswered[0].Link.Address;
         var timeout = new Sent.Lost(FormattableString.Invariant($"{node} did not answer within {_call.Limit.TotalSeconds:0.###} s."));
-        return _call.Kind == CallKind.Read ? _history?.Refusal ?? timeout : timeout;
+        return _call.Kind == CallKind.Read ? _history?.Answer ?? timeout : timeout;
     }
 
     private Sent Failure() => History.Failure(router.SilentNodes(_call), Context);
@@ -177,9 +177,19 @@ internal sealed class PendingCall(CallRouter router, Call call) : IDisposable
     // Returns the result of the call if no attempt is left to make.
     private Sent? BeginAttemptIfDue(TimeSpan now)
     {
+        if (now >= _history?.SettlesAt || (_history is { WithoutQuorum.Count: > 0 } && IsWithoutMajority()))
+        {
+            return History.Answer;
+        }
+
         if (now < _history?.PausedUntil)
         {
             return null;
+        }
+
+        if (_call.IsRepeatable && _attempts is [{ IsStalled: true, Carrier.Watch.HasFoundSilence: true } silent])
+        {
+            return LeaveToCaller(silent, now);
         }
 
         if (_attempts.Count == 0 && _history is { Refusal: not null, SecondTry: null })
@@ -189,7 +199,7 @@ internal sealed class PendingCall(CallRouter router, Call call) : IDisposable
 
         if (_attempts.Count == 0 && _history is { Refusals: > 1 })
         {
-            return _history.Refusal;
+            return _history.Answer;
         }
 
         if (_attempts.TrueForAll(static attempt => attempt.IsStalled && attempt.Call.Kind == CallKind.Read))
@@ -205,18 +215,39 @@ internal sealed class PendingCall(CallRouter router, Call call) : IDisposable
         return null;
     }
 
+    private bool IsWithoutMajority() => _attempts.Count == 0 && router.HasNoMajority(_call, History.WithoutQuorum);
+
+    // The answer may still come, so the call waits for it as long as a repetition would have no node.
+    private Sent.Lost? LeaveToCaller(Attempt silent, TimeSpan now)
+    {
+        if (router.Choose(_call, tried: null) is not null)
+        {
+            return new Sent.Lost($"{silent.Link.Address} fell silent before it answered.");
+        }
+
+        router.NoteNoNode(_call, FailsFast);
+        History.BackOff(now);
+        return null;
+    }
+
     private Sent? MoveToNextNode(TimeSpan now)
     {
         _attempts.ForEach(stalled => History.NoteStalled(stalled));
-        if (router.Choose(_call, _history?.Tried) is { } node)
+        var lacksQuorum = _history is { WithoutQuorum.Count: > 0 };
+        if (router.Choose(_call, _history?.Tried, wasRefused: lacksQuorum) is { } node)
         {
             if (_history is { HasFailed: true })
             {
-                ClientMetrics.CountRetry(ClientMetrics.NodeTrouble);
+                ClientMetrics.CountRetry(lacksQuorum ? ClientMetrics.Refused : ClientMetrics.NodeTrouble);
             }
 
             Begin(node, now, Transport.Any);
             return null;
+        }
+
+        if (_attempts.Count == 0 && lacksQuorum)
+        {
+            return History.Answer;
         }
 
         var mayWait = router.NoteNoNode(_call, FailsFast || History.IsHopeless);
@@ -235,7 +266,7 @@ internal sealed class PendingCall(CallRouter router, Call call) : IDisposable
         var hasTime = FailsFast ? now - _beganAt < RetryBudget.Quick : now - _beganAt < Deadline - now;
         if (!hasTime || router.ChooseForSecondTry(_call, History.Tried, maySameNode: !FailsFast && !History.IsOverloaded) is not { } node)
         {
-            return History.Refusal;
+            return History.Answer;
         }
 
         if (TryBeginSecondTry(node, now, Transport.Any, ClientMetrics.Refused))
@@ -245,7 +276,7 @@ internal sealed class PendingCall(CallRouter router, Call call) : IDisposable
 
         if (!router.Budget.MayBeRefunded || now - History.RefusedAt >= RetryBudget.Quick)
         {
-            return History.Refusal;
+            return History.Answer;
         }
 
         History.PausedUntil = now + router.Budget.Pause;
@@ -298,7 +329,7 @@ internal sealed class PendingCall(CallRouter router, Call call) : IDisposable
     private TimeSpan NextCheck(TimeSpan now)
     {
         var due = _history?.PausedUntil > now ? _history.PausedUntil : SlowAt();
-        var deadline = Deadline;
-        return due < deadline ? due : deadline;
+        var end = _history is { SettlesAt: { } settlesAt } && settlesAt < Deadline ? settlesAt : Deadline;
+        return due < end ? due : end;
     }
 }

@@ -46,6 +46,10 @@ internal static class Replies
     /// <summary>True if the answer to a read says that it may be stale.</summary>
     public static bool IsStale(Answer answer) => answer.Header("Toystore-Stale") == "true";
 
+    /// <summary>True if a result is that of a read that may be stale.</summary>
+    public static bool IsStale(Sent sent) =>
+        sent is Sent.Succeeded(ReadOutcome { MayBeStale: true }) || (sent is Sent.Answered(var answer) && IsStale(answer));
+
     private static ReadOutcome WithMarks(ReadOutcome outcome, Answer answer)
     {
         var isStale = IsStale(answer);

@@ -7,7 +7,7 @@ namespace Toystore.Client;
 
 /// <summary>
 /// The pooled HTTP connections to one node, on which each attempt is a request of its own. A pool that is retired closes them when its last
-/// request has ended. Safe to use from any thread.
+/// request has ended. Calls that block have connections of their own, so they hold up no others. Safe to use from any thread.
 /// </summary>
 internal sealed class RequestPool : IAttemptCarrier
 {
@@ -24,7 +24,9 @@ internal sealed class RequestPool : IAttemptCarrier
     private readonly Queue<Attempt> _largeReads = []; // the ones that wait
     private int _largeReadsUnderway;
     private HttpMessageInvoker? _http; // null while the pool is not in use
+    private HttpMessageInvoker? _blockingHttp;
     private int _requests; // with probes and upgrades
+    private int _blockingRequests;
     private bool _isRetired;
 
     /// <summary>Creates a pool.</summary>
@@ -39,10 +41,10 @@ internal sealed class RequestPool : IAttemptCarrier
         Watch = new SilenceWatch(context, () => context.RunInBackground(ProbeForSilenceAsync), FallSilent);
     }
 
-    /// <summary>The watch over all connections of the pool.</summary>
+    /// <inheritdoc/>
     public SilenceWatch Watch { get; }
 
-    /// <summary>The number of requests under way.</summary>
+    /// <summary>The number of requests under way that do not block.</summary>
     public int Underway => Volatile.Read(ref _requests);
 
     /// <summary>Sends an attempt, and completes it in the background.</summary>
@@ -121,8 +123,8 @@ internal sealed class RequestPool : IAttemptCarrier
             _ => false,
         };
 
-    // A write that blocks could not move anyway, and an idle worker would keep probing.
-    private static bool IsWatched(Attempt attempt) => attempt.Call is not { MayBlock: true, Kind: CallKind.Write };
+    // A write that blocks could not move anyway, unless its caller repeats it.
+    private static bool IsWatched(Attempt attempt) => attempt.Call is not { MayBlock: true, Kind: CallKind.Write, IsRepeatable: false };
 
     private async Task SendLargeReadsAsync()
     {
@@ -209,7 +211,8 @@ internal sealed class RequestPool : IAttemptCarrier
     private async Task<Sent> ExchangeAsync(HttpRequestMessage request, Attempt? attempt, CancellationTokenSource stop)
     {
         using var whenDisposed = _context.Disposed.UnsafeRegister(static stop => ((CancellationTokenSource)stop!).Cancel(), stop);
-        var http = Enter();
+        var mayBlock = attempt is { Call.MayBlock: true };
+        var http = Enter(mayBlock);
         try
         {
             var response = await http.SendAsync(request, stop.Token);
@@ -242,7 +245,7 @@ internal sealed class RequestPool : IAttemptCarrier
         }
         finally
         {
-            Leave();
+            Leave(mayBlock);
         }
     }
 
@@ -269,20 +272,27 @@ internal sealed class RequestPool : IAttemptCarrier
         Stall();
     }
 
-    private HttpMessageInvoker Enter()
+    private HttpMessageInvoker Enter(bool mayBlock)
     {
         lock (_lock)
         {
+            if (mayBlock)
+            {
+                _blockingRequests++;
+                return _blockingHttp ??= new HttpMessageInvoker(_context.CreateHandler(_firstAddress));
+            }
+
             _requests++;
             return _http ??= new HttpMessageInvoker(_context.CreateHandler(_firstAddress));
         }
     }
 
-    private void Leave()
+    private void Leave(bool mayBlock)
     {
         lock (_lock)
         {
-            _requests--;
+            ref var requests = ref mayBlock ? ref _blockingRequests : ref _requests;
+            requests--;
             CloseIfDone();
         }
     }
@@ -290,10 +300,12 @@ internal sealed class RequestPool : IAttemptCarrier
     // Streams and upgraded connections have left the pool, and stay open. Requires the lock.
     private void CloseIfDone()
     {
-        if (_isRetired && _requests == 0 && _largeReadsUnderway == 0)
+        if (_isRetired && _requests == 0 && _blockingRequests == 0 && _largeReadsUnderway == 0)
         {
             _http?.Dispose();
             _http = null;
+            _blockingHttp?.Dispose();
+            _blockingHttp = null;
             Watch.Dispose();
             _link.NoteClosed(this);
         }

@@ -22,6 +22,7 @@ internal sealed class SharedConnection : IAttemptCarrier, IDisposable
 
     private readonly Lock _lock = new(); // guards all fields below; the volatile ones may be read without it
     private readonly Dictionary<uint, Attempt?> _underway = []; // null for an abandoned attempt, which keeps its place until its reply
+    private readonly HashSet<uint> _waits = []; // the calls under way that only wait for an element, and take no place
     private readonly Queue<Attempt> _waiting = [];
     private volatile Wires? _wires; // null until the connection is open
     private volatile bool _isRetired;
@@ -42,7 +43,7 @@ internal sealed class SharedConnection : IAttemptCarrier, IDisposable
         _whenDisposed = context.Disposed.UnsafeRegister(static connection => ((SharedConnection)connection!).Dispose(), this);
     }
 
-    /// <summary>The watch over this connection.</summary>
+    /// <inheritdoc/>
     public SilenceWatch Watch { get; }
 
     /// <summary>True once the node has upgraded the connection.</summary>
@@ -51,13 +52,16 @@ internal sealed class SharedConnection : IAttemptCarrier, IDisposable
     /// <summary>True if the connection takes no new calls.</summary>
     public bool IsRetired => _isRetired;
 
-    /// <summary>The number of calls that are under way or waiting.</summary>
+    /// <summary>The number of calls that have a place or wait for one.</summary>
     public int Calls => _calls;
+
+    // Requires the lock.
+    private int PlacesTaken => _underway.Count - _waits.Count;
 
     private TimeSpan IdleCheckInterval => TimeSpan.FromTicks(Math.Max(_context.Options.IdleTimeout.Ticks / 2, TimeSpan.TicksPerSecond));
 
-    /// <summary>Begins to use an upgraded connection, whose node may or may not take trace contexts.</summary>
-    public void Open(Stream stream, bool takesTraces)
+    /// <summary>Begins to use an upgraded connection.</summary>
+    public void Open(Stream stream)
     {
         var calls = new CallStream(stream, Dispose) { Schedule = _context.Seams.Schedule, OnReceiving = NoteReceiving };
         lock (_lock)
@@ -68,7 +72,7 @@ internal sealed class SharedConnection : IAttemptCarrier, IDisposable
                 return;
             }
 
-            _wires = new Wires(stream, calls, takesTraces);
+            _wires = new Wires(stream, calls);
             _timer.Arm(IdleCheckInterval);
             SendWaiting();
         }
@@ -77,13 +81,13 @@ internal sealed class SharedConnection : IAttemptCarrier, IDisposable
     }
 
     /// <summary>
-    /// Sends an attempt, or has it wait. Returns false if it would wait for too long: behind large replies, or the opening.
+    /// Sends an attempt, or has it wait. Returns false if it would wait for too long: behind large replies, the opening, or other waits.
     /// </summary>
     public bool TrySend(Attempt attempt)
     {
         lock (_lock)
         {
-            if (_isRetired || (IsOpen ? _isReceivingLarge && _underway.Count > 0 : _isOpeningSlowly))
+            if (_isRetired || (attempt.Call.MayBlock ? _waits.Count + _waiting.Count >= SharedCall.WaitsMax : IsSlow()))
             {
                 return false;
             }
@@ -146,6 +150,7 @@ internal sealed class SharedConnection : IAttemptCarrier, IDisposable
             }
 
             _underway.Clear();
+            _waits.Clear();
             _timer.Dispose();
         }
 
@@ -155,25 +160,28 @@ internal sealed class SharedConnection : IAttemptCarrier, IDisposable
     }
 
     // Requires the lock.
+    private bool IsSlow() => IsOpen ? _isReceivingLarge && PlacesTaken > 0 : _isOpeningSlowly;
+
+    // Requires the lock.
     private void SendWaiting()
     {
-        while (_wires is { } wires && _underway.Count < Places && _waiting.TryDequeue(out var attempt))
+        while (_wires is { } wires && PlacesTaken < Places && _waiting.TryDequeue(out var attempt))
         {
-            // Only a request carries a sampled trace to a node of an earlier release.
-            if (!wires.TakesTraces && attempt.Span is { Recorded: true })
-            {
-                attempt.Complete(new Sent.SendAlone());
-            }
-            else if (attempt.TryMarkSent(_context.Now))
+            if (attempt.TryMarkSent(_context.Now))
             {
                 attempt.Number = NextNumber();
                 _underway[attempt.Number] = attempt;
+                if (attempt.Call.MayBlock)
+                {
+                    _waits.Add(attempt.Number);
+                }
+
                 Watch.Begin();
-                _ = wires.Calls.Send(attempt.Number, attempt.Call.Shared!, wires.TakesTraces ? attempt.Span : null);
+                _ = wires.Calls.Send(attempt.Number, attempt.Call.Shared!, attempt.Span);
             }
         }
 
-        _calls = _underway.Count + _waiting.Count;
+        _calls = PlacesTaken + _waiting.Count;
     }
 
     // Requires the lock.
@@ -195,7 +203,7 @@ internal sealed class SharedConnection : IAttemptCarrier, IDisposable
             attempt.Complete(new Sent.Returned());
         }
 
-        _calls = _underway.Count;
+        _calls = PlacesTaken;
     }
 
     private async Task ReceiveAsync(CallStream calls)
@@ -233,6 +241,7 @@ internal sealed class SharedConnection : IAttemptCarrier, IDisposable
         {
             if (_underway.Remove(number, out attempt))
             {
+                _waits.Remove(number);
                 Watch.End();
                 SendWaiting();
             }
@@ -301,5 +310,5 @@ internal sealed class SharedConnection : IAttemptCarrier, IDisposable
         }
     }
 
-    private sealed record Wires(Stream Stream, CallStream Calls, bool TakesTraces);
+    private sealed record Wires(Stream Stream, CallStream Calls);
 }

@@ -20,6 +20,7 @@ internal sealed class SilenceWatch : IDisposable
     private Phase _phase;
     private int _underway;
     private bool _isAnswerOwed; // stays true after a call is cancelled, or callers that all give up early would never find out
+    private volatile bool _hasFoundSilence; // may be read without the lock
     private TimeSpan _quietSince;
     private TimeSpan? _heardAt;
     private TimeSpan _dueAt;
@@ -43,6 +44,9 @@ internal sealed class SilenceWatch : IDisposable
         CatchingUp,
         Over,
     }
+
+    /// <summary>True once a probe has had no answer.</summary>
+    public bool HasFoundSilence => _hasFoundSilence;
 
     /// <summary>True if a byte has come in the last half second.</summary>
     public bool IsHeard
@@ -139,6 +143,7 @@ internal sealed class SilenceWatch : IDisposable
                 return null;
             case Phase.Probing or Phase.CatchingUp:
                 _phase = Phase.Over;
+                _hasFoundSilence = true;
                 return _whenSilent;
             default:
                 return null;

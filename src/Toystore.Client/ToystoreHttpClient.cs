@@ -221,6 +221,7 @@ public sealed partial class ToystoreHttpClient : IToystore, IHasOrigin, IDisposa
             Key = key,
             MayBlock = mayBlock,
             MustBeAwaited = !onlyReads,
+            IsRepeatable = !onlyReads && commands is { OnlyWaits: true } or SharedCall.Commands { Request.IsRepeatable: true },
         };
 
     private async ValueTask<string?> AskForClusterAsync(CancellationToken cancellationToken)

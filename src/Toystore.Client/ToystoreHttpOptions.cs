@@ -44,12 +44,15 @@ public sealed record ToystoreHttpOptions
     public TimeSpan AvoidFor { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// The time after which an idle connection is closed. 50 s by default. Keep it below the limits of the nodes and of any load balancer,
-    /// often 60 s: a write is unknown if the other side closes the connection under it.
+    /// The time after which an idle connection is closed, up to a quarter later. 30 s by default. Keep it well below the limits of the
+    /// nodes and of any load balancer, often 50 or 60 s: a write is unknown if the other side closes the connection under it.
     /// </summary>
-    public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(50);
+    public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>The largest number of requests at one node, beside probes; further calls wait for a connection. 256 by default.</summary>
+    /// <summary>
+    /// The largest number of requests at one node, beside probes; further calls wait for a connection. 256 by default. Commands that block
+    /// have as many connections of their own.
+    /// </summary>
     public int ConnectionsPerNodeMax { get; init; } = 256;
 
     /// <summary>The largest answer accepted, in bytes: all values of a key together. 256 MiB by default.</summary>

@@ -1,3 +1,4 @@
+using System.Text;
 using Toystore.Core;
 using Toystore.Core.Placement;
 
@@ -7,19 +8,30 @@ namespace Toystore.Calls;
 internal abstract record SharedCall
 {
     /// <summary>The name of the protocol in the header <c>Upgrade</c>.</summary>
-    public const string Protocol = "toystore-calls/1";
+    public const string Protocol = "toystore-calls/2";
 
-    /// <summary>The number of calls of one connection that a node runs at once.</summary>
+    /// <summary>The protocol of clients up to 0.9.0, which send no waits, and no call over <see cref="BytesMax"/>.</summary>
+    public const string FirstProtocol = "toystore-calls/1";
+
+    /// <summary>The number of calls of one connection that a node runs at once, beside its waits.</summary>
     public const int UnderwayMax = 256;
+
+    /// <summary>The number of calls of one connection that may <see cref="OnlyWaits">only wait</see> at once.</summary>
+    public const int WaitsMax = 8192;
 
     /// <summary>The size of a call, in bytes, above which it gets a request of its own.</summary>
     public const int BytesMax = 16 << 10;
+
+    /// <summary>The larger limit for <see cref="Commands"/>, which has space for the longest script of work queues.</summary>
+    public const int CommandBytesMax = 32 << 10;
 
     /// <summary>
     /// The number of unwritten bytes up to which a node adds large replies to a connection. Beyond it, a read whose reply is over
     /// <see cref="BytesMax"/> is repeated as a request of its own.
     /// </summary>
     public const int ReadBytesMax = 1 << 20;
+
+    private const int WaitBytesMax = 2 << 10;
 
     private SharedCall() { }
 
@@ -31,7 +43,18 @@ internal abstract record SharedCall
         this is Read or OnKey or Write { Options: { Policy: ConflictPolicy.LastWriteWins, DependsOnValue: false, RequestId: null } };
 
     /// <summary>True if the call fits into a frame.</summary>
-    public bool IsSmall => CallCodec.BytesOf(this) <= BytesMax;
+    public bool IsSmall => CallCodec.BytesOf(this) <= (this is Commands ? CommandBytesMax : BytesMax);
+
+    /// <summary>
+    /// True for the call with which queues wait: a short <c>BLMOVE</c> from the head of a list to its head. It changes nothing, so no item
+    /// is lost if its caller has left.
+    /// </summary>
+    public bool OnlyWaits =>
+        this is OnKey({ Name: "BLMOVE", Arguments: [var target, var from, var to, _] } command)
+        && Ascii.EqualsIgnoreCase(from.Span, "LEFT"u8)
+        && Ascii.EqualsIgnoreCase(to.Span, "LEFT"u8)
+        && target.Span.SequenceEqual(Databases.NameOf(command.Key).Span)
+        && CallCodec.BytesOf(this) <= WaitBytesMax;
 
     /// <summary>A read of a key.</summary>
     public sealed record Read(Key Key, ReadOptions Options) : SharedCall;

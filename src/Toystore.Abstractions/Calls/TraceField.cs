@@ -3,10 +3,10 @@ using Toystore.Core.Bytes;
 
 namespace Toystore.Calls;
 
-/// <summary>The caller's trace context, which precedes a call in its frame if both ends have agreed on that.</summary>
+/// <summary>The caller's trace context, which precedes a call in its frame.</summary>
 internal static class TraceField
 {
-    /// <summary>The header by which the client offers trace contexts in an upgrade, and which the node repeats to accept them.</summary>
+    /// <summary>The header by which a client of 0.9.0 offers trace contexts in an upgrade, and which the node repeats.</summary>
     public const string Header = "Toystore-Trace-Context";
 
     /// <summary>The value of <see cref="Header"/>.</summary>

@@ -388,16 +388,17 @@ internal sealed class QueueReceiver(QueueCommands commands, IReadOnlyList<Consum
         }
     }
 
-    // Returns false if the wait has timed out.
+    // Returns false if the wait has timed out. One that fails lasts a poll's interval in all, so a hung node costs no further pause.
     private async Task<bool> WaitOrPauseAsync(Task<bool> wait)
     {
+        var pollAt = Now + PollInterval;
         try
         {
             return await wait;
         }
         catch (Exception) // the next request reports the problem, if it affects more than the wait
         {
-            await Task.Delay(PollInterval, commands.Time);
+            await Task.Delay(TimeSpan.FromTicks(Math.Max(0, (pollAt - Now).Ticks)), commands.Time);
             return true;
         }
     }

@@ -22,7 +22,7 @@ internal sealed class SharedCalls(INodeHealth? health, TimeProvider time)
 
     /// <summary>True if a request asks for such a connection.</summary>
     public static bool IsAskedFor(HttpContext context) =>
-        context.Request.Headers.Upgrade == SharedCall.Protocol
+        context.Request.Headers.Upgrade is [SharedCall.Protocol or SharedCall.FirstProtocol]
         && HttpMethods.IsPost(context.Request.Method)
         && context.Features.Get<IHttpUpgradeFeature>() is { IsUpgradableRequest: true };
 
@@ -41,7 +41,7 @@ internal sealed class SharedCalls(INodeHealth? health, TimeProvider time)
                 return;
             }
 
-            context.Response.Headers.Upgrade = SharedCall.Protocol;
+            context.Response.Headers.Upgrade = context.Request.Headers.Upgrade;
             if (context.Request.Headers[TraceField.Header] == TraceField.Version)
             {
                 context.Response.Headers[TraceField.Header] = TraceField.Version;
@@ -59,7 +59,7 @@ internal sealed class SharedCalls(INodeHealth? health, TimeProvider time)
         }
     }
 
-    // A call keeps its place until its reply is written, so a client that does not read stops being read.
+    // A call keeps its place until its reply is written, so a client that does not read stops being read. Waits have places of their own.
     private sealed class Connection(
         HttpContext context,
         Stream stream,
@@ -74,6 +74,7 @@ internal sealed class SharedCalls(INodeHealth? health, TimeProvider time)
             Schedule = context.Features.Get<SocketLoop>() is { } loop ? loop.Run : null,
         };
         private readonly SemaphoreSlim _places = new(SharedCall.UnderwayMax);
+        private readonly SemaphoreSlim _waitPlaces = new(SharedCall.WaitsMax);
         private readonly CancellationToken _aborted = context.RequestAborted;
         private readonly bool _hadUsers = caller.Access.Now.Section.IsEnforced;
         private readonly long _openedAt = time.GetTimestamp();
@@ -83,6 +84,8 @@ internal sealed class SharedCalls(INodeHealth? health, TimeProvider time)
 
         private bool IsOverdue => Volatile.Read(ref _closingAt) is not 0 and var asked && time.GetElapsedTime(asked) > ClosingMax;
 
+        private bool HasCalls => _places.CurrentCount < SharedCall.UnderwayMax || _waitPlaces.CurrentCount < SharedCall.WaitsMax;
+
         public async Task RunAsync()
         {
             var stopping = context.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? default;
@@ -91,7 +94,7 @@ internal sealed class SharedCalls(INodeHealth? health, TimeProvider time)
             {
                 try
                 {
-                    await _calls.ReceiveAsync(SharedCall.BytesMax + TraceField.BytesMax, BeginAsync);
+                    await _calls.ReceiveAsync(SharedCall.CommandBytesMax + TraceField.BytesMax, BeginAsync);
                 }
                 catch (Exception problem) when (problem is IOException or OperationCanceledException)
                 {
@@ -99,25 +102,45 @@ internal sealed class SharedCalls(INodeHealth? health, TimeProvider time)
                 }
 
                 // The calls that are still running write to the connection.
-                for (var place = 0; place < SharedCall.UnderwayMax; place++)
-                {
-                    await _places.WaitAsync(CancellationToken.None);
-                }
+                await TakeAllAsync(_places, SharedCall.UnderwayMax);
+                await TakeAllAsync(_waitPlaces, SharedCall.WaitsMax);
             }
 
             await _closingSent;
         }
 
-        public void Dispose() => _places.Dispose();
+        public void Dispose()
+        {
+            _places.Dispose();
+            _waitPlaces.Dispose();
+        }
+
+        private static async Task TakeAllAsync(SemaphoreSlim places, int count)
+        {
+            for (var place = 0; place < count; place++)
+            {
+                await places.WaitAsync(CancellationToken.None);
+            }
+        }
+
+        // A wait changes nothing, so it can be repeated as a request, as a read can.
+        private static long ReadBytesOf(SharedCall? call, CallResult result) =>
+            call is { OnlyWaits: true } && result.Reply is SharedReply.Succeeded(CommandOutcome.Text(var item))
+                ? item.Length
+                : result.ReadBytes;
 
         private async ValueTask BeginAsync(uint number, byte[] frame)
         {
-            if (_places.CurrentCount == SharedCall.UnderwayMax)
+            if (!HasCalls)
             {
                 Volatile.Write(ref _lastWrittenAt, time.GetTimestamp());
             }
 
-            await _places.WaitAsync(_aborted);
+            ReadOnlyMemory<byte> body = frame;
+            var trace = TraceField.Take(ref body);
+            var call = CallCodec.Read(body);
+            var places = call is { OnlyWaits: true } ? _waitPlaces : _places;
+            await places.WaitAsync(_aborted);
 
             // A request of its own has the client's current credentials, and gets the error for a call that this release cannot read.
             // A node without users has ignored the credentials of the upgrade.
@@ -127,16 +150,15 @@ internal sealed class SharedCalls(INodeHealth? health, TimeProvider time)
                 AskToClose();
             }
 
-            _ = AnswerAsync(number, isIn && !IsOverdue ? frame : default);
+            _ = AnswerAsync(number, isIn && !IsOverdue ? call : null, trace, places);
         }
 
-        private async Unawaited AnswerAsync(uint number, ReadOnlyMemory<byte> frame)
+        private async Unawaited AnswerAsync(uint number, SharedCall? call, ActivityContext? trace, SemaphoreSlim places)
         {
             try
             {
-                var trace = TraceField.Take(ref frame);
                 var result = CallResult.SendAlone;
-                if (CallCodec.Read(frame) is { } call)
+                if (call is not null)
                 {
                     using var span = HttpSpans.Begin(call, trace);
                     result = await routes.RunAsync(call, _aborted);
@@ -145,14 +167,14 @@ internal sealed class SharedCalls(INodeHealth? health, TimeProvider time)
 
                 using (result.Room)
                 {
-                    await _calls.Send(number, WouldHoldUpOthers(result.ReadBytes) ? new SharedReply.SendAlone() : result.Reply);
+                    await _calls.Send(number, WouldHoldUpOthers(ReadBytesOf(call, result)) ? new SharedReply.SendAlone() : result.Reply);
                 }
 
                 Volatile.Write(ref _lastWrittenAt, time.GetTimestamp());
             }
             finally
             {
-                _places.Release();
+                places.Release();
             }
         }
 
@@ -162,8 +184,7 @@ internal sealed class SharedCalls(INodeHealth? health, TimeProvider time)
         private void Check()
         {
             var quiet = time.GetElapsedTime(Volatile.Read(ref _lastWrittenAt));
-            var hasCalls = _places.CurrentCount < SharedCall.UnderwayMax;
-            if (hasCalls ? quiet > UnreadMax : IsOverdue && quiet > ClosingMax)
+            if (HasCalls ? quiet > UnreadMax : IsOverdue && quiet > ClosingMax)
             {
                 context.Abort();
             }

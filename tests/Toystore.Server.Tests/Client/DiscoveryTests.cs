@@ -84,7 +84,7 @@ public sealed class DiscoveryTests : IDisposable
     {
         _time.Advance(TimeSpan.FromSeconds(seconds));
         sender.NoteUse();
-        return string.Join(' ', sender.Nodes.OwnersOf(Slot.Of(K)).Select(static node => node.Address));
+        return string.Join(' ', sender.Nodes.OwnersOf(Slot.Of(K)).Up.Select(static node => node.Address));
     }
 
     private NodeSender Connect(params RingMember[] members)

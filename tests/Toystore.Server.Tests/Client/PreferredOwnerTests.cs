@@ -111,7 +111,9 @@ public sealed class PreferredOwnerTests : IAsyncLifetime
         var read = SendAsync(Read, _owners);
         var preferred = await _called.Reader.ReadAsync(Cancel);
         await _connections[preferred].Send(_lastNumber, new SharedReply.Succeeded(new ReadOutcome.NotFound(null) { MayBeStale = true }));
-        await read;
+        var other = await _called.Reader.ReadAsync(Cancel);
+        await _connections[other].Send(_lastNumber, new SharedReply.Succeeded(new ReadOutcome.NotFound(null)));
+        Assert.False(Replies.IsStale(await read));
         Assert.NotEqual(preferred, await ReceiverOfAsync(Read, _owners));
     }
 

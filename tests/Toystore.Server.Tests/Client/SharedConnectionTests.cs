@@ -100,15 +100,19 @@ public sealed class SharedConnectionTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("", "401")]
-    [InlineData($"Authorization: Bearer {GuardedServer.Token}\r\n", "101")]
-    public async Task An_upgrade_needs_a_login_and_a_frame_that_is_too_large_ends_the_connection(string login, string status)
+    [InlineData("", SharedCall.Protocol, "401")]
+    [InlineData($"Authorization: Bearer {GuardedServer.Token}\r\n", SharedCall.Protocol, "101")]
+    [InlineData($"Authorization: Bearer {GuardedServer.Token}\r\n", "toystore-calls/1", "101")]
+    public async Task An_upgrade_needs_a_login_and_a_frame_that_is_too_large_ends_the_connection(
+        string login,
+        string protocol,
+        string status
+    )
     {
         using var socket = new TcpClient();
         await socket.ConnectAsync(_server.Address.Host, _server.Address.Port, Cancel);
         var stream = socket.GetStream();
-        var request =
-            $"POST /v1/commands HTTP/1.1\r\nHost: localhost\r\n{login}Connection: Upgrade\r\nUpgrade: {SharedCall.Protocol}\r\n\r\n";
+        var request = $"POST /v1/commands HTTP/1.1\r\nHost: localhost\r\n{login}Connection: Upgrade\r\nUpgrade: {protocol}\r\n\r\n";
         await stream.WriteAsync(Encoding.ASCII.GetBytes(request), Cancel);
         using var reader = new StreamReader(stream);
         Assert.StartsWith($"HTTP/1.1 {status}", await reader.ReadLineAsync(Cancel), StringComparison.Ordinal);

@@ -12,6 +12,7 @@ public enum Fault
     ShortOutage,
     LongOutage,
     Overload,
+    Partition,
 }
 
 /// <summary>Plays <see cref="Fault"/>s in a world.</summary>
@@ -30,6 +31,7 @@ internal sealed class ClientFaults(ClientWorld world)
         fault switch
         {
             Fault.RetireSeeds => layout == Layout.Seeds,
+            Fault.Partition => layout is Layout.Seeds or Layout.Listed,
             Fault.ChangeAddress => layout is Layout.Seeds or Layout.Name,
             _ => true,
         };
@@ -48,6 +50,7 @@ internal sealed class ClientFaults(ClientWorld world)
                 Fault.ChangeAddress => world.Layout == Layout.Name ? ChangeNameAsync() : MoveAsync(node),
                 Fault.ShortOutage => KillAsync([.. Cluster.Members], TimeSpan.FromSeconds(1.5)),
                 Fault.LongOutage => world.Chance.Hits(0.5) ? KillAsync([.. Cluster.Members], TimeSpan.FromSeconds(15)) : HangAllAsync(),
+                Fault.Partition => PartitionAsync(),
                 _ => OverloadAsync(),
             }
         );
@@ -93,15 +96,29 @@ internal sealed class ClientFaults(ClientWorld world)
     {
         var began = Cluster.Now;
         nodes.ForEach(static node => node.Phase = NodePhase.Hung);
+        nodes.ForEach(node => Network.To(node).ForEach(static connection => connection.NoteFault()));
         await world.PassAsync(secondsMax / 2, secondsMax);
         nodes.ForEach(static node => node.Phase = NodePhase.Up);
         Network.Wake();
         NoteOutageIf(nodes.Count == Cluster.Members.Count, began);
+        if (nodes.Count < Cluster.Members.Count && world.Layout != Layout.Balancer)
+        {
+            world.Hangs.Add((nodes, began, Cluster.Now));
+        }
+    }
+
+    private async Task PartitionAsync()
+    {
+        Cluster.ServesStaleReads = world.Chance.Hits(0.5);
+        Cluster.CutOff.AddRange(Cluster.Members.OrderBy(_ => world.Chance.Next()).Take(Cluster.Members.Count / 2));
+        await world.PassAsync(20, 40);
+        Cluster.CutOff.Clear();
     }
 
     private Task ForgetAsync()
     {
         Network.Connections.ForEach(static connection => connection.IsForgotten = true);
+        Network.Connections.ForEach(static connection => connection.NoteFault());
         return world.PassAsync(20);
     }
 
@@ -114,7 +131,7 @@ internal sealed class ClientFaults(ClientWorld world)
         foreach (var node in oldest)
         {
             node.Phase = NodePhase.Retired;
-            node.LastRing = Cluster.Ring();
+            node.LastRing = Cluster.Ring(node);
         }
 
         await world.PassAsync(1, 20);
@@ -153,17 +170,21 @@ internal sealed class ClientFaults(ClientWorld world)
     private async Task OverloadAsync()
     {
         var began = Cluster.Now;
-        var arrivals = Cluster.Arrivals;
+        var arrivals = CostlyArrivals();
         Cluster.Load = world.Chance.Hits(0.5) ? Load.Slow : Load.Refusing;
         await world.PassAsync(20);
         var calls = Cluster.Calls.Values.Count(call => call.Ended == default || call.Ended >= began);
-        arrivals = Cluster.Arrivals - arrivals;
+        arrivals = CostlyArrivals() - arrivals;
         if (arrivals > (calls * 1.1) + 10)
         {
             Violations.Add($"The cluster, {Cluster.Load} from {began} on, got {arrivals} attempts for {calls} calls.");
         }
 
         Cluster.Load = Load.Usual;
+
+        // A refusal for lack of a quorum costs the cluster no work. A call may get one from each member.
+        int CostlyArrivals() =>
+            Cluster.Arrivals - Cluster.Calls.Values.Sum(call => Math.Clamp(call.QuorumRefusals - 1, 0, Cluster.Members.Count - 1));
     }
 
     /// <summary>Ends a node's process, or its machine.</summary>
@@ -173,6 +194,10 @@ internal sealed class ClientFaults(ClientWorld world)
         if (phase == NodePhase.Down)
         {
             Network.To(node).ForEach(static connection => connection.Break());
+        }
+        else
+        {
+            Network.To(node).ForEach(static connection => connection.NoteFault());
         }
     }
 

@@ -10,7 +10,7 @@ internal static class ClientOracle
     /// <summary>Returns the rules that calls have broken.</summary>
     public static IEnumerable<string> ViolationsIn(ClientWorld world) =>
         from call in world.Cluster.Calls.Values
-        let problem = ProblemOf(call, world.Outages)
+        let problem = ProblemOf(call, world.Outages) ?? ProblemInHang(call, world)
         where problem is not null
         select $"{problem}: {call.Kind} {call.Name}, from {call.Began.TotalSeconds:0.000} to {call.Ended.TotalSeconds:0.000}, last at {call.Connection?.Node.Id}. {call.Detail}";
 
@@ -24,6 +24,7 @@ internal static class ClientOracle
         var outage = outages.FindLast(outage => outage.From <= call.Ended && call.Began <= outage.Until + Noticing);
         return call.Outcome switch
         {
+            FakeOutcome.Stale => "A read is stale that a majority would have answered",
             FakeOutcome.Done when call.Runs == 0 => "A call is done that never ran",
             FakeOutcome.Done => IsLate(call, outage.Until) ? "The client added too much time" : null,
             FakeOutcome.Unknown when call.WasSentIntoSilence => "A write was sent to a node that was silent",
@@ -33,6 +34,17 @@ internal static class ClientOracle
             _ when outage == default => "A call failed that the cluster would have served",
             _ => ProblemInOutage(call, outage.From, outage.Until),
         };
+    }
+
+    private static string? ProblemInHang(FakeCall call, ClientWorld world)
+    {
+        var hangs = world.Hangs.Where(hang => hang.Nodes.Contains(call.Connection?.Node!));
+        var isHeld = hangs.Any(hang => Earlier(call.Ended, hang.Until) - Later(call.Began, hang.From) > AddedMax);
+        return call.Kind is FakeCallKind.Repeatable or FakeCallKind.Wait && isHeld ? "A repeatable call waited for a hung node" : null;
+
+        static TimeSpan Earlier(TimeSpan one, TimeSpan other) => one < other ? one : other;
+
+        static TimeSpan Later(TimeSpan one, TimeSpan other) => one > other ? one : other;
     }
 
     // A write that has reached a node before that hung has to wait for it.

@@ -32,11 +32,12 @@ public sealed class ClientPromiseTests
     public void The_promise_holds_through_a_day_of_faults()
     {
         var range = (Environment.GetEnvironmentVariable("TOYSTORE_CLIENT_SEEDS") ?? "1,24").Split(',').Select(int.Parse).ToList();
-        AssertNone(Enumerable.Range(range[0], range[1]).SelectMany(PlayDay));
+        AssertNone(Enumerable.Range(range[0], range[1]).SelectMany(static seed => PlayDay(seed, Enum.GetValues<Fault>())));
     }
 
     [Fact]
-    public void A_second_try_that_has_gone_to_another_hung_node_moves_with_the_first() => AssertNone(PlayDay(1000));
+    public void A_second_try_that_has_gone_to_another_hung_node_moves_with_the_first() =>
+        AssertNone(PlayDay(1000, Array.FindAll(Enum.GetValues<Fault>(), static fault => fault <= Fault.Overload)));
 
     [Fact]
     public void A_seed_always_runs_the_same_way()
@@ -46,7 +47,7 @@ public sealed class ClientPromiseTests
         static ulong HashOfRun()
         {
             var world = new ClientWorld(seed: 5, Layout.Seeds);
-            Play(world, [Fault.Hang, Fault.Restart, Fault.ForgetConnections]);
+            Play(world, [Fault.Hang, Fault.Restart, Fault.ForgetConnections], hasQueues: true);
             return world.Loop.Hash;
         }
     }
@@ -57,20 +58,22 @@ public sealed class ClientPromiseTests
         Assert.True(first.Count == 0, string.Join('\n', first));
     }
 
-    private static IEnumerable<string> PlayDay(int seed)
+    private static IEnumerable<string> PlayDay(int seed, Fault[] possible)
     {
         var layout = (Layout)(seed % Enum.GetValues<Layout>().Length);
-        var faults = Array.FindAll(Enum.GetValues<Fault>(), fault => ClientFaults.Suits(fault, layout));
+        var faults = Array.FindAll(possible, fault => ClientFaults.Suits(fault, layout));
         return Play(seed, layout, world => [.. Enumerable.Range(0, 8).Select(_ => world.Chance.Pick(faults))]);
     }
 
     private static IEnumerable<string> Play(int seed, Layout layout, Func<ClientWorld, Fault[]> choose)
     {
         var world = new ClientWorld(seed, layout);
-        return Play(world, choose(world)).Take(1).Select(violation => $"Seed {seed}, {layout}: {violation}");
+        return Play(world, choose(world), hasQueues: seed % 5 is 1 or 2 or 3)
+            .Take(1)
+            .Select(violation => $"Seed {seed}, {layout}: {violation}");
     }
 
-    private static List<string> Play(ClientWorld world, Fault[] script)
+    private static List<string> Play(ClientWorld world, Fault[] script, bool hasQueues)
     {
         var faults = new ClientFaults(world);
         var diary = new List<string>();
@@ -81,6 +84,12 @@ public sealed class ClientPromiseTests
             if (world.Chance.Hits(0.3))
             {
                 world.StartCallers(1, TimeSpan.FromSeconds(2), FakeCallKind.Impossible);
+            }
+
+            if (hasQueues)
+            {
+                world.StartCallers(1, TimeSpan.FromMilliseconds(50), FakeCallKind.Repeatable);
+                world.StartCallers(world.Chance.Pick([1, 20]), TimeSpan.FromMilliseconds(50), FakeCallKind.Wait);
             }
 
             foreach (var fault in script)

@@ -72,6 +72,9 @@ internal sealed class ClientWorld
     /// <summary>The times in which no node that the client can know of would have served a call.</summary>
     public List<(TimeSpan From, TimeSpan Until)> Outages { get; } = [];
 
+    /// <summary>The times in which some nodes hung, and the client had the addresses of others.</summary>
+    public List<(List<FakeNode> Nodes, TimeSpan From, TimeSpan Until)> Hangs { get; } = [];
+
     /// <summary>Runs a script, waits for the calls that it has begun, and disposes of the client.</summary>
     public void Run(Func<Task> script) =>
         Loop.Run(async () =>
@@ -109,13 +112,14 @@ internal sealed class ClientWorld
     public async Task<FakeCall> CallAsync(FakeCallKind kind)
     {
         var time = TimeSpan.FromMilliseconds(Chance.Hits(0.01) ? 800 : Chance.Next(1, 20));
-        var call = new FakeCall($"c{Cluster.Calls.Count}", kind, Cluster.Now, time);
+        var call = new FakeCall($"c{Cluster.Calls.Count}", kind, Cluster.Now, kind == FakeCallKind.Wait ? KeyCommand.WaitMax : time);
         Cluster.Calls.Add(call.Name, call);
         var outcome = await SendAsync(call);
         call.Ended = Cluster.Now;
         call.Detail = $"{outcome}";
         call.Outcome = outcome switch
         {
+            ReadOutcome { MayBeStale: true } => FakeOutcome.Stale,
             ReadOutcome.NotFound or WriteOutcome.Done or CommandOutcome.Number or long => FakeOutcome.Done,
             WriteOutcome.Unknown or CommandOutcome.Unknown or ToystoreException { MayBeDone: true } => FakeOutcome.Unknown,
             _ => FakeOutcome.NotDone,
@@ -131,6 +135,8 @@ internal sealed class ClientWorld
             {
                 FakeCallKind.Read => await Client.GetAsync(call.Name),
                 FakeCallKind.Increment => await Client.ExecuteAsync(KeyCommand.Of("INCR", call.Name)),
+                FakeCallKind.Repeatable => await Client.RunAsync(new([ToystoreCommand.Of("INCR", call.Name)]) { IsRepeatable = true }),
+                FakeCallKind.Wait => await Client.ExecuteAsync(KeyCommand.Of("BLMOVE", call.Name, call.Name, "LEFT", "LEFT", 5)),
                 FakeCallKind.Publish => await Client.PublishAsync(call.Name, Large.AsMemory(0, 1)),
                 FakeCallKind.LargeWrite => await Client.PutAsync(call.Name, new Value(Large)),
                 _ => await Client.PutAsync(call.Name, new Value(Large.AsMemory(0, 1))),

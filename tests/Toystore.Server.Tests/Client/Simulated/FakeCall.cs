@@ -12,6 +12,12 @@ internal enum FakeCallKind
 
     /// <summary>A write that every node refuses, like one with W = 3 while an owner is down.</summary>
     Impossible,
+
+    /// <summary>A write that its caller repeats if the outcome is unknown, like a script of a work queue.</summary>
+    Repeatable,
+
+    /// <summary>The wait of an idle queue, which takes seconds.</summary>
+    Wait,
 }
 
 internal enum FakeOutcome
@@ -19,6 +25,9 @@ internal enum FakeOutcome
     Done,
     NotDone,
     Unknown,
+
+    /// <summary>A read was answered without a quorum.</summary>
+    Stale,
 }
 
 /// <summary>A call with a name of its own, and all that has happened to it.</summary>
@@ -41,6 +50,9 @@ internal sealed record FakeCall(string Name, FakeCallKind Kind, TimeSpan Began, 
 
     /// <summary>The number of times that an old node has refused it for its own trouble, without saying so.</summary>
     public int UnmarkedRefusals { get; set; }
+
+    /// <summary>The number of times that a node has refused it at once, for lack of a quorum.</summary>
+    public int QuorumRefusals { get; set; }
 
     public bool WasRefusedByCluster { get; set; }
 

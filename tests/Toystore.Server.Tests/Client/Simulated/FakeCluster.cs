@@ -1,3 +1,4 @@
+using Toystore.Core.Placement;
 using Toystore.Simulation.Scheduling;
 
 namespace Toystore.Tests.Client.Simulated;
@@ -30,6 +31,12 @@ internal sealed class FakeCluster(EventLoop loop)
     /// <summary>True if values are so large that nodes send them on no shared connection.</summary>
     public bool SendsReadsAlone { get; set; }
 
+    /// <summary>The nodes on one side of a partition; empty while the network is whole. The client reaches both sides.</summary>
+    public List<FakeNode> CutOff { get; } = [];
+
+    /// <summary>True if a node that lacks a key's majority answers reads with what it has.</summary>
+    public bool ServesStaleReads { get; set; }
+
     /// <summary>The number of attempts that nodes have received.</summary>
     public int Arrivals { get; private set; }
 
@@ -45,7 +52,20 @@ internal sealed class FakeCluster(EventLoop loop)
         return node;
     }
 
-    public RingStatus Ring()
+    public bool ReachesMajority(FakeNode node, string key)
+    {
+        if (CutOff.Count == 0)
+        {
+            return true;
+        }
+
+        var slot = Slot.Of(key).Index;
+        var owners = Ring(node).Ranges.First(range => slot <= range.Last).Owners;
+        return 2 * Members.Count(member => owners.Contains(member.Id) && AreOnOneSide(member, node)) > owners.Count;
+    }
+
+    /// <summary>Returns the ring as a node sees it.</summary>
+    public RingStatus Ring(FakeNode viewer)
     {
         const int Slots = 16384;
         var count = Members.Count;
@@ -58,7 +78,11 @@ internal sealed class FakeCluster(EventLoop loop)
             ));
         return new RingStatus("1", Slots, [.. ranges])
         {
-            Members = [.. Members.Select(static node => new RingMember(node.Id, $"{node.Host}:8101", null, node.Phase != NodePhase.Down))],
+            Members = [.. Members.Select(node => new RingMember(node.Id, $"{node.Host}:8101", null, IsUp(node)))],
         };
+
+        bool IsUp(FakeNode node) => node.Phase != NodePhase.Down && AreOnOneSide(node, viewer);
     }
+
+    private bool AreOnOneSide(FakeNode one, FakeNode other) => CutOff.Contains(one) == CutOff.Contains(other);
 }

@@ -31,6 +31,15 @@ internal sealed class FakeConnection(FakeNetwork network, string address, FakeNo
 
     public void Close() => IsClosed = true;
 
+    /// <summary>Notes a fault that the calls which are running have met, though their answers are not due yet.</summary>
+    public void NoteFault()
+    {
+        if (Running > 0)
+        {
+            FaultedAt = network.Cluster.Now;
+        }
+    }
+
     /// <summary>Closes the node's end, which the client notices unless the connection is forgotten.</summary>
     public void Break()
     {

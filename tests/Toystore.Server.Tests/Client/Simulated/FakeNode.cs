@@ -65,7 +65,7 @@ internal sealed class FakeNode(FakeCluster cluster, string id, string host)
         : new SharedReply.Succeeded(
             call switch
             {
-                SharedCall.Read => new ReadOutcome.NotFound(new ContextToken("c")),
+                SharedCall.Read => new ReadOutcome.NotFound(new ContextToken("c")) { MayBeStale = IsStale(KeyOf(call)) },
                 SharedCall.Write => new WriteOutcome.Done(new ContextToken("c"), 2, WriteDurability.Fsync),
                 _ => new CommandOutcome.Number(1),
             }
@@ -76,6 +76,7 @@ internal sealed class FakeNode(FakeCluster cluster, string id, string host)
         {
             SharedCall.Read read => $"{read.Key}",
             SharedCall.Write write => $"{write.Key}",
+            SharedCall.Commands(var request) => Encoding.UTF8.GetString(request.Commands[0].Arguments[0].Span),
             _ => $"{((SharedCall.OnKey)call).Command.Key}",
         };
 
@@ -84,12 +85,15 @@ internal sealed class FakeNode(FakeCluster cluster, string id, string host)
         target.Split('?')[0].Split('/') switch
         {
             [_, "v1", "keys" or "channels", var name] => name,
-            [_, "v1", "commands"] when body.Length > 0 => JsonDocument.Parse(body).RootElement.GetProperty("key").GetString(),
+            [_, "v1", "commands"] when body.Length > 0 => KeyOf(JsonDocument.Parse(body).RootElement),
             _ => null,
         };
 
     public static HttpResponseMessage Respond(int status, string type, byte[] body) =>
         new((HttpStatusCode)status) { Content = new ByteArrayContent(body) { Headers = { ContentType = new(type) } } };
+
+    private static string? KeyOf(JsonElement command) =>
+        (command.TryGetProperty("key", out var key) ? key : command.GetProperty("arguments")[0]).GetString();
 
     private async Task<HttpResponseMessage> RouteAsync(HttpMethod method, string target, byte[] body)
     {
@@ -100,7 +104,7 @@ internal sealed class FakeNode(FakeCluster cluster, string id, string host)
             case "/health/writable":
                 return Respond(Serves ? 200 : 503, "text/plain", Encoding.UTF8.GetBytes($"{Phase}"));
             case "/v1/cluster/ring":
-                var ring = Phase == NodePhase.Starting ? new RingStatus("1", 16384, []) : LastRing ?? cluster.Ring();
+                var ring = Phase == NodePhase.Starting ? new RingStatus("1", 16384, []) : LastRing ?? cluster.Ring(this);
                 return Respond(200, "application/json", JsonSerializer.SerializeToUtf8Bytes(ring, Wire.Default.RingStatus));
             case "/v1/cluster/status":
                 var status = new ClusterStatus("cluster", "1", Id, true, "", 3, 3, 2, 2, []);
@@ -122,8 +126,16 @@ internal sealed class FakeNode(FakeCluster cluster, string id, string host)
             ? Respond(method == HttpMethod.Get ? 404 : 204, "text/plain", [])
             : Respond(200, "application/json", CommandJson.Of(new CommandOutcome.Number(1)).ToArray());
         response.Headers.Add("Toystore-Context", "c");
+        if (IsStale(KeyOf(target, body)!))
+        {
+            response.Headers.Add("Toystore-Stale", "true");
+        }
+
         return response;
     }
+
+    private bool IsStale(string name) =>
+        cluster.ServesStaleReads && cluster.Calls[name].Kind == FakeCallKind.Read && !cluster.ReachesMajority(this, name);
 
     // Returns the refusal; null if the call was done.
     private async Task<(int Status, byte[] Body)?> RunAsync(string name)
@@ -142,8 +154,10 @@ internal sealed class FakeNode(FakeCluster cluster, string id, string host)
             return Refusal(429, "overloaded");
         }
 
-        if (call.Kind == FakeCallKind.Impossible)
+        var lacksMajority = call.Kind != FakeCallKind.Publish && !cluster.ReachesMajority(this, name);
+        if (call.Kind == FakeCallKind.Impossible || (lacksMajority && !IsStale(name)))
         {
+            call.QuorumRefusals++;
             return Refusal(503, "unavailable");
         }
 

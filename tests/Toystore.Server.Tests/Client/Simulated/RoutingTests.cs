@@ -35,13 +35,91 @@ public sealed class RoutingTests
     }
 
     [Fact]
-    public void A_call_that_all_nodes_refuse_gets_one_other_node_and_none_is_avoided()
+    public void A_client_that_starts_on_one_side_of_a_partition_finds_the_other()
+    {
+        var world = new ClientWorld(SeedWithoutOldNodes, Layout.Seeds);
+        world.Cluster.CutOff.AddRange(world.Cluster.Members[..2]);
+        world.Run(async () =>
+        {
+            await world.CallAsync(FakeCallKind.Publish);
+            await world.PassAsync(1);
+            world.StartCallers(4, Pause, FakeCallKind.Read, FakeCallKind.Increment);
+            await world.PassAsync(5);
+        });
+        Assert.All(world.Cluster.Calls.Values, static call => Assert.Equal(FakeOutcome.Done, call.Outcome));
+    }
+
+    [Fact]
+    public void A_call_that_most_owners_refuse_goes_to_no_further_node()
+    {
+        var world = new ClientWorld(SeedWithoutOldNodes, Layout.Seeds);
+        world.Run(async () =>
+        {
+            await world.CallAsync(FakeCallKind.Read);
+            await world.PassAsync(1);
+            var call = await world.CallAsync(FakeCallKind.Impossible);
+            Assert.Equal((FakeOutcome.NotDone, 2), (call.Outcome, call.QuorumRefusals));
+        });
+    }
+
+    [Theory]
+    [InlineData(NodePhase.Down)]
+    [InlineData(NodePhase.Hung)]
+    public void A_read_settles_for_a_stale_answer_if_the_majority_gives_none(NodePhase majority)
+    {
+        var world = new ClientWorld(SeedWithoutOldNodes, Layout.Listed);
+        world.Cluster.ServesStaleReads = true;
+        world.Cluster.CutOff.Add(world.Cluster.Members[0]);
+        world.Cluster.Members[1..].ForEach(node => node.Phase = majority);
+        world.Run(async () =>
+        {
+            var read = await world.CallAsync(FakeCallKind.Read);
+            Assert.Equal(FakeOutcome.Stale, read.Outcome);
+            Assert.InRange((read.Ended - read.Began - read.ClusterTime).TotalSeconds, 0, 1.5);
+        });
+    }
+
+    [Fact]
+    public void A_repeatable_call_waits_for_a_hung_node_if_there_is_no_other()
+    {
+        var world = new ClientWorld(SeedWithoutOldNodes, Layout.Name);
+        world.Run(async () =>
+        {
+            world.Cluster.Members[0].Phase = NodePhase.Hung;
+            var call = world.CallAsync(FakeCallKind.Repeatable);
+            await world.PassAsync(3);
+            world.Cluster.Members[0].Phase = NodePhase.Up;
+            world.Network.Wake();
+            Assert.Equal(FakeOutcome.Done, (await call).Outcome);
+        });
+    }
+
+    [Fact]
+    public void A_thousand_idle_queues_cost_no_more_connections_than_ten()
+    {
+        Assert.InRange(ConnectionsOf(queues: 1000), 1, ConnectionsOf(queues: 10));
+
+        static int ConnectionsOf(int queues)
+        {
+            var world = new ClientWorld(SeedWithoutOldNodes, Layout.Listed, passesUpgrades: true);
+            world.Run(async () =>
+            {
+                world.StartCallers(2 * queues, Pause, FakeCallKind.Wait);
+                await world.PassAsync(12);
+            });
+            Assert.Empty(ClientOracle.ViolationsIn(world));
+            return world.Network.Opened;
+        }
+    }
+
+    [Fact]
+    public void A_call_that_all_nodes_refuse_asks_each_once_and_none_is_avoided()
     {
         var world = new ClientWorld(SeedWithoutOldNodes, Layout.Listed);
         world.Run(async () =>
         {
             Assert.Equal(FakeOutcome.NotDone, (await world.CallAsync(FakeCallKind.Impossible)).Outcome);
-            Assert.Equal(2, world.Cluster.Arrivals);
+            Assert.Equal(3, world.Cluster.Arrivals);
 
             var nodes = new HashSet<FakeNode>();
             for (var call = 0; call < 3; call++)

@@ -4,13 +4,29 @@ using Toystore.Simulation.Scheduling;
 
 namespace Toystore.Tests.Queues.Simulated;
 
-/// <summary>A host's connection to the store. Calls take a few milliseconds, and now and then a reply is lost.</summary>
+/// <summary>
+/// A host's connection to the store. Calls take a few milliseconds. Now and then a reply is lost, or the node hangs: the client then gives
+/// its calls up as <c>ClientOracle</c> demands, and the node runs them when it wakes.
+/// </summary>
 internal sealed class SimulatedLink(DeployWorld world, Life life, Chance chance) : DelegatingToystore(world.Store), IHasClock
 {
+    private static readonly TimeSpan Silence = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ClientTimeout = TimeSpan.FromSeconds(5);
+    private static readonly CommandOutcome Unanswered = new CommandOutcome.Unknown("The node does not answer.");
+
+    private TimeSpan _mayHangAt;
+
     public TimeProvider Clock { get; } = new HostClock(life, chance);
 
     public override async ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default)
     {
+        if (Hangs(0.01))
+        {
+            _ = RunLateAsync(request);
+            await Task.Delay(request.IsRepeatable ? Silence : ClientTimeout, Clock, CancellationToken.None);
+            return Unanswered;
+        }
+
         await TravelAsync();
         var outcome = await world.RunScriptAsync(request);
         await TravelAsync();
@@ -26,6 +42,12 @@ internal sealed class SimulatedLink(DeployWorld world, Life life, Chance chance)
             return await world.Store.ExecuteAsync(command, CancellationToken.None);
         }
 
+        if (Hangs(0.03))
+        {
+            await Task.Delay(Silence, Clock, CancellationToken.None);
+            return Unanswered;
+        }
+
         var timeout = Task.Delay(KeyCommand.WaitMax, Clock, CancellationToken.None);
         while (true)
         {
@@ -38,6 +60,24 @@ internal sealed class SimulatedLink(DeployWorld world, Life life, Chance chance)
             await Task.WhenAny(world.NextScript, timeout);
             await Task.Yield();
         }
+    }
+
+    // A client leaves a node that has hung, so the next hang is another node's, and much later.
+    private bool Hangs(double probability)
+    {
+        if (!world.LosesReplies || world.Now < _mayHangAt || !chance.Hits(probability))
+        {
+            return false;
+        }
+
+        _mayHangAt = world.Now + TimeSpan.FromSeconds(30);
+        return true;
+    }
+
+    private async Task RunLateAsync(CommandRequest request)
+    {
+        await Task.Delay(TimeSpan.FromMilliseconds(chance.Next(1000, 12_000)), Clock, CancellationToken.None);
+        await world.RunScriptAsync(request);
     }
 
     private Task TravelAsync() => Task.Delay(TimeSpan.FromMilliseconds(chance.Next(1, 4)), Clock, CancellationToken.None);

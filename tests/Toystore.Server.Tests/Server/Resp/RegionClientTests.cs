@@ -144,8 +144,8 @@ public sealed partial class RegionClientTests : IAsyncLifetime
         using var sender = new NodeSender(options, NullLogger.Instance);
         sender.NoteUse();
         var slot = Slot.Of((Key)"k");
-        await RedisServer.UntilAsync("the client has its map", () => Task.FromResult(sender.Nodes.OwnersOf(slot).Length >= 3));
-        return [.. sender.Nodes.OwnersOf(slot).Union(sender.Nodes.Discovered).Select(static node => node.Address)];
+        await RedisServer.UntilAsync("the client has its map", () => Task.FromResult(sender.Nodes.OwnersOf(slot).Up.Length >= 3));
+        return [.. sender.Nodes.OwnersOf(slot).Up.Union(sender.Nodes.Discovered).Select(static node => node.Address)];
     }
 
     private sealed class NodesByPort(IReadOnlyList<ToystoreNode> nodes) : HttpMessageHandler
