@@ -30,9 +30,6 @@ internal sealed class JsonContracts
         _options.MakeReadOnly();
     }
 
-    /// <summary>The finder of members that were renamed since their object was stored.</summary>
-    public MismatchFinder Mismatches { get; } = new();
-
     /// <summary>Returns the contracts for a type's options; null if the application has made this contract by hand.</summary>
     public static JsonContracts? For(JsonTypeInfo type) =>
         type.Options.IsReadOnly && type.Options.TryGetTypeInfo(type.Type, out var usual) && usual == type

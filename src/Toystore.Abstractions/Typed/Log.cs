@@ -13,12 +13,4 @@ internal static partial class TypedLog
 
     [LoggerMessage(2521, LogLevel.Warning, "A watch cannot begin, and waits for the cluster")]
     public static partial void WatchWaits(this ILogger logger, Exception problem);
-
-    [LoggerMessage(
-        2522,
-        LogLevel.Warning,
-        "A stored {Type} has the member {Stored}, which the type lacks, and no value for its parameter {Parameter}. If that was renamed, "
-            + "keep its stored name with [JsonPropertyName]. This is logged once"
-    )]
-    public static partial void MemberWasRenamed(this ILogger logger, Type type, string stored, string parameter);
 }

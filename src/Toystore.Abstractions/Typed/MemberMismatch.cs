@@ -1,30 +1,43 @@
-using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Toystore;
 
+/// <summary>The members whose absence from stored JSON suggests a rename.</summary>
+internal enum NeededMembers
+{
+    /// <summary>The constructor's parameters that have no default value. This is the rule for values.</summary>
+    Parameters,
+
+    /// <summary>Those parameters, and the settable properties. This is the rule for jobs, which are gone once they have run.</summary>
+    ParametersAndSetters,
+}
+
 /// <summary>
-/// An object that was probably stored before a property was renamed: a stored member finds no place, and a parameter of the constructor
-/// gets no value. Either alone is an ordinary change between two versions of a type.
+/// An object that was stored before a member was renamed: its JSON has a member that the type lacks, and lacks one that the type needs.
+/// Either alone is an ordinary change between two versions of a type.
 /// </summary>
 /// <param name="Type">The type that was read.</param>
-/// <param name="Stored">The name of the stored member.</param>
-/// <param name="Parameter">The name of the parameter.</param>
-internal sealed record MemberMismatch(Type Type, string Stored, string Parameter);
-
-/// <summary>Finds the first <see cref="MemberMismatch"/> of each type, under one set of options. Safe to use from any thread.</summary>
-internal sealed class MismatchFinder
+/// <param name="Unknown">The names of the stored members that the type lacks.</param>
+/// <param name="Missing">The names of the needed members that are not stored, as they would be in JSON.</param>
+internal sealed record MemberMismatch(Type Type, IReadOnlyList<string> Unknown, IReadOnlyList<string> Missing)
 {
+    private const int NamesShownMax = 5;
     private const int NameLengthMax = 128;
-    private const int ParametersMax = 64; // one bit each
 
-    private readonly ConcurrentDictionary<JsonTypeInfo, Shape> _shapes = new();
+    private static readonly ConditionalWeakTable<JsonTypeInfo, Shape> Shapes = [];
 
-    /// <summary>
-    /// Returns a mismatch in JSON that a contract has just read; null if it has none, or only of types that have had one.
-    /// </summary>
-    public MemberMismatch? Find(ReadOnlySpan<byte> json, JsonTypeInfo contract)
+    /// <summary>The mismatch and the ways out, as sentences for an error.</summary>
+    public string Message =>
+        $"The stored {Type.Name} has {Quoted(Unknown)}, which the type lacks, and lacks {Quoted(Missing)}. If a member was renamed, keep "
+        + $"its stored name with [JsonPropertyName(\"{(Unknown is [var only] ? only : "...")}\")]. If one was removed and another added, "
+        + "keep the old member, or make the new one a constructor's parameter with a default value.";
+
+    /// <summary>Returns the first mismatch, at any depth, in JSON that a contract has just read; null if it has none.</summary>
+    public static MemberMismatch? Find(ReadOnlySpan<byte> json, JsonTypeInfo contract, NeededMembers needed)
     {
         if (contract.Kind == JsonTypeInfoKind.None)
         {
@@ -38,40 +51,52 @@ internal sealed class MismatchFinder
             MaxDepth = contract.Options.MaxDepth,
         };
         var reader = new Utf8JsonReader(json, options);
+        reader.Read();
+        var isNullable = Nullable.GetUnderlyingType(contract.Type) is not null;
+        return Find(ref reader, isNullable ? ContractOf(contract, contract.Type) : contract, needed);
+    }
+
+    private static string Quoted(IReadOnlyList<string> names) =>
+        string.Join(", ", names.Take(NamesShownMax).Select(static name => $"\"{name}\""))
+        + (names.Count > NamesShownMax ? " and more" : "");
+
+    private static JsonTypeInfo? ContractOf(JsonTypeInfo parent, Type? type)
+    {
         try
         {
-            reader.Read();
-            return Find(ref reader, contract);
+            return type is not null && parent.Options.TryGetTypeInfo(Nullable.GetUnderlyingType(type) ?? type, out var found)
+                ? found
+                : null;
         }
-        catch (Exception problem) when (problem is InvalidOperationException or NotSupportedException or JsonException)
+        catch (Exception problem) when (problem is InvalidOperationException or NotSupportedException or ArgumentException)
         {
-            return null; // the serializer has skipped this part, such as a name that is not UTF-8, and a warning must not fail the read
+            return null; // the serializer cannot have read such a type
         }
     }
 
-    private static JsonTypeInfo? ContractOf(JsonTypeInfo parent, Type? type) =>
-        type is not null && parent.Options.TryGetTypeInfo(Nullable.GetUnderlyingType(type) ?? type, out var contract) ? contract : null;
-
     // Leaves the reader at the end of its value, unless it finds a mismatch.
-    private MemberMismatch? Find(ref Utf8JsonReader reader, JsonTypeInfo? contract)
+    private static MemberMismatch? Find(ref Utf8JsonReader reader, JsonTypeInfo? contract, NeededMembers needed)
     {
         switch (contract?.Kind, reader.TokenType)
         {
-            case (JsonTypeInfoKind.Object, JsonTokenType.StartObject) when contract.PolymorphismOptions is null:
-                return FindInObject(ref reader, _shapes.GetOrAdd(contract, static contract => new Shape(contract)));
+            case (JsonTypeInfoKind.Object, JsonTokenType.StartObject):
+                var shape = Shapes.GetValue(DerivedContract(reader, contract) ?? contract, static actual => new Shape(actual));
+                return FindInObject(ref reader, shape, contract.PolymorphismOptions?.TypeDiscriminatorPropertyName, needed);
             case (JsonTypeInfoKind.Enumerable, JsonTokenType.StartArray) or (JsonTypeInfoKind.Dictionary, JsonTokenType.StartObject):
-                return FindInItems(ref reader, ContractOf(contract, contract.ElementType));
+                return FindInItems(ref reader, ContractOf(contract, contract.ElementType), needed);
+            case (JsonTypeInfoKind.Enumerable, JsonTokenType.StartObject): // {"$id":"1","$values":[...]}
+                return FindInItems(ref reader, contract, needed);
             default:
                 reader.Skip();
                 return null;
         }
     }
 
-    private MemberMismatch? FindInItems(ref Utf8JsonReader reader, JsonTypeInfo? item)
+    private static MemberMismatch? FindInItems(ref Utf8JsonReader reader, JsonTypeInfo? item, NeededMembers needed)
     {
         while (reader.Read() && reader.TokenType is not (JsonTokenType.EndArray or JsonTokenType.EndObject))
         {
-            if (reader.TokenType != JsonTokenType.PropertyName && Find(ref reader, item) is { } mismatch)
+            if (reader.TokenType != JsonTokenType.PropertyName && Find(ref reader, item, needed) is { } mismatch)
             {
                 return mismatch;
             }
@@ -80,69 +105,142 @@ internal sealed class MismatchFinder
         return null;
     }
 
-    private MemberMismatch? FindInObject(ref Utf8JsonReader reader, Shape shape)
+    private static MemberMismatch? FindInObject(ref Utf8JsonReader reader, Shape shape, string? discriminator, NeededMembers needed)
     {
         Span<char> buffer = stackalloc char[NameLengthMax];
-        var missing = shape.Parameters;
-        string? unplaced = null;
+        Span<bool> isStored =
+            shape.Members.Length <= NameLengthMax ? stackalloc bool[shape.Members.Length] : new bool[shape.Members.Length];
+        List<string>? unknown = null;
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
-            ReadOnlySpan<char> name = reader.ValueSpan.Length <= NameLengthMax ? buffer[..reader.CopyString(buffer)] : reader.GetString();
-            if (shape.Members.TryGetValue(name, out var member))
+            var name = NameOf(reader, buffer);
+            JsonTypeInfo? contract = null;
+            if (shape.Indexes.TryGetValue(name, out var index))
             {
-                missing &= ~member.Parameter;
+                isStored[index] = true;
+                contract = shape.Members[index].Contract;
             }
-            else if (name is not ['$', ..]) // metadata, such as $id
+            else if (!shape.HasExtensionData && name is not ['$', ..] && !name.SequenceEqual(discriminator)) // $id is metadata
             {
-                unplaced ??= name.ToString();
+                unknown ??= [];
+                unknown.Add(name.ToString());
             }
 
             reader.Read();
-            if (Find(ref reader, member.Contract) is { } mismatch)
+            if (Find(ref reader, contract, needed) is { } mismatch)
             {
                 return mismatch;
             }
         }
 
-        return unplaced is not null && missing != 0 ? shape.ReportOnce(unplaced, missing) : null;
+        return unknown is not null && shape.Missing(isStored, needed) is [_, ..] missing ? new(shape.Type, unknown, missing) : null;
     }
 
-    // Parameter: the bit of the constructor's parameter that needs this member; 0 if there is none.
-    private readonly record struct Member(string? ParameterName, ulong Parameter, JsonTypeInfo? Contract);
+    // The serializer skips a name that is not valid Unicode, so that must not fail here.
+    private static ReadOnlySpan<char> NameOf(Utf8JsonReader reader, Span<char> buffer)
+    {
+        try
+        {
+            return reader.ValueSpan.Length <= buffer.Length ? buffer[..reader.CopyString(buffer)] : reader.GetString();
+        }
+        catch (InvalidOperationException)
+        {
+            return Encoding.UTF8.GetString(reader.ValueSpan);
+        }
+    }
+
+    // Returns the contract that the object's type discriminator names; null if it has none. The reader is a copy.
+    private static JsonTypeInfo? DerivedContract(Utf8JsonReader reader, JsonTypeInfo contract)
+    {
+        if (contract.PolymorphismOptions is not { } polymorphism)
+        {
+            return null;
+        }
+
+        while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
+        {
+            if (reader.ValueTextEquals(polymorphism.TypeDiscriminatorPropertyName))
+            {
+                reader.Read();
+                object? stored = reader.TokenType == JsonTokenType.Number ? reader.GetInt32() : reader.GetString();
+                return ContractOf(
+                    contract,
+                    polymorphism.DerivedTypes.FirstOrDefault(each => Equals(each.TypeDiscriminator, stored)).DerivedType
+                );
+            }
+
+            reader.Skip();
+        }
+
+        return null;
+    }
+
+    // NeededFrom: the most lenient rule that needs the member; null if none does.
+    private readonly record struct Member(string Name, NeededMembers? NeededFrom, JsonTypeInfo? Contract);
 
     private sealed class Shape
     {
-        private readonly Type _type;
-        private bool _isReported;
-
         public Shape(JsonTypeInfo contract)
         {
+            Type = contract.Type;
+            HasExtensionData = contract.Properties.Any(static property => property.IsExtensionData);
+            Members = [.. contract.Properties.Select(property => MemberOf(contract, property))];
             var comparer = contract.Options.PropertyNameCaseInsensitive ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal;
-            var members = new Dictionary<string, Member>(comparer);
-            foreach (var property in contract.Properties)
+            var indexes = new Dictionary<string, int>(comparer);
+            for (var index = 0; index < Members.Length; index++)
             {
-                var parameter = property.AssociatedParameter;
-                var isNeeded =
-                    parameter is { HasDefaultValue: false, IsMemberInitializer: false, Position: < ParametersMax }
-                    && property.Get is not null;
-                var bit = isNeeded ? 1UL << parameter!.Position : 0;
-                Parameters |= bit;
-                var hasContract = property is { CustomConverter: null } and not { Get: null, Set: null }; // an ignored type may have none
-                members[property.Name] = new(parameter?.Name, bit, hasContract ? ContractOf(contract, property.PropertyType) : null);
+                indexes[Members[index].Name] = index;
             }
 
-            _type = contract.Type;
-            _isReported = contract.Properties.Any(static property => property.IsExtensionData); // every member has a place there
-            Members = members.GetAlternateLookup<ReadOnlySpan<char>>();
+            Indexes = indexes.GetAlternateLookup<ReadOnlySpan<char>>();
         }
 
-        public Dictionary<string, Member>.AlternateLookup<ReadOnlySpan<char>> Members { get; }
+        public Type Type { get; }
 
-        public ulong Parameters { get; }
+        // True if every stored member has a place.
+        public bool HasExtensionData { get; }
 
-        public MemberMismatch? ReportOnce(string stored, ulong missing) =>
-            Interlocked.Exchange(ref _isReported, true)
-                ? null
-                : new(_type, stored, Members.Dictionary.Values.First(member => (member.Parameter & missing) != 0).ParameterName!);
+        public Member[] Members { get; }
+
+        public Dictionary<string, int>.AlternateLookup<ReadOnlySpan<char>> Indexes { get; }
+
+        public List<string> Missing(ReadOnlySpan<bool> isStored, NeededMembers needed)
+        {
+            List<string> missing = [];
+            for (var index = 0; index < Members.Length; index++)
+            {
+                if (!isStored[index] && Members[index].NeededFrom <= needed)
+                {
+                    missing.Add(Members[index].Name);
+                }
+            }
+
+            return missing;
+        }
+
+        private static Member MemberOf(JsonTypeInfo parent, JsonPropertyInfo property)
+        {
+            NeededMembers? neededFrom = property switch
+            {
+                { Get: null } => null, // it is never written
+                { AssociatedParameter: { IsMemberInitializer: false } parameter } => parameter.HasDefaultValue
+                    ? null
+                    : NeededMembers.Parameters,
+                { Set: not null } or { AssociatedParameter: not null } => NeededMembers.ParametersAndSetters,
+                _ => null,
+            };
+            var isRead =
+                property is { Set: not null } or { AssociatedParameter: not null }
+                || (
+                    property.ObjectCreationHandling
+                    ?? parent.PreferredPropertyObjectCreationHandling
+                    ?? parent.Options.PreferredObjectCreationHandling
+                ) == JsonObjectCreationHandling.Populate;
+            return new(
+                property.Name,
+                neededFrom,
+                isRead && property.CustomConverter is null ? ContractOf(parent, property.PropertyType) : null
+            );
+        }
     }
 }

@@ -18,6 +18,9 @@ internal sealed class ObjectFormat<T>(IToystore store, JsonTypeInfo<T> given, bo
     private const string Json = "application/json";
     private const string Binary = "application/octet-stream";
 
+    /// <summary>The rule by which a renamed member is recognized.</summary>
+    public NeededMembers Needed { get; init; }
+
     private JsonContracts? Contracts => field ??= JsonContracts.For(given);
 
     private JsonTypeInfo<T> Contract => field ??= Contracts?.Of<T>() ?? given;
@@ -68,7 +71,7 @@ internal sealed class ObjectFormat<T>(IToystore store, JsonTypeInfo<T> given, bo
         var contentType = value.ContentType ?? Binary;
         try
         {
-            return contentType == RawType ? Raw(value.Bytes) : FromJson(value.Bytes.Span);
+            return contentType == RawType ? Raw(value.Bytes) : FromJson(key, value.Bytes);
         }
         catch (JsonException) when (WritesRaw || (contentType != Json && MayBeRaw(value.Bytes)))
         {
@@ -98,7 +101,7 @@ internal sealed class ObjectFormat<T>(IToystore store, JsonTypeInfo<T> given, bo
     {
         try
         {
-            return WritesRaw ? Raw(bytes) : FromJson(bytes.Span)!;
+            return WritesRaw ? Raw(bytes) : FromJson(name, bytes)!;
         }
         catch (JsonException) when (MayBeRaw(bytes))
         {
@@ -132,12 +135,20 @@ internal sealed class ObjectFormat<T>(IToystore store, JsonTypeInfo<T> given, bo
         return reader.TokenType == JsonTokenType.String && reader.ValueTextEquals(text) ? Encoding.UTF8.GetBytes(text) : json;
     }
 
-    private T? FromJson(ReadOnlySpan<byte> json)
+    private T? FromJson(object name, ReadOnlyMemory<byte> json)
     {
-        var value = JsonSerializer.Deserialize(json, Contract);
-        if (Contracts?.Mismatches.Find(json, Contract) is { } mismatch)
+        var value = JsonSerializer.Deserialize(json.Span, Contract);
+        if (MemberMismatch.Find(json.Span, Contract, Needed) is { } mismatch)
         {
-            IHasOrigin.LoggerOf(store).MemberWasRenamed(mismatch.Type, mismatch.Stored, mismatch.Parameter);
+            throw new ToystoreException(
+                $"{name} cannot be read whole. {mismatch.Message}",
+                innerException: new JsonException(mismatch.Message)
+            )
+            {
+                Reason = ToystoreError.WrongType,
+                Key = name as Key?,
+                UnreadableBytes = json,
+            };
         }
 
         return value;

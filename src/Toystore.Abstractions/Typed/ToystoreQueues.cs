@@ -22,7 +22,8 @@ public static class ToystoreQueues
     {
         ArgumentNullException.ThrowIfNull(store);
         ArgumentNullException.ThrowIfNull(type);
-        return new(new QueueCommands(store, new QueueKeys(name), (options ?? new()).ValidatedCopy()), new ObjectFormat<T>(store, type));
+        var format = new ObjectFormat<T>(store, type) { Needed = NeededMembers.ParametersAndSetters };
+        return new(new QueueCommands(store, new QueueKeys(name), (options ?? new()).ValidatedCopy()), format);
     }
 
     /// <summary>Adds a job to a work queue if the transaction commits. The reply is 1, or 0 if the queue already knows the id.</summary>

@@ -67,15 +67,18 @@ public abstract partial class TypedApiTests
     [InlineData("""{"fullName":"ann","addresses":{}}""", "fullName")]
     [InlineData("""{"NAME":"ann","addresses":{"home":[{"city":"Oslo","floor":1,"removed":{"a":[1]}}]}}""", null)]
     [InlineData("""{"name":"ann","addresses":{"home":[{"city":"Oslo"},null]},"removed":1}""", null)]
-    public async Task A_member_that_was_renamed_is_warned_of_once_and_one_that_was_added_or_removed_is_not(string json, string? stored)
+    public async Task A_member_that_was_renamed_fails_every_read_and_one_that_was_added_or_removed_does_not(string json, string? stored)
     {
-        var store = WithOwnWarnings(out var logger);
-        await store.GetWorkQueue<string>("q").EnqueueAsync(json, cancellationToken: Cancel);
-        await store.CallAsync("SET", ["k", json], Cancel);
-        await store.GetAsync<Customer>("k", Cancel);
-        await (await store.GetWorkQueue<Customer>("q").ReceiveAsync(Cancel)).CompleteAsync(Cancel);
-        var warnings = logger.Collector.GetSnapshot().Where(static record => record.Id == 2522);
-        Assert.Equal(stored, warnings.SingleOrDefault()?.GetStructuredStateValue("Stored"));
+        await Store.CallAsync("SET", ["k", json], Cancel);
+        for (var read = 0; read < 2; read++)
+        {
+            var problem = await Record.ExceptionAsync(async () => await Store.GetAsync<Customer>("k", Cancel));
+            Assert.Equal(stored is null ? null : ToystoreError.WrongType, (problem as ToystoreException)?.Reason);
+            Assert.Equal(
+                stored is not null,
+                problem?.Message.Contains($"[JsonPropertyName(\"{stored}\")]", StringComparison.Ordinal) ?? false
+            );
+        }
     }
 
     [Fact]
