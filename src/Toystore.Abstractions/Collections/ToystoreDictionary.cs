@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Text;
 using Toystore.Core;
 
 namespace Toystore.Collections;
@@ -71,5 +70,5 @@ public sealed class ToystoreDictionary<T> : TypedCollection<T>
     /// <summary>Returns all fields in the order of their names. They are read page by page.</summary>
     public IAsyncEnumerable<KeyValuePair<string, T>> AllAsync(CancellationToken cancellationToken = default) =>
         ElementsAsync(cancellationToken)
-            .Select(element => KeyValuePair.Create(Encoding.UTF8.GetString(element.Name.Span), ObjectOf(element.Value)));
+            .Select(element => KeyValuePair.Create(TextFormat.Decode(Key, element.Name), ObjectOf(element.Value)));
 }

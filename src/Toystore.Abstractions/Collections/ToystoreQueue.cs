@@ -141,10 +141,11 @@ public sealed class ToystoreQueue<T> : TypedCollection<T>
             }
 
             var fate = isRequeued ? "It was moved to the end of the queue" : "It was removed, and putting it back may have failed";
+            var cause = (problem as ToystoreException)?.InnerException ?? problem;
             throw new ToystoreException(
-                $"An item of {Key} is not a {typeof(T).Name} in JSON. {fate}. UnreadableBytes has a copy.",
+                $"An item of {Key} is not a {typeof(T).Name} in JSON. {fate}. UnreadableBytes has a copy. {cause.Message}",
                 mayBeDone: !isRequeued,
-                (problem as ToystoreException)?.InnerException ?? problem
+                cause
             )
             {
                 Reason = ToystoreError.WrongType,

@@ -11,14 +11,13 @@ namespace Toystore.Collections;
 public abstract class TypedCollection<T>
 {
     private readonly IToystore _store;
-    private readonly ObjectFormat<T> _format;
     private readonly CollectionType _type;
 
     private protected TypedCollection(IToystore store, Key key, ObjectFormat<T> format, CollectionType type)
     {
         _store = store ?? throw new ArgumentNullException(nameof(store));
         Key = key;
-        _format = format;
+        Format = format;
         _type = type;
     }
 
@@ -26,6 +25,8 @@ public abstract class TypedCollection<T>
     public Key Key { get; }
 
     internal IToystore Store => _store;
+
+    internal ObjectFormat<T> Format { get; }
 
     private protected TimeProvider Time => IHasClock.Of(_store);
 
@@ -66,9 +67,9 @@ public abstract class TypedCollection<T>
             var text => double.Parse(text, CultureInfo.InvariantCulture),
         };
 
-    internal object BytesOf(T value) => _format.ToBytes(value);
+    internal object BytesOf(T value) => Format.ToBytes(value);
 
-    private protected T ObjectOf(ReadOnlyMemory<byte> bytes) => _format.FromBytes(Key, bytes);
+    private protected T ObjectOf(ReadOnlyMemory<byte> bytes) => Format.FromBytes(Key, bytes);
 
     internal T? ObjectOf(CommandOutcome reply) => reply is CommandOutcome.Text(var bytes) ? ObjectOf(bytes) : default;
 

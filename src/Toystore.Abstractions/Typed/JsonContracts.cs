@@ -1,17 +1,22 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using Microsoft.Extensions.Logging;
 
 namespace Toystore;
 
 /// <summary>
-/// An application's JSON options, with two additions: tuples keep their items, and objects that lose members are reported. System.Text.Json
-/// ignores fields, so it writes <c>(3, 4.5)</c> as <c>{}</c>. Turning on <c>IncludeFields</c> would change the bytes of other types, by
-/// which sets and conditions compare them.
+/// An application's JSON options, with three additions: tuples keep their items, private setters are filled, and an object that would lose
+/// members is refused. System.Text.Json ignores fields, so it writes <c>(3, 4.5)</c> as <c>{}</c>. Turning on <c>IncludeFields</c> would
+/// change the bytes of other types, by which sets and conditions compare them.
 /// </summary>
+/// <remarks>
+/// The serializer does not say where an object is, and one that a computed property returns may lose what it likes. So a write only notes
+/// that it has met a type that may lose members. A second pass, which leaves out computed properties, then decides.
+/// </remarks>
 internal sealed class JsonContracts
 {
     private const DynamicallyAccessedMemberTypes Fields = DynamicallyAccessedMemberTypes.PublicFields;
@@ -20,14 +25,19 @@ internal sealed class JsonContracts
 
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonContracts> ByOptions = [];
 
+    [ThreadStatic] // the serializer's callbacks have no state, and run on the thread of the write
+    private static bool _hasMetDoubtfulType;
+
+    private readonly JsonSerializerOptions _given;
     private readonly JsonSerializerOptions _options;
-    private readonly ConcurrentDictionary<(Type Declared, Type Actual), bool> _checked = new();
-    private readonly ConcurrentQueue<MemberLoss> _unreported = new();
+    private readonly JsonSerializerOptions _checking;
+    private readonly ConcurrentDictionary<(Type Declared, Type Actual), MemberLoss?> _losses = new();
 
     private JsonContracts(JsonSerializerOptions options)
     {
-        _options = new JsonSerializerOptions(options) { TypeInfoResolver = options.TypeInfoResolver!.WithAddedModifier(Modify) };
-        _options.MakeReadOnly();
+        _given = options;
+        _options = With(NoteDoubts);
+        _checking = With(RefuseLosses);
     }
 
     /// <summary>Returns the contracts for a type's options; null if the application has made this contract by hand.</summary>
@@ -36,17 +46,47 @@ internal sealed class JsonContracts
             ? ByOptions.GetValue(type.Options, static options => new JsonContracts(options))
             : null;
 
+    /// <summary>True if the serializer reads a property, and false if that is computed or ignored.</summary>
+    public static bool IsRead(JsonTypeInfo contract, JsonPropertyInfo property) =>
+        property is { Set: not null } or { AssociatedParameter: not null } or { IsExtensionData: true }
+        || (
+            property.ObjectCreationHandling
+            ?? contract.PreferredPropertyObjectCreationHandling
+            ?? contract.Options.PreferredObjectCreationHandling
+        ) == JsonObjectCreationHandling.Populate;
+
     /// <summary>Returns the contract of a type.</summary>
     public JsonTypeInfo<T> Of<T>() => (JsonTypeInfo<T>)_options.GetTypeInfo(typeof(T));
 
-    /// <summary>Logs the losses that were found since the last call.</summary>
-    public void Report(ILogger logger)
+    /// <summary>Returns the JSON of an object.</summary>
+    /// <exception cref="ArgumentException">The object, or one inside it, would not come back whole.</exception>
+    public byte[] Serialize<T>(T value)
     {
-        while (_unreported.TryDequeue(out var loss))
+        _hasMetDoubtfulType = false;
+        var json = JsonSerializer.SerializeToUtf8Bytes(value, Of<T>());
+        if (_hasMetDoubtfulType)
         {
-            logger.LosesMembers(loss.Type, loss.Members, loss.Remedy);
+            JsonSerializer.SerializeToUtf8Bytes(value, (JsonTypeInfo<T>)_checking.GetTypeInfo(typeof(T)));
         }
+
+        return json;
     }
+
+    private static bool IsTuple(Type type) => type.IsValueType && type.IsAssignableTo(typeof(ITuple)) && type.Namespace == nameof(System);
+
+    // A generated contract without properties or a constructor may only have code for writing, which a callback would turn off.
+    private static bool CanLoseMembers(JsonTypeInfo contract) =>
+        contract.Kind switch
+        {
+            JsonTypeInfoKind.None => false,
+            _ when Nullable.GetUnderlyingType(contract.Type) is not null || IsTuple(contract.Type) => false,
+            JsonTypeInfoKind.Object => contract.Properties.Count > 0
+                || contract.Type.IsAbstract
+                || contract.ConstructorAttributeProvider is not null
+                || contract.OriginatingResolver is DefaultJsonTypeInfoResolver
+                || MemberLoss.Of(contract, contract.Type)?.Unwritten.Exists(static each => each is FieldInfo { IsPublic: true }) == true,
+            _ => MemberLoss.Of(contract, contract.Type) is not null,
+        };
 
     // The names are those that IncludeFields gives, so programs that have turned it on read the same JSON.
     [DynamicDependency(Fields, typeof(ValueTuple<>))]
@@ -74,37 +114,76 @@ internal sealed class JsonContracts
         }
     }
 
-    private void Modify(JsonTypeInfo contract)
+    private JsonSerializerOptions With(Action<JsonTypeInfo> modifier)
     {
-        if (contract.Kind != JsonTypeInfoKind.Object || Nullable.GetUnderlyingType(contract.Type) is not null)
+        var resolver = _given.TypeInfoResolver!.WithAddedModifier(Complete).WithAddedModifier(modifier);
+        var options = new JsonSerializerOptions(_given) { TypeInfoResolver = resolver };
+        options.MakeReadOnly();
+        return options;
+    }
+
+    private void Complete(JsonTypeInfo contract)
+    {
+        if (contract.Kind != JsonTypeInfoKind.Object)
         {
             return;
         }
 
-        if (contract.Type.IsValueType && contract.Type.IsAssignableTo(typeof(ITuple)) && contract.Type.Namespace == nameof(System))
+        if (IsTuple(contract.Type) && contract.Properties.Count == 0)
         {
-            if (contract.Properties.Count == 0)
+            AddItems(contract);
+        }
+
+        foreach (var property in contract.Properties.Where(static each => each is { Get: not null, Set: null, AssociatedParameter: null }))
+        {
+            if (
+                property.AttributeProvider is PropertyInfo { SetMethod: { } setter } member
+                && member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition != JsonIgnoreCondition.WhenReading
+                && (property.CustomConverter is not null || CanCreate(property.PropertyType))
+            )
             {
-                AddItems(contract);
+                property.Set = (owner, value) => setter.Invoke(owner, BindingFlags.DoNotWrapExceptions, null, [value], null);
             }
-        }
-        else if (contract.Properties.Count > 0 || contract.Type.IsAbstract || contract.OriginatingResolver is DefaultJsonTypeInfoResolver)
-        {
-            contract.OnSerializing += value => Check(contract, value.GetType());
-        }
-        else
-        {
-            // A generated contract without properties may only have code for writing, which a callback would turn off.
-            Check(contract, contract.Type);
         }
     }
 
-    private void Check(JsonTypeInfo contract, Type actual)
-    {
-        var types = (contract.Type, actual);
-        if (!_checked.ContainsKey(types) && _checked.TryAdd(types, true) && MemberLoss.Of(contract, actual) is { } loss)
+    // Filling a property whose type cannot be created, such as an interface, would make stored objects unreadable.
+    private bool CanCreate(Type type) =>
+        MemberMismatch.ContractOf(_given, type) switch
         {
-            _unreported.Enqueue(loss);
+            null => false,
+            { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null } contract => contract
+                is { CreateObject: not null }
+                    or { ConstructorAttributeProvider: not null },
+            _ => true,
+        };
+
+    private void NoteDoubts(JsonTypeInfo contract)
+    {
+        if (CanLoseMembers(contract))
+        {
+            contract.OnSerializing += value => _hasMetDoubtfulType |= LossOf(contract.Type, value) is not null;
         }
     }
+
+    private void RefuseLosses(JsonTypeInfo contract)
+    {
+        if (!CanLoseMembers(contract))
+        {
+            return;
+        }
+
+        contract.OnSerializing += value => LossOf(contract.Type, value)?.RequireNone(value);
+        foreach (var computed in contract.Properties.Where(property => !IsRead(contract, property)))
+        {
+            computed.Get = null;
+        }
+    }
+
+    private MemberLoss? LossOf(Type declared, object value) =>
+        _losses.GetOrAdd(
+            (declared, value.GetType()),
+            static (types, options) => MemberLoss.Of(options.GetTypeInfo(types.Declared), types.Actual),
+            _options
+        );
 }

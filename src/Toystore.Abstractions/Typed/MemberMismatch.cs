@@ -44,29 +44,27 @@ internal sealed record MemberMismatch(Type Type, IReadOnlyList<string> Unknown, 
             return null;
         }
 
-        var options = new JsonReaderOptions
+        var reader = new Utf8JsonReader(json, ReaderOptionsOf(contract));
+        reader.Read();
+        var isNullable = Nullable.GetUnderlyingType(contract.Type) is not null;
+        return Find(ref reader, isNullable ? ContractOf(contract.Options, contract.Type) : contract, needed);
+    }
+
+    /// <summary>Returns options for a reader that accepts whatever JSON a contract may.</summary>
+    public static JsonReaderOptions ReaderOptionsOf(JsonTypeInfo contract) =>
+        new()
         {
             AllowTrailingCommas = true,
             CommentHandling = JsonCommentHandling.Skip,
             MaxDepth = contract.Options.MaxDepth,
         };
-        var reader = new Utf8JsonReader(json, options);
-        reader.Read();
-        var isNullable = Nullable.GetUnderlyingType(contract.Type) is not null;
-        return Find(ref reader, isNullable ? ContractOf(contract, contract.Type) : contract, needed);
-    }
 
-    private static string Quoted(IReadOnlyList<string> names) =>
-        string.Join(", ", names.Take(NamesShownMax).Select(static name => $"\"{name}\""))
-        + (names.Count > NamesShownMax ? " and more" : "");
-
-    private static JsonTypeInfo? ContractOf(JsonTypeInfo parent, Type? type)
+    /// <summary>Returns the contract of a type, without its <c>Nullable</c>; null if the options have none.</summary>
+    public static JsonTypeInfo? ContractOf(JsonSerializerOptions options, Type? type)
     {
         try
         {
-            return type is not null && parent.Options.TryGetTypeInfo(Nullable.GetUnderlyingType(type) ?? type, out var found)
-                ? found
-                : null;
+            return type is not null && options.TryGetTypeInfo(Nullable.GetUnderlyingType(type) ?? type, out var found) ? found : null;
         }
         catch (Exception problem) when (problem is InvalidOperationException or NotSupportedException or ArgumentException)
         {
@@ -74,16 +72,21 @@ internal sealed record MemberMismatch(Type Type, IReadOnlyList<string> Unknown, 
         }
     }
 
+    private static string Quoted(IReadOnlyList<string> names) =>
+        string.Join(", ", names.Take(NamesShownMax).Select(static name => $"\"{name}\""))
+        + (names.Count > NamesShownMax ? " and more" : "");
+
     // Leaves the reader at the end of its value, unless it finds a mismatch.
     private static MemberMismatch? Find(ref Utf8JsonReader reader, JsonTypeInfo? contract, NeededMembers needed)
     {
         switch (contract?.Kind, reader.TokenType)
         {
             case (JsonTypeInfoKind.Object, JsonTokenType.StartObject):
-                var shape = Shapes.GetValue(DerivedContract(reader, contract) ?? contract, static actual => new Shape(actual));
+                var derived = ContractOf(contract.Options, TypeDiscriminator.TypeOf(reader, contract));
+                var shape = Shapes.GetValue(derived ?? contract, static actual => new Shape(actual));
                 return FindInObject(ref reader, shape, contract.PolymorphismOptions?.TypeDiscriminatorPropertyName, needed);
             case (JsonTypeInfoKind.Enumerable, JsonTokenType.StartArray) or (JsonTypeInfoKind.Dictionary, JsonTokenType.StartObject):
-                return FindInItems(ref reader, ContractOf(contract, contract.ElementType), needed);
+                return FindInItems(ref reader, ContractOf(contract.Options, contract.ElementType), needed);
             case (JsonTypeInfoKind.Enumerable, JsonTokenType.StartObject): // {"$id":"1","$values":[...]}
                 return FindInItems(ref reader, contract, needed);
             default:
@@ -147,32 +150,6 @@ internal sealed record MemberMismatch(Type Type, IReadOnlyList<string> Unknown, 
         {
             return Encoding.UTF8.GetString(reader.ValueSpan);
         }
-    }
-
-    // Returns the contract that the object's type discriminator names; null if it has none. The reader is a copy.
-    private static JsonTypeInfo? DerivedContract(Utf8JsonReader reader, JsonTypeInfo contract)
-    {
-        if (contract.PolymorphismOptions is not { } polymorphism)
-        {
-            return null;
-        }
-
-        while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
-        {
-            if (reader.ValueTextEquals(polymorphism.TypeDiscriminatorPropertyName))
-            {
-                reader.Read();
-                object? stored = reader.TokenType == JsonTokenType.Number ? reader.GetInt32() : reader.GetString();
-                return ContractOf(
-                    contract,
-                    polymorphism.DerivedTypes.FirstOrDefault(each => Equals(each.TypeDiscriminator, stored)).DerivedType
-                );
-            }
-
-            reader.Skip();
-        }
-
-        return null;
     }
 
     // NeededFrom: the most lenient rule that needs the member; null if none does.
@@ -239,7 +216,7 @@ internal sealed record MemberMismatch(Type Type, IReadOnlyList<string> Unknown, 
             return new(
                 property.Name,
                 neededFrom,
-                isRead && property.CustomConverter is null ? ContractOf(parent, property.PropertyType) : null
+                isRead && property.CustomConverter is null ? ContractOf(parent.Options, property.PropertyType) : null
             );
         }
     }

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using System.Text.Unicode;
 using Toystore.Core;
 
 namespace Toystore;
@@ -10,13 +11,16 @@ namespace Toystore;
 /// Converts between objects and stored bytes. Strings and bytes are stored raw, so that other clients read them, unless the application has
 /// a converter for them. Everything else is JSON. Both forms are read, since releases differ in which one they write.
 /// </summary>
-/// <param name="store">The store, for its logger.</param>
+/// <param name="store">The store that holds the objects.</param>
 /// <param name="given">The contract for JSON.</param>
 /// <param name="isJsonOnly">True to write and read nothing but JSON: see <see cref="IToystore.StringsAsJson"/>.</param>
 internal sealed class ObjectFormat<T>(IToystore store, JsonTypeInfo<T> given, bool isJsonOnly = false)
 {
-    private const string Json = "application/json";
+    private const string Json = ObjectFormat.Json;
     private const string Binary = "application/octet-stream";
+
+    /// <summary>The store that holds the objects.</summary>
+    public IToystore Store => store;
 
     /// <summary>The rule by which a renamed member is recognized.</summary>
     public NeededMembers Needed { get; init; }
@@ -32,12 +36,12 @@ internal sealed class ObjectFormat<T>(IToystore store, JsonTypeInfo<T> given, bo
         : typeof(T) == typeof(byte[]) || typeof(T) == typeof(ReadOnlyMemory<byte>) ? Binary
         : null;
 
-    private bool HasCustomConverter => given.Converter.GetType().Assembly != typeof(JsonSerializer).Assembly;
+    private bool HasCustomConverter => ObjectFormat.HasCustomConverter(given);
 
     private bool WritesRaw => RawType is not null && !HasCustomConverter;
 
     /// <summary>Returns the value that holds an object.</summary>
-    /// <exception cref="ArgumentException">None of the object's data would be stored, or it is a task.</exception>
+    /// <exception cref="ArgumentException">The object would not come back whole, or it is a task.</exception>
     public Value ToValue(T value) => WritesRaw && value is not null ? new(ToBytes(value), RawType) : new(ToJson(value), Json);
 
     /// <summary>Returns the bytes of an object, for an element or a message, which have no content type.</summary>
@@ -52,6 +56,27 @@ internal sealed class ObjectFormat<T>(IToystore store, JsonTypeInfo<T> given, bo
                 ReadOnlyMemory<byte> bytes => bytes.ToArray(),
                 _ => throw new ArgumentNullException(nameof(value)),
             };
+
+    /// <summary>Returns an object's bytes, with the members that its type lacks from the bytes that it was read from.</summary>
+    /// <exception cref="ToystoreException">Such a member cannot be kept.</exception>
+    public ReadOnlyMemory<byte> WithNewerMembers(Key key, ReadOnlyMemory<byte> bytes, IEnumerable<ReadOnlyMemory<byte>> read)
+    {
+        try
+        {
+            var whole = NewerMembers.Keep(read, bytes, Contract);
+            return !whole.Equals(bytes) && MemberMismatch.Find(whole.Span, Contract, Needed) is { } mismatch
+                ? throw new JsonException(mismatch.Message)
+                : whole;
+        }
+        catch (Exception problem) when (problem is JsonException or InvalidOperationException) // a name may be invalid Unicode
+        {
+            throw new ToystoreException($"{key} was not changed. {problem.Message}", innerException: problem)
+            {
+                Reason = ToystoreError.WrongType,
+                Key = key,
+            };
+        }
+    }
 
     /// <summary>
     /// Returns the object of a key's concurrent values: all of them merged, or the last one if there is no <paramref name="merge"/>;
@@ -71,11 +96,11 @@ internal sealed class ObjectFormat<T>(IToystore store, JsonTypeInfo<T> given, bo
         var contentType = value.ContentType ?? Binary;
         try
         {
-            return contentType == RawType ? Raw(value.Bytes) : FromJson(key, value.Bytes);
+            return contentType == RawType ? Raw(key, value.Bytes) : FromJson(key, value.Bytes);
         }
         catch (JsonException) when (WritesRaw || (contentType != Json && MayBeRaw(value.Bytes)))
         {
-            return Raw(value.Bytes);
+            return Raw(key, value.Bytes);
         }
         catch (JsonException) when (!isJsonOnly && RawType is null && TryFromQuoted(value.Bytes.Span, contentType, out var found))
         {
@@ -101,11 +126,11 @@ internal sealed class ObjectFormat<T>(IToystore store, JsonTypeInfo<T> given, bo
     {
         try
         {
-            return WritesRaw ? Raw(bytes) : FromJson(name, bytes)!;
+            return WritesRaw ? Raw(name, bytes) : FromJson(name, bytes)!;
         }
         catch (JsonException) when (MayBeRaw(bytes))
         {
-            return Raw(bytes);
+            return Raw(name, bytes);
         }
         catch (JsonException problem)
         {
@@ -130,9 +155,7 @@ internal sealed class ObjectFormat<T>(IToystore store, JsonTypeInfo<T> given, bo
             return json;
         }
 
-        var reader = new Utf8JsonReader(json);
-        reader.Read();
-        return reader.TokenType == JsonTokenType.String && reader.ValueTextEquals(text) ? Encoding.UTF8.GetBytes(text) : json;
+        return TextFormat.IsUnchanged(text, json) ? Encoding.UTF8.GetBytes(text) : json;
     }
 
     private T? FromJson(object name, ReadOnlyMemory<byte> json)
@@ -158,31 +181,36 @@ internal sealed class ObjectFormat<T>(IToystore store, JsonTypeInfo<T> given, bo
     {
         if (ObjectFormat.IsTask(typeof(T).IsValueType ? typeof(T) : value?.GetType()))
         {
-            throw new ArgumentException("A task would be stored instead of its result. Await it first.", nameof(value));
+            throw new ArgumentException(ObjectFormat.ForgottenAwait, nameof(value));
         }
 
-        var json = JsonSerializer.SerializeToUtf8Bytes(value, Contract);
-        if (json is [(byte)'{', (byte)'}'] && value?.GetType() is { } actual && MemberLoss.OfAll(ContractFor(actual), actual) is { } loss)
+        var json = Contracts?.Serialize(value) ?? JsonSerializer.SerializeToUtf8Bytes(value, given);
+
+        // This also covers the contracts that take no callback: those made by hand, and generated ones that can only write.
+        if (
+            json is [(byte)'{', (byte)'}']
+            && value is not null
+            && ContractFor(value.GetType()) is { Kind: JsonTypeInfoKind.Object, Properties.Count: 0, PolymorphismOptions: null } empty
+        )
         {
-            throw new ArgumentException($"{actual} would be stored as {{}}, without {loss.Members}. {loss.Remedy}.", nameof(value));
+            MemberLoss.Of(empty, value.GetType())?.RequireNone(value);
         }
 
-        Contracts?.Report(IHasOrigin.LoggerOf(store));
         return json;
     }
 
     private JsonTypeInfo ContractFor(Type actual) =>
         typeof(T) == typeof(object) || Nullable.GetUnderlyingType(typeof(T)) is not null ? Contract.Options.GetTypeInfo(actual) : Contract;
 
-    private static T Raw(ReadOnlyMemory<byte> bytes) =>
+    private static T Raw(object name, ReadOnlyMemory<byte> bytes) =>
         (T)(
-            typeof(T) == typeof(string) ? Encoding.UTF8.GetString(bytes.Span)
+            typeof(T) == typeof(string) ? TextFormat.Decode(name, bytes)
             : typeof(T) == typeof(byte[]) ? bytes.ToArray()
             : (object)bytes
         );
 
     // A JSON string that the converter rejects is an error: returning it raw would pass off ciphertext as the value.
-    private bool MayBeRaw(ReadOnlyMemory<byte> bytes) => RawType is not null && bytes.Span is not [(byte)'"', .., (byte)'"'];
+    private bool MayBeRaw(ReadOnlyMemory<byte> bytes) => RawType is not null && !TextFormat.IsQuoted(bytes.Span);
 
     // A program may store a string or bytes, and read them as a type that JSON writes as a string, such as Guid or Memory<byte>.
     private bool TryFromQuoted(ReadOnlySpan<byte> bytes, string contentType, out T? found)
@@ -190,7 +218,7 @@ internal sealed class ObjectFormat<T>(IToystore store, JsonTypeInfo<T> given, bo
         found = default;
         var text = contentType switch
         {
-            ObjectFormat.PlainText => Encoding.UTF8.GetString(bytes),
+            ObjectFormat.PlainText when Utf8.IsValid(bytes) => Encoding.UTF8.GetString(bytes),
             Binary when typeof(T) == typeof(Memory<byte>) || HasCustomConverter => Convert.ToBase64String(bytes),
             _ => null,
         };
@@ -217,8 +245,18 @@ internal static class ObjectFormat
     /// <summary>The content type of strings.</summary>
     public const string PlainText = "text/plain; charset=utf-8";
 
+    /// <summary>The content type of objects.</summary>
+    public const string Json = "application/json";
+
+    /// <summary>The error for a task among the values.</summary>
+    public const string ForgottenAwait = "A task would be stored instead of its result. Await it first.";
+
     /// <summary>The warning for trimmed applications.</summary>
     public const string NeedsReflection = "Objects are serialized by reflection. In a trimmed application, pass their JsonTypeInfo.";
+
+    /// <summary>True if the application has its own converter for the type of a contract.</summary>
+    public static bool HasCustomConverter(JsonTypeInfo contract) =>
+        contract.Converter.GetType().Assembly != typeof(JsonSerializer).Assembly;
 
     /// <summary>True for the types that a forgotten <c>await</c> leaves.</summary>
     public static bool IsTask(Type? type) =>

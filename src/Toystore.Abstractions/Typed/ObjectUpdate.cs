@@ -80,7 +80,7 @@ internal sealed class ObjectUpdate<T>(
                 return default;
             }
 
-            var value = changed.Deletes ? default(Value?) : _format.ToValue(changed.Value!) with { ExpiresAt = ExpiryOf(changed, values) };
+            var value = changed.Deletes ? default(Value?) : ValueOf(changed, values);
             var options = _write with { Context = context, RequestId = Guid.CreateVersion7(time.GetUtcNow()) };
             WriteOutcome? outcome = null;
             var mayBeDone = false;
@@ -124,6 +124,13 @@ internal sealed class ObjectUpdate<T>(
                     }
                 : throw ToystoreException.Of(key, outcome!);
         }
+    }
+
+    private Value ValueOf(ObjectChange<T> change, IReadOnlyList<Value> values)
+    {
+        var value = _format.ToValue(change.Value!);
+        var read = (merge is null ? values.TakeLast(1) : values).Select(static each => each.Bytes);
+        return value with { Bytes = _format.WithNewerMembers(key, value.Bytes, read), ExpiresAt = ExpiryOf(change, values) };
     }
 
     private DateTimeOffset? ExpiryOf(ObjectChange<T> change, IReadOnlyList<Value> values) =>

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using Toystore.Core;
 
@@ -34,7 +33,7 @@ public static partial class ToystoreExtensions
         CancellationToken cancellationToken = default
     ) => WriteIfAbsentAsync(store, key, new ObjectFormat<T>(store, type, store.StringsAsJson).ToValue(value), expiry, cancellationToken);
 
-    /// <summary>Stores a string unless its key exists, atomically and without a serializer. Returns false if the key exists.</summary>
+    /// <summary>Stores a string unless its key exists, atomically. Returns false if the key exists.</summary>
     /// <inheritdoc cref="TryAddAsync{T}(IToystore, Key, T, TimeSpan?, CancellationToken)"/>
     public static ValueTask<bool> TryAddAsync(
         this IToystore store,
@@ -42,7 +41,7 @@ public static partial class ToystoreExtensions
         string value,
         TimeSpan? expiry = null,
         CancellationToken cancellationToken = default
-    ) => WriteIfAbsentAsync(store, key, new Value(Encoding.UTF8.GetBytes(value), ObjectFormat.PlainText), expiry, cancellationToken);
+    ) => WriteIfAbsentAsync(store, key, TextFormat.ToValue(store, value), expiry, cancellationToken);
 
     private static async ValueTask<bool> WriteIfAbsentAsync(
         IToystore store,

@@ -12,7 +12,7 @@ public static partial class ToystoreExtensions
     /// Changes an object that is stored as JSON, and returns the new object. Reads the object, merges concurrent values with
     /// <paramref name="merge"/>, applies <paramref name="change"/> (to <c>default</c> if there is none yet), and writes the result on
     /// condition that nobody else has written meanwhile. Otherwise it starts again, so <paramref name="change"/> may be called several
-    /// times, and no update is lost.
+    /// times, and no update is lost. Stored members that the type lacks are kept.
     /// </summary>
     /// <remarks>
     /// With <paramref name="merge"/> the update works wherever a plain write does, as on either side of a network partition. It then builds

@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Toystore.Core;
@@ -73,11 +72,11 @@ public static partial class ToystoreExtensions
         return new ObjectFormat<T>(store, type, store.StringsAsJson).FromValues(key, values, merge);
     }
 
-    /// <summary>Returns a string; null if the key has no value.</summary>
-    /// <exception cref="ToystoreException">The key could not be read.</exception>
+    /// <summary>Returns a string; null if the key has no value. The application's converter for strings reads what it wrote.</summary>
+    /// <exception cref="ToystoreException">The key could not be read, or its value is not text.</exception>
     public static async ValueTask<string?> GetStringAsync(this IToystore store, Key key, CancellationToken cancellationToken = default) =>
         ValuesOf(key, await store.GetAsync(key, LastRead, cancellationToken)) is [.., var value]
-            ? Encoding.UTF8.GetString(value.Bytes.Span)
+            ? TextFormat.FromValue(store, key, value)
             : null;
 
     /// <summary>True if the key has a value, or holds a collection.</summary>
@@ -118,7 +117,7 @@ public static partial class ToystoreExtensions
     /// <summary>
     /// Stores a string, in place of any present value. The string never expires unless <paramref name="expiry"/> is given.
     /// </summary>
-    /// <remarks>Like <see cref="GetStringAsync"/>, this uses no serializer. For a converter, call <c>SetAsync&lt;string&gt;</c>.</remarks>
+    /// <remarks>The text is stored raw, unless the application's converter for strings changes it.</remarks>
     /// <exception cref="ToystoreException">The string was not written, or the outcome is unknown
     /// (<see cref="ToystoreException.MayBeDone"/>).</exception>
     public static ValueTask SetAsync(
@@ -127,7 +126,7 @@ public static partial class ToystoreExtensions
         string value,
         TimeSpan? expiry = null,
         CancellationToken cancellationToken = default
-    ) => WriteLastAsync(store, key, new Value(Encoding.UTF8.GetBytes(value), ObjectFormat.PlainText), expiry, cancellationToken);
+    ) => WriteLastAsync(store, key, TextFormat.ToValue(store, value), expiry, cancellationToken);
 
     /// <summary>Deletes a key with all its values. Does nothing if it has none.</summary>
     /// <exception cref="ToystoreException">The key was not deleted, or the outcome is unknown

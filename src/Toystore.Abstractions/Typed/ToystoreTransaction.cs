@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
-using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using Toystore.Collections;
 using Toystore.Core;
@@ -16,7 +15,9 @@ public sealed class ToystoreTransaction
 {
     private readonly IToystore _store;
     private readonly List<ToystoreCommand> _reads = []; // locked while a read is added
+    private readonly Dictionary<ReadObject, ReadOnlyMemory<byte>> _objectsRead = []; // under the lock of _reads
     private readonly List<ToystoreCommand> _conditions = [];
+    private readonly List<(int Condition, Key Key, string Text)> _convertedTexts = [];
     private readonly List<ToystoreCommand> _commands = [];
     private ImmutableHashSet<StoreOrigin> _otherOrigins = []; // of the collections and queues that another client has created
     private Task<TransactionResult>? _commit; // the last one
@@ -28,7 +29,7 @@ public sealed class ToystoreTransaction
 
     /// <summary>
     /// Reads an object now, and requires that it is unchanged at the commit. Returns <c>default</c> if the key has no value. The read does
-    /// not see this transaction's own writes.
+    /// not see this transaction's own writes. If the transaction then sets the key, it keeps the stored members that the type lacks.
     /// </summary>
     /// <exception cref="ToystoreException">The key could not be read, or its value is not such an object.</exception>
     [RequiresUnreferencedCode(ObjectFormat.NeedsReflection)]
@@ -42,7 +43,9 @@ public sealed class ToystoreTransaction
         var values = await ToystoreExtensions.ReadValuesAsync(_store, key, ToystoreExtensions.LastRead, cancellationToken);
         CommandOutcome seen = values is [.., var last] ? new CommandOutcome.Text(last.Bytes) : new CommandOutcome.Nothing();
         AddRead(ToystoreCommand.Of("GET", key), seen);
-        return FormatOf(type).FromValues(key, values, merge: null);
+        var value = FormatOf(type).FromValues(key, values, merge: null);
+        NoteObject(new(key, Field: null, typeof(T)), seen);
+        return value;
     }
 
     /// <summary>Reads a field now, and requires that it is unchanged at the commit. Returns <c>default</c> if there is none.</summary>
@@ -53,7 +56,9 @@ public sealed class ToystoreTransaction
         await RequireOneClusterAsync(cancellationToken);
         var seen = await _store.ReplyAsync(KeyCommand.Of("HGET", key, field), cancellationToken);
         AddRead(ToystoreCommand.Of("HGET", key, field), seen);
-        return dictionary.ObjectOf(seen);
+        var value = dictionary.ObjectOf(seen);
+        NoteObject(new(key, field, typeof(T)), seen);
+        return value;
     }
 
     /// <summary>Requires that a key does not exist.</summary>
@@ -71,7 +76,16 @@ public sealed class ToystoreTransaction
         If(ToystoreCommand.Of("HEXISTS", KeyOf(dictionary), field), new CommandOutcome.Number(1));
 
     /// <summary>Requires that a key holds this string.</summary>
-    public ToystoreTransaction IfEquals(Key key, string value) => IfHolds(key, Encoding.UTF8.GetBytes(value));
+    public ToystoreTransaction IfEquals(Key key, string value)
+    {
+        var stored = TextFormat.ToValue(_store, value);
+        if (stored.ContentType != ObjectFormat.PlainText)
+        {
+            _convertedTexts.Add((_conditions.Count, key, value));
+        }
+
+        return IfHolds(key, stored.Bytes);
+    }
 
     /// <summary>Requires that a key holds this object. The serialized bytes are compared.</summary>
     [RequiresUnreferencedCode(ObjectFormat.NeedsReflection)]
@@ -95,8 +109,7 @@ public sealed class ToystoreTransaction
     }
 
     /// <summary>Stores a string in place of any present value. It never expires unless <paramref name="expiry"/> is given.</summary>
-    public ToystoreTransaction Set(Key key, string value, TimeSpan? expiry = null) =>
-        Put(key, new Value(Encoding.UTF8.GetBytes(value), ObjectFormat.PlainText), expiry);
+    public ToystoreTransaction Set(Key key, string value, TimeSpan? expiry = null) => Put(key, TextFormat.ToValue(_store, value), expiry);
 
     /// <summary>Stores an object in place of any present value. It never expires unless <paramref name="expiry"/> is given.</summary>
     [RequiresUnreferencedCode(ObjectFormat.NeedsReflection)]
@@ -104,12 +117,19 @@ public sealed class ToystoreTransaction
     public ToystoreTransaction Set<T>(Key key, T value, TimeSpan? expiry = null) => Set(key, value, ObjectFormat.TypeOf<T>(_store), expiry);
 
     /// <inheritdoc cref="Set{T}(Key, T, TimeSpan?)"/>
-    public ToystoreTransaction Set<T>(Key key, T value, JsonTypeInfo<T> type, TimeSpan? expiry = null) =>
-        Put(key, FormatOf(type).ToValue(value), expiry);
+    public ToystoreTransaction Set<T>(Key key, T value, JsonTypeInfo<T> type, TimeSpan? expiry = null)
+    {
+        var format = FormatOf(type);
+        var stored = format.ToValue(value);
+        return Put(key, stored with { Bytes = WithNewerMembers(format, key, field: null, stored.Bytes) }, expiry);
+    }
 
     /// <summary>Writes a field.</summary>
-    public ToystoreTransaction Set<T>(ToystoreDictionary<T> dictionary, string field, T value) =>
-        Call("HSET", KeyOf(dictionary), field, dictionary.BytesOf(value));
+    public ToystoreTransaction Set<T>(ToystoreDictionary<T> dictionary, string field, T value)
+    {
+        var key = KeyOf(dictionary);
+        return Call("HSET", key, field, WithNewerMembers(dictionary.Format, key, field, dictionary.Format.ToBytes(value)));
+    }
 
     /// <summary>Adds to a counter. The reply is the sum.</summary>
     public ToystoreTransaction Increment(Key key, long by = 1) => Call("INCRBY", key, by);
@@ -204,6 +224,7 @@ public sealed class ToystoreTransaction
     private async Task<TransactionResult> SendAsync(CancellationToken cancellationToken)
     {
         await RequireOneClusterAsync(cancellationToken);
+        await MatchTextsAsync(cancellationToken);
         var reads = _reads.Count;
         var checks = reads + _conditions.Count;
         var request = new CommandRequest([.. _reads, .. _conditions, .. _commands]) { IsTransaction = true };
@@ -214,6 +235,19 @@ public sealed class ToystoreTransaction
             CommandOutcome.ConditionFailed(var index) => new TransactionResult { FailedCondition = index - reads },
             var other => throw new ToystoreException($"The store answered a transaction with {other}.", mayBeDone: true),
         };
+    }
+
+    // A converter may write one text in several ways, and the key may hold it raw. So a condition expects the form that is there now.
+    private async ValueTask MatchTextsAsync(CancellationToken cancellationToken)
+    {
+        foreach (var (condition, key, text) in _convertedTexts)
+        {
+            var values = await ToystoreExtensions.ReadValuesAsync(_store, key, ToystoreExtensions.LastRead, cancellationToken);
+            if (values is [.., var last] && TextFormat.FromValue(_store, key, last) == text)
+            {
+                _conditions[condition] = _conditions[condition] with { Expected = new CommandOutcome.Text(last.Bytes) };
+            }
+        }
     }
 
     private async ValueTask RequireOneClusterAsync(CancellationToken cancellationToken)
@@ -265,4 +299,20 @@ public sealed class ToystoreTransaction
             _reads.Add(read with { Expected = seen });
         }
     }
+
+    private void NoteObject(ReadObject read, CommandOutcome seen)
+    {
+        if (seen is CommandOutcome.Text(var bytes))
+        {
+            lock (_reads)
+            {
+                _objectsRead[read] = bytes;
+            }
+        }
+    }
+
+    private ReadOnlyMemory<byte> WithNewerMembers<T>(ObjectFormat<T> format, Key key, string? field, ReadOnlyMemory<byte> bytes) =>
+        _objectsRead.TryGetValue(new(key, field, typeof(T)), out var read) ? format.WithNewerMembers(key, bytes, [read]) : bytes;
+
+    private readonly record struct ReadObject(Key Key, string? Field, Type Type);
 }

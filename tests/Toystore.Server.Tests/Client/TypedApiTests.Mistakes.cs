@@ -1,6 +1,4 @@
-using System.Text.Json;
 using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
 using Toystore.Client;
 
 namespace Toystore.Tests.Client;
@@ -30,11 +28,20 @@ public abstract partial class TypedApiTests
     }
 
     [Fact]
-    public async Task A_value_of_which_nothing_would_be_stored_is_refused_with_the_remedy()
+    public async Task A_value_that_would_lose_a_member_is_refused_with_the_remedy()
     {
         await RefusedAsync(new OnlyFields { Count = 1 }, "without Count. Use properties");
         await RefusedAsync<object>(new OnlyFields { Count = 1 }, "without Count. Use properties");
         await RefusedAsync<IMarked>(new Marked("ann"), "without To. It is stored as IMarked, so add [JsonDerivedType]");
+        await RefusedAsync(new Partly { Field = 1 }, "without Field. Use properties");
+        await RefusedAsync<List<Animal>>([new Dog("rex", 4)], "without Legs. It is stored as Animal");
+        await RefusedAsync(new { Id = new Opaque(7) }, "without _number.");
+        await RefusedAsync(new Shelf { Items = { 1 } }, "without Items.");
+        await RefusedAsync(new Shelf().Label("new"), "without Labels.");
+        await RefusedAsync(new Page { Total = 3 }, "without Total. Only the items");
+        await Assert.ThrowsAsync<ArgumentException>(async () =>
+            await Store.SetAsync("k", [new OnlyFields()], MistakeJson.Default.OnlyFieldsArray, cancellationToken: Cancel)
+        );
         Assert.False(await Store.ExistsAsync("k", Cancel));
 
         await Store.SetAsync("k", new Tick(), cancellationToken: Cancel);
@@ -50,30 +57,22 @@ public abstract partial class TypedApiTests
     }
 
     [Fact]
-    public async Task A_value_that_loses_a_part_keeps_its_bytes_and_is_warned_of_once()
+    public async Task Computed_and_constant_properties_are_written_and_never_refused()
     {
-        var logger = new FakeLogger();
-        IHasOrigin.Of(Store)!.Logger = logger;
-
-        // Equal options share their contracts, and so their warnings.
-        var store = Store.WithJsonOptions(new(JsonSerializerDefaults.Web) { TypeInfoResolver = new DefaultJsonTypeInfoResolver() });
-        for (var time = 0; time < 2; time++)
-        {
-            await store.SetAsync("partly", new Partly { Field = 1 }, cancellationToken: Cancel);
-            await store.SetAsync<List<Animal>>("derived", [new Dog("rex", 4)], cancellationToken: Cancel);
-            await store.SetAsync(
-                "whole",
-                new { Order = new Order("ann", (1, 2), null), Pair = KeyValuePair.Create(1, new Tick()) },
-                cancellationToken: Cancel
-            );
-        }
-
-        await store.SetAsync("generated", [new OnlyFields()], new MistakeJson(new()).OnlyFieldsArray, cancellationToken: Cancel);
-        Assert.Equal("""{"kept":0,"fixed":7,"items":[],"computed":1}""", await store.GetStringAsync("partly", Cancel));
+        await Store.SetAsync("shelf", new Shelf(), cancellationToken: Cancel);
+        await Store.SetAsync("k", new Computed(2), cancellationToken: Cancel);
         Assert.Equal(
-            ["Field, Items, Fixed", "Legs", "Count"],
-            logger.Collector.GetSnapshot().Select(static record => record.GetStructuredStateValue("Members"))
+            """{"count":2,"twice":4,"kind":"sum","cached":[2],"pet":{"name":"rex"},"raw":{}}""",
+            await Store.GetStringAsync("k", Cancel)
         );
+        await Store.SetAsync("k", new { Pair = KeyValuePair.Create(1, new Tick()), Clock = new Clock() }, cancellationToken: Cancel);
+    }
+
+    [Fact]
+    public async Task A_generated_contract_that_can_only_write_still_writes()
+    {
+        await Store.SetAsync("k", new Animal("rex"), WritingJson.Default.Animal, cancellationToken: Cancel);
+        Assert.Equal("""{"Name":"rex"}""", await Store.GetStringAsync("k", Cancel));
     }
 
     [Fact]
@@ -137,22 +136,60 @@ public abstract partial class TypedApiTests
         public int Field;
 
         public int Kept { get; set; }
+    }
 
-        private int _fixed = 7;
+    private readonly struct Opaque(int number)
+    {
+        private readonly int _number = number;
 
-        public int Fixed
-        {
-            get => _fixed;
-            private set => _fixed = Math.Abs(value);
-        }
+        public override string ToString() => $"{_number}";
+    }
+
+    private sealed class Shelf
+    {
+        private readonly List<string> _labels = [];
 
         public List<int> Items { get; } = [];
 
-        public int Computed => Kept + 1;
+        public IReadOnlyList<string> Labels => _labels;
 
-        [JsonIgnore]
-        public int Ignored { get; private set; }
+        public Shelf Label(string label)
+        {
+            _labels.Add(label);
+            return this;
+        }
     }
+
+    private sealed class Page : List<int>
+    {
+        public int Total { get; set; }
+    }
+
+    private sealed class Computed(int count)
+    {
+        public int Count { get; } = count;
+
+        public int Twice { get; } = 2 * count;
+
+        public string Kind { get; } = "sum";
+
+        public int[] Cached => field ??= [Count];
+
+        public Animal Pet => new Dog("rex", Count);
+
+        public OnlyFields Raw => new() { Count = Count };
+    }
+
+    private sealed class Clock
+    {
+        private int _ticks;
+
+        public int Now => ++_ticks;
+    }
+
+    [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Serialization)]
+    [JsonSerializable(typeof(Animal))]
+    private sealed partial class WritingJson : JsonSerializerContext;
 
     [JsonSerializable(typeof(Order))]
     [JsonSerializable(typeof(OnlyFields[]))]

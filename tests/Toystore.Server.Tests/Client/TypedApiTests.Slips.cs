@@ -1,7 +1,5 @@
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
 
 namespace Toystore.Tests.Client;
 
@@ -39,7 +37,7 @@ public abstract partial class TypedApiTests
     }
 
     [Fact]
-    public async Task A_task_is_refused_as_a_value_an_element_or_a_job_and_warned_of_inside_one()
+    public async Task A_task_is_refused_as_a_value_an_element_or_a_job_and_inside_one()
     {
         var task = Task.FromResult(new Address("Oslo", 1));
         Func<Task>[] calls =
@@ -47,6 +45,7 @@ public abstract partial class TypedApiTests
             async () => await Store.SetAsync("k", task, cancellationToken: Cancel),
             async () => await Store.SetAsync<object>("k", task, cancellationToken: Cancel),
             async () => await Store.SetAsync("k", new ValueTask<Address>(task), cancellationToken: Cancel),
+            async () => await Store.SetAsync("k", new { Address = task }, cancellationToken: Cancel),
             async () => await Store.CreateTransaction().Set("k", task).CommitAsync(Cancel),
             async () => await Store.GetQueue<object>("k").EnqueueAsync(task, Cancel),
             async () => await Store.GetWorkQueue<object>("q").EnqueueAsync(task, cancellationToken: Cancel),
@@ -57,9 +56,6 @@ public abstract partial class TypedApiTests
         }
 
         Assert.False(await Store.ExistsAsync("k", Cancel));
-        var store = WithOwnWarnings(out var logger);
-        await store.SetAsync("k", new { Address = task }, cancellationToken: Cancel);
-        Assert.Contains(logger.Collector.GetSnapshot(), static record => record.Message.Contains("await it", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -84,19 +80,10 @@ public abstract partial class TypedApiTests
     [Fact]
     public async Task What_the_serializer_skips_does_not_fail_a_read()
     {
-        var store = WithOwnWarnings(out _);
-        await store.SetAsync("ignored", new Mail("ann"), cancellationToken: Cancel);
-        await store.CallAsync("SET", ["latin", Encoding.Latin1.GetBytes("""{"to":"bob","größe":2}""")], Cancel);
-        Assert.Equal(new Mail("ann"), await store.GetAsync<Mail>("ignored", Cancel));
-        Assert.Equal(new Mail("bob"), await store.GetAsync<Mail>("latin", Cancel));
-    }
-
-    // Equal options share their contracts, and so their warnings.
-    private IToystore WithOwnWarnings(out FakeLogger logger)
-    {
-        logger = new FakeLogger();
-        IHasOrigin.Of(Store)!.Logger = logger;
-        return Store.WithJsonOptions(new(JsonSerializerDefaults.Web) { TypeInfoResolver = new DefaultJsonTypeInfoResolver() });
+        await Store.SetAsync("ignored", new Mail("ann"), cancellationToken: Cancel);
+        await Store.CallAsync("SET", ["latin", Encoding.Latin1.GetBytes("""{"to":"bob","größe":2}""")], Cancel);
+        Assert.Equal(new Mail("ann"), await Store.GetAsync<Mail>("ignored", Cancel));
+        Assert.Equal(new Mail("bob"), await Store.GetAsync<Mail>("latin", Cancel));
     }
 
     private sealed record Mail(string To)
