@@ -67,6 +67,7 @@ public static class ToystoreCachingExtensions
             return builder; // a second wrapper would receive the invalidations of the first
         }
 
+        WholeObjects.AddTo(services);
         var plain = services.Last(static service => service.ServiceType == typeof(HybridCache) && !service.IsKeyedService);
         services.Replace(ServiceDescriptor.Singleton<HybridCache>(static provider => provider.GetRequiredService<ToystoreHybridCache>()));
         services.AddSingleton(provider =>
@@ -94,7 +95,8 @@ public static class ToystoreCachingExtensions
 
     /// <summary>
     /// Stores the keys that protect cookies and tokens in the cluster, under <paramref name="key"/>, so that every instance of the
-    /// application can read cookies and tokens that another one has issued.
+    /// application can read cookies and tokens that another one has issued. Call <c>SetApplicationName</c> too: without it, ASP.NET Core
+    /// keeps apart the instances that run from different folders.
     /// </summary>
     public static IDataProtectionBuilder PersistKeysToToystore(this IDataProtectionBuilder builder, string key = "data-protection-keys")
     {

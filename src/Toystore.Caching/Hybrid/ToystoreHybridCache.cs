@@ -35,14 +35,25 @@ internal sealed class ToystoreHybridCache : HybridCache, IDisposable, IAsyncDisp
     }
 
     /// <inheritdoc/>
-    public override ValueTask<T> GetOrCreateAsync<TState, T>(
+    public override async ValueTask<T> GetOrCreateAsync<TState, T>(
         string key,
         TState state,
         Func<TState, CancellationToken, ValueTask<T>> factory,
         HybridCacheEntryOptions? options = null,
         IEnumerable<string>? tags = null,
         CancellationToken cancellationToken = default
-    ) => _inner.GetOrCreateAsync(key, state, factory, Bound(options), tags, cancellationToken);
+    )
+    {
+        try
+        {
+            return await _inner.GetOrCreateAsync(key, state, factory, Bound(options), tags, cancellationToken);
+        }
+        catch (WholeObjects.RenamedMemberException)
+        {
+            await _inner.RemoveAsync(key, cancellationToken); // another version of the application has stored it, so it counts as a miss
+            return await _inner.GetOrCreateAsync(key, state, factory, Bound(options), tags, cancellationToken);
+        }
+    }
 
     /// <inheritdoc/>
     public override async ValueTask SetAsync<T>(

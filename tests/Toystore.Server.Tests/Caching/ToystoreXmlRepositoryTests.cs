@@ -1,3 +1,6 @@
+using System.Security.Cryptography;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -8,6 +11,32 @@ namespace Toystore.Tests.Caching;
 
 public sealed class ToystoreXmlRepositoryTests
 {
+    [Fact]
+    public void A_cookie_from_before_the_application_had_a_name_is_read_under_the_name_of_its_old_folder_with_the_last_separator()
+    {
+        var store = new InMemoryToystore();
+        var old = AppContext.BaseDirectory;
+        var next = Path.GetTempPath();
+        var cookie = Use(Path.TrimEndingDirectorySeparator(old), name: null, static cookies => cookies.Protect("ann"));
+        Assert.Equal("ann", Use(next, old, cookies => cookies.Unprotect(cookie)));
+        Assert.Throws<CryptographicException>(() => Use(next, name: null, cookies => cookies.Unprotect(cookie)));
+        Assert.Throws<CryptographicException>(() => Use(old, "shop", cookies => cookies.Unprotect(cookie)));
+
+        string Use(string folder, string? name, Func<IDataProtector, string> use)
+        {
+            var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { ContentRootPath = folder });
+            builder.Logging.ClearProviders();
+            var protection = builder.Services.AddSingleton<IToystore>(store).AddDataProtection().PersistKeysToToystore();
+            if (name is not null)
+            {
+                protection.SetApplicationName(name);
+            }
+
+            using var app = builder.Build();
+            return use(app.Services.GetDataProtector("cookies"));
+        }
+    }
+
     [Fact]
     public async Task Data_protection_that_is_registered_before_the_node_finds_its_keys_at_the_first_start()
     {
