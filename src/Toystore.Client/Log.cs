@@ -10,9 +10,6 @@ internal static partial class Log
     [LoggerMessage(3001, LogLevel.Information, "The node at {Node} is ready again, and gets calls")]
     public static partial void ReturnedToNode(this ILogger logger, Uri node);
 
-    [LoggerMessage(3002, LogLevel.Warning, "The address of the node at {Node} has {Part}, which is ignored. {Advice}")]
-    public static partial void AddressPartIgnored(this ILogger logger, Uri node, string part, string advice);
-
     [LoggerMessage(3003, LogLevel.Warning, "The client failed to probe a node or to look for members. It tries again later")]
     public static partial void BackgroundWorkFailed(this ILogger logger, Exception problem);
 }

@@ -1,8 +1,5 @@
 namespace Toystore.Client;
 
-/// <summary>A part of a node's address that has no effect, and a sentence that says what to do.</summary>
-internal sealed record IgnoredPart(Uri Node, string Part, string Advice);
-
 /// <summary>Deals with the schemes of nodes' addresses, and with their parts beyond the host and port.</summary>
 internal static class NodeAddresses
 {
@@ -14,18 +11,19 @@ internal static class NodeAddresses
     public static IReadOnlyList<Uri> WithOneScheme(IReadOnlyList<Uri> nodes, bool requiresTls = false) =>
         requiresTls || nodes.Any(static node => node.Scheme == Uri.UriSchemeHttps) ? [.. nodes.Select(WithTls)] : nodes;
 
-    /// <summary>Returns options with bare addresses of one scheme, which log in as the first address with a login says.</summary>
-    public static (ToystoreHttpOptions Options, IReadOnlyList<IgnoredPart> Ignored) Normalize(ToystoreHttpOptions given)
+    /// <summary>Returns options with bare addresses of one scheme, which log in as the addresses say.</summary>
+    /// <exception cref="ArgumentException">An address has a path or a query, or a login that contradicts another.</exception>
+    public static ToystoreHttpOptions Normalize(ToystoreHttpOptions given)
     {
         var options = given with { Nodes = WithOneScheme([.. given.Nodes.Select(Bare)]) };
-        var ignored = new List<IgnoredPart>();
         string? usedLogin = null;
         foreach (var node in given.Nodes)
         {
             if (node.PathAndQuery != "/" || node.Fragment.Length > 0)
             {
-                const string Advice = "A node serves at the root, so remove it. To use a database, call InDatabase.";
-                ignored.Add(new(Bare(node), "a path or a query", Advice));
+                throw new ArgumentException(
+                    $"The address of the node at {Bare(node)} has a path or a query. A node serves at the root, so remove it. To use a database, call InDatabase."
+                );
             }
 
             if (node.UserInfo.Length == 0 || node.UserInfo == usedLogin)
@@ -33,18 +31,15 @@ internal static class NodeAddresses
                 continue;
             }
 
-            if (usedLogin is null && WithLogin(options, node.UserInfo) is { } loggedIn)
-            {
-                options = loggedIn;
-                usedLogin = node.UserInfo;
-            }
-            else
-            {
-                ignored.Add(new(Bare(node), "a login", "Another one is given too, and is used for all nodes. Remove one of them."));
-            }
+            var loggedIn = usedLogin is null ? WithLogin(options, node.UserInfo) : null;
+            options = loggedIn
+                ?? throw new ArgumentException(
+                    $"The address of the node at {Bare(node)} has a login, and another one is given too. All nodes get the same login, so remove one of them."
+                );
+            usedLogin = node.UserInfo;
         }
 
-        return (options, ignored);
+        return options;
     }
 
     private static Uri WithTls(Uri node) =>

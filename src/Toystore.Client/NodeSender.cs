@@ -16,14 +16,9 @@ internal sealed class NodeSender : IDisposable
     /// <exception cref="ArgumentException">An option is wrong.</exception>
     public NodeSender(ToystoreHttpOptions given, ILogger logger)
     {
-        var (options, ignored) = NodeAddresses.Normalize(given.WithFiniteTimes());
+        var options = NodeAddresses.Normalize(given.WithFiniteTimes());
         Context = new ClientContext(options, options.IsInteractive ? NullLogger.Instance : logger);
         _router = new CallRouter(Context);
-        foreach (var (node, part, advice) in ignored)
-        {
-            Context.Log(log => log.AddressPartIgnored(node, part, advice));
-        }
-
         if (options.RingInterval is { } interval)
         {
             _discovery = new Discovery(_router, interval);
