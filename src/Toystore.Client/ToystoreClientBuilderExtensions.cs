@@ -75,18 +75,10 @@ public static class ToystoreClientBuilderExtensions
         services.TryAddKeyedSingleton(key, (provider, _) =>
             ToystoreJsonOptions.ApplyTo(new MeasuredStore(ClientOf(provider), settings), provider)
         );
+        services.CreateStoreOnStart(key);
         if (!settings.DisableHealthChecks)
         {
-            services
-                .AddHealthChecks()
-                .Add(
-                    new HealthCheckRegistration(
-                        key is null ? "toystore" : $"toystore_{key}",
-                        provider => new Check(ClientOf(provider)),
-                        null,
-                        null
-                    )
-                );
+            services.AddHealthChecks().Add(new HealthCheckRegistration(key is null ? "toystore" : $"toystore_{key}", CheckOf, null, null));
         }
 
         services.ConfigureOpenTelemetryTracerProvider(static traces =>
@@ -96,13 +88,18 @@ public static class ToystoreClientBuilderExtensions
             metrics.AddMeter(ToystoreClientSettings.TelemetryName, ToystoreQueues.TelemetryName)
         );
 
+        Check CheckOf(IServiceProvider provider) =>
+            provider.GetKeyedService<ReplacedStore>(key) is { } replaced
+                ? new(replaced.ProblemAsync)
+                : new(async token => await ClientOf(provider).ProblemAsync(token));
+
         ToystoreHttpClient ClientOf(IServiceProvider provider) => provider.GetRequiredKeyedService<ToystoreHttpClient>(key);
     }
 
-    private sealed class Check(ToystoreHttpClient client) : IHealthCheck
+    private sealed class Check(Func<CancellationToken, ValueTask<string?>> findProblem) : IHealthCheck
     {
         public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
-            await client.ProblemAsync(cancellationToken) is { } problem
+            await findProblem(cancellationToken) is { } problem
                 ? new HealthCheckResult(context.Registration.FailureStatus, problem)
                 : HealthCheckResult.Healthy();
     }

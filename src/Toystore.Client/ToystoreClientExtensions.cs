@@ -26,6 +26,16 @@ public static class ToystoreClientExtensions
             ToystoreJsonOptions.ApplyTo(provider.GetRequiredService<ToystoreHttpClient>(), provider)
         );
         services.TryAddSingleton<IClusterView>(static provider => provider.GetRequiredService<ToystoreHttpClient>());
+        return services.CreateStoreOnStart(key: null);
+    }
+
+    /// <summary>Makes the host create a store as it starts, so that wrong settings stop the start. That sends no request.</summary>
+    internal static IServiceCollection CreateStoreOnStart(this IServiceCollection services, string? key)
+    {
+        services
+            .AddOptions<ToystoreClientSettings>($"start:{key}")
+            .Configure<IServiceProvider>((_, provider) => provider.GetRequiredKeyedService<IToystore>(key))
+            .ValidateOnStart();
         return services;
     }
 }

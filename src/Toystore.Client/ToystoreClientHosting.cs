@@ -29,7 +29,7 @@ public static class ToystoreClientHosting
     )
     {
         services.AddConfiguredOptions();
-        services.AddOptions<ToystoreHttpOptions>().ValidateOnStart();
+        services.AddOptions();
         services.TryAddSingleton<IOptionsFactory<ToystoreHttpOptions>>(provider => new ConfiguredClient(
             provider.GetRequiredService<ConfiguredOptions>(),
             "toystore",

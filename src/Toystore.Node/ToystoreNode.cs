@@ -151,6 +151,9 @@ public sealed partial class ToystoreNode
     /// </summary>
     internal Task Settled => _settled.Task;
 
+    /// <summary>True from the start until the stop, whether or not the node takes requests.</summary>
+    internal bool IsStarted => _node is not null;
+
     /// <summary>True until this node accepts writes for the first time. A slow disk or a silent member can delay that.</summary>
     internal bool IsStarting => !Settled.IsCompleted || _node?.Engine is { Marks.TakesNew: false };
 

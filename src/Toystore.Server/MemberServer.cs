@@ -41,11 +41,39 @@ internal sealed class MemberServer(
     private readonly ConfiguredOptions? _configured = services.GetService<ConfiguredOptions>();
     private EndpointMetrics? _metrics;
     private KestrelServer? _kestrel;
+    private Task? _opening;
 
     /// <inheritdoc/>
     /// <exception cref="OptionsValidationException">The member has no such address, the server cannot listen there, or everybody could use
     /// it.</exception>
-    public async Task StartAsync(CancellationToken cancellationToken)
+    public Task StartAsync(CancellationToken cancellationToken) => _opening ??= OpenAsync(cancellationToken);
+
+    /// <summary>Does nothing: the ports stay open for the application's other services, and close just before the node stops.</summary>
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _kestrel?.Dispose();
+        _metrics?.Dispose();
+    }
+
+    /// <summary>
+    /// Returns the hosted service, with the port for Redis clients open. A host creates all its services before it starts any, and some,
+    /// such as Hangfire's, connect as they are created.
+    /// </summary>
+    internal static MemberServer ForHost(IServiceProvider services)
+    {
+        var server = services.GetRequiredService<MemberServer>();
+        if (services.GetRequiredService<IOptions<OpenedAddresses>>().Value.Redis)
+        {
+            Blocking.Wait(() => server.StartAsync(CancellationToken.None));
+        }
+
+        return server;
+    }
+
+    private async Task OpenAsync(CancellationToken cancellationToken)
     {
         var http = opened.Value.Http ? AddressOf(nameof(MemberOptions.Http), 8101) : default(Endpoint?);
         var redis = opened.Value.Redis ? AddressOf(nameof(MemberOptions.Redis), 6379) : default(Endpoint?);
@@ -60,6 +88,8 @@ internal sealed class MemberServer(
             CertificateKey = access.CertificateKey,
             ClientAuthority = access.ClientAuthority,
         };
+        var hosted = services.GetRequiredService<HostedNode>();
+        await hosted.StartEarlyAsync(cancellationToken);
         var member = services.GetRequiredService<ToystoreNode>();
         await doors.CheckAsync(member, node.Value, loggers.CreateLogger<MemberServer>());
         var admission = doors.AccessTo(member.Access, time);
@@ -74,6 +104,7 @@ internal sealed class MemberServer(
             loggers
         );
         _kestrel = new KestrelServer(Options.Create(options), sockets, loggers);
+        hosted.ClosePorts = CloseAsync;
         try
         {
             await _kestrel.StartAsync(
@@ -106,14 +137,10 @@ internal sealed class MemberServer(
         );
     }
 
-    /// <inheritdoc/>
-    public Task StopAsync(CancellationToken cancellationToken) => _kestrel?.StopAsync(cancellationToken) ?? Task.CompletedTask;
-
-    /// <inheritdoc/>
-    public void Dispose()
+    private Task CloseAsync(CancellationToken cancellationToken)
     {
-        _kestrel?.Dispose();
-        _metrics?.Dispose();
+        _opening = null;
+        return _kestrel!.StopAsync(cancellationToken);
     }
 
     private Endpoint AddressOf(string door, int usual)

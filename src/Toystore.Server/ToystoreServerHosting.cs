@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using Toystore;
 using Toystore.Server;
 using Toystore.Server.Console;
 using Toystore.Server.Http;
@@ -30,6 +31,17 @@ public static class ToystoreServerHosting
     public static IServiceCollection AddToystoreHttp(this IServiceCollection services) =>
         services.AddToystoreConsole().AddMemberServer(static opened => opened.Http = true);
 
+    /// <summary>
+    /// Starts the node, and opens the ports of <see cref="AddToystoreRedis"/> and <see cref="AddToystoreHttp"/>, ahead of the host. Call
+    /// it after <c>Build()</c> if a Redis library connects before <c>Run()</c>, as Hangfire's dashboard does. Does nothing if the
+    /// application opens no such port, as in a test that has replaced its store.
+    /// </summary>
+    public static Task OpenToystorePortsAsync(this IHost host, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(host);
+        return host.Services.GetService<MemberServer>()?.StartAsync(cancellationToken) ?? Task.CompletedTask;
+    }
+
     // These three need no using directive here. They are generic, so that a call is not ambiguous where both forms are in scope.
 
     /// <inheritdoc cref="ConsoleExtensions.AddToystoreConsole"/>
@@ -47,8 +59,16 @@ public static class ToystoreServerHosting
     private static IServiceCollection AddMemberServer(this IServiceCollection services, Action<OpenedAddresses> open)
     {
         services.Configure(open);
-        services.TryAddSingleton(EndpointServices.SpacedStore);
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, MemberServer>());
-        return services;
+        if (services.Any(static service => service.ServiceType == typeof(MemberServer)))
+        {
+            return services;
+        }
+
+        return ReplacedStore.Replaceable(services, () =>
+        {
+            services.TryAddSingleton(EndpointServices.SpacedStore);
+            services.AddSingleton<MemberServer>();
+            services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(MemberServer.ForHost)); // so that it is created first
+        });
     }
 }

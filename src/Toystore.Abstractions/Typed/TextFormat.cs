@@ -29,7 +29,7 @@ internal static partial class TextFormat
         return IsUnchanged(value, json) ? raw : new Value(json, ObjectFormat.Json);
     }
 
-    /// <summary>Returns the text of a value. Whatever the converter has not written, such as an object's JSON, is returned as it is.</summary>
+    /// <summary>Returns the text of a value. What the converter has not written, such as an object, is returned raw.</summary>
     /// <exception cref="ToystoreException">The value is not UTF-8, or is a JSON string that the converter rejects.</exception>
     public static string FromValue(IToystore store, Key key, Value value)
     {

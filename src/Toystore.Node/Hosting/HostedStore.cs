@@ -7,15 +7,17 @@ using Toystore.Node.Runtime;
 namespace Toystore.Node;
 
 /// <summary>
-/// The store as the hosting application sees it. Requests that come before the node has started wait for the start, and their callers
-/// continue on the thread pool.
+/// The store as the hosting application sees it. A request that comes before the host has started the node starts it, and early requests
+/// wait for it. Callers continue on the thread pool.
 /// </summary>
-internal sealed class HostedStore(ToystoreNode node, IOptions<ToystoreOptions> options, TimeProvider time)
-    : IToystore,
-        IHasClock,
-        IHasOrigin
+internal sealed class HostedStore(
+    ToystoreNode node,
+    IOptions<ToystoreOptions> options,
+    TimeProvider time,
+    Func<CancellationToken, Task> start
+) : IToystore, IHasClock, IHasOrigin
 {
-    private readonly StartingStore _starting = new(node, options.Value.Timeout, time);
+    private readonly StartingStore _starting = new(node, options.Value.Timeout, time, start);
     private readonly ObservedStore _running = new(node, node.Activity, time);
 
     /// <inheritdoc/>
@@ -61,6 +63,7 @@ internal sealed class HostedStore(ToystoreNode node, IOptions<ToystoreOptions> o
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
+        await start(cancellationToken);
         await node.Settled.WaitAsync(cancellationToken);
         await using var events = node.WatchAsync(prefix, options, cancellationToken).GetAsyncEnumerator(cancellationToken);
         while (await events.MoveNextAsync().ThenOnPool())
@@ -110,6 +113,7 @@ internal sealed class HostedStore(ToystoreNode node, IOptions<ToystoreOptions> o
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
+        await start(cancellationToken);
         await node.Settled.WaitAsync(cancellationToken);
         await foreach (var happened in node.ListenAsync(channel, cancellationToken))
         {

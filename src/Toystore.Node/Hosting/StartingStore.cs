@@ -9,7 +9,8 @@ namespace Toystore.Node;
 /// <param name="node">The node, which gets the requests in the end.</param>
 /// <param name="timeout">The timeout of a read or write that names none.</param>
 /// <param name="time">The clock.</param>
-internal sealed class StartingStore(ToystoreNode node, TimeSpan timeout, TimeProvider time) : IToystore
+/// <param name="start">Starts the node, unless its host does. That time does not count towards a timeout.</param>
+internal sealed class StartingStore(ToystoreNode node, TimeSpan timeout, TimeProvider time, Func<CancellationToken, Task> start) : IToystore
 {
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan TimeoutMin = TimeSpan.FromMilliseconds(1);
@@ -107,8 +108,9 @@ internal sealed class StartingStore(ToystoreNode node, TimeSpan timeout, TimePro
     // Retries a write that was not done: a node that has just started may not have met the other owners yet.
     private async ValueTask<T> WriteAsync<T>(Func<TimeSpan, ValueTask<T>> write, TimeSpan limit, CancellationToken cancellationToken)
     {
-        var began = time.GetTimestamp();
         var isEarly = node.IsStarting;
+        await start(cancellationToken);
+        var began = time.GetTimestamp();
         var left = await WaitAsync(limit, cancellationToken);
         while (true)
         {
@@ -131,6 +133,7 @@ internal sealed class StartingStore(ToystoreNode node, TimeSpan timeout, TimePro
             return limit; // the node refuses this timeout, and says why
         }
 
+        await start(cancellationToken);
         var began = time.GetTimestamp();
         try
         {

@@ -23,18 +23,17 @@ public static class ToystoreHealthCheck
     )
     {
         ArgumentNullException.ThrowIfNull(checks);
-        return checks.Add(
-            new HealthCheckRegistration(name, static services => new Check(services.GetRequiredService<INodeHealth>()), failureStatus, tags)
-        );
+        return checks.Add(new HealthCheckRegistration(name, static services => new Check(services), failureStatus, tags));
     }
 
-    private sealed class Check(INodeHealth health) : IHealthCheck
+    private sealed class Check(IServiceProvider services) : IHealthCheck
     {
-        public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
-            Task.FromResult(
-                health.Problem is { } problem
-                    ? new HealthCheckResult(context.Registration.FailureStatus, problem)
-                    : HealthCheckResult.Healthy()
-            );
+        public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
+        {
+            var problem = services.GetService<ReplacedStore>() is { } replaced
+                ? await replaced.ProblemAsync(cancellationToken)
+                : services.GetRequiredService<INodeHealth>().Problem;
+            return problem is null ? HealthCheckResult.Healthy() : new HealthCheckResult(context.Registration.FailureStatus, problem);
+        }
     }
 }

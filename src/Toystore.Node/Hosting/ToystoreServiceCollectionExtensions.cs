@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
 namespace Toystore.Node;
@@ -11,7 +10,8 @@ public static class ToystoreServiceCollectionExtensions
     /// <summary>
     /// Runs a node as part of this host, and offers it as <see cref="IToystore"/>, <see cref="IClusterView"/>,
     /// <see cref="IClusterInspection"/>, <see cref="IClusterKeys"/>, <see cref="IClusterTopology"/>, <see cref="IClusterChanges"/>,
-    /// <see cref="IClusterAccess"/> and <see cref="INodeHealth"/>. The options are checked when the host starts.
+    /// <see cref="IClusterAccess"/> and <see cref="INodeHealth"/>. The node starts with the host, or with an earlier
+    /// call of the store.
     /// </summary>
     /// <example>
     /// <code>
@@ -33,17 +33,24 @@ public static class ToystoreServiceCollectionExtensions
     /// <summary>Registers the node and everything that it offers, with whatever options there are.</summary>
     internal static IServiceCollection AddNode(this IServiceCollection services)
     {
-        services.AddOptions<ToystoreOptions>().ValidateOnStart();
+        services.AddOptions();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<ToystoreOptions>, ToystoreOptionsValidator>());
         services.TryAddSingleton(TimeProvider.System);
+        return ReplacedStore.Replaceable(services, () => AddNodeServices(services));
+    }
+
+    private static void AddNodeServices(IServiceCollection services)
+    {
         services.TryAddSingleton<ToystoreNode>();
-        services.AddHostedService(provider => new Lifetime(provider.GetRequiredService<ToystoreNode>(), provider));
+        services.TryAddSingleton<HostedNode>();
+        services.AddHostedService(static provider => provider.GetRequiredService<HostedNode>());
         services.TryAddSingleton<IToystore>(provider =>
             ToystoreJsonOptions.ApplyTo(
                 new HostedStore(
                     provider.GetRequiredService<ToystoreNode>(),
                     provider.GetRequiredService<IOptions<ToystoreOptions>>(),
-                    provider.GetRequiredService<TimeProvider>()
+                    provider.GetRequiredService<TimeProvider>(),
+                    provider.GetRequiredService<HostedNode>().StartEarlyAsync
                 ),
                 provider
             )
@@ -56,41 +63,5 @@ public static class ToystoreServiceCollectionExtensions
         services.TryAddSingleton<IClusterAccess>(provider => provider.GetRequiredService<ToystoreNode>());
         services.TryAddSingleton<INodeDrain>(provider => provider.GetRequiredService<ToystoreNode>());
         services.TryAddSingleton<INodeHealth>(provider => provider.GetRequiredService<ToystoreNode>());
-        return services;
-    }
-
-    // The node starts before any other service, and stops after all of them, in whatever order they were registered. Some hosts, such as
-    // WebHostBuilder's, call only StartAsync and StopAsync: there the node starts and stops in its turn.
-    private sealed class Lifetime(ToystoreNode node, IServiceProvider services) : IHostedLifecycleService
-    {
-        private bool _hasPhases;
-
-        public Task StartingAsync(CancellationToken cancellationToken)
-        {
-            _hasPhases = true;
-            return BeginAsync(cancellationToken);
-        }
-
-        public Task StartAsync(CancellationToken cancellationToken) => _hasPhases ? Task.CompletedTask : BeginAsync(cancellationToken);
-
-        public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StopAsync(CancellationToken cancellationToken) => _hasPhases ? Task.CompletedTask : node.StopAsync(cancellationToken);
-
-        public Task StoppedAsync(CancellationToken cancellationToken) => node.StopAsync(cancellationToken);
-
-        private async Task BeginAsync(CancellationToken cancellationToken)
-        {
-            try
-            {
-                await node.StartAsync(cancellationToken);
-            }
-            catch (Exception problem) when (StartProblem.Of(problem, services) is { } named)
-            {
-                throw named;
-            }
-        }
     }
 }

@@ -1,6 +1,7 @@
 using System.Text;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Toystore.Client;
 
@@ -19,7 +20,6 @@ public sealed class AddressTests
     [InlineData("shop:c2VjcmV0=@NODE", "shop:c2VjcmV0=")]
     [InlineData("shop@NODE,password=secret", "shop:secret")]
     [InlineData("NODE,user=shop,password=a:b@c", "shop:a:b@c")]
-    [InlineData("old:unused@NODE,user=shop,password=secret", "shop:secret")]
     [InlineData("http://:token@NODE", "token")]
     public async Task A_login_in_an_address_is_used_and_never_shown(string text, string login)
     {
@@ -90,21 +90,28 @@ public sealed class AddressTests
 
     [Theory]
     [InlineData("http://a:1/toystore", "a path")]
-    [InlineData("a:1?database=2", "a path or a query")]
+    [InlineData("a:1,b:2/3", "a path")]
+    [InlineData("a:1?password=hunter2", "a path or a query")]
     [InlineData("ann:hunter2@a:1,user=bob,password=x", "a login")]
-    public void A_part_that_is_ignored_is_warned_of(string text, string part)
+    public async Task A_part_of_an_address_that_would_be_ignored_stops_the_start(string text, string part)
     {
-        var log = new FakeLogCollector();
-        using var services = new ServiceCollection()
-            .AddLogging(logging => logging.AddProvider(new FakeLoggerProvider(log)))
-            .AddToystoreClient(ToystoreHttpOptions.Parse(text))
-            .BuildServiceProvider();
-        services.GetRequiredService<IClusterView>();
-        Assert.StartsWith(
-            $"The address of the node at http://a:1/ has {part}",
-            Assert.Single(log.GetSnapshot()).Message,
-            StringComparison.Ordinal
-        );
+        Action<HostApplicationBuilder>[] registrations =
+        [
+            static builder => builder.AddToystoreClient("toystore"),
+            static builder => builder.AddKeyedToystoreClient("toystore"),
+            static builder => builder.Services.AddToystoreClient(),
+            builder => builder.Services.AddToystoreClient(ToystoreHttpOptions.Parse(text)),
+        ];
+        foreach (var register in registrations)
+        {
+            var builder = Host.CreateEmptyApplicationBuilder(null);
+            builder.Configuration.AddInMemoryCollection([new("ConnectionStrings:toystore", text)]);
+            register(builder);
+            using var host = builder.Build();
+            var problem = (await Assert.ThrowsAsync<ArgumentException>(() => host.StartAsync(Cancel))).Message;
+            Assert.Contains($" has {part}", problem, StringComparison.Ordinal);
+            Assert.DoesNotContain("hunter2", problem, StringComparison.Ordinal);
+        }
     }
 
     [Fact]

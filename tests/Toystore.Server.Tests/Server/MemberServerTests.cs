@@ -55,6 +55,29 @@ public sealed class MemberServerTests : IDisposable
         Assert.All(_ports, port => Assert.True(FreePorts.IsFree(port)));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_Redis_library_of_the_application_is_served_from_its_creation_until_it_has_stopped(bool isCreatedBeforeRun)
+    {
+        await using var app = Application(builder =>
+        {
+            builder.Configuration.AddInMemoryCollection([new("urls", $"http://127.0.0.1:{_ports[0]}")]);
+            builder.Services.AddSingleton(_ => new Library(ConnectionMultiplexer.Connect($"127.0.0.1:{_ports[2]}")));
+            builder.Services.AddHostedService(static services => services.GetRequiredService<Library>()).AddToystoreRedis();
+        });
+        if (isCreatedBeforeRun)
+        {
+            await app.OpenToystorePortsAsync(Cancel);
+            app.Services.GetRequiredService<Library>();
+        }
+
+        await app.StartAsync(Cancel);
+        await app.StopAsync(Cancel);
+        Assert.Equal(2, app.Services.GetRequiredService<Library>().Calls);
+        Assert.All(_ports, port => Assert.True(FreePorts.IsFree(port)));
+    }
+
     [Fact]
     public async Task Browsers_find_the_member_of_an_application_that_serves_no_pages_itself()
     {
@@ -238,4 +261,16 @@ public sealed class MemberServerTests : IDisposable
         from record in log.GetSnapshot()
         where record.Level >= LogLevel.Information && record.Category!.StartsWith("Toystore.", StringComparison.Ordinal)
         select record.Message;
+
+    private sealed class Library(ConnectionMultiplexer redis) : IHostedService, IDisposable
+    {
+        public long Calls { get; private set; }
+
+        public async Task StartAsync(CancellationToken cancellationToken) =>
+            Calls = await redis.GetDatabase().StringIncrementAsync("calls");
+
+        public Task StopAsync(CancellationToken cancellationToken) => StartAsync(cancellationToken);
+
+        public void Dispose() => redis.Dispose();
+    }
 }

@@ -113,12 +113,45 @@ public sealed class HostedStoreTests
     }
 
     [Fact]
-    public async Task Without_a_node_nothing_is_available_and_nothing_throws()
+    public async Task A_call_before_the_host_starts_the_node_once_and_none_starts_it_after_the_stop()
     {
-        using var host = Host([BrokenNode.Nobody().Authority], 1);
+        var opened = 0;
+        using var host = Host([BrokenNode.Nobody().Authority], 1, services => services.Configure<ToystoreOptions>(options =>
+                options.OpenStore = async _ =>
+                {
+                    Interlocked.Increment(ref opened);
+                    await Task.Yield();
+                    return new MemoryStore();
+                }
+            ));
+        var store = host.Services.GetRequiredService<IToystore>();
+        await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => store.IncrementAsync("seed", 1, Cancel).AsTask()));
+        await host.StartAsync(Cancel);
+        Assert.Equal(4, await store.GetAsync<int>("seed", Cancel));
+        await host.StopAsync(Cancel);
+        Assert.IsType<ReadOutcome.Unavailable>(await store.GetAsync("seed", cancellationToken: Cancel));
+        Assert.Equal(1, opened);
+    }
+
+    [Fact]
+    public async Task A_node_that_cannot_start_fails_an_early_call_and_then_the_host()
+    {
+        var broken = new IOException("The disk is gone.");
+        using var host = Host([BrokenNode.Nobody().Authority], 1, services =>
+            services.Configure<ToystoreOptions>(options => options.OpenStore = _ => throw broken)
+        );
+        var store = host.Services.GetRequiredService<IToystore>();
+        Assert.Same(broken, await Record.ExceptionAsync(async () => await store.SetAsync("seed", "x", cancellationToken: Cancel)));
+        Assert.Same(broken, await Record.ExceptionAsync(() => host.StartAsync(Cancel)));
+    }
+
+    [Fact]
+    public async Task Without_a_cluster_nothing_is_available_and_nothing_throws()
+    {
+        using var host = Host([BrokenNode.Nobody().Authority, BrokenNode.Nobody().Authority], 1);
         var store = host.Services.GetRequiredService<IToystore>();
         Assert.Contains(
-            "not running",
+            "n2",
             Assert
                 .IsType<ReadOutcome.Unavailable>(
                     await store.GetAsync("k", new ReadOptions { Timeout = TimeSpan.FromMilliseconds(1) }, Cancel)
@@ -133,7 +166,6 @@ public sealed class HostedStoreTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
 
         await host.StartAsync(Cancel);
-        Assert.IsType<ReadOutcome.NotFound>(await store.GetAsync("k", cancellationToken: Cancel));
         await host.StopAsync(Cancel);
         Assert.Equal(
             NotDoneReason.Unavailable,

@@ -48,7 +48,9 @@ public sealed class InsightRightsTests
         }
 
         await server.SendAsync("token", "GET /v1/keys/http");
-        var embedded = new HostedStore(server.Node, Options.Create(new ToystoreOptions()), TimeProvider.System);
+        var embedded = new HostedStore(server.Node, Options.Create(new ToystoreOptions()), TimeProvider.System, static _ =>
+            Task.CompletedTask
+        );
         await embedded.ExecuteAsync(KeyCommand.Of("INCR", "embedded"), Cancel);
         await embedded.RunAsync(new CommandRequest([ToystoreCommand.Of("EVAL", "return 1", 1, "embedded")]), Cancel);
         await embedded.ExecuteAsync(KeyCommand.Of("NONSENSE", "embedded"), Cancel);
