@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 using Toystore.Core.Agreement;
 using Toystore.Core.Placement;
 using Toystore.Node;
@@ -13,7 +12,7 @@ using Toystore.Tests.Storage;
 namespace Toystore.Tests.Node.Changes;
 
 /// <summary>A node that was started alone, and the greetings of nodes that know its id.</summary>
-public sealed class SoleFounderCheckTests
+public sealed class SoleFounderCheckTests : IAsyncDisposable
 {
     private const string OtherCluster = "11111111-2222-3333-4444-555555555555";
 
@@ -23,6 +22,8 @@ public sealed class SoleFounderCheckTests
     private readonly MemoryStore _store = new();
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    public ValueTask DisposeAsync() => _store.DisposeAsync();
 
     [Theory]
     [InlineData(1, true, false, true)]
