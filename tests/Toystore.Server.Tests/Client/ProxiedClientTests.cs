@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.Http;
 using Toystore.Client;
-using Toystore.Core;
 using Toystore.Tests.Server.Access;
 
 namespace Toystore.Tests.Client;

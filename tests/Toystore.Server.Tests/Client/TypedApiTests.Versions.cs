@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Tests.Released;
 

@@ -1,5 +1,6 @@
 using Toystore.Cli;
 using Toystore.Core.Placement;
+using Toystore.Node;
 using Toystore.Tests.Server.Access;
 using Toystore.Tests.Storage;
 
@@ -14,7 +15,7 @@ public sealed class CompleteMoveTests : IAsyncLifetime
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    private IToystore Store => _server.Node;
+    private ToystoreNode Store => _server.Node;
 
     private IEnumerable<string> Files =>
         Directory

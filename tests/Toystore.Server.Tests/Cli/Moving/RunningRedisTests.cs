@@ -1,5 +1,4 @@
 using Toystore.Cli;
-using Toystore.Queues;
 using Toystore.Tests.Server.Access;
 using Toystore.Tests.Storage.Redis;
 
