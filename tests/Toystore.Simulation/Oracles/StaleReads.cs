@@ -6,7 +6,8 @@ namespace Toystore.Simulation.Oracles;
 /// <summary>
 /// Only a sloppy read without an R of its own is answered without a quorum, only where the setting allows it, only if a majority is out
 /// of reach, and never with "not found". The other oracles hold an answer that is not marked as stale to all that a quorum promises. A
-/// region that answers for the voters of a global key marks its answer as stale too.
+/// region that answers for the voters of a global key marks its answer as stale too. So does a sloppy read with R = 1 that reaches no
+/// copy: it has asked for whatever its side has, and finds nothing.
 /// </summary>
 internal sealed class StaleReads(IClusterUnderTest cluster) : IOracle
 {
@@ -17,6 +18,7 @@ internal sealed class StaleReads(IClusterUnderTest cluster) : IOracle
             not (ReadOp { Outcome.MayBeStale: true } or CommandOp { MayBeStale: true }) => null,
             _ when cluster.HasSlowNodes => "its majority was only slow",
             ReadOp { Options: { Sloppy: not false, R: 1 } } when MayHaveFallenBack(operation) => null,
+            ReadOp { Options: { Sloppy: not false, R: 1 }, Outcome: ReadOutcome.NotFound } => null,
             _ when !cluster.AllowsStaleReads => "the setting is off",
             ReadOp { Options: { Sloppy: false } or { R: not null } } => "it asked for a quorum",
             CommandOp { Kind: not CommandKind.Read } => "it is no plain read",

@@ -47,6 +47,10 @@ public sealed class SeedTests
         AssertPasses(30_830_046, reaches: [SlotsAreRefilled]);
 
     [Fact]
+    public void A_read_with_R_1_that_reaches_no_owner_finds_nothing_and_is_marked_as_stale() =>
+        AssertPasses(1_000_023_507_037, reaches: ["R = 1, stale) shows nothing"], faults: [5, 6]);
+
+    [Fact]
     public void A_recovery_ends_although_a_round_trip_takes_more_than_half_of_the_timeout() =>
         AssertPasses(25_880_025, reaches: ["Recovering an interrupted atomic operation"]);
 

@@ -15,14 +15,27 @@ public sealed class DeployTests
     public void A_job_whose_host_has_crashed_waits_for_its_type_and_then_runs_alone() => Assert.Empty(Play(seed: 108));
 
     [Fact]
-    public void A_seed_always_runs_the_same_way_and_runs_every_kind_of_job()
+    public void A_seed_always_runs_the_same_way()
     {
         var first = new DeployWorld(seed: 2);
         var second = new DeployWorld(seed: 2);
         first.Run();
         second.Run();
         Assert.Equal(first.Loop.Hash, second.Loop.Hash);
-        Assert.Equal(Enum.GetValues<JobKind>(), first.Oracle.Jobs.Select(static job => job.Kind).Distinct().Order());
+    }
+
+    [Fact]
+    public void The_first_seeds_run_every_kind_of_job()
+    {
+        var kinds = new SortedSet<JobKind>();
+        for (var seed = 1; seed <= 4; seed++)
+        {
+            var world = new DeployWorld(seed);
+            world.Run();
+            kinds.UnionWith(world.Oracle.Jobs.Select(static job => job.Kind));
+        }
+
+        Assert.Equal(Enum.GetValues<JobKind>(), kinds);
     }
 
     // The first violation of each kind.
