@@ -51,13 +51,9 @@ internal sealed class JobFormat<T>(IToystore store, JsonTypeInfo<T> given)
     public (ReadOnlyMemory<byte> Payload, JobTypeName Type) Write([DisallowNull] T job)
     {
         var real = Subtypes.RealTypeOf(job, typeof(T));
-
-        // The contract of a base type writes only its own members, unless it has derived types or a converter.
-        var needsOwnContract =
-            real != typeof(T) && real == job.GetType() && given is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null };
         var payload =
-            needsOwnContract && given.Options.TryGetTypeInfo(real, out _) && given.Options.TryGetTypeInfo(typeof(object), out var any)
-                ? new ObjectFormat<object>(store, (JsonTypeInfo<object>)any).ToBytes(job)
+            real == job.GetType() && NeedsOwnContract(real) && given.Options.TryGetTypeInfo(real, out var own)
+                ? JsonContracts.For(own)?.SerializeAsItself(job) ?? JsonSerializer.SerializeToUtf8Bytes(job, own)
                 : _format.ToBytes(job);
         return (payload, JobTypeName.Of(real));
     }
@@ -86,6 +82,12 @@ internal sealed class JobFormat<T>(IToystore store, JsonTypeInfo<T> given)
         return MemberMismatch.Find(json, contract, Needed) is { } mismatch ? throw new JsonException(mismatch.Message) : (T?)value;
     }
 
+    // The contract of a base type keeps a derived object whole only if it has a converter, or a discriminator for it.
+    private bool NeedsOwnContract(Type real) =>
+        real != typeof(T)
+        && given.Kind == JsonTypeInfoKind.Object
+        && given.PolymorphismOptions?.DerivedTypes.Any(each => each.DerivedType == real && each.TypeDiscriminator is null) != false;
+
     // Returns null for a job that is not meant for this type.
     private Type? TypeOf(JobTypeName recorded)
     {
@@ -109,7 +111,14 @@ internal sealed class JobFormat<T>(IToystore store, JsonTypeInfo<T> given)
             return null;
         }
 
-        return Subtypes.Of(typeof(T)).FindGeneric(recorded.Class) is { } generic && generic.IsAssignableTo(typeof(T)) ? generic : typeof(T);
+        if (Subtypes.Of(typeof(T)).FindGeneric(recorded.Class) is { } generic && generic.IsAssignableTo(typeof(T)))
+        {
+            return generic;
+        }
+
+        return given.Kind == JsonTypeInfoKind.None
+            ? typeof(T)
+            : throw new JsonException($"The type arguments of {recorded.Shown} were not found. List it with [JsonDerivedType].");
     }
 
     // Returns null if the contract of T will do. A payload with a type discriminator is read by the base type that has written it.
@@ -129,7 +138,14 @@ internal sealed class JobFormat<T>(IToystore store, JsonTypeInfo<T> given)
             }
         }
 
-        return real == typeof(T) ? null : MemberMismatch.ContractOf(Options, real);
+        if (real == typeof(T))
+        {
+            return null;
+        }
+
+        return Options.TryGetTypeInfo(real, out var own)
+            ? own
+            : throw new JsonException($"The JSON options have no contract for {real}. Add [JsonSerializable] for it.");
     }
 
     private JsonTypeInfo[] FindPolymorphicBases(Type type) =>

@@ -32,6 +32,7 @@ internal sealed class JsonContracts
     private readonly JsonSerializerOptions _options;
     private readonly JsonSerializerOptions _checking;
     private readonly ConcurrentDictionary<(Type Declared, Type Actual), MemberLoss?> _losses = new();
+    private readonly ConcurrentDictionary<Type, bool> _readAsBase = new(); // a set; see ReadAsBase
 
     private JsonContracts(JsonSerializerOptions options)
     {
@@ -66,10 +67,63 @@ internal sealed class JsonContracts
         var json = JsonSerializer.SerializeToUtf8Bytes(value, Of<T>());
         if (_hasMetDoubtfulType)
         {
-            JsonSerializer.SerializeToUtf8Bytes(value, (JsonTypeInfo<T>)_checking.GetTypeInfo(typeof(T)));
+            RequireWhole(value!, typeof(T));
         }
 
         return json;
+    }
+
+    /// <summary>Returns the JSON of an object by the contract of its own class, whatever its base types say.</summary>
+    /// <exception cref="ArgumentException">The object, or one inside it, would not come back whole.</exception>
+    public byte[] SerializeAsItself(object value)
+    {
+        _hasMetDoubtfulType = false;
+        var json = JsonSerializer.SerializeToUtf8Bytes(value, _options.GetTypeInfo(value.GetType()));
+        if (_hasMetDoubtfulType)
+        {
+            RequireWhole(value, value.GetType());
+        }
+
+        return json;
+    }
+
+    // Returns the derived types that are written whole, but without a discriminator. An abstract base type cannot be read in their place.
+    private static List<JsonDerivedType> ReadAsBase(JsonTypeInfo contract) =>
+        contract is { Type.IsAbstract: false, PolymorphismOptions.DerivedTypes: var derived }
+            ? [.. derived.Where(each => each.TypeDiscriminator is null && each.DerivedType != contract.Type)]
+            : [];
+
+    // The second pass writes such an object as it will be read, so it sees what is lost.
+    private static void UnlistTypesReadAsBase(JsonTypeInfo contract)
+    {
+        if (ReadAsBase(contract) is not [_, ..] unlisted)
+        {
+            return;
+        }
+
+        var polymorphism = contract.PolymorphismOptions!;
+        unlisted.ForEach(each => polymorphism.DerivedTypes.Remove(each));
+        if (polymorphism.DerivedTypes.Count == 0)
+        {
+            contract.PolymorphismOptions = null;
+        }
+        else if (polymorphism.UnknownDerivedTypeHandling == JsonUnknownDerivedTypeHandling.FailSerialization)
+        {
+            polymorphism.UnknownDerivedTypeHandling = JsonUnknownDerivedTypeHandling.FallBackToBaseType;
+        }
+    }
+
+    private static bool CanCreateEmpty(JsonTypeInfo collection)
+    {
+        try
+        {
+            JsonSerializer.Deserialize(collection.Kind == JsonTypeInfoKind.Dictionary ? "{}"u8 : "[]"u8, collection);
+            return true;
+        }
+        catch (NotSupportedException)
+        {
+            return false;
+        }
     }
 
     private static bool IsTuple(Type type) => type.IsValueType && type.IsAssignableTo(typeof(ITuple)) && type.Namespace == nameof(System);
@@ -114,6 +168,13 @@ internal sealed class JsonContracts
         }
     }
 
+    // Whoever reads an `object` names its type.
+    private void RequireWhole(object value, Type declared)
+    {
+        var isOwnType = declared == typeof(object) && _readAsBase.ContainsKey(value.GetType());
+        JsonSerializer.SerializeToUtf8Bytes(value, _checking.GetTypeInfo(isOwnType ? value.GetType() : declared));
+    }
+
     private JsonSerializerOptions With(Action<JsonTypeInfo> modifier)
     {
         var resolver = _given.TypeInfoResolver!.WithAddedModifier(Complete).WithAddedModifier(modifier);
@@ -139,7 +200,7 @@ internal sealed class JsonContracts
             if (
                 property.AttributeProvider is PropertyInfo { SetMethod: { } setter } member
                 && member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition != JsonIgnoreCondition.WhenReading
-                && (property.CustomConverter is not null || CanCreate(property.PropertyType))
+                && (property.CustomConverter is not null || CanCreate(property.PropertyType, outer: []))
             )
             {
                 property.Set = (owner, value) => setter.Invoke(owner, BindingFlags.DoNotWrapExceptions, null, [value], null);
@@ -148,26 +209,33 @@ internal sealed class JsonContracts
     }
 
     // Filling a property whose type cannot be created, such as an interface, would make stored objects unreadable.
-    private bool CanCreate(Type type) =>
+    // Outer: the collections that the type is an item of, since one may contain itself.
+    private bool CanCreate(Type type, Type[] outer) =>
         MemberMismatch.ContractOf(_given, type) switch
         {
             null => false,
             { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null } contract => contract
                 is { CreateObject: not null }
                     or { ConstructorAttributeProvider: not null },
+            { Kind: JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary, PolymorphismOptions: null } collection => outer.Contains(
+                type
+            ) || (CanCreateEmpty(collection) && CanCreate(collection.ElementType!, [.. outer, type])),
             _ => true,
         };
 
     private void NoteDoubts(JsonTypeInfo contract)
     {
+        ReadAsBase(contract).ForEach(each => _readAsBase.TryAdd(each.DerivedType, true));
         if (CanLoseMembers(contract))
         {
-            contract.OnSerializing += value => _hasMetDoubtfulType |= LossOf(contract.Type, value) is not null;
+            contract.OnSerializing += value =>
+                _hasMetDoubtfulType |= LossOf(contract.Type, value) is not null || _readAsBase.ContainsKey(contract.Type);
         }
     }
 
     private void RefuseLosses(JsonTypeInfo contract)
     {
+        UnlistTypesReadAsBase(contract);
         if (!CanLoseMembers(contract))
         {
             return;

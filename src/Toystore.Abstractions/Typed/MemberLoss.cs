@@ -1,3 +1,6 @@
+using System.Collections;
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Text.Json;
@@ -22,10 +25,20 @@ internal sealed record MemberLoss(JsonTypeInfo Contract, Type Type, List<MemberI
     private const string ForMembers =
         "Use properties that have a setter or a constructor parameter, or mark the members [JsonInclude] or [JsonIgnore]";
 
+    // The serializer writes a stack from its top, and pushes the items in that order when it reads.
+    private static readonly Type[] Stacks =
+    [
+        typeof(Stack),
+        typeof(Stack<>),
+        typeof(ConcurrentStack<>),
+        typeof(ImmutableStack<>),
+        typeof(IImmutableStack<>),
+    ];
+
     private string Remedy =>
         Contract.Kind != JsonTypeInfoKind.Object ? "Only the items of a collection are stored, so make it a property of another class"
         : Unwritten.Exists(member => !Contract.Type.IsAssignableTo(member.DeclaringType))
-            ? $"It is stored as {Contract.Type.Name}, so add [JsonDerivedType] for it there"
+            ? $"It is stored as {Contract.Type.Name}, so add [JsonDerivedType] for it there, with a type discriminator"
         : ForMembers;
 
     /// <summary>Returns what objects of a type may lose under a contract; null if they lose nothing.</summary>
@@ -46,16 +59,23 @@ internal sealed record MemberLoss(JsonTypeInfo Contract, Type Type, List<MemberI
             }
         }
 
-        return unwritten.Count + unread.Count > 0 || ObjectFormat.IsTask(actual) ? new(contract, actual, unwritten, unread) : null;
+        return unwritten.Count + unread.Count > 0 || ObjectFormat.IsTask(actual) || IsStack(contract.Type)
+            ? new(contract, actual, unwritten, unread)
+            : null;
     }
 
     /// <summary>Throws if an object of the type would not come back whole.</summary>
-    /// <exception cref="ArgumentException">The object would lose a member, or is a task.</exception>
+    /// <exception cref="ArgumentException">The object would lose a member or its order, or is a task.</exception>
     public void RequireNone(object value)
     {
         if (ObjectFormat.IsTask(Type))
         {
             throw new ArgumentException(ObjectFormat.ForgottenAwait, nameof(value));
+        }
+
+        if (IsStack(Contract.Type) && ((IEnumerable)value).Cast<object>().Skip(1).Any())
+        {
+            throw new ArgumentException($"{Type} would come back in reverse order. Use a list, or give it a JsonConverter.", nameof(value));
         }
 
         var lost = Unwritten.Count > 0 ? Unwritten.ConvertAll(static member => member.Name) : ChangedByReading(value);
@@ -64,6 +84,9 @@ internal sealed record MemberLoss(JsonTypeInfo Contract, Type Type, List<MemberI
             throw new ArgumentException($"{Type} would come back without {string.Join(", ", lost)}. {Remedy}.", nameof(value));
         }
     }
+
+    private static bool IsStack(Type type) =>
+        ClassesOf(type).Any(static each => Stacks.Contains(each.IsGenericType ? each.GetGenericTypeDefinition() : each));
 
     private static string NameOf(JsonPropertyInfo property) => (property.AttributeProvider as MemberInfo)?.Name ?? property.Name;
 

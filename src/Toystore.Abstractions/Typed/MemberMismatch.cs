@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
@@ -20,6 +21,10 @@ internal enum NeededMembers
 /// An object that was stored before a member was renamed: its JSON has a member that the type lacks, and lacks one that the type needs.
 /// Either alone is an ordinary change between two versions of a type.
 /// </summary>
+/// <remarks>
+/// A member that the serializer leaves out looks like one that was never there. It is not needed if its own attribute leaves it out. If the
+/// options do, a nullable one is still needed by a job, whose dead letter can be retried, but not by a value, which would stay unreadable.
+/// </remarks>
 /// <param name="Type">The type that was read.</param>
 /// <param name="Unknown">The names of the stored members that the type lacks.</param>
 /// <param name="Missing">The names of the needed members that are not stored, as they would be in JSON.</param>
@@ -123,7 +128,7 @@ internal sealed record MemberMismatch(Type Type, IReadOnlyList<string> Unknown, 
                 isStored[index] = true;
                 contract = shape.Members[index].Contract;
             }
-            else if (!shape.HasExtensionData && name is not ['$', ..] && !name.SequenceEqual(discriminator)) // $id is metadata
+            else if (!shape.ReadsUnknownMembers && name is not ['$', ..] && !name.SequenceEqual(discriminator)) // $id is metadata
             {
                 unknown ??= [];
                 unknown.Add(name.ToString());
@@ -160,7 +165,8 @@ internal sealed record MemberMismatch(Type Type, IReadOnlyList<string> Unknown, 
         public Shape(JsonTypeInfo contract)
         {
             Type = contract.Type;
-            HasExtensionData = contract.Properties.Any(static property => property.IsExtensionData);
+            ReadsUnknownMembers =
+                contract.OnDeserialized is not null && contract.Properties.Any(static property => property.IsExtensionData);
             Members = [.. contract.Properties.Select(property => MemberOf(contract, property))];
             var comparer = contract.Options.PropertyNameCaseInsensitive ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal;
             var indexes = new Dictionary<string, int>(comparer);
@@ -174,8 +180,8 @@ internal sealed record MemberMismatch(Type Type, IReadOnlyList<string> Unknown, 
 
         public Type Type { get; }
 
-        // True if every stored member has a place.
-        public bool HasExtensionData { get; }
+        // True if the type's own code may take former members from its extension data.
+        public bool ReadsUnknownMembers { get; }
 
         public Member[] Members { get; }
 
@@ -199,25 +205,31 @@ internal sealed record MemberMismatch(Type Type, IReadOnlyList<string> Unknown, 
         {
             NeededMembers? neededFrom = property switch
             {
-                { Get: null } => null, // it is never written
-                { AssociatedParameter: { IsMemberInitializer: false } parameter } => parameter.HasDefaultValue
-                    ? null
-                    : NeededMembers.Parameters,
+                { Get: null } or { IsExtensionData: true } => null, // it is never written under its name
+                _ when IsMarkedAsLeftOut(property) => null,
+                { AssociatedParameter: { IsMemberInitializer: false, HasDefaultValue: true } } => null,
+                { AssociatedParameter.IsMemberInitializer: false } when !IsLeftOutAsNull(property) => NeededMembers.Parameters,
                 { Set: not null } or { AssociatedParameter: not null } => NeededMembers.ParametersAndSetters,
                 _ => null,
             };
-            var isRead =
-                property is { Set: not null } or { AssociatedParameter: not null }
-                || (
-                    property.ObjectCreationHandling
-                    ?? parent.PreferredPropertyObjectCreationHandling
-                    ?? parent.Options.PreferredObjectCreationHandling
-                ) == JsonObjectCreationHandling.Populate;
+            var isRead = JsonContracts.IsRead(parent, property);
             return new(
                 property.Name,
                 neededFrom,
                 isRead && property.CustomConverter is null ? ContractOf(parent.Options, property.PropertyType) : null
             );
         }
+
+        private static JsonIgnoreCondition? ConditionOf(JsonPropertyInfo property) =>
+            (property.AttributeProvider as MemberInfo)?.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition;
+
+        private static bool IsMarkedAsLeftOut(JsonPropertyInfo property) =>
+            ConditionOf(property) is not (null or JsonIgnoreCondition.Never);
+
+        // The serializer's IsGetNullable is also true for every reference in code without annotations.
+        private static bool IsLeftOutAsNull(JsonPropertyInfo property) =>
+            (ConditionOf(property) ?? property.Options.DefaultIgnoreCondition) != JsonIgnoreCondition.Never
+            && property.AttributeProvider is PropertyInfo member
+            && new NullabilityInfoContext().Create(member).ReadState == NullabilityState.Nullable;
     }
 }

@@ -37,6 +37,35 @@ public sealed class IdleQueueTests : IAsyncLifetime
         Assert.Empty(_requests);
     }
 
+    [Fact]
+    public async Task Callers_that_have_left_take_nothing_and_those_that_stay_get_everything()
+    {
+        using var client = Connect(passesUpgrades: true);
+        await SharedConnectionTests.ShareAsync(client);
+        var link = new WaitCounter(client);
+        using var leaving = new CancellationTokenSource();
+        var numbers = Enumerable.Range(0, 10).ToList();
+        var left = numbers.ConvertAll(_ => ReceiveAndDequeueAsync(leaving.Token));
+        await RedisServer.UntilAsync("they wait", () => Task.FromResult(link.Waits >= 3 * numbers.Count));
+        var staying = numbers.ConvertAll(_ => ReceiveAndDequeueAsync(Cancel));
+        await leaving.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(left));
+
+        await Task.WhenAll(numbers.Select(number => client.GetWorkQueue<int>("q").EnqueueAsync(number, null, Cancel).AsTask()));
+        await Task.WhenAll(numbers.Select(number => client.GetQueue<int>("list").EnqueueAsync(number, Cancel).AsTask()));
+        var taken = await Task.WhenAll(staying);
+        Assert.Equal(numbers, taken.Select(static each => each.Job).Order());
+        Assert.Equal(numbers, taken.Select(static each => each.Item).Order());
+
+        async Task<(int Job, int Item)> ReceiveAndDequeueAsync(CancellationToken cancellationToken)
+        {
+            var receiving = link.GetWorkQueue<int>("q").ReceiveAsync(cancellationToken).AsTask();
+            var dequeuing = link.GetQueue<int>("list").DequeueAsync(cancellationToken).AsTask();
+            await Task.WhenAll(receiving, dequeuing);
+            return ((await receiving).Value, await dequeuing);
+        }
+    }
+
     [Theory]
     [InlineData(true, 2 * SharedCall.UnderwayMax)]
     [InlineData(false, 2)]

@@ -62,7 +62,26 @@ public sealed partial class DerivedJobTests
     {
         var type = new JobTypeName($"{typeof(Created<FileInfo>)}");
         await _store.GetWorkQueue<Mail>("q").Commands.EnqueueAsync(new("a", """{"to":"ann"}"""u8.ToArray(), type, default), false, Cancel);
-        Assert.IsType<Mail>(Assert.Single(await DrainAsync<Mail>()));
+        Assert.Empty(await DrainAsync<Mail>());
+        var letter = await _store.GetWorkQueue<Mail>("q").DeadLettersAsync(Cancel).SingleAsync(Cancel);
+        Assert.Contains("[JsonDerivedType]", letter.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_derived_job_that_a_generated_context_lacks_is_not_run_as_its_base_type()
+    {
+        var mails = _store.GetWorkQueue("q", Contracts.Default.Mail);
+        await EnqueueAsync(new Reminder("ann", 5, 2));
+        Assert.Empty(await mails.DrainAsync());
+        Assert.Contains("[JsonSerializable]", (await mails.DeadLettersAsync(Cancel).SingleAsync(Cancel)).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_derived_job_that_a_generated_context_has_stays_whole()
+    {
+        var mails = _store.GetWorkQueue("q", Contracts.Default.Mail);
+        await mails.EnqueueAsync(new Invoice("ann", 5), cancellationToken: Cancel);
+        Assert.Equal(new Invoice("ann", 5), Assert.Single(await mails.DrainAsync()).Value);
     }
 
     [Fact]
@@ -179,5 +198,7 @@ public sealed partial class DerivedJobTests
 
     [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
     [JsonSerializable(typeof(OrderEvent))]
+    [JsonSerializable(typeof(Mail))]
+    [JsonSerializable(typeof(Invoice))]
     private sealed partial class Contracts : JsonSerializerContext;
 }
