@@ -89,7 +89,9 @@ internal static class NewerMembers
     {
         var reader = new Utf8JsonReader(JsonMarshal.GetRawUtf8Value(stored), MemberMismatch.ReaderOptionsOf(declared));
         reader.Read();
-        var contract = MemberMismatch.ContractOf(declared.Options, TypeDiscriminator.TypeOf(reader, declared)) ?? declared;
+        var derived = TypeDiscriminator.TypeOf(reader, declared);
+        var knownDiscriminator = derived is null ? null : DiscriminatorOf(declared);
+        var contract = MemberMismatch.ContractOf(declared.Options, derived) ?? declared;
         var comparison = contract.Options.PropertyNameCaseInsensitive ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
         var keepsAll = contract.Properties.Any(static property => property.IsExtensionData);
         List<Part> members = [];
@@ -102,9 +104,11 @@ internal static class NewerMembers
                 var type = hasContract ? property.PropertyType : null;
                 members.Add(new(property.Name, member.Value, MemberMismatch.ContractOf(contract.Options, type)));
             }
-            else if (!keepsAll && name is not ("$id" or "$ref") && name != declared.PolymorphismOptions?.TypeDiscriminatorPropertyName)
+            else if (name is not ("$id" or "$ref") && name != knownDiscriminator && (!keepsAll || name == DiscriminatorOf(declared)))
             {
-                members.Add(new(name, member.Value, null) { IsUnknown = true });
+                members.Add(
+                    new(name, member.Value, null) { IsUnknown = true, IsFirst = stored.EnumerateObject().First().NameEquals(name) }
+                );
             }
         }
 
@@ -132,9 +136,21 @@ internal static class NewerMembers
         }
     }
 
+    private static string? DiscriminatorOf(JsonTypeInfo contract) => contract.PolymorphismOptions?.TypeDiscriminatorPropertyName;
+
     private static bool HaveOneType(JsonElement stored, JsonObject target, JsonTypeInfo contract) =>
-        contract.PolymorphismOptions?.TypeDiscriminatorPropertyName is not { } name
-        || (stored.TryGetProperty(name, out var type) ? type.ToString() : null) == target[name]?.ToString();
+        DiscriminatorOf(contract) is not { } name
+        || ReadAs(stored.TryGetProperty(name, out var type) ? type.ToString() : null, contract)
+            == ReadAs(target[name]?.ToString(), contract);
+
+    // A type that only a newer version has is read as its base type, if the contract allows that.
+    private static Type ReadAs(string? discriminator, JsonTypeInfo contract) =>
+        contract
+            .PolymorphismOptions!.DerivedTypes.FirstOrDefault(each =>
+                discriminator?.Equals($"{each.TypeDiscriminator}", StringComparison.Ordinal) == true
+            )
+            .DerivedType
+        ?? contract.Type;
 
     private static void CarryMember(Part part, JsonObject target, JsonTypeInfo parent)
     {
@@ -145,11 +161,18 @@ internal static class NewerMembers
         }
 
         var value = JsonNode.Parse(JsonMarshal.GetRawUtf8Value(part.Value), documentOptions: DocumentOptionsOf(parent));
-        if (!target.TryAdd(part.Name, value) && !JsonNode.DeepEquals(target[part.Name], value))
+        if (!target.ContainsKey(part.Name))
+        {
+            target.Insert(part.IsFirst && !HasOwnDiscriminator(target, parent) ? 0 : target.Count, part.Name, value);
+        }
+        else if (!JsonNode.DeepEquals(target[part.Name], value))
         {
             throw Unplaced(part.Name, "Concurrent values disagree about it, and only a type that has it can merge them.");
         }
     }
+
+    private static bool HasOwnDiscriminator(JsonObject target, JsonTypeInfo contract) =>
+        DiscriminatorOf(contract) is { } name && target.ContainsKey(name);
 
     private static void CarryItems(List<Part> stored, JsonArray target)
     {
@@ -198,5 +221,8 @@ internal static class NewerMembers
     private readonly record struct Part(string Name, JsonElement Value, JsonTypeInfo? Contract)
     {
         public bool IsUnknown { get; init; }
+
+        // The first member may be a type discriminator, which the serializer finds only there.
+        public bool IsFirst { get; init; }
     }
 }

@@ -44,7 +44,7 @@ public sealed class ToystoreTransaction
         CommandOutcome seen = values is [.., var last] ? new CommandOutcome.Text(last.Bytes) : new CommandOutcome.Nothing();
         AddRead(ToystoreCommand.Of("GET", key), seen);
         var value = FormatOf(type).FromValues(key, values, merge: null);
-        NoteObject(new(key, Field: null, typeof(T)), seen);
+        NoteObject(ReadObject.Of<T>(key, field: null), seen);
         return value;
     }
 
@@ -57,7 +57,7 @@ public sealed class ToystoreTransaction
         var seen = await _store.ReplyAsync(KeyCommand.Of("HGET", key, field), cancellationToken);
         AddRead(ToystoreCommand.Of("HGET", key, field), seen);
         var value = dictionary.ObjectOf(seen);
-        NoteObject(new(key, field, typeof(T)), seen);
+        NoteObject(ReadObject.Of<T>(key, field), seen);
         return value;
     }
 
@@ -312,7 +312,10 @@ public sealed class ToystoreTransaction
     }
 
     private ReadOnlyMemory<byte> WithNewerMembers<T>(ObjectFormat<T> format, Key key, string? field, ReadOnlyMemory<byte> bytes) =>
-        _objectsRead.TryGetValue(new(key, field, typeof(T)), out var read) ? format.WithNewerMembers(key, bytes, [read]) : bytes;
+        _objectsRead.TryGetValue(ReadObject.Of<T>(key, field), out var read) ? format.WithNewerMembers(key, bytes, [read]) : bytes;
 
-    private readonly record struct ReadObject(Key Key, string? Field, Type Type);
+    private readonly record struct ReadObject(Key Key, string? Field, Type Type)
+    {
+        public static ReadObject Of<T>(Key key, string? field) => new(key, field, Nullable.GetUnderlyingType(typeof(T)) ?? typeof(T));
+    }
 }

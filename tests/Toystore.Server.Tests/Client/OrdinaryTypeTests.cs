@@ -76,6 +76,39 @@ public sealed partial class OrdinaryTypeTests
     }
 
     [Fact]
+    public async Task An_update_of_a_derived_type_leaves_it_readable_as_its_base()
+    {
+        await _store.SetAsync<Animal>("k", new TaggedDog("rex", 4), cancellationToken: Cancel);
+        await _store.UpdateAsync<TaggedDog>("k", static dog => dog! with { Legs = 3 }, cancellationToken: Cancel);
+        Assert.Equal(new TaggedDog("rex", 3), await _store.GetAsync<Animal>("k", Cancel));
+    }
+
+    [Fact]
+    public async Task An_update_keeps_a_derived_type_that_only_a_newer_version_has()
+    {
+        await _store.SetAsync("k", """{"$type":"cat","name":"tom","lives":9}""", cancellationToken: Cancel);
+        await _store.UpdateAsync<Animal>("k", static animal => animal! with { Name = "kit" }, cancellationToken: Cancel);
+        Assert.Equal("""{"$type":"cat","name":"kit","lives":9}""", await _store.GetStringAsync("k", Cancel));
+        await _store.UpdateAsync<Animal>("k", static _ => new TaggedDog("rex", 4), cancellationToken: Cancel);
+        Assert.Equal("""{"$type":"dog","legs":4,"name":"rex"}""", await _store.GetStringAsync("k", Cancel));
+    }
+
+    [Fact]
+    public async Task A_transaction_keeps_newer_members_of_a_struct_that_it_has_read_as_nullable()
+    {
+        await _store.SetAsync("k", """{"amount":1,"currency":"EUR","fee":2}""", cancellationToken: Cancel);
+        await _store.TransactAsync(
+            async transaction =>
+            {
+                var money = await transaction.GetAsync<Money?>("k", Cancel) ?? default;
+                transaction.Set("k", money with { Amount = 5 });
+            },
+            Cancel
+        );
+        Assert.Equal("""{"amount":5,"currency":"EUR","fee":2}""", await _store.GetStringAsync("k", Cancel));
+    }
+
+    [Fact]
     public async Task A_stack_is_refused_if_it_would_come_back_upside_down()
     {
         await RefusedAsync(new Stack<int>([1, 2]), "reverse order");
@@ -115,6 +148,7 @@ public sealed partial class OrdinaryTypeTests
         public Dictionary<string, JsonElement>? Others { get; set; }
     }
 
+    [JsonPolymorphic(IgnoreUnrecognizedTypeDiscriminators = true)]
     [JsonDerivedType(typeof(Dog))]
     [JsonDerivedType(typeof(TaggedDog), "dog")]
     private record Animal(string Name);
