@@ -214,13 +214,11 @@ internal sealed class JsonContracts
         MemberMismatch.ContractOf(_given, type) switch
         {
             null => false,
-            { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null } contract => contract
+            { Kind: JsonTypeInfoKind.None } or { PolymorphismOptions: not null } => true,
+            { Kind: JsonTypeInfoKind.Object } contract => contract
                 is { CreateObject: not null }
                     or { ConstructorAttributeProvider: not null },
-            { Kind: JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary, PolymorphismOptions: null } collection => outer.Contains(
-                type
-            ) || (CanCreateEmpty(collection) && CanCreate(collection.ElementType!, [.. outer, type])),
-            _ => true,
+            var items => outer.Contains(type) || (CanCreateEmpty(items) && CanCreate(items.ElementType!, [.. outer, type])),
         };
 
     private void NoteDoubts(JsonTypeInfo contract)

@@ -24,6 +24,7 @@ internal enum NeededMembers
 /// <remarks>
 /// A member that the serializer leaves out looks like one that was never there. It is not needed if its own attribute leaves it out. If the
 /// options do, a nullable one is still needed by a job, whose dead letter can be retried, but not by a value, which would stay unreadable.
+/// Both are needed if the object would otherwise be empty.
 /// </remarks>
 /// <param name="Type">The type that was read.</param>
 /// <param name="Unknown">The names of the stored members that the type lacks.</param>
@@ -158,7 +159,11 @@ internal sealed record MemberMismatch(Type Type, IReadOnlyList<string> Unknown, 
     }
 
     // NeededFrom: the most lenient rule that needs the member; null if none does.
-    private readonly record struct Member(string Name, NeededMembers? NeededFrom, JsonTypeInfo? Contract);
+    private readonly record struct Member(string Name, NeededMembers? NeededFrom, JsonTypeInfo? Contract)
+    {
+        // The most lenient rule that needs the member although the serializer may have left it out; null if none does.
+        public NeededMembers? LeftOutNeededFrom { get; init; }
+    }
 
     private sealed class Shape
     {
@@ -189,12 +194,14 @@ internal sealed record MemberMismatch(Type Type, IReadOnlyList<string> Unknown, 
 
         public List<string> Missing(ReadOnlySpan<bool> isStored, NeededMembers needed)
         {
+            var isEmpty = !isStored.Contains(true);
             List<string> missing = [];
             for (var index = 0; index < Members.Length; index++)
             {
-                if (!isStored[index] && Members[index].NeededFrom <= needed)
+                var member = Members[index];
+                if (!isStored[index] && member.NeededFrom <= needed && (isEmpty || member.LeftOutNeededFrom <= needed))
                 {
-                    missing.Add(Members[index].Name);
+                    missing.Add(member.Name);
                 }
             }
 
@@ -206,9 +213,8 @@ internal sealed record MemberMismatch(Type Type, IReadOnlyList<string> Unknown, 
             NeededMembers? neededFrom = property switch
             {
                 { Get: null } or { IsExtensionData: true } => null, // it is never written under its name
-                _ when IsMarkedAsLeftOut(property) => null,
                 { AssociatedParameter: { IsMemberInitializer: false, HasDefaultValue: true } } => null,
-                { AssociatedParameter.IsMemberInitializer: false } when !IsLeftOutAsNull(property) => NeededMembers.Parameters,
+                { AssociatedParameter.IsMemberInitializer: false } => NeededMembers.Parameters,
                 { Set: not null } or { AssociatedParameter: not null } => NeededMembers.ParametersAndSetters,
                 _ => null,
             };
@@ -217,7 +223,13 @@ internal sealed record MemberMismatch(Type Type, IReadOnlyList<string> Unknown, 
                 property.Name,
                 neededFrom,
                 isRead && property.CustomConverter is null ? ContractOf(parent.Options, property.PropertyType) : null
-            );
+            )
+            {
+                LeftOutNeededFrom =
+                    IsMarkedAsLeftOut(property) ? null
+                    : IsLeftOutAsNull(property) ? NeededMembers.ParametersAndSetters
+                    : NeededMembers.Parameters,
+            };
         }
 
         private static JsonIgnoreCondition? ConditionOf(JsonPropertyInfo property) =>

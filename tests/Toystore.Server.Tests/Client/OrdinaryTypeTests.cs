@@ -1,3 +1,4 @@
+using System.Collections.Frozen;
 using System.Collections.Immutable;
 using System.Collections.ObjectModel;
 using System.Text.Json;
@@ -71,7 +72,7 @@ public sealed partial class OrdinaryTypeTests
             await queue.EnqueueAsync(new Dog("rex", 4), cancellationToken: Cancel);
             await using var job = await queue.ReceiveAsync(Cancel);
             Assert.Equal(new Dog("rex", 4), job.Value);
-            await job.CompleteAsync();
+            await job.CompleteAsync(Cancel);
         }
     }
 
@@ -165,7 +166,7 @@ public sealed partial class OrdinaryTypeTests
 
         public ReadOnlyCollection<string> Words { get; private set; } = new(text.Split(' '));
 
-        public IReadOnlySet<string> Distinct { get; private set; } = text.Split(' ').ToHashSet();
+        public FrozenSet<string> Distinct { get; private set; } = text.Split(' ').ToFrozenSet();
 
         public List<IRule> Rules { get; private set; } = [new NoRule()];
 

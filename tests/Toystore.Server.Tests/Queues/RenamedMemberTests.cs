@@ -64,7 +64,7 @@ public sealed class RenamedMemberTests
         Assert.Equal("""{"name":"ann","added":1}""", await store.GetStringAsync("k", Cancel));
         Assert.Equal(new("ann", null, null), await store.GetAsync<Customer>("k", Cancel));
 
-        await store.SetAsync("k", """{"surname":"ann"}""", cancellationToken: Cancel);
+        await store.SetAsync("k", """{"surname":"ann","age":3}""", cancellationToken: Cancel);
         await Assert.ThrowsAsync<ToystoreException>(async () => await store.GetAsync<Customer>("k", Cancel));
     }
 
@@ -74,6 +74,15 @@ public sealed class RenamedMemberTests
         var queue = await WithJobsAsync(new Notice("ann"), """{"to":"ann","added":1}""");
         await using var job = await queue.TryReceiveAsync(cancellationToken: Cancel);
         Assert.Equal(new("ann"), job?.Value);
+    }
+
+    [Fact]
+    public async Task A_member_that_may_be_left_out_is_needed_if_nothing_else_is_stored()
+    {
+        var queue = await WithJobsAsync(new Ping(null), """{"address":"ann"}""", "{}");
+        Assert.Single(await queue.DrainAsync());
+        await _store.SetAsync("k", new { Address = "ann" }, cancellationToken: Cancel);
+        await Assert.ThrowsAsync<ToystoreException>(async () => await _store.GetAsync<Ping>("k", Cancel));
     }
 
     [Fact]
@@ -109,6 +118,8 @@ public sealed class RenamedMemberTests
     private sealed record Letter(string To);
 
     private sealed record Customer(string Name, string? Phone, int? Age);
+
+    private sealed record Ping([property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? To);
 
     private sealed record Notice(string To)
     {
