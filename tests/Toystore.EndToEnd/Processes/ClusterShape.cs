@@ -1,10 +1,13 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace Toystore.EndToEnd.Processes;
 
 /// <summary>What a cluster of a test is like.</summary>
 internal sealed record ClusterShape(int Nodes)
 {
+    private static readonly JsonSerializerOptions WithoutNulls = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
+
     public int N { get; init; } = 3;
 
     public string Durability { get; init; } = "fsync";
@@ -16,10 +19,11 @@ internal sealed record ClusterShape(int Nodes)
     /// <summary>What a write without a context does to all keys.</summary>
     public string Policy { get; init; } = "siblings";
 
-    /// <summary>
-    /// True if its nodes present themselves as single Redis servers and answer as Sentinels, as those of new clusters do.
-    /// </summary>
+    /// <summary>True if its nodes are told to be single Redis servers, as in any new cluster, and answer as Sentinels.</summary>
     public bool IsStandalone { get; init; }
+
+    /// <summary>True if its nodes present themselves as a Redis Cluster.</summary>
+    public bool IsRedisCluster { get; init; }
 
     /// <summary>True if its nodes see <see cref="RealNode.ManyProcessors"/>, and so have several shards and socket loops.</summary>
     public bool HasManyProcessors { get; init; }
@@ -40,6 +44,7 @@ internal sealed record ClusterShape(int Nodes)
                 durability = Durability,
                 valueLimit = ValueLimit,
                 logLevel = LogLevel,
+                redisMode = IsRedisCluster ? "cluster" : null,
                 policies = new[] { new { prefix = "", policy = Policy } },
                 members = members.Select(node => new
                 {
@@ -48,6 +53,7 @@ internal sealed record ClusterShape(int Nodes)
                     http = node.HttpAddress,
                     redis = node.RedisAddress,
                 }),
-            }
+            },
+            WithoutNulls
         );
 }

@@ -19,10 +19,12 @@ public sealed class PartitionTests : LocalClusterTests
         ["n5", "n4", "n3"],
     ];
 
-    [Fact]
-    public async Task Every_cart_takes_an_item_on_both_sides_and_every_key_with_an_owner_on_a_side_is_read_there()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Every_cart_takes_an_item_on_both_sides_and_a_single_owner_answers_only_with_stale_reads(bool hasStaleReads)
     {
-        var dev = await StartAsync();
+        var dev = await StartAsync(hasStaleReads ? [new("TOYSTORE_STALE_READS", "on")] : []);
         using var left = Connect("n1");
         using var right = Connect("n5");
         await FillAsync(left);
@@ -36,7 +38,7 @@ public sealed class PartitionTests : LocalClusterTests
 
         foreach (var side in Sides)
         {
-            await ReadAllAsync(side);
+            await ReadAllAsync(side, hasStaleReads);
         }
 
         (await ToystoreAsync("dev", "heal", "--data", Data)).Expect(0);
@@ -88,7 +90,7 @@ public sealed class PartitionTests : LocalClusterTests
         (await ToystoreAsync("hints", "wait", "--node", Members()[0].Http)).Expect(0); // for the third owners
     }
 
-    private async Task ReadAllAsync(string[] side)
+    private async Task ReadAllAsync(string[] side, bool hasStaleReads)
     {
         using var store = Connect(side[0]);
         using var redis = await RawRedis.ConnectAsync(7100 + Offset + int.Parse(side[0][1..]), Cancel);
@@ -99,7 +101,7 @@ public sealed class PartitionTests : LocalClusterTests
             var (text, hash) = KeysOf(number);
             var owners = (await store.PlacementAsync(text, Cancel)).Owners.Intersect(side).Count();
             var value = await store.GetAsync(text, LongRead, Cancel);
-            if (owners == 0)
+            if (owners < (hasStaleReads ? 1 : 2))
             {
                 Assert.IsType<ReadOutcome.Unavailable>(value);
                 continue;
@@ -134,7 +136,7 @@ public sealed class PartitionTests : LocalClusterTests
             }
         }
 
-        Assert.NotEqual(0, stale);
+        Assert.Equal(hasStaleReads, stale > 0);
     }
 
     private static (string Text, string Hash) KeysOf(int number) => ($"{{{number}}}string", $"{{{number}}}hash");

@@ -84,7 +84,7 @@ public sealed class RedisTests : RealProcessTests
     {
         const int Clients = 24;
         const int Each = 100;
-        var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os" });
+        var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os", IsRedisCluster = true });
         await using var redis = await ConnectionMultiplexer.ConnectAsync(
             string.Join(',', cluster.Nodes.Select(node => node.RedisAddress)) + ",syncTimeout=60000,asyncTimeout=60000"
         );
@@ -172,7 +172,7 @@ public sealed class RedisTests : RealProcessTests
         }
 
         await RunAsync("npm", ["install", "--prefix", folder, "--no-audit", "--no-fund"]);
-        var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os", IsStandalone = isStandalone });
+        var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os", IsStandalone = isStandalone, IsRedisCluster = !isStandalone });
         var clients = Start("node", [Path.Combine(folder, "drive.js"), .. cluster.Nodes.Select(node => $"{node.RedisPort}")]);
         await Polling.UntilAsync(
             "both clients have done everything once",
@@ -222,7 +222,7 @@ public sealed class RedisTests : RealProcessTests
     [Fact]
     public async Task Redis_cli_and_redis_benchmark_drive_a_cluster()
     {
-        var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os" });
+        var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os", IsRedisCluster = true });
         string[] door = ["-h", "127.0.0.1", "-p", $"{cluster[1].RedisPort}"];
         Assert.Equal("OK\n", (await RunAsync("redis-cli", [.. door, "-c", "set", "greeting", "hello"])).Output);
         Assert.Equal("hello\n", (await RunAsync("redis-cli", [.. door, "-c", "get", "greeting"])).Output);

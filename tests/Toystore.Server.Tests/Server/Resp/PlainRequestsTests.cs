@@ -1,4 +1,5 @@
 using System.Globalization;
+using Toystore.Core.Placement;
 using Toystore.Node;
 using Toystore.Node.Sockets;
 using Toystore.Storage;
@@ -6,7 +7,10 @@ using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Server.Resp;
 
-/// <summary>Plain requests that arrive together, at a node with the only copy of all keys: it runs them as one batch.</summary>
+/// <summary>
+/// Plain requests that arrive together, at a node with the only copy of all keys: it runs them as one batch. The node has
+/// <c>order slot</c>, under which commands of several keys are plain too.
+/// </summary>
 [Integration]
 public sealed class PlainRequestsTests : IAsyncLifetime
 {
@@ -19,7 +23,7 @@ public sealed class PlainRequestsTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _node = await MemoryNodes.StartAloneAsync(_store, "k");
+        _node = await MemoryNodes.StartAloneAsync(_store, "k", static options => options.InitialOrder = CommandOrder.Slot);
         _server = new RespServer(store: _node, node: _node);
     }
 
