@@ -35,6 +35,9 @@ internal sealed class ContextJobs
     /// <summary>The relay of the context.</summary>
     public ContextRelay Relay { get; }
 
+    /// <summary>True if the context's statements are part of a transaction of the application.</summary>
+    public bool IsInTransaction => CurrentTransaction is not null;
+
     private object? CurrentTransaction =>
         (object?)_context.Database.CurrentTransaction
         ?? (_context.Database.IsRelational() ? _context.Database.GetEnlistedTransaction() ?? Transaction.Current : null);
@@ -133,9 +136,9 @@ internal sealed class ContextJobs
     {
         DropJobsOfFailedAttempts();
         BeforeWriting();
-        if (CurrentTransaction is null)
+        if (_context.Database.CurrentTransaction is null || !Relay.IsIntercepted)
         {
-            BeforeCommit();
+            BeforeCommit(); // no later step is seen: the save commits, or a TransactionScope does, or there is no interceptor
         }
     }
 

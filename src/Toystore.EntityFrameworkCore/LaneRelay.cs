@@ -148,8 +148,13 @@ internal sealed class LaneRelay
                 return await MoveOneByOneAsync(queue, rows, deadline);
             }
 
-            await PassOverAsync(row, refusal);
-            return true;
+            if (!await queue.HasOutboxReceiptAsync(row.Id, _stopping))
+            {
+                await PassOverAsync(row, refusal);
+                return true;
+            }
+
+            enqueued = 1; // it has been withdrawn, so only its deletion is left
         }
 
         if (enqueued > 0)

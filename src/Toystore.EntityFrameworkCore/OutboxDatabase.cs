@@ -1,7 +1,6 @@
 using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Toystore.EntityFrameworkCore;
 
@@ -34,10 +33,10 @@ internal sealed class OutboxDatabase(IServiceProvider services, OutboxSource sou
     /// <exception cref="InvalidOperationException">A relay cannot work with the database.</exception>
     public async Task InspectAsync()
     {
-        await using var scope = services.CreateAsyncScope();
-        await using var otherScope = services.CreateAsyncScope();
-        await using var context = Open(scope);
-        await using var other = Open(otherScope);
+        await using var scope = new RelayScope(services);
+        await using var otherScope = new RelayScope(services);
+        var context = Open(scope);
+        var other = Open(otherScope);
         OutboxTable.RequireIn(context);
         if (ProblemOf(context, other) is { } problem)
         {
@@ -58,8 +57,8 @@ internal sealed class OutboxDatabase(IServiceProvider services, OutboxSource sou
         await _connections.WaitAsync(cancellationToken);
         try
         {
-            await using var scope = services.CreateAsyncScope();
-            await using var context = Open(scope);
+            await using var scope = new RelayScope(services);
+            var context = Open(scope);
             _configured = DatabaseAddress.Of(context);
             await context.Database.OpenConnectionAsync(cancellationToken);
             _opened = DatabaseAddress.Of(context);
@@ -113,11 +112,11 @@ internal sealed class OutboxDatabase(IServiceProvider services, OutboxSource sou
             settings.TryGetValue(key, out var found) && value.Equals($"{found}", StringComparison.OrdinalIgnoreCase);
     }
 
-    private DbContext Open(AsyncServiceScope scope)
+    private DbContext Open(RelayScope scope)
     {
         try
         {
-            return source.Open(scope.ServiceProvider, name);
+            return scope.Open(source, name);
         }
         catch (Exception problem) // the application's constructors may throw anything
         {

@@ -112,7 +112,7 @@ internal sealed class OutboxTable(DbContext context)
             cancellationToken
         );
 
-    /// <summary>Deletes the rows that a relay has enqueued.</summary>
+    /// <summary>Deletes rows that have receipts, in a transaction of its own.</summary>
     public Task DeleteAsync(List<string> ids, CancellationToken cancellationToken) =>
         InTransactionAsync(() => DeleteForApplicationAsync(ids, cancellationToken), cancellationToken);
 

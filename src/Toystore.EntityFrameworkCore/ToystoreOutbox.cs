@@ -99,9 +99,10 @@ public static class ToystoreOutbox
         var table = new OutboxTable(context);
         var rows = await table.FindForApplicationAsync(target, id, cancellationToken);
         var isWithdrawn = rows.Count > 0 && await queue.Commands.WithdrawOutboxRowsAsync(rows, cancellationToken);
-        if (isWithdrawn)
+        if (isWithdrawn && !jobs.IsInTransaction)
         {
-            await table.DeleteForApplicationAsync(rows, cancellationToken);
+            // A transaction leaves this to a relay, which would otherwise wait for its locks, or deadlock with it.
+            await table.DeleteAsync(rows, cancellationToken);
         }
 
         return await queue.CancelAsync(id, cancellationToken) || isWithdrawn;

@@ -39,7 +39,9 @@ public static class ToystoreOutboxHosting
     /// Returns the names of the databases, given the services of a new scope. It is called once a minute, and when a job is added in a
     /// database that the relay does not know. The names appear in logs and metrics, so they should not be connection strings.
     /// </param>
-    /// <param name="open">Returns a context for the database of a name, given the services of a new scope. The relay disposes it.</param>
+    /// <param name="open">
+    /// Returns a context for the database of a name, given the services of a new scope. The relay disposes it, unless it is one of those.
+    /// </param>
     public static IServiceCollection AddToystoreOutbox<TContext>(
         this IServiceCollection services,
         Func<IServiceProvider, IEnumerable<string>> databases,

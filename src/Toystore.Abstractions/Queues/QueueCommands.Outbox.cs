@@ -59,6 +59,13 @@ internal sealed partial class QueueCommands
         return IsTrue(await WriteAsync("Withdrawing a job", QueueScripts.WithdrawOutboxRows, receipts, [], cancellationToken));
     }
 
+    /// <summary>Returns true if a row has been enqueued or withdrawn.</summary>
+    public async Task<bool> HasOutboxReceiptAsync(string rowId, CancellationToken cancellationToken)
+    {
+        var command = ToystoreTransactions.EvalOf(QueueScripts.HasOutboxReceipt, [OutboxReceiptOf(rowId)], []);
+        return IsTrue(await RunAsync("Reading a receipt", command, cancellationToken));
+    }
+
     /// <summary>Lets the receipts of rows expire soon, once those are deleted.</summary>
     public async Task ShortenOutboxReceiptsAsync(List<string> rowIds, CancellationToken cancellationToken)
     {

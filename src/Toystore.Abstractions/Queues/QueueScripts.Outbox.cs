@@ -54,6 +54,9 @@ internal static partial class QueueScripts
         return isWithdrawn
         """;
 
+    /// <summary>Returns 1 if a row has a receipt, which is the only key.</summary>
+    public const string HasOutboxReceipt = "return redis.call('EXISTS', KEYS[1])";
+
     /// <summary>Lets the receipts of deleted rows expire in ten minutes. Keys: the receipts.</summary>
     public const string ShortenOutboxReceipts = """
         for _, receipt in ipairs(KEYS) do redis.call('EXPIRE', receipt, 600, 'LT') end

@@ -86,6 +86,39 @@ public sealed class OutboxSetupTests() : OutboxFixture<Shop>(new SqliteDatabase(
         await host.StopAsync(Cancel);
     }
 
+    [Theory]
+    [InlineData("registered")]
+    [InlineData("resolved")]
+    [InlineData("keyed")]
+    [InlineData("created")]
+    public async Task A_relay_disposes_each_context_once_since_a_pool_may_lend_it_to_a_request_at_once(string setup)
+    {
+        var contexts = new ConcurrentQueue<CountingShop>();
+        using var host = HostOf(services =>
+        {
+            services.AddScoped(_ => NewShop()).AddKeyedScoped("main", (_, _) => NewShop());
+            _ = setup switch
+            {
+                "resolved" => services.AddToystoreOutbox(static _ => ["main"], static (scope, _) => scope.GetRequiredService<Shop>()),
+                "keyed" => services.AddToystoreOutbox(static _ => ["main"], static (scope, name) => scope.GetRequiredKeyedService<Shop>(name)),
+                "created" => services.AddToystoreOutbox(static _ => ["main"], (_, _) => NewShop()),
+                _ => services,
+            };
+        });
+        await CommitAsync(shop => shop.Enqueue(Queue, "job"));
+        await host.StartAsync(Cancel);
+        await UntilRowsAsync(0);
+        await host.StopAsync(Cancel);
+        Assert.All(contexts, static context => Assert.Equal(1, context.Disposals));
+
+        Shop NewShop()
+        {
+            var shop = new CountingShop(Configure(new DbContextOptionsBuilder()).Options);
+            contexts.Enqueue(shop);
+            return shop;
+        }
+    }
+
     [Fact]
     public async Task The_tenant_of_a_request_does_not_become_that_of_the_relay()
     {
@@ -165,6 +198,17 @@ public sealed class OutboxSetupTests() : OutboxFixture<Shop>(new SqliteDatabase(
         var builder = Host.CreateEmptyApplicationBuilder(null);
         register(builder.Services.AddSingleton<IToystore>(Store).AddToystoreOutbox<Shop>());
         return builder.Build();
+    }
+
+    private sealed class CountingShop(DbContextOptions options) : Shop(options)
+    {
+        public int Disposals { get; private set; }
+
+        public override ValueTask DisposeAsync()
+        {
+            Disposals++;
+            return base.DisposeAsync();
+        }
     }
 
     private sealed class Openings : DbConnectionInterceptor

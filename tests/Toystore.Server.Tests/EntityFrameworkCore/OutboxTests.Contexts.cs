@@ -94,29 +94,25 @@ public abstract partial class OutboxTests<TShop>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task An_attempt_that_would_commit_a_change_without_its_job_throws(bool hasTransaction)
-    {
-        var outage = new Outage();
-        var host = await StartIdleAsync(outage);
-        await CommitAsync(static shop => shop.AddOrder("1"));
-        var problem = await Assert.ThrowsAsync<InvalidOperationException>(() => RequestAsync(host, shop => RetryAsync(shop, async () =>
-                {
-                    await using var transaction = hasTransaction ? await shop.Database.BeginTransactionAsync(Cancel) : null;
-                    var order = await shop.Set<Order>().AsTracking().SingleAsync(Cancel);
-                    if (order.State == "new")
-                    {
-                        order.State = "paid";
-                        shop.Enqueue(Queue, "ship");
-                        outage.Strike(shop, Fault.Save);
-                    }
+    public Task An_attempt_that_would_commit_a_change_without_its_job_throws(bool hasTransaction) =>
+        OmitJobInSecondAttemptAsync(async (shop, work) =>
+        {
+            await using var transaction = hasTransaction ? await shop.Database.BeginTransactionAsync(Cancel) : null;
+            await work();
+            await (transaction?.CommitAsync(Cancel) ?? Task.CompletedTask);
+        });
 
-                    await shop.SaveChangesAsync(Cancel);
-                    await (transaction?.CommitAsync(Cancel) ?? Task.CompletedTask);
-                })));
-        Assert.Contains("ChangeTracker.Clear()", problem.Message, StringComparison.Ordinal);
-        await using var after = Connect();
-        Assert.Equal("new", (await after.Set<Order>().SingleAsync(Cancel)).State);
-    }
+    [Fact]
+    public Task An_attempt_that_omits_its_job_throws_although_no_interceptor_sees_its_commit() =>
+        OmitJobInSecondAttemptAsync(
+            static async (shop, work) =>
+            {
+                await using var transaction = await shop.Database.BeginTransactionAsync(Cancel);
+                await work();
+                await transaction.CommitAsync(Cancel);
+            },
+            isMadeByHand: true
+        );
 
     [Fact]
     public async Task A_job_is_kept_if_only_its_save_is_repeated()
@@ -180,6 +176,26 @@ public abstract partial class OutboxTests<TShop>
         paused.Resumed.SetResult();
         await UntilRowsAsync(0);
         Assert.Equal(["kept"], await JobsAsync());
+    }
+
+    [Fact]
+    public async Task A_committed_job_stays_withdrawn_after_a_rollback_and_its_row_goes_even_if_it_is_too_large()
+    {
+        await CommitAsync(shop =>
+        {
+            shop.Enqueue(Queue, "small", new() { Id = "small" });
+            shop.Enqueue(Queue, TooLarge, new() { Id = "large" });
+        });
+        await using var other = Connect();
+        await using var transaction = await other.Database.BeginTransactionAsync(Cancel);
+        Assert.True(await other.WithdrawAsync(Queue, "small", Cancel));
+        Assert.True(await other.WithdrawAsync(Queue, "large", Cancel));
+        await transaction.RollbackAsync(Cancel);
+
+        var host = await StartAsync();
+        await UntilAsync(async () => await CountRowsAsync() == 0 || WarningsOf(host, 3102) > 0);
+        Assert.Equal(0, await CountRowsAsync());
+        Assert.Empty(await JobsAsync());
     }
 
     [Fact]
@@ -256,6 +272,36 @@ public abstract partial class OutboxTests<TShop>
         await host.StartAsync(Cancel);
         await UntilRowsAsync(0, polls: false);
         Assert.Equal(["seeded"], await JobsAsync());
+    }
+
+    /// <summary>Checks that a change is not committed without its job, given a function that runs an attempt in a transaction.</summary>
+    protected async Task OmitJobInSecondAttemptAsync(Func<TShop, Func<Task>, Task> inTransaction, bool isMadeByHand = false)
+    {
+        var outage = new Outage();
+        var host = await StartIdleAsync(outage);
+        await CommitAsync(static shop => shop.AddOrder("1"));
+        await using var scope = host.Services.CreateAsyncScope();
+        await using var byHand = ShopOf(Configure(new DbContextOptionsBuilder()).AddInterceptors(outage));
+        var shop = isMadeByHand ? byHand : scope.ServiceProvider.GetRequiredService<TShop>();
+
+        var problem = await Assert.ThrowsAsync<InvalidOperationException>(() => RetryAsync(shop, () => inTransaction(shop, PayAsync)));
+
+        Assert.Contains("ChangeTracker.Clear()", problem.Message, StringComparison.Ordinal);
+        await using var after = Connect();
+        Assert.Equal("new", (await after.Set<Order>().SingleAsync(Cancel)).State);
+
+        async Task PayAsync()
+        {
+            var order = await shop.Set<Order>().AsTracking().SingleAsync(Cancel);
+            if (order.State == "new")
+            {
+                order.State = "paid";
+                shop.Enqueue(Queue, "ship");
+                outage.Strike(shop, Fault.Save);
+            }
+
+            await shop.SaveChangesAsync(Cancel);
+        }
     }
 
     private static Task RetryAsync(TShop shop, Func<Task> work) =>

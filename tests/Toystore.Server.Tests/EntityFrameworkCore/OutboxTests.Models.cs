@@ -18,17 +18,10 @@ public abstract partial class OutboxTests<TShop>
     [Fact]
     public async Task One_migration_keeps_the_rows_of_0_9_0_whose_statements_still_run()
     {
-        var options = new DbContextOptionsBuilder();
-        Database.Use(options, "main", retries: false);
-        await using var released = IsDemanding ? new ReleasedShop.Demanding(options.Options) : new ReleasedShop(options.Options);
-        await using var shop = Connect();
-        await released.Database.EnsureDeletedAsync(Cancel);
-        await released.Database.EnsureCreatedAsync(Cancel);
+        await using var released = await CreateReleasedAsync();
         await released.CommitAsync([.. Numbers(150).Select(static job => ("q", job)), ("other", "job")]);
 
-        var statements = ReleasedShop.MigrationOf(released, shop);
-        await shop.GetService<IMigrationCommandExecutor>()
-            .ExecuteNonQueryAsync(statements, shop.GetService<IRelationalConnection>(), Cancel);
+        await MigrateAsync(released);
 
         await released.CommitAsync([("q", "in the deploy")]);
         await CommitAsync(deployed => deployed.Enqueue(Store.GetWorkQueue<string>("other"), "new"));
@@ -36,6 +29,20 @@ public abstract partial class OutboxTests<TShop>
         await StartAsync();
         await UntilRowsAsync(0);
         Assert.Equal([.. Numbers(150), "in the deploy"], await JobsAsync());
+    }
+
+    [Fact]
+    public async Task Before_the_migration_a_job_is_not_committed_and_the_rows_of_0_9_0_wait_with_a_warning()
+    {
+        await using var released = await CreateReleasedAsync();
+        await released.CommitAsync([("q", "old")]);
+        var host = await StartAsync();
+        await UntilAsync(() => WarningsOf(host) == 1);
+        await Assert.ThrowsAsync<DbUpdateException>(() => CommitAsync(host, "refused"));
+
+        await MigrateAsync(released);
+        await UntilRowsAsync(0);
+        Assert.Equal(["old"], await JobsAsync());
     }
 
     /// <summary>Entity Framework cannot compile a model with proxies or query filters, so only the plain suites call this.</summary>
@@ -77,5 +84,23 @@ public abstract partial class OutboxTests<TShop>
         var built = compilation.Emit(image, cancellationToken: Cancel);
         Assert.DoesNotContain(built.Diagnostics, static problem => problem.Severity == DiagnosticSeverity.Error);
         return (IModel)Assembly.Load(image.ToArray()).GetType("Compiled.ShopModel")!.GetProperty("Instance")!.GetValue(null)!;
+    }
+
+    private async Task<ReleasedShop> CreateReleasedAsync()
+    {
+        var options = new DbContextOptionsBuilder();
+        Database.Use(options, "main", retries: false);
+        var released = IsDemanding ? new ReleasedShop.Demanding(options.Options) : new ReleasedShop(options.Options);
+        await released.Database.EnsureDeletedAsync(Cancel);
+        await released.Database.EnsureCreatedAsync(Cancel);
+        return released;
+    }
+
+    private async Task MigrateAsync(ReleasedShop released)
+    {
+        await using var shop = Connect();
+        var statements = ReleasedShop.MigrationOf(released, shop);
+        await shop.GetService<IMigrationCommandExecutor>()
+            .ExecuteNonQueryAsync(statements, shop.GetService<IRelationalConnection>(), Cancel);
     }
 }

@@ -24,6 +24,29 @@ public abstract class ServerOutboxTests<TShop>(TestDatabase database) : OutboxTe
     }
 
     [Fact]
+    public Task An_attempt_that_would_complete_a_transaction_scope_without_its_job_throws() =>
+        OmitJobInSecondAttemptAsync(static async (_, work) =>
+        {
+            using var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);
+            await work();
+            scope.Complete();
+        });
+
+    [Fact]
+    public async Task A_transaction_that_withdraws_a_committed_job_holds_up_no_other()
+    {
+        await CommitAsync(other => Numbers(30).ForEach(job => other.Enqueue(Queue, job, new() { Id = job })));
+        await using var shop = Connect();
+        await using var transaction = await shop.Database.BeginTransactionAsync(Cancel);
+        Assert.True(await shop.WithdrawAsync(Queue, "000", Cancel));
+
+        await StartAsync();
+        await UntilRowsAsync(0, polls: false);
+        await transaction.CommitAsync(Cancel);
+        Assert.Equal(Numbers(30)[1..], await JobsAsync());
+    }
+
+    [Fact]
     public async Task An_open_transaction_holds_up_no_committed_job()
     {
         await using var shop = Connect();
