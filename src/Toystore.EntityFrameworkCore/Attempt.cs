@@ -9,6 +9,9 @@ internal sealed record Attempt(ExecutionStrategy Strategy, int FailuresBefore)
     /// <summary>The attempt that the calling code is part of; null outside a strategy that retries.</summary>
     public static Attempt? Current => ExecutionStrategy.Current is { } strategy ? new(strategy, FailuresOf(strategy).Count) : null;
 
+    /// <summary>True if this attempt has failed, and the strategy has gone on to another one.</summary>
+    public bool WasRepeated => FailuresBefore < Math.Min(FailuresOf(Strategy).Count, Strategy.MaxRetryCount);
+
     /// <summary>Returns true if this attempt runs because another one has failed.</summary>
     public bool Repeats(Attempt? other) => other?.Strategy == Strategy && other.FailuresBefore < FailuresBefore;
 

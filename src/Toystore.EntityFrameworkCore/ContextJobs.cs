@@ -10,7 +10,7 @@ namespace Toystore.EntityFrameworkCore;
 /// A context keeps its added entities when <c>SaveChanges</c> fails, so a strategy that repeats <c>Enqueue</c> would commit the job twice.
 /// Dropping jobs at each failure would lose them for an application that just saves again. So they are dropped only when the attempt that
 /// added them is repeated. That attempt may skip <c>Enqueue</c> because the failed one has already changed a tracked entity. Nobody can
-/// tell whether the job is then still meant, so its commit throws.
+/// tell whether the job is then still meant, so its commit throws, as does every later save until the context is cleared.
 /// </remarks>
 internal sealed class ContextJobs
 {
@@ -21,7 +21,7 @@ internal sealed class ContextJobs
     private readonly List<(OutboxRow Row, JobNote Note)> _added = []; // the rows that the context may still have to save
     private readonly HashSet<JobNote> _saved = []; // those that were saved in the transaction below
     private readonly List<JobNote> _failed = []; // the jobs of failed attempts, whose ids are free for equal jobs
-    private readonly List<OutboxRow> _unreplaced = []; // the rows that were dropped from the context, and not enqueued again
+    private readonly List<(OutboxRow Row, JobNote Note)> _unreplaced = []; // the rows that were dropped, and not enqueued again
     private object? _savedIn;
     private Attempt? _attempt;
 
@@ -58,7 +58,7 @@ internal sealed class ContextJobs
         var jobs = new ContextJobs(context);
         ByContext.AddOrUpdate(context, jobs);
         context.SavingChanges += (_, _) => jobs.BeforeSave(); // a pool removes these when it takes the context back
-        context.SavedChanges += (_, _) => jobs.AfterSave();
+        context.SavedChanges += (_, saved) => jobs.AfterSave(saved.AcceptAllChangesOnSuccess);
         return jobs;
     }
 
@@ -69,10 +69,16 @@ internal sealed class ContextJobs
     public void Add(OutboxRow row, bool hasRandomId)
     {
         DropJobsOfFailedAttempts();
-        Take(_unreplaced, dropped => dropped.Lane == row.Lane && dropped.JobType == row.JobType);
-        var content = hasRandomId && _attempt is not null ? ContentOf(row) : null;
-        if (content is not null && Take(_failed, failed => failed.Content == content) is { } repeated)
+        var replaced = _unreplaced.FindIndex(dropped => dropped.Row.Lane == row.Lane && dropped.Row.JobType == row.JobType);
+        if (replaced >= 0)
         {
+            _unreplaced.RemoveAt(replaced);
+        }
+
+        var content = hasRandomId && _attempt is not null ? ContentOf(row) : null;
+        if (content is not null && _failed.Find(failed => failed.Content == content) is { } repeated)
+        {
+            _failed.Remove(repeated);
             row.JobId = repeated.JobId;
         }
 
@@ -104,12 +110,12 @@ internal sealed class ContextJobs
     /// <summary>Throws if the context is about to commit the changes of a failed attempt without its jobs.</summary>
     public void BeforeCommit()
     {
-        if (_unreplaced is [var row, ..] && Attempt.Current?.Strategy == _attempt?.Strategy)
+        if (_unreplaced is [var (row, _), ..] && Attempt.Current?.Strategy == _attempt?.Strategy)
         {
-            throw new InvalidOperationException(
-                $"A failed attempt of the execution strategy has enqueued a job of {row.JobType} in {row.Queue}, and this attempt has not. "
-                    + "The context may still have the changes that the job belongs to. Begin each attempt with ChangeTracker.Clear()."
-            );
+            // The rows return to the context, where they keep a later save from committing their changes alone.
+            _context.AddRange(_unreplaced.Select(static job => job.Row));
+            _added.AddRange(_unreplaced);
+            throw OmissionOf(row);
         }
     }
 
@@ -125,24 +131,28 @@ internal sealed class ContextJobs
 
     private static string ContentOf(OutboxRow row) => $"{row.Lane:x} {row.JobType} {Convert.ToHexString(SHA256.HashData(row.Payload))}";
 
-    private static T? Take<T>(List<T> items, Predicate<T> matches)
-        where T : class
-    {
-        var item = items.Find(matches);
-        return item is not null && items.Remove(item) ? item : null;
-    }
+    private static InvalidOperationException OmissionOf(OutboxRow row) =>
+        new(
+            $"A failed attempt of the execution strategy has enqueued a job of {row.JobType} in {row.Queue}, and its repetition has not. "
+                + "The context may still have the changes that the job belongs to. Begin each attempt with ChangeTracker.Clear()."
+        );
 
     private void BeforeSave()
     {
         DropJobsOfFailedAttempts();
         BeforeWriting();
+        if (_added.Find(job => job.Note.Attempt is { WasRepeated: true } && IsAdded(job.Row)).Row is { } leftOver)
+        {
+            throw OmissionOf(leftOver);
+        }
+
         if (_context.Database.CurrentTransaction is null || !Relay.IsIntercepted)
         {
             BeforeCommit(); // no later step is seen: the save commits, or a TransactionScope does, or there is no interceptor
         }
     }
 
-    private void AfterSave()
+    private void AfterSave(bool hasAccepted)
     {
         var transaction = CurrentTransaction;
         if (!Equals(transaction, _savedIn))
@@ -151,7 +161,8 @@ internal sealed class ContextJobs
             _savedIn = transaction;
         }
 
-        var notes = _added.ConvertAll(static job => job.Note);
+        // The application's interceptors and handlers run first, and may have added rows that this save has not seen.
+        var notes = _added.Where(job => !hasAccepted || !IsAdded(job.Row)).Select(static job => job.Note).ToList();
         _saved.UnionWith(notes);
         _added.RemoveAll(job => !IsAdded(job.Row)); // they stay added after SaveChanges(acceptAllChangesOnSuccess: false)
         if (transaction is null)
@@ -180,7 +191,7 @@ internal sealed class ContextJobs
             var notes = _added.Select(static job => job.Note).Union(_saved.Where(_ => seesCommits));
             _failed.AddRange(notes.Where(HasFailed));
             _saved.RemoveWhere(HasFailed);
-            _unreplaced.AddRange(Drop(HasFailed).Select(static job => job.Row));
+            _unreplaced.AddRange(Drop(HasFailed));
         }
         else
         {

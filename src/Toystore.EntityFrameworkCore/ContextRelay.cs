@@ -44,10 +44,16 @@ internal sealed class ContextRelay
     }
 
     /// <summary>Throws unless a relay reads the table that the context writes now, and can reach a queue.</summary>
-    public void Require(OutboxQueue queue)
+    public void Require(QueueCommands queue)
     {
         Require();
-        _found?.Outbox.Services.Find(queue);
+        if (_found?.Outbox.Services.Find(NameOf(queue)) is { } target && !target.IsIn(queue.Store))
+        {
+            throw new InvalidOperationException(
+                $"The relay would enqueue this job in another store, where a queue {queue.Name} is registered. Use the registered queue, "
+                    + "or choose its store with WorkerOptions.Store."
+            );
+        }
     }
 
     /// <summary>Throws unless a relay reads the table that the context writes now. This blocks if the database is new.</summary>

@@ -46,7 +46,7 @@ public static class ToystoreOutbox
         var jobs = ContextJobs.Of(context);
         var prepared = queue.Prepare(job, options);
         var target = jobs.Relay.NameOf(queue.Commands);
-        jobs.Relay.Require(target);
+        jobs.Relay.Require(queue.Commands);
         var now = queue.Commands.Time.GetUtcNow();
         var due = prepared.Delay > TimeSpan.Zero ? prepared.DueAt ?? now + prepared.Delay : prepared.DueAt;
         var row = new OutboxRow

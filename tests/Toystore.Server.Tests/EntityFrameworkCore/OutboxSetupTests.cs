@@ -100,7 +100,10 @@ public sealed class OutboxSetupTests() : OutboxFixture<Shop>(new SqliteDatabase(
             _ = setup switch
             {
                 "resolved" => services.AddToystoreOutbox(static _ => ["main"], static (scope, _) => scope.GetRequiredService<Shop>()),
-                "keyed" => services.AddToystoreOutbox(static _ => ["main"], static (scope, name) => scope.GetRequiredKeyedService<Shop>(name)),
+                "keyed" => services.AddToystoreOutbox(
+                    static _ => ["main"],
+                    static (scope, name) => scope.GetRequiredKeyedService<Shop>(name)
+                ),
                 "created" => services.AddToystoreOutbox(static _ => ["main"], (_, _) => NewShop()),
                 _ => services,
             };
@@ -130,11 +133,14 @@ public sealed class OutboxSetupTests() : OutboxFixture<Shop>(new SqliteDatabase(
         await host.StopAsync(Cancel);
     }
 
-    [Fact]
-    public async Task A_job_is_refused_if_the_relay_does_not_know_the_cluster_of_its_queue()
+    [Theory]
+    [InlineData("another name")]
+    [InlineData("q")]
+    public async Task A_job_is_refused_if_the_relay_does_not_know_the_cluster_of_its_queue(string registered)
     {
         var queue = new InMemoryToystore().GetWorkQueue<string>("q");
-        await RequestAsync(await StartAsync(), shop =>
+        var host = await StartAsync(register: services => services.AddToystoreQueue<string>(registered));
+        await RequestAsync(host, shop =>
         {
             var problem = Assert.Throws<InvalidOperationException>(() => shop.Enqueue(queue, "job"));
             Assert.Contains("WorkerOptions.Store", problem.Message, StringComparison.Ordinal);

@@ -95,12 +95,14 @@ public abstract partial class OutboxTests<TShop>
     [InlineData(true)]
     [InlineData(false)]
     public Task An_attempt_that_would_commit_a_change_without_its_job_throws(bool hasTransaction) =>
-        OmitJobInSecondAttemptAsync(async (shop, work) =>
-        {
-            await using var transaction = hasTransaction ? await shop.Database.BeginTransactionAsync(Cancel) : null;
-            await work();
-            await (transaction?.CommitAsync(Cancel) ?? Task.CompletedTask);
-        });
+        OmitJobInSecondAttemptAsync(
+            async (shop, work) =>
+            {
+                await using var transaction = hasTransaction ? await shop.Database.BeginTransactionAsync(Cancel) : null;
+                await work();
+                await (transaction?.CommitAsync(Cancel) ?? Task.CompletedTask);
+            }
+        );
 
     [Fact]
     public Task An_attempt_that_omits_its_job_throws_although_no_interceptor_sees_its_commit() =>
@@ -113,6 +115,73 @@ public abstract partial class OutboxTests<TShop>
             },
             isMadeByHand: true
         );
+
+    [Fact]
+    public async Task A_later_save_does_not_commit_the_job_of_a_failed_attempt_whose_repetition_had_nothing_to_do()
+    {
+        var outage = new Outage();
+        var host = await StartIdleAsync(outage);
+        var attempt = 0;
+        await RequestAsync(host, async shop =>
+        {
+            await RetryAsync(shop, async () =>
+            {
+                attempt++;
+                if (attempt == 1)
+                {
+                    shop.Enqueue(Queue, "of the failed attempt");
+                    outage.Strike(shop, Fault.Save);
+                    await shop.SaveChangesAsync(Cancel);
+                }
+            });
+
+            await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Cancel));
+            shop.ChangeTracker.Clear();
+            shop.Enqueue(Queue, "later");
+            await shop.SaveChangesAsync(Cancel);
+        });
+        await UntilRowsAsync(0);
+        Assert.Equal(["later"], await JobsAsync());
+    }
+
+    [Fact]
+    public async Task The_job_of_the_last_attempt_is_kept_when_a_strategy_gives_up()
+    {
+        var outage = new Outage();
+        var host = await StartIdleAsync(outage);
+        await RequestAsync(host, async shop =>
+        {
+            await Assert.ThrowsAsync<RetryLimitExceededException>(() => RetryAsync(shop, () =>
+                {
+                    shop.Enqueue(Queue, "job");
+                    outage.Strike(shop, Fault.Save);
+                    return shop.SaveChangesAsync(Cancel);
+                }));
+            await shop.SaveChangesAsync(Cancel);
+        });
+        await UntilRowsAsync(0);
+        Assert.Equal(["job"], await JobsAsync());
+    }
+
+    [Fact]
+    public async Task A_job_that_is_added_at_the_end_of_a_save_can_be_withdrawn()
+    {
+        await using var shop = Connect();
+        shop.SavedChanges += EnqueueOnce;
+        shop.Enqueue(Queue, "kept");
+        await shop.SaveChangesAsync(Cancel);
+
+        Assert.True(await shop.WithdrawAsync(Queue, "late", Cancel));
+
+        await shop.SaveChangesAsync(Cancel);
+        Assert.Equal(1, await CountRowsAsync());
+
+        void EnqueueOnce(object? sender, SavedChangesEventArgs saved)
+        {
+            shop.SavedChanges -= EnqueueOnce;
+            shop.Enqueue(Queue, "withdrawn", new() { Id = "late" });
+        }
+    }
 
     [Fact]
     public async Task A_job_is_kept_if_only_its_save_is_repeated()
@@ -287,6 +356,7 @@ public abstract partial class OutboxTests<TShop>
         var problem = await Assert.ThrowsAsync<InvalidOperationException>(() => RetryAsync(shop, () => inTransaction(shop, PayAsync)));
 
         Assert.Contains("ChangeTracker.Clear()", problem.Message, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<InvalidOperationException>(() => shop.SaveChangesAsync(Cancel)); // as a handler of errors might
         await using var after = Connect();
         Assert.Equal("new", (await after.Set<Order>().SingleAsync(Cancel)).State);
 

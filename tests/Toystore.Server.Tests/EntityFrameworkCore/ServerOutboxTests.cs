@@ -25,12 +25,14 @@ public abstract class ServerOutboxTests<TShop>(TestDatabase database) : OutboxTe
 
     [Fact]
     public Task An_attempt_that_would_complete_a_transaction_scope_without_its_job_throws() =>
-        OmitJobInSecondAttemptAsync(static async (_, work) =>
-        {
-            using var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);
-            await work();
-            scope.Complete();
-        });
+        OmitJobInSecondAttemptAsync(
+            static async (_, work) =>
+            {
+                using var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);
+                await work();
+                scope.Complete();
+            }
+        );
 
     [Fact]
     public async Task A_transaction_that_withdraws_a_committed_job_holds_up_no_other()
