@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
 using Toystore.Core;
 
 namespace Toystore.Queues;
@@ -45,7 +47,7 @@ internal sealed partial class QueueCommands
             var reply = await RunAsync("Enqueueing jobs of an outbox", command, cancellationToken);
             return reply is CommandOutcome.Number(var count) ? (int)count : null;
         }
-        catch (ToystoreException full) when (full.Message.Contains("A collection has to fit into", StringComparison.Ordinal))
+        catch (ToystoreException full) when (IsFullFor(jobs, full))
         {
             // The cluster says "too large", but no row is at fault.
             throw new ToystoreException($"{QueueScripts.IsFull}. {full.Message}") { Reason = ToystoreError.QueueFull };
@@ -72,6 +74,17 @@ internal sealed partial class QueueCommands
         var command = ToystoreTransactions.EvalOf(QueueScripts.ShortenOutboxReceipts, rowIds.ConvertAll(OutboxReceiptOf), []);
         await RunAsync("Shortening receipts", command, cancellationToken);
     }
+
+    // A job that exceeds the limit of a collection by itself is too large, however far the queue drains.
+    private static bool IsFullFor(List<OutboxJob> jobs, ToystoreException refusal)
+    {
+        var limit = CollectionLimit().Match(refusal.Message);
+        return limit.Success
+            && jobs.TrueForAll(job => job.Payload.Length >> 20 < long.Parse(limit.Groups[1].ValueSpan, CultureInfo.InvariantCulture));
+    }
+
+    [GeneratedRegex("A collection has to fit into ([0-9]+) MiB")]
+    private static partial Regex CollectionLimit();
 
     private Key OutboxReceiptOf(string rowId) => keys.ReceiptOf($"outbox:{rowId}");
 }

@@ -297,6 +297,21 @@ public abstract partial class OutboxTests<TShop>(TestDatabase database) : Outbox
     }
 
     [Fact]
+    public async Task A_row_that_would_not_fit_into_an_empty_queue_is_passed_over()
+    {
+        Store = new InMemoryToystore(Time) { CollectionBytesMax = 1 << 20 };
+        await CommitAsync(shop =>
+        {
+            shop.Enqueue(Queue, new string('x', 1_100_000));
+            shop.Enqueue(Queue, "small");
+        });
+        var host = await StartAsync();
+        await UntilAsync(async () => await CountRowsAsync() == 1 || WarningsOf(host) > 0);
+        Assert.Equal(["small"], await JobsAsync());
+        Assert.Equal(1, WarningsOf(host, 3102));
+    }
+
+    [Fact]
     public async Task A_queue_whose_cluster_hangs_holds_up_no_other()
     {
         var hung = new PausedStore(new InMemoryToystore(Time));
