@@ -46,7 +46,7 @@ public static class ToystoreOutbox
         var jobs = ContextJobs.Of(context);
         var prepared = queue.Prepare(job, options);
         var target = jobs.Relay.NameOf(queue.Commands);
-        jobs.Relay.Require(target);
+        jobs.Relay.Require(queue.Commands);
         var now = queue.Commands.Time.GetUtcNow();
         var due = prepared.Delay > TimeSpan.Zero ? prepared.DueAt ?? now + prepared.Delay : prepared.DueAt;
         var row = new OutboxRow
@@ -99,9 +99,10 @@ public static class ToystoreOutbox
         var table = new OutboxTable(context);
         var rows = await table.FindForApplicationAsync(target, id, cancellationToken);
         var isWithdrawn = rows.Count > 0 && await queue.Commands.WithdrawOutboxRowsAsync(rows, cancellationToken);
-        if (isWithdrawn)
+        if (isWithdrawn && !jobs.IsInTransaction)
         {
-            await table.DeleteForApplicationAsync(rows, cancellationToken);
+            // A transaction leaves this to a relay, which would otherwise wait for its locks, or deadlock with it.
+            await table.DeleteAsync(rows, cancellationToken);
         }
 
         return await queue.CancelAsync(id, cancellationToken) || isWithdrawn;

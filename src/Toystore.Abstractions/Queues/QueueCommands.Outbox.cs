@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
 using Toystore.Core;
 
 namespace Toystore.Queues;
@@ -45,7 +47,7 @@ internal sealed partial class QueueCommands
             var reply = await RunAsync("Enqueueing jobs of an outbox", command, cancellationToken);
             return reply is CommandOutcome.Number(var count) ? (int)count : null;
         }
-        catch (ToystoreException full) when (full.Message.Contains("A collection has to fit into", StringComparison.Ordinal))
+        catch (ToystoreException full) when (IsFullFor(jobs, full))
         {
             // The cluster says "too large", but no row is at fault.
             throw new ToystoreException($"{QueueScripts.IsFull}. {full.Message}") { Reason = ToystoreError.QueueFull };
@@ -59,12 +61,30 @@ internal sealed partial class QueueCommands
         return IsTrue(await WriteAsync("Withdrawing a job", QueueScripts.WithdrawOutboxRows, receipts, [], cancellationToken));
     }
 
+    /// <summary>Returns true if a row has been enqueued or withdrawn.</summary>
+    public async Task<bool> HasOutboxReceiptAsync(string rowId, CancellationToken cancellationToken)
+    {
+        var command = ToystoreTransactions.EvalOf(QueueScripts.HasOutboxReceipt, [OutboxReceiptOf(rowId)], []);
+        return IsTrue(await RunAsync("Reading a receipt", command, cancellationToken));
+    }
+
     /// <summary>Lets the receipts of rows expire soon, once those are deleted.</summary>
     public async Task ShortenOutboxReceiptsAsync(List<string> rowIds, CancellationToken cancellationToken)
     {
         var command = ToystoreTransactions.EvalOf(QueueScripts.ShortenOutboxReceipts, rowIds.ConvertAll(OutboxReceiptOf), []);
         await RunAsync("Shortening receipts", command, cancellationToken);
     }
+
+    // A job that exceeds the limit of a collection by itself is too large, however far the queue drains.
+    private static bool IsFullFor(List<OutboxJob> jobs, ToystoreException refusal)
+    {
+        var limit = CollectionLimit().Match(refusal.Message);
+        return limit.Success
+            && jobs.TrueForAll(job => job.Payload.Length >> 20 < long.Parse(limit.Groups[1].ValueSpan, CultureInfo.InvariantCulture));
+    }
+
+    [GeneratedRegex("A collection has to fit into ([0-9]+) MiB")]
+    private static partial Regex CollectionLimit();
 
     private Key OutboxReceiptOf(string rowId) => keys.ReceiptOf($"outbox:{rowId}");
 }
