@@ -23,7 +23,9 @@ public sealed class HelmChartTests : DeploymentTests
         var differences = string.Concat(
             init.Except(chart).Select(line => $"only init: {line}\n").Concat(chart.Except(init).Select(line => $"only Helm: {line}\n"))
         );
-        Assert.True(differences.Length == 0, differences);
+
+        // The chart names the default mode, since it is also applied to volumes of 0.9.0, which do not record theirs.
+        Assert.Equal("only Helm: ConfigMap/toystore $.data['cluster.json'].redisMode = \"standalone\"\n", differences);
 
         static List<string> Lines(Dictionary<string, JsonNode> objects)
         {

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.IO.Compression;
 using System.Xml.Linq;
 using Toystore.EndToEnd.Hosting;
@@ -240,9 +241,16 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
         );
         first.Pause();
 
-        Assert.Equal("Holding the lock with token 2\nDone\n", (await Keep(feed.Start("Toystore.Locks")).EndAsync(Cancel)).Expect(0).Output);
+        var later = await TokenAsync(Keep(feed.Start("Toystore.Locks")), "Done");
         first.Continue();
-        Assert.Equal("Holding the lock with token 1\nLost the lock\n", (await first.EndAsync(Cancel)).Expect(0).Output);
+        Assert.InRange(await TokenAsync(first, "Lost the lock"), 1, later - 1);
+
+        static async Task<long> TokenAsync(RunningProcess holder, string lastLine)
+        {
+            var output = (await holder.EndAsync(Cancel)).Expect(0).Output;
+            Assert.Matches($"^Holding the lock with token [0-9]+\n{lastLine}\n$", output);
+            return long.Parse(output.Split('\n')[0].Split(' ')[^1], CultureInfo.InvariantCulture);
+        }
     }
 
     [Fact]

@@ -12,8 +12,8 @@ internal sealed class ReadOp(int client, int node, Key key, ReadOptions options,
     /// <summary>Owners that had to answer.</summary>
     public int Needed => needed;
 
-    /// <summary>The number of owners that answered, excluding stand-ins.</summary>
-    public int Heard => Outcome is { MayBeStale: true } ? 1 : Math.Max(0, needed - (Outcome?.StandIns ?? 0));
+    /// <summary>The number of owners that answered, excluding stand-ins. A stale answer had one, or none if one would have done.</summary>
+    public int Heard => Outcome is { MayBeStale: true } ? Math.Min(1, needed - 1) : Math.Max(0, needed - (Outcome?.StandIns ?? 0));
 
     /// <summary>The answer; null if there was none.</summary>
     public ReadOutcome? Outcome { get; set; }

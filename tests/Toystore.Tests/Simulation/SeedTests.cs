@@ -51,6 +51,10 @@ public sealed class SeedTests
         AssertPasses(1_000_023_507_037, reaches: ["R = 1, stale) shows nothing"], faults: [5, 6]);
 
     [Fact]
+    public void A_stale_answer_has_heard_no_owner_if_the_key_has_only_one() =>
+        AssertPasses(23_600_163, reaches: ["R = 1, stale) shows nothing"], faults: [34, 35, 36, 37, 50]);
+
+    [Fact]
     public void A_recovery_ends_although_a_round_trip_takes_more_than_half_of_the_timeout() =>
         AssertPasses(25_880_025, reaches: ["Recovering an interrupted atomic operation"]);
 
