@@ -68,6 +68,7 @@ public sealed record ToystoreServerOptions
             ChecksHost = isOpen,
             ClosedWithoutUsers = isOpen || AsksWho ? null : ClosedWithoutUsers,
             TakesCertificates = ClientAuthority is not null,
+            LocalToken = Local?.Token,
         };
     }
 

@@ -210,7 +210,17 @@ internal sealed record ScheduleState(
     BackupSummary[] Backups,
     BackupProgress? Running,
     string? Problem
-);
+)
+{
+    /// <summary>The outcome of the node's last look at the place; null before the first.</summary>
+    public PlaceListing? Listing { get; init; }
+}
+
+/// <summary>What a look at the place of the backups has found, besides the backups that are shown.</summary>
+/// <param name="Older">The number of backups that are left out because they are older.</param>
+/// <param name="Unusable">The number of backups that are left out because they are damaged, or dated in the future.</param>
+/// <param name="Problem">The reason why the place could not be read; null if it could.</param>
+internal sealed record PlaceListing(int Older, int Unusable, string? Problem = null);
 
 /// <summary>The progress of a backup, a restore or a check.</summary>
 /// <param name="Slots">The number of slots that are done, of 16,384.</param>

@@ -56,6 +56,11 @@ internal static class DevCommand
             Description = NodeSetting.RequestTimeout.Description,
             HelpName = NodeSetting.RequestTimeout.Form,
         };
+        var backupTo = new Option<string?>("--backup-to")
+        {
+            Description = NodeSetting.BackupTo.Description,
+            HelpName = NodeSetting.BackupTo.Form,
+        };
         var portOffset = new Option<int?>("--port-offset")
         {
             Description = "Add this to all port numbers. [default: 0]",
@@ -80,6 +85,7 @@ internal static class DevCommand
             w,
             durability,
             requestTimeout,
+            backupTo,
             portOffset,
             fresh,
             noColor,
@@ -130,8 +136,22 @@ internal static class DevCommand
                 throw new UsageException($"--request-timeout is \"{timeout}\"{NodeSetting.RequestTimeout.Rule}");
             }
 
+            var place = parsed.GetValue(backupTo);
+            if (place is not null && !NodeSetting.BackupTo.TrySet(new ToystoreOptions(), place))
+            {
+                throw new UsageException($"--backup-to is \"{place}\"{NodeSetting.BackupTo.Rule}");
+            }
+
             var cluster = Prepare(terminal, layout, wanted, parsed.GetValue(fresh));
             layout.WriteDelay(roundTrip);
+            layout.DrawToken();
+            if (place is not null)
+            {
+                // Nodes that are started later may have another working directory.
+                var isPath = place != "none" && !place.Contains("://", StringComparison.Ordinal);
+                DevCluster.WriteSetting(layout.ClusterFile, "backupTo", isPath ? Path.GetFullPath(place) : place);
+            }
+
             if (timeout is not null)
             {
                 DevCluster.WriteSetting(layout.ClusterFile, "requestTimeout", timeout);

@@ -24,6 +24,8 @@ internal sealed class DevLayout(string directory)
 
     private string DelayFile => Path.Combine(Root, "delay");
 
+    private string TokenFile => Path.Combine(Root, "token");
+
     public string NodeDirectory(string id) => Path.Combine(Root, id);
 
     public string PidFile(string id) => Path.Combine(Root, id, "pid");
@@ -42,6 +44,16 @@ internal sealed class DevLayout(string directory)
         {
             File.WriteAllText(DelayFile, FormattableString.Invariant($"{time.TotalMilliseconds}ms"));
         }
+    }
+
+    /// <summary>Returns the token with which the nodes use each other's HTTP API once there are users; null if there is none.</summary>
+    public string? ReadToken() => File.Exists(TokenFile) && File.ReadAllText(TokenFile) is { Length: > 0 } token ? token : null;
+
+    /// <summary>Draws that token for the nodes that start from now on. Only the owner of their data can read it.</summary>
+    public void DrawToken()
+    {
+        using var file = new StreamWriter(PrivateFile.Overwrite(TokenFile));
+        file.Write(new GeneratedSecret().Text);
     }
 
     /// <summary>Returns the process id in a pid file; null if the file is missing or malformed.</summary>
@@ -91,6 +103,7 @@ internal sealed class DevLayout(string directory)
         File.Delete(SupervisorPidFile);
         File.Delete(FaultsFile);
         File.Delete(DelayFile);
+        File.Delete(TokenFile);
     }
 
     private static ProcessMark? Running(string pidFile, Func<string, bool> isOurs)

@@ -9,13 +9,15 @@ namespace Toystore.Cli.Dev;
 /// </summary>
 /// <param name="layout">The paths of the cluster's files.</param>
 /// <param name="self">The id of the node that serves the page.</param>
-/// <param name="tokens">The tokens that the nodes accept; empty if they need none.</param>
-internal sealed class PlayedCluster(DevLayout layout, string self, IReadOnlyList<string> tokens) : ILocalCluster
+internal sealed class PlayedCluster(DevLayout layout, string self) : ILocalCluster
 {
     private readonly ConcurrentDictionary<string, ToystoreHttpClient> _clients = new(StringComparer.Ordinal); // one for each node so far
 
     /// <inheritdoc/>
     public string Self => self;
+
+    /// <inheritdoc/>
+    public string? Token { get; } = layout.ReadToken();
 
     /// <inheritdoc/>
     public IReadOnlyList<IReadOnlyList<string>> Sides => [.. Cluster.Sides.Select(side => side.Select(member => member.Id).ToList())];
@@ -47,6 +49,12 @@ internal sealed class PlayedCluster(DevLayout layout, string self, IReadOnlyList
     public void Heal() => Cluster.Heal();
 
     /// <inheritdoc/>
+    public bool IsRunning(string node) => layout.RunningNode(node) is not null;
+
+    /// <inheritdoc/>
+    public Task StartAsync(string node, CancellationToken cancellationToken) => Cluster.StartAsync(Cluster.Find(node), cancellationToken);
+
+    /// <inheritdoc/>
     public async Task<string> AddAsync(CancellationToken cancellationToken) => (await Cluster.AddAsync(cancellationToken)).Member.Id;
 
     /// <inheritdoc/>
@@ -56,7 +64,7 @@ internal sealed class PlayedCluster(DevLayout layout, string self, IReadOnlyList
         _clients.GetOrAdd(node, id => new ToystoreHttpClient(
             ToystoreHttpOptions.ForCommandLine([new Uri($"http://{Cluster.Find(id).Http}")]) with
             {
-                Token = tokens.Count > 0 ? tokens[0] : null,
+                Token = Token,
             }
         ));
 }

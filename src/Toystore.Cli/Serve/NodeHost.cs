@@ -130,7 +130,7 @@ internal static class NodeHost
                 Certificate = settings.Certificate,
                 CertificateKey = settings.CertificateKey,
                 ClientAuthority = settings.ClientAuthority,
-                Local = settings.Dev is { } dev ? new PlayedCluster(dev, settings.Id.ToString(), settings.Tokens) : null,
+                Local = settings.Dev is { } dev ? new PlayedCluster(dev, settings.Id.ToString()) : null,
             },
             logging =>
                 logging

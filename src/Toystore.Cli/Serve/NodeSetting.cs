@@ -22,6 +22,24 @@ internal sealed record NodeSetting(string Name, string Form, string Description,
 {
     private const int Mebi = 20;
 
+    /// <summary>The setting for the place of backups.</summary>
+    public static readonly NodeSetting BackupTo = new(
+        "backup-to",
+        "PLACE",
+        "Where the nodes back up to: a directory that they share, or s3://BUCKET/PATH. [default: none]",
+        $": it must be {Places.Forms}.",
+        (options, text) =>
+        {
+            if (text == "none")
+            {
+                return true;
+            }
+
+            options.Backup.Place = Places.Of(text);
+            return options.Backup.Place is not null;
+        }
+    );
+
     /// <summary>The setting for <see cref="ToystoreOptions.Timeout"/>. <c>--timeout</c> is the command line's own, as a client.</summary>
     public static readonly NodeSetting RequestTimeout = new(
         "request-timeout",
@@ -226,22 +244,7 @@ internal sealed record NodeSetting(string Name, string Form, string Description,
             "The disk key of the previous start, needed to change or remove that key. [default: none]",
             (options, path) => options.OldDiskKey = path
         ),
-        new(
-            "backup-to",
-            "PLACE",
-            "Where the nodes back up to: a directory that they share, or s3://BUCKET/PATH. [default: none]",
-            $": it must be {Places.Forms}.",
-            (options, text) =>
-            {
-                if (text == "none")
-                {
-                    return true;
-                }
-
-                options.Backup.Place = Places.Of(text);
-                return options.Backup.Place is not null;
-            }
-        ),
+        BackupTo,
         Length(
             "backup-every",
             "The time between two backups to that location; 0: on request only. [default: 1h]",

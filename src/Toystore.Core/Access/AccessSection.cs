@@ -89,7 +89,7 @@ internal sealed class AccessSection
             (Section: this, User: user)
         );
 
-    /// <summary>Returns the section with another key for sessions, which ends all of them.</summary>
+    /// <summary>Returns the section with another key for sessions. Other bytes in the key end all of them.</summary>
     public AccessSection With(SessionKey key) => new(_entries, _removed, IsEnforced, key);
 
     /// <summary>Returns the section after rules were applied to a user or a role, which is created if need be.</summary>
@@ -170,7 +170,8 @@ internal sealed class AccessSection
             Write(to, [user.Name, .. user.Rules]);
         }
 
-        Write(to, [.. _removed]);
+        // Removed names and logged-out sessions share a list. No name looks like a session, so every release can read the list.
+        Write(to, [.. _removed.Union(Key.LoggedOut.Select(static session => session.ToString()))]);
         return bytes.WrittenSpan.ToArray();
     }
 
@@ -196,7 +197,10 @@ internal sealed class AccessSection
             }
         }
 
-        return new AccessSection(entries.ToImmutable(), Empty._removed.Union(ReadWords(ref from)), isEnforced, key);
+        var ended = ReadWords(ref from);
+        var removed = Empty._removed.Union(ended.Where(static word => SessionId.Read(word) is null));
+        key = key with { LoggedOut = [.. ended.Select(SessionId.Read).OfType<SessionId>()] };
+        return new AccessSection(entries.ToImmutable(), removed, isEnforced, key);
     }
 
     private static User RoleOf(string name, string rules) => new User(name, 0) { IsRole = true }.With(rules.Split(' '));
@@ -247,9 +251,3 @@ internal sealed class AccessSection
             var found => found,
         };
 }
-
-/// <summary>The key that signs the sessions of browsers, so that all members accept them without a store of sessions.</summary>
-/// <param name="Bytes">The key.</param>
-/// <param name="Since">The number of the document that brought it.</param>
-/// <param name="IsPrivate">True if all members required TLS when it was drawn, so that it has never travelled in the clear.</param>
-internal sealed record SessionKey(ReadOnlyMemory<byte> Bytes, ulong Since, bool IsPrivate);

@@ -11,7 +11,7 @@ namespace Toystore.Node.Access;
 /// <summary>
 /// Runs two background checks. One marks this node's users as stale when a majority has not answered for too long, since users may have
 /// been removed meanwhile. The other replaces the key that signs browser sessions when outsiders may know it: after a member has gone, and
-/// once all members require TLS.
+/// once all members require TLS. It also repeats log-outs that found no majority.
 /// </summary>
 /// <param name="agreement">The part of this node that has the topology.</param>
 /// <param name="changes">The part that gets the cluster to agree on changes of users.</param>
@@ -86,6 +86,27 @@ internal sealed class AccessWatch(
         }
     }
 
+    private async Task RepeatLogOutsAsync()
+    {
+        if (access.Now is not { PendingLogOuts: { IsEmpty: false } sessions, Section.Key: { } signer } state)
+        {
+            return;
+        }
+
+        var outcome = await changes.ChangeAsync(
+            new ReadyOrder([], 0)
+            {
+                LogOuts = (sessions, time.GetUtcNow()),
+                NeedsKey = key => state.HasTooManyLogOuts && key?.Since == signer.Since,
+            }
+        );
+        var now = access.Now with { PendingLogOuts = [] };
+        if (outcome.Problem is null)
+        {
+            access.NoteAgreed(sessions.Where(session => session.Until <= time.GetUtcNow() || !now.Honours(signer, session)));
+        }
+    }
+
     // Replaces the session key when needed. Each member waits as many turns as its position in the topology, so that they do not all
     // propose at once.
     private async Task WatchKeyAsync()
@@ -93,6 +114,7 @@ internal sealed class AccessWatch(
         await agreement.First;
         for (var turns = 0; ; await Task.Delay(BetweenKeyTries, time, Stopping))
         {
+            await RepeatLogOutsAsync();
             var topology = agreement.Edition!.Topology;
             var mayBePrivate = members.RequiresTls && topology.Access.Key is { IsPrivate: false };
             turns = mayBePrivate || IsKnownToFormerMember(topology.Access.Key, topology) ? turns + 1 : 0;

@@ -24,6 +24,7 @@ internal sealed class ClusterAccess(
 {
     private const int PasswordsMax = 32; // in one order; each takes 0.1 s
     private static readonly TimeSpan SpreadTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LogOutTimeout = TimeSpan.FromSeconds(3);
     private static readonly AuditEntry Application = new("application", "", "node", "", "");
 
     /// <summary>True if a change has a password in the clear, which must not cross a network that others can read.</summary>
@@ -116,6 +117,28 @@ internal sealed class ClusterAccess(
         var locksOut = !topology.Access.IsEnforced && planned.IsEnforced && planned.Find(User.Default) is null;
         done += locksOut && !ready.HasToken && !ready.HasAuthority ? $" All clients have to log in now. {UserChanges.WayBack}" : "";
         return new UserChangeReport(true, Summary(done, behind, areKept), behind);
+    }
+
+    /// <summary>
+    /// Ends a browser's session on all members. Returns false if the cluster has not agreed in time: the session has then ended on this
+    /// node, which keeps trying. It cannot be cancelled, since a browser that goes away must still be logged out.
+    /// </summary>
+    public async Task<bool> LogOutAsync(SessionId session)
+    {
+        var agreeing = changes.ChangeAsync(new ReadyOrder([], 0) { LogOuts = ([session], time.GetUtcNow()) });
+        await Task.WhenAny(agreeing, Task.Delay(LogOutTimeout, time));
+        var outcome = agreeing.IsCompletedSuccessfully ? await agreeing : default(OrderOutcome?);
+        if (outcome is { Problem: null, Epoch: var epoch })
+        {
+            await SpreadAsync(epoch);
+        }
+
+        if (access.Now.Section.Key?.LoggedOut.Contains(session) != true)
+        {
+            access.NoteLoggedOut(session);
+        }
+
+        return outcome is { Problem: null };
     }
 
     /// <inheritdoc/>

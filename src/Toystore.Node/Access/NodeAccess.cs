@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Access;
@@ -59,6 +60,17 @@ internal sealed class NodeAccess(AuditLog audit, TimeProvider time)
     /// <summary>Notes whether the users may be out of date (<see cref="AccessState.IsStale"/>). Returns true if that has changed.</summary>
     public bool NoteStale(bool isStale) => Change(now => now.IsStale == isStale ? now : now with { IsStale = isStale });
 
+    /// <summary>
+    /// Ends a session on this node, until <see cref="NoteAgreed"/>. With more of them than a key can list, the node honours no session
+    /// until the key is replaced.
+    /// </summary>
+    public void NoteLoggedOut(SessionId session) =>
+        _ = Change(now => now.HasTooManyLogOuts ? now : now with { PendingLogOuts = now.PendingLogOuts.Add(session) });
+
+    /// <summary>Forgets pending log-outs, once this node's topology has them.</summary>
+    public void NoteAgreed(IEnumerable<SessionId> sessions) =>
+        _ = Change(now => now with { PendingLogOuts = now.PendingLogOuts.Except(sessions) });
+
     /// <summary>Logs the commands that were denied to a user's scripts. The address of the client is not known here.</summary>
     public void NoteRefusals(string user, List<ScriptRefusal> refusals)
     {
@@ -98,4 +110,18 @@ internal sealed record AccessState(AccessSection Section, ClusterId Cluster, boo
 
     /// <summary>True if the node has a topology.</summary>
     public bool IsKnown => Cluster != default;
+
+    /// <summary>The sessions that have logged out at this node, and on whose end the cluster has yet to agree.</summary>
+    public ImmutableHashSet<SessionId> PendingLogOuts { get; init; } = [];
+
+    /// <summary>True if <see cref="PendingLogOuts"/> is full, so that it may lack sessions.</summary>
+    public bool HasTooManyLogOuts => PendingLogOuts.Count > SessionKey.LoggedOutMax;
+
+    /// <summary>True if a session that a key has signed has not been ended. Its expiry is not checked.</summary>
+    public bool Honours(SessionKey signer, SessionId session) =>
+        Section.Key is { } key
+        && key.Bytes.Span.SequenceEqual(signer.Bytes.Span)
+        && !key.LoggedOut.Contains(session)
+        && !PendingLogOuts.Contains(session)
+        && !HasTooManyLogOuts;
 }

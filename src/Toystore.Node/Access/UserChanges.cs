@@ -47,7 +47,12 @@ internal sealed class UserChanges(TopologyAgreement agreement, TimeProvider time
             );
         }
 
-        if (order.NeedsKey(access.Key) || (access.Key is null && next != access))
+        if (order.LogOuts is var (sessions, now) && next.Key is { } key)
+        {
+            next = next.With(key.WithLoggedOut(sessions, now));
+        }
+
+        if (order.NeedsKey(access.Key) || (access.Key is null && next != access) || HasTooManyLogOuts(next))
         {
             var bytes = RandomNumberGenerator.GetBytes(AccessSection.SessionKeyBytes);
             next = next.With(new SessionKey(bytes, topology.Epoch.Number + 1, order.IsPrivate || access.Key?.IsPrivate == true));
@@ -100,6 +105,11 @@ internal sealed class UserChanges(TopologyAgreement agreement, TimeProvider time
         _ = WorkAsync();
         return waiting.Task;
     }
+
+    // A new key needs no list, so a log-out never fails for lack of space, and never keeps a user from being added.
+    private static bool HasTooManyLogOuts(AccessSection access) =>
+        access.Key?.LoggedOut.Count is > SessionKey.LoggedOutMax
+        || (access.Key?.LoggedOut.Count > 0 && access.Encode().Length > AccessSection.BytesMax);
 
     private static void RequirePresence(AccessSection access, UserChange change, ReadyOrder order)
     {
@@ -213,6 +223,9 @@ internal sealed record ReadyOrder(IReadOnlyList<UserChange> Changes, ulong Birth
 
     /// <summary>True if all members are known to require TLS.</summary>
     public bool IsPrivate { get; init; }
+
+    /// <summary>The sessions whose browsers have logged out, and the time of the order; null if there are none.</summary>
+    public (IReadOnlyCollection<SessionId> Sessions, DateTimeOffset Now)? LogOuts { get; init; }
 
     /// <summary>The function that returns true if a session key has to be replaced.</summary>
     public Func<SessionKey?, bool> NeedsKey { get; init; } = static _ => false;

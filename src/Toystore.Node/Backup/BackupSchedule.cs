@@ -31,6 +31,7 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Ret
     private volatile BackupSummary? _lastGood;
     private volatile BackupRun? _run;
     private volatile string? _problem;
+    private volatile PlaceListing? _listing;
     private DateTimeOffset? _dueSince;
     private Task _loop = Task.CompletedTask;
 
@@ -43,7 +44,10 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Ret
             _backups,
             _run?.Progress ?? (_ordered.Task.IsCompleted ? new BackupProgress(0, 0, 0) : null),
             _problem
-        );
+        )
+        {
+            Listing = _listing,
+        };
 
     /// <summary>The age of the last complete backup; null if backups are made only on demand.</summary>
     public BackupAge? Age => options.Every is { } every ? new BackupAge(AgeSeconds, Math.Max(every.TotalSeconds, DurationSeconds)) : null;
@@ -137,6 +141,25 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Ret
 
     private async Task RefreshBackupsAsync(CancellationToken cancellationToken)
     {
+        try
+        {
+            var listing = await ListAsync(cancellationToken);
+            if (_problem == _listing?.Problem)
+            {
+                _problem = null; // the place can be read again
+            }
+
+            _listing = listing;
+        }
+        catch (Exception problem) when (!cancellationToken.IsCancellationRequested)
+        {
+            _listing = new PlaceListing(Older: 0, Unusable: 0, problem.Message);
+            throw;
+        }
+    }
+
+    private async Task<PlaceListing> ListAsync(CancellationToken cancellationToken)
+    {
         var ids = await archive.BackupsAsync(cancellationToken);
         _backups =
         [
@@ -152,6 +175,8 @@ internal sealed class BackupSchedule(BackupOptions options, Archive archive, Ret
         }
 
         _lastGood = good;
+        var older = Math.Max(0, ids.Count - BackupsShownMax);
+        return new PlaceListing(older, Unusable: ids.Count - older - _backups.Length);
     }
 
     private async Task<bool> IsDueAsync(CancellationToken cancellationToken)

@@ -71,6 +71,7 @@ internal sealed class DirectoryPlace(string directory) : IBackupPlace
             }
             catch (DirectoryNotFoundException)
             {
+                RequireNoFileAt(_root);
                 return [];
             }
         });
@@ -89,6 +90,18 @@ internal sealed class DirectoryPlace(string directory) : IBackupPlace
 
     /// <inheritdoc/>
     public override string ToString() => _root;
+
+    // A directory that is missing is created by the first backup, unless a file is in its way.
+    private static void RequireNoFileAt(string? path)
+    {
+        for (; path is not null && !Directory.Exists(path); path = Path.GetDirectoryName(path))
+        {
+            if (File.Exists(path))
+            {
+                throw new IOException($"{path} is a file, not a directory.");
+            }
+        }
+    }
 
     // The caller may be on a thread that serves sockets, and a network file system may hang.
     private static async Task<T> OnPoolAsync<T>(Func<T> work)

@@ -26,7 +26,7 @@ internal sealed class Caller(EndpointAccess access, Identity identity, Origin or
     public string Name => Now.Name;
 
     /// <summary>The current rights; null if the client is not authenticated.</summary>
-    public Permit? Permit => identity.Session is { } session && session.Until <= access.Time.GetUtcNow() ? null : Now.Permit;
+    public Permit? Permit => identity.Session is { } session && session.Id.Until <= access.Time.GetUtcNow() ? null : Now.Permit;
 
     /// <summary>True if the client is authenticated, or need not be.</summary>
     public bool IsIn => Permit is not null;

@@ -40,6 +40,12 @@ internal sealed class EndpointAccess(IReadOnlyList<string> tokens, NodeAccess? n
     /// <summary>True if the host application does its own authorization, so that every client may do everything.</summary>
     public bool TrustsAll { get; init; }
 
+    /// <summary>
+    /// The token with which the nodes of a local cluster use each other's HTTP API; null in any other cluster. Unlike
+    /// <see cref="Tokens"/>, it does not make clients authenticate.
+    /// </summary>
+    public string? LocalToken { get; init; }
+
     /// <summary>The users and the audit log; null if the endpoints are hosted without a node.</summary>
     public NodeAccess? Node => node;
 
@@ -75,6 +81,10 @@ internal sealed class EndpointAccess(IReadOnlyList<string> tokens, NodeAccess? n
 
         return isOne;
     }
+
+    /// <summary>True if a secret is <see cref="LocalToken"/>.</summary>
+    public bool IsLocalToken(ReadOnlySpan<byte> secret) =>
+        LocalToken is not null && CryptographicOperations.FixedTimeEquals(Encoding.ASCII.GetBytes(LocalToken), secret);
 
     /// <summary>Returns the caller for a client that has sent no secret. It may have no rights.</summary>
     public Caller Of(Origin origin, X509Certificate2? certificate) =>

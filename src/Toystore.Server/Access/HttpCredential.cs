@@ -14,6 +14,9 @@ internal static class HttpCredential
     private const string Basic = "Basic ";
     private const int BytesMax = 1024;
 
+    /// <summary>True for a header of the kind that browsers remember, and repeat by themselves.</summary>
+    public static bool IsBasic(string header) => header.StartsWith(Basic, StringComparison.OrdinalIgnoreCase);
+
     /// <summary>Logs in the client that has sent a header.</summary>
     public static ValueTask<Login> LogInAsync(string header, EndpointAccess access, Origin origin)
     {
@@ -29,7 +32,7 @@ internal static class HttpCredential
         }
 
         return
-            header.StartsWith(Basic, StringComparison.OrdinalIgnoreCase)
+            IsBasic(header)
             && Base64.DecodeFromUtf8InPlace(bytes[Basic.Length..length], out var decoded) == System.Buffers.OperationStatus.Done
             ? LogInAsync(bytes.Slice(Basic.Length, decoded), mayLackName: false, access, origin)
             : default;
@@ -40,7 +43,7 @@ internal static class HttpCredential
         var colon = given.IndexOf((byte)':');
         var secret = given[(colon + 1)..];
         return colon < 0 && !mayLackName ? default
-            : access.HasToken(mayLackName ? given : secret) ? new(new Login(access.OfToken(origin), null))
+            : access.HasToken(mayLackName ? given : secret) || access.IsLocalToken(given) ? new(new Login(access.OfToken(origin), null))
             : access.LogInAsync(colon > 0 ? Encoding.Latin1.GetString(given[..colon]) : User.Default, secret.ToArray(), origin);
     }
 }

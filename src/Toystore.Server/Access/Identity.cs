@@ -44,8 +44,8 @@ internal sealed record Identity
     /// <summary>The hash of that secret; empty if the user needs none.</summary>
     public string Hash { get; private init; } = "";
 
-    /// <summary>The key that has signed the session of a browser, and the end of the session; null for any other client.</summary>
-    public (SessionKey Key, DateTimeOffset Until)? Session { get; init; }
+    /// <summary>The key that has signed the session of a browser, and the session; null for any other client.</summary>
+    public (SessionKey Key, SessionId Id)? Session { get; init; }
 
     /// <summary>True if the client has shown a token, a certificate or a secret.</summary>
     public bool IsProved => _proof is Proof.Token or Proof.Certificate || Hash.Length > 0;
@@ -71,7 +71,7 @@ internal sealed record Identity
     public (string Name, Permit? Permit) Under(AccessState state, bool isOpen)
     {
         var section = state.Section;
-        if (Session is { Key: var key } && section.Key?.Bytes.Span.SequenceEqual(key.Bytes.Span) != true)
+        if (Session is { } session && !state.Honours(session.Key, session.Id))
         {
             return (Name, null);
         }

@@ -8,8 +8,8 @@ using Toystore.Core.Access;
 namespace Toystore.Server.Access;
 
 /// <summary>
-/// The cookie of a browser that has logged in: <c>end:signature:name</c>. All members have the key, so none stores sessions. The signature
-/// also covers the secret that was given, so the session ends with that secret.
+/// The cookie of a browser that has logged in: <c>session:signature:name</c>. All members have the key, and the list of sessions that have
+/// logged out. The signature also covers the secret that was given, so the session ends with that secret.
 /// </summary>
 internal static class SessionCookie
 {
@@ -21,10 +21,11 @@ internal static class SessionCookie
     {
         var identity = caller.Identity;
         var until = caller.Access.Time.GetUtcNow() + Lifetime;
-        var signature = SignatureOf(caller.Access.Now.Section.Key!, identity, until.ToUnixTimeSeconds(), token ?? identity.Hash);
+        var session = new SessionId((uint)until.ToUnixTimeSeconds(), (uint)RandomNumberGenerator.GetInt32(int.MaxValue));
+        var signature = SignatureOf(caller.Access.Now.Section.Key!, identity, session, token ?? identity.Hash);
         context.Response.Cookies.Append(
             Name,
-            string.Create(CultureInfo.InvariantCulture, $"{until.ToUnixTimeSeconds()}:{signature}:{identity.Name}"),
+            $"{session}:{signature}:{identity.Name}",
             OptionsFor(context, Lifetime)
         );
     }
@@ -39,8 +40,8 @@ internal static class SessionCookie
         if (
             section is not { IsEnforced: true, Key: { } key }
             || request.Headers.Cookie.Count == 0
-            || request.Cookies[Name]?.Split(':') is not [var end, var signature, var name]
-            || !uint.TryParse(end, NumberStyles.None, CultureInfo.InvariantCulture, out var until)
+            || request.Cookies[Name]?.Split(':') is not [var id, var signature, var name]
+            || SessionId.Read(id) is not { } session
         )
         {
             return null;
@@ -54,23 +55,23 @@ internal static class SessionCookie
         {
             if (
                 CryptographicOperations.FixedTimeEquals(
-                    Encoding.ASCII.GetBytes(SignatureOf(key, identity, until, secret)),
+                    Encoding.ASCII.GetBytes(SignatureOf(key, identity, session, secret)),
                     Encoding.ASCII.GetBytes(signature)
                 )
             )
             {
-                return identity with { Session = (key, DateTimeOffset.FromUnixTimeSeconds(until)) };
+                return identity with { Session = (key, session) };
             }
         }
 
         return null;
     }
 
-    private static string SignatureOf(SessionKey key, Identity identity, long until, string secret) =>
+    private static string SignatureOf(SessionKey key, Identity identity, SessionId session, string secret) =>
         Base64Url.EncodeToString(
             HMACSHA256.HashData(
                 key.Bytes.Span,
-                Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{identity.Name} {identity.Birth} {until} {secret}"))
+                Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{identity.Name} {identity.Birth} {session} {secret}"))
             )
         );
 

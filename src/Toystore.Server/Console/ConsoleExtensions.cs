@@ -95,11 +95,17 @@ public static class ConsoleExtensions
             return;
         }
 
+        // No page can make a browser forget a Basic header, so a visitor who got in with one could never log out.
+        if (hasForm && HttpCredential.IsBasic(context.Request.Headers.Authorization.ToString()))
+        {
+            context.Request.Headers.Authorization = default;
+        }
+
         var (caller, problem) = await passage.IdentifyAsync(context);
         if (caller is null)
         {
-            // A browser that sends a wrong header by itself would never get past the form, so it is asked for another header.
-            var showsForm = hasForm && problem == Problem.Stranger && context.Request.Headers.Authorization.Count == 0;
+            // The form cannot help a client that sends a wrong header.
+            var showsForm = hasForm && problem!.Status == StatusCodes.Status401Unauthorized && context.Request.Headers.Authorization.Count == 0;
             if (showsForm)
             {
                 await LoginPage.ShowAsync(context);

@@ -10,6 +10,9 @@ internal interface ILocalCluster
     /// <summary>The id of the node that serves this page.</summary>
     string Self { get; }
 
+    /// <summary>The token with which the nodes use each other's HTTP API; null if there is none.</summary>
+    string? Token { get; }
+
     /// <summary>The ids of all nodes, grouped by the sides that <see cref="Cut"/> has made: a single group if there are none.</summary>
     IReadOnlyList<IReadOnlyList<string>> Sides { get; }
 
@@ -33,6 +36,12 @@ internal interface ILocalCluster
 
     /// <summary>Heals the network, and resumes paused nodes.</summary>
     void Heal();
+
+    /// <summary>True if the process of a node exists, also if it is paused.</summary>
+    bool IsRunning(string node);
+
+    /// <summary>Starts a node that is not running, and waits until it takes requests.</summary>
+    Task StartAsync(string node, CancellationToken cancellationToken);
 
     /// <summary>Starts one more node, waits until it has joined, and returns its id.</summary>
     Task<string> AddAsync(CancellationToken cancellationToken);

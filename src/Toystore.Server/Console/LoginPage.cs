@@ -2,7 +2,9 @@ using System.Net;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebUtilities;
+using Microsoft.Extensions.DependencyInjection;
 using Toystore.Core.Access;
+using Toystore.Node;
 using Toystore.Server.Access;
 using Toystore.Server.Http;
 
@@ -15,6 +17,8 @@ namespace Toystore.Server.Console;
 internal static class LoginPage
 {
     private const int BodyBytesMax = 4096;
+    private const string LoggedOutHere =
+        "You are logged out at this node. It cannot reach a majority of the cluster now, and will end the session on the others when it can.";
 
     /// <summary>True for a request that sends the form, or that of the button to log out.</summary>
     public static bool IsSent(HttpRequest request) =>
@@ -42,9 +46,10 @@ internal static class LoginPage
 
             SessionCookie.Set(context, caller, isToken ? given.ToString() : null);
         }
-        else
+        else if (!await LogOutAsync(context, access))
         {
-            SessionCookie.Remove(context);
+            await ShowAsync(context, LoggedOutHere);
+            return;
         }
 
         context.Response.StatusCode = StatusCodes.Status303SeeOther;
@@ -99,5 +104,13 @@ internal static class LoginPage
                 """
             )
         );
+    }
+
+    // Returns false if only this node knows of the log-out so far.
+    private static async Task<bool> LogOutAsync(HttpContext context, EndpointAccess access)
+    {
+        SessionCookie.Remove(context);
+        return SessionCookie.Read(context.Request, access)?.Session is not { } session
+            || await context.RequestServices.GetRequiredService<ToystoreNode>().Users.LogOutAsync(session.Id);
     }
 }

@@ -21,6 +21,16 @@ internal sealed record PlayStep(string Sentence, string Link, string Page)
         "Why both sides can write",
         "docs/http#when-owners-are-away"
     );
+    public static readonly PlayStep Outnumbered = new(
+        "A side with fewer nodes than a write needs copies refuses writes, because it has nobody to stand in. Try it, then click Heal.",
+        "What works in a partition",
+        "docs/guarantees#during-a-partition"
+    );
+    public static readonly PlayStep Waiting = new(
+        "A write is waiting for its copies. It may already be read on its side, but it is not confirmed yet.",
+        "When owners are away",
+        "docs/http#when-owners-are-away"
+    );
     public static readonly PlayStep Differing = new(
         "Each side has its own value, and keeps hints for the writes that the other side missed. Heal the line.",
         "Hints",
@@ -32,7 +42,7 @@ internal sealed record PlayStep(string Sentence, string Link, string Page)
         "docs/operations#what-heals-by-itself"
     );
     public static readonly PlayStep Away = new(
-        "A node does not answer: it was killed or paused. The others continue without it, and keep hints for the writes that it misses.",
+        "A node does not answer: it was killed or paused. The others continue without it, and keep hints for the writes that it misses. Heal brings it back.",
         "When a node is down",
         "docs/operations#when-a-node-is-away"
     );
@@ -84,7 +94,7 @@ internal sealed record PlayStep(string Sentence, string Link, string Page)
 
     /// <summary>All situations that are described.</summary>
     public static IReadOnlyList<PlayStep> All { get; } =
-    [Whole, Cut, Apart, Differing, Healing, Away, Siblings, Atomic, Sight, Delete, Join, Loss, Linked, Unlinked, Cart];
+    [Whole, Cut, Apart, Outnumbered, Waiting, Differing, Healing, Away, Siblings, Atomic, Sight, Delete, Join, Loss, Linked, Unlinked, Cart];
 
     /// <summary>Returns the situation that the cluster is in now.</summary>
     /// <param name="sides">The ids of the nodes, grouped by which nodes still reach each other.</param>
@@ -92,11 +102,15 @@ internal sealed record PlayStep(string Sentence, string Link, string Page)
     /// if unknown.</param>
     /// <param name="read">The values of the key, as read through each node.</param>
     /// <param name="isAway">True if a node does not even answer this page.</param>
+    /// <param name="isOutnumbered">True if a side has too few nodes for a write.</param>
+    /// <param name="isWriting">True while a write from this page has no outcome.</param>
     public static PlayStep Of(
         IReadOnlyList<IReadOnlyList<string>> sides,
         Func<string, string, string?> holds,
         IReadOnlyCollection<IReadOnlyList<string>> read,
-        bool isAway = false
+        bool isAway = false,
+        bool isOutnumbered = false,
+        bool isWriting = false
     )
     {
         var pairs =
@@ -110,11 +124,13 @@ internal sealed record PlayStep(string Sentence, string Link, string Page)
         return (sides.Count > 1, pairs.Any(state => state == "alive"), pairs.Any(state => state is not (null or "alive"))) switch
         {
             (true, true, _) => Cut,
+            (true, false, _) when isOutnumbered => Outnumbered,
+            (true, false, _) when isWriting => Waiting,
             (true, false, _) => read.All(values => values.Count > 0)
             && read.Select(values => string.Join('\n', values)).Distinct().Count() > 1
                 ? Differing
                 : Apart,
-            (false, _, _) when isAway => Away,
+            (false, _, _) when isAway => isOutnumbered ? Outnumbered : Away,
             (false, _, _) when read.Count > 0 && read.All(values => values.Count > 1) => Siblings,
             (false, _, var isHealing) when isHealing || read.Any(values => values.Count > 1) => Healing,
             _ => Whole,

@@ -216,6 +216,7 @@ window.toystore = (() => {
     setTheme: theme => localStorage.setItem('toystore-theme', theme),
     ring,
     focusIn,
+    showAnchor: () => document.getElementById(decodeURIComponent(location.hash.slice(1)))?.scrollIntoView(),
     commandLine,
   };
 })();
