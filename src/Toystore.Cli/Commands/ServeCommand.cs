@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Toystore.Cli.Dev;
 using Toystore.Cli.Serve;
+using Toystore.Client;
 using Toystore.Core;
 using Toystore.Storage;
 
@@ -48,6 +49,18 @@ internal static class ServeCommand
         });
         return command;
 
+        // A node that is added to a local cluster with users has no login of its own.
+        ToystoreHttpOptions JoinOptions(ParseResult parsed, IReadOnlyList<Uri> nodes)
+        {
+            var options = shared.ClientOptions(parsed, nodes);
+            return options is { Token: null, User: null } && parsed.GetValue(dev) is { } folder
+                ? options with
+                {
+                    Token = new DevLayout(folder).ReadToken(),
+                }
+                : options;
+        }
+
         async Task<int> ServeAsync(ParseResult parsed, CancellationToken cancellationToken)
         {
             var file = parsed.GetValue(config)?.FullName ?? terminal.Environment("TOYSTORE_CONFIG");
@@ -58,7 +71,7 @@ internal static class ServeCommand
             }
 
             Setting[] givenIds = [.. sources.SelectMany(static source => source.Find(SettingNames.Id))];
-            var joined = await ClusterToJoin.FindAsync(sources, nodes => shared.ClientOptions(parsed, nodes), cancellationToken);
+            var joined = await ClusterToJoin.FindAsync(sources, nodes => JoinOptions(parsed, nodes), cancellationToken);
             if (joined is not null)
             {
                 sources.Insert(0, joined);

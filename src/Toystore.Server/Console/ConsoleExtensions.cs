@@ -95,8 +95,9 @@ public static class ConsoleExtensions
             return;
         }
 
-        // No page can make a browser forget a Basic header, so a visitor who got in with one could never log out.
-        if (hasForm && HttpCredential.IsBasic(context.Request.Headers.Authorization.ToString()))
+        // No page can make a browser forget a Basic header, so a visitor who got in with one could never log out. A proxy that
+        // authenticates its visitors may still add one.
+        if (hasForm && HttpCredential.IsBasic(context.Request.Headers.Authorization.ToString()) && !FromHere.IsForwarded(context.Request))
         {
             context.Request.Headers.Authorization = default;
         }

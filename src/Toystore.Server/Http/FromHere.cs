@@ -17,7 +17,10 @@ internal static class FromHere
 
     /// <summary>True if a client on the node's own machine made the request, which may be a browser.</summary>
     public static bool IsDirect(HttpContext context) =>
-        IsOwn(context.Connection.RemoteIpAddress, context.Connection.LocalIpAddress) && !HasAny(context.Request.Headers, Passed);
+        IsOwn(context.Connection.RemoteIpAddress, context.Connection.LocalIpAddress) && !IsForwarded(context.Request);
+
+    /// <summary>True if a proxy says that it has forwarded the request.</summary>
+    public static bool IsForwarded(HttpRequest request) => HasAny(request.Headers, Passed);
 
     private static bool IsOwn(IPAddress? from, IPAddress? to) => from is not null && (IPAddress.IsLoopback(from) || from.Equals(to));
 

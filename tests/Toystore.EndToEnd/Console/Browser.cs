@@ -41,8 +41,8 @@ internal sealed class Browser : IAsyncDisposable
     /// <summary>A page of the console at an address.</summary>
     public async Task<Visit> OpenAsync(Uri node, string path, bool isDark = false, int width = 1280, string? token = null)
     {
-        var page = await _browser.NewPageAsync(
-            new BrowserNewPageOptions
+        var profile = await _browser.NewContextAsync(
+            new BrowserNewContextOptions
             {
                 BaseURL = new Uri(node, "/console/").ToString(),
                 ColorScheme = isDark ? ColorScheme.Dark : ColorScheme.Light,
@@ -51,8 +51,8 @@ internal sealed class Browser : IAsyncDisposable
                 HttpCredentials = token is not null ? new HttpCredentials { Username = "anybody", Password = token } : null,
             }
         );
-        page.SetDefaultTimeout((float)Limit.TotalMilliseconds);
-        var visit = new Visit(page);
+        profile.SetDefaultTimeout((float)Limit.TotalMilliseconds);
+        var visit = new Visit(await profile.NewPageAsync());
         await visit.GoToAsync(path);
         return visit;
     }
@@ -85,6 +85,22 @@ internal sealed class Browser : IAsyncDisposable
         {
             await Page.GotoAsync(path);
             await SeesAsync(Page.Locator("h1"));
+        }
+
+        /// <summary>Opens a page in another tab, which shares the cookies.</summary>
+        public async Task<Visit> OpenTabAsync(string path)
+        {
+            var tab = new Visit(await Page.Context.NewPageAsync());
+            await tab.GoToAsync(path);
+            return tab;
+        }
+
+        /// <summary>Fills in the login form, and sends it.</summary>
+        public async Task LogInAsync(string name, string secret)
+        {
+            await Page.GetByLabel("User").FillAsync(name);
+            await Page.GetByLabel("Secret").FillAsync(secret);
+            await Button("Log in").ClickAsync();
         }
 
         /// <summary>Waits until something is to be seen.</summary>

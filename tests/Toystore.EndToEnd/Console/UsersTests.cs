@@ -28,10 +28,10 @@ public sealed class UsersTests : RealProcessTests
 
         await using var browser = await Browser.StartAsync();
         var admin = await browser.OpenAsync(cluster[1].Http, "users");
-        await LogInAsync(admin, "ada", "a wrong password");
+        await admin.LogInAsync("ada", "a wrong password");
         await admin.SeesAsync("The name or the secret is wrong");
         await admin.TakePictureAsync("login");
-        await LogInAsync(admin, "ada", "a long password");
+        await admin.LogInAsync("ada", "a long password");
         await admin.Page.GetByLabel("Name", new() { Exact = true }).FillAsync("shop");
         await admin.Page.GetByLabel("Keys, like").FillAsync("shop:*");
         await admin.Button("Add").ClickAsync();
@@ -51,7 +51,7 @@ public sealed class UsersTests : RealProcessTests
         await admin.GoToAsync("users");
 
         var shop = await browser.OpenAsync(cluster[1].Http, "keys?view=list&key=shop:cart");
-        await LogInAsync(shop, "shop", secret);
+        await shop.LogInAsync("shop", secret);
         await shop.SeesAsync(shop.Page.GetByRole(AriaRole.Link, new() { Name = "shop:cart" }));
         await shop.SeesAsync(shop.Button("Read again"));
         await shop.TakePictureAsync("reader");
@@ -83,12 +83,5 @@ public sealed class UsersTests : RealProcessTests
         await shop.SeesAsync("Log in to Toystore");
         await admin.Button("Log out").ClickAsync();
         await admin.SeesAsync("Log in to Toystore");
-    }
-
-    private static async Task LogInAsync(Browser.Visit visit, string name, string secret)
-    {
-        await visit.Page.GetByLabel("User").FillAsync(name);
-        await visit.Page.GetByLabel("Secret").FillAsync(secret);
-        await visit.Button("Log in").ClickAsync();
     }
 }

@@ -2,7 +2,8 @@
 //
 // - A button or form is held from its use until the node has finished its handler, and for half a second at least. Meanwhile it ignores clicks
 //   and Enter. A new label ("Scan" becomes "Stop") or newly typed text makes it another action, which need not wait for the first.
-// - After a click, a shield lies under the pointer for that half second, because another row or a dialog may move there.
+// - After a click, a shield lies under the pointer for that half second, because another row or a dialog may move there. It is raised
+//   again when the handler has finished, which is when the rows of a slow node move.
 // - If an action removes or disables what had the focus, the focus returns to it, or to the nearest thing around it. It never goes to another
 //   button, which a repeated Enter would press.
 (() => {
@@ -62,29 +63,32 @@
     restore();
   }
 
-  function begin(event, control, buttons) {
+  function begin(event, control, buttons, click) {
     if (held.has(control)) return swallow(event);
     const action = handled(event);
     hold(control, buttons, action);
     keepFocus(action);
+    if (click) action.then(() => raiseShield(click, settleMilliseconds));
   }
 
-  function raiseShield({ clientX, clientY }) {
+  function raiseShield({ clientX, clientY }, milliseconds) {
     const shield = document.body.appendChild(document.createElement('div'));
     shield.className = 'shield';
     shield.style.left = `${clientX}px`;
     shield.style.top = `${clientY}px`;
     for (const type of ['pointerdown', 'mousedown', 'click']) shield.addEventListener(type, swallow);
-    setTimeout(() => shield.remove(), repeatMilliseconds);
+    setTimeout(() => shield.remove(), milliseconds);
   }
 
   addEventListener('click', event => {
     const target = event.target.closest?.(clickable);
-    if (!target || target.closest('.mud-input-numeric-spin')) return; // its arrows are meant to be clicked quickly
+    if (event.target.closest?.('[data-step]')) release(event.target.closest('form')); // it recalls a command without an input event
+    if (!target || target.closest('.mud-input-numeric-spin, [data-step]')) return; // arrows are meant to be clicked quickly
     if (event.detail === 2) return swallow(event); // the system may allow a double click more time than the shield does
-    if (event.detail > 0) raiseShield(event);
+    const click = event.detail > 0 ? event : null; // the keyboard clicks without a pointer
+    if (click) raiseShield(click, repeatMilliseconds);
     if (!target.matches('button')) return;
-    if (target.type !== 'submit' || !target.form) begin(event, target, [target]);
+    if (target.type !== 'submit' || !target.form) begin(event, target, [target], click);
     else if (held.has(target.form)) swallow(event);
   }, true);
 

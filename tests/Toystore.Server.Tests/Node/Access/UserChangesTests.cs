@@ -1,4 +1,6 @@
 using Microsoft.AspNetCore.Http;
+using Toystore.Core.Access;
+using Toystore.Core.Bytes;
 using Toystore.Core.Placement;
 using Toystore.Node.Changes;
 using Toystore.Server.Access;
@@ -31,6 +33,57 @@ public sealed class UserChangesTests
             await OrderAsync(world, 0, new UserChange("bob", ["on", Hash, "+%admin"]));
             Assert.DoesNotContain(callers, static caller => caller.IsIn); // this is another bob
         });
+
+    [Fact]
+    public void A_log_out_ends_one_session_at_every_node_and_outlasts_a_restart() => AgreementWorld.RunFounded(3, async world =>
+        {
+            await OrderAsync(world, 0, Admin);
+            Assert.True(await world[0].Parts.Cluster.LogOutAsync(Session(1)));
+            await OrderAsync(world, 0, new UserChange("bob", ["on"]), new UserChange("bob", null));
+            world.Crash(2);
+            await world.StartAsync(2);
+            await world[2].Agreement.Loaded;
+            Assert.All(world.Nodes, static node => Assert.Equal((false, true), (Honours(node, 1), Honours(node, 2))));
+        });
+
+    [Fact]
+    public void A_log_out_at_an_isolated_node_holds_there_at_once_and_elsewhere_after_the_partition() =>
+        AgreementWorld.RunFounded(3, async world =>
+        {
+            await OrderAsync(world, 0, Admin);
+            Part(world, 2);
+            Assert.False(await world[2].Parts.Cluster.LogOutAsync(Session(1)));
+            await world.PassAsync(60_000);
+            Assert.Equal([true, true, false], world.Nodes.Select(static node => Honours(node, 1)));
+            world.Heal();
+            await world.PassAsync(60_000);
+            Assert.All(world.Nodes, static node => Assert.Equal((false, true), (Honours(node, 1), Honours(node, 2))));
+            Assert.Empty(world[2].Access.Now.PendingLogOuts);
+        });
+
+    [Fact]
+    public void More_log_outs_than_the_list_holds_end_all_sessions() => AgreementWorld.RunFounded(3, async world =>
+        {
+            await OrderAsync(world, 0, Admin);
+            var signer = world[0].Access.Now.Section.Key!;
+            await Task.WhenAll(Enumerable.Range(1, SessionKey.LoggedOutMax).Select(each => world[0].Parts.Cluster.LogOutAsync(Session(each))));
+            Assert.True(world[1].Access.Now.Honours(signer, Session(0)));
+            await world[0].Parts.Cluster.LogOutAsync(Session(SessionKey.LoggedOutMax + 1));
+            Assert.False(world[1].Access.Now.Honours(signer, Session(0)));
+            Assert.Empty(world[1].Access.Now.Section.Key!.LoggedOut);
+        });
+
+    [Fact]
+    public void Logged_out_sessions_are_stored_beside_removed_names_until_an_hour_after_their_expiry()
+    {
+        var key = new SessionKey(new byte[AccessSection.SessionKeyBytes], 1, false).WithLoggedOut([Session(1)], DateTimeOffset.UnixEpoch);
+        var users = AccessSection.Empty.With(key).Set(User.Certificate, false, ["on"], 1).Set("1", false, ["on"], 2).Remove("1", false);
+        var from = new ByteReader(users.Encode());
+        var read = AccessSection.Decode(ref from);
+        Assert.Null(read.FindCertified("1"));
+        Assert.Equal([Session(1)], read.Key!.WithLoggedOut([], Session(1).Until.AddMinutes(59)).LoggedOut);
+        Assert.Empty(read.Key.WithLoggedOut([], Session(1).Until.AddHours(1)).LoggedOut);
+    }
 
     [Fact]
     public void An_isolated_node_uses_its_stored_users_right_after_a_restart() => AgreementWorld.RunFounded(3, async world =>
@@ -246,6 +299,10 @@ public sealed class UserChangesTests
             Assert.All(world.Nodes, node => Assert.Equal(PatternsAt(world[0]), PatternsAt(node)));
             Assert.Superset(done.Select(static order => order.Pattern).ToHashSet(), PatternsAt(world[0]));
         });
+
+    private static SessionId Session(int number) => new(uint.MaxValue, (uint)number);
+
+    private static bool Honours(AgreementNode node, int session) => node.Access.Now.Honours(node.Access.Now.Section.Key!, Session(session));
 
     private static HashSet<string> PatternsAt(AgreementNode node) =>
         [.. node.Access.Now.Section.Find("u")?.Selectors[0].Keys.Select(static key => key.Pattern) ?? []];
