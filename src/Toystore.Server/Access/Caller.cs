@@ -116,7 +116,8 @@ internal sealed class Caller(EndpointAccess access, Identity identity, Origin or
         access.Node?.Audit is not { } log || await log.KeepAsync(entry) || !log.IsStrict;
 
     /// <summary>The message for a caller whose login has become invalid.</summary>
-    public string Gone => $"{Name} is no longer logged in: the user was removed or disabled, or the secret has changed. Log in again.";
+    public string Gone =>
+        $"{Name} is no longer logged in: the session has ended, the user was removed or disabled, or the secret has changed. Log in again.";
 
     /// <summary>Returns the sentence with the rule that would allow a key of this name.</summary>
     public string RemedyForKey(ReadOnlySpan<byte> name, bool writes) => Remedy((writes ? "~" : "%R~") + PatternFor(name));

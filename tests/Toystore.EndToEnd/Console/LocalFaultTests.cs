@@ -13,7 +13,7 @@ public sealed class LocalFaultTests : LocalClusterTests
     public async Task An_admin_plays_with_a_cluster_that_has_users_and_is_told_what_works()
     {
         await StartWithAsync(["--nodes", "3", "--request-timeout", "5s"]);
-        using var client = new ToystoreHttpClient(ToystoreHttpOptions.ForCommandLine([First]));
+        using var client = new ToystoreHttpClient(new ToystoreHttpOptions { Nodes = [First], Timeout = Browser.Limit });
         Assert.True((await client.ChangeUsersAsync(new([new("ada", ["on", ">a long password", "+%admin"])]), Cancel)).Done);
         await using var browser = await Browser.StartAsync();
         var visit = await browser.OpenAsync(First, "play");
