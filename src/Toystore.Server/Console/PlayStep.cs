@@ -22,7 +22,7 @@ internal sealed record PlayStep(string Sentence, string Link, string Page)
         "docs/http#when-owners-are-away"
     );
     public static readonly PlayStep Outnumbered = new(
-        "A side with fewer nodes than a write needs copies refuses writes, because it has nobody to stand in. Try it, then click Heal.",
+        "One side has too few nodes for a write. It refuses writes, because it has nobody to stand in. Try it, then click Heal.",
         "What works in a partition",
         "docs/guarantees#during-a-partition"
     );

@@ -10,6 +10,7 @@ public sealed class OneClickTests : RealProcessTests
     // goes to whatever is under the pointer by then.
     private const string ClickTwice = """
         async (button, [pause, detail]) => {
+          while (document.querySelector('.shield')) await new Promise(done => setTimeout(done, 50));
           button.scrollIntoView({ block: 'center' });
           const { x, y, width, height } = button.getBoundingClientRect(), at = { clientX: x + width / 2, clientY: y + height / 2 };
           const click = detail => document.elementFromPoint(at.clientX, at.clientY)
@@ -48,13 +49,13 @@ public sealed class OneClickTests : RealProcessTests
 
         await visit.GoToAsync("queues/queue?name=mail");
         await ClickTwiceAsync(visit.Button("Pause the queue"), pause: 250, detail: 1);
-        await visit.Button("Resume the queue").ClickAsync(new() { Trial = true });
+        await UntilReadyAsync(visit.Button("Resume the queue"));
 
         await visit.GoToAsync("keys?key=cart");
         await visit.Page.GetByLabel("Value", new() { Exact = true }).FillAsync("tea");
         await ClickTwiceAsync(visit.Button("Save"), pause: 0, detail: 1);
         await visit.SeesAsync("Written");
-        await visit.Button("Save").ClickAsync(new() { Trial = true });
+        await UntilReadyAsync(visit.Button("Save"));
         Assert.Single(Assert.IsType<ReadOutcome.Found>(await client.GetAsync("cart", cancellationToken: Cancel)).Values);
         Assert.Equal(new(6, 0, 0, 3), await queue.GetCountsAsync(Cancel));
         Assert.Empty(visit.Complaints);
@@ -75,7 +76,7 @@ public sealed class OneClickTests : RealProcessTests
         cluster[1].Process.Continue();
 
         var undo = visit.Button("Take clients again");
-        await undo.ClickAsync(new() { Trial = true });
+        await UntilReadyAsync(undo);
         await Assertions.Expect(undo).ToBeFocusedAsync();
         await visit.SeesAsync(visit.Page.Locator(".warning").GetByText("drained"));
         await visit.PressAsync("Take clients again");
@@ -91,8 +92,13 @@ public sealed class OneClickTests : RealProcessTests
 
     private static async Task ClickTwiceAsync(ILocator button, int pause, int detail)
     {
-        await Assertions.Expect(button.Page.Locator(".shield")).ToHaveCountAsync(0);
-        await button.ClickAsync(new() { Trial = true });
+        await UntilReadyAsync(button);
         await button.EvaluateAsync(ClickTwice, (int[])[pause, detail]);
+    }
+
+    private static async Task UntilReadyAsync(ILocator button)
+    {
+        await Assertions.Expect(button).ToBeEnabledAsync(new() { Timeout = (float)Browser.Limit.TotalMilliseconds });
+        await button.Page.WaitForFunctionAsync("() => !document.querySelector('.shield, button[aria-disabled=true]')");
     }
 }

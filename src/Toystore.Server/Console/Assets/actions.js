@@ -4,8 +4,6 @@
 //   and Enter. A new label ("Scan" becomes "Stop") or newly typed text makes it another action, which need not wait for the first.
 // - After a click, a shield lies under the pointer for that half second, because another row or a dialog may move there. It is raised
 //   again when the handler has finished, which is when the rows of a slow node move.
-// - If an action removes or disables what had the focus, the focus returns to it, or to the nearest thing around it. It never goes to another
-//   button, which a repeated Enter would press.
 (() => {
   const repeatMilliseconds = 500, settleMilliseconds = 300;
   const clickable = 'button, a[href], summary, label:has([type=checkbox], [type=radio]), [type=checkbox], [type=radio]';
@@ -48,26 +46,10 @@
     if (held.get(control) === buttons) release(control);
   }
 
-  async function keepFocus(action) {
-    const places = [];
-    for (let place = document.activeElement; place && place !== document.body; place = place.parentElement) places.push(place);
-    const restore = () => {
-      const focused = document.activeElement, place = places.find(each => each.isConnected && !each.disabled);
-      if (!place || (focused !== document.body && !focused.disabled)) return;
-      if (place.tabIndex < 0) place.tabIndex = -1;
-      place.focus({ preventScroll: true });
-    };
-    await action;
-    restore();
-    await pause(settleMilliseconds); // a dialog closes, or a list is drawn again, a moment later
-    restore();
-  }
-
   function begin(event, control, buttons, click) {
     if (held.has(control)) return swallow(event);
     const action = handled(event);
     hold(control, buttons, action);
-    keepFocus(action);
     if (click) action.then(() => raiseShield(click, settleMilliseconds));
   }
 

@@ -146,7 +146,7 @@ window.toystore = (() => {
     const run = async line => {
       const mayKeep = await page.invokeMethodAsync('RunAsync', line).catch(() => false);
       if (!mayKeep && history.includes(line)) history.splice(history.lastIndexOf(line), 1);
-      if (document.activeElement === document.body) input.focus();
+      if (document.activeElement.tabIndex < 0) input.focus(); // no control has the focus
     };
 
     input.addEventListener('keydown', event => {
