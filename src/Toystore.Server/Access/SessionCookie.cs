@@ -23,11 +23,7 @@ internal static class SessionCookie
         var until = caller.Access.Time.GetUtcNow() + Lifetime;
         var session = new SessionId((uint)until.ToUnixTimeSeconds(), (uint)RandomNumberGenerator.GetInt32(int.MaxValue));
         var signature = SignatureOf(caller.Access.Now.Section.Key!, identity, session, token ?? identity.Hash);
-        context.Response.Cookies.Append(
-            Name,
-            $"{session}:{signature}:{identity.Name}",
-            OptionsFor(context, Lifetime)
-        );
+        context.Response.Cookies.Append(Name, $"{session}:{signature}:{identity.Name}", OptionsFor(context, Lifetime));
     }
 
     /// <summary>Makes the browser forget its cookie.</summary>

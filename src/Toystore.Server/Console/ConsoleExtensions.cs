@@ -106,7 +106,8 @@ public static class ConsoleExtensions
         if (caller is null)
         {
             // The form cannot help a client that sends a wrong header.
-            var showsForm = hasForm && problem!.Status == StatusCodes.Status401Unauthorized && context.Request.Headers.Authorization.Count == 0;
+            var showsForm =
+                hasForm && problem!.Status == StatusCodes.Status401Unauthorized && context.Request.Headers.Authorization.Count == 0;
             if (showsForm)
             {
                 await LoginPage.ShowAsync(context);

@@ -3,6 +3,9 @@ namespace Toystore.Server.Console;
 /// <summary>The state of a member in a few words, with the CSS class of its colour. Only a member without any trouble is green.</summary>
 internal sealed record NodeCondition(string Words, string Colour)
 {
+    /// <summary>The condition of a member that does not answer, for no known reason.</summary>
+    public static readonly NodeCondition Silent = new("does not answer", "bad");
+
     /// <summary>Returns the condition of a member of a cluster.</summary>
     public static NodeCondition Of(MemberStatus member, ClusterStatus status, MovesReport? moves = null)
     {
@@ -12,7 +15,7 @@ internal sealed record NodeCondition(string Words, string Colour)
             {
                 "left" => new("stopped", "bad"),
                 "dead" => new("dead", "bad"),
-                _ => new("does not answer", "bad"),
+                _ => Silent,
             };
         }
 

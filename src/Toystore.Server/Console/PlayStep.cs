@@ -94,7 +94,25 @@ internal sealed record PlayStep(string Sentence, string Link, string Page)
 
     /// <summary>All situations that are described.</summary>
     public static IReadOnlyList<PlayStep> All { get; } =
-    [Whole, Cut, Apart, Outnumbered, Waiting, Differing, Healing, Away, Siblings, Atomic, Sight, Delete, Join, Loss, Linked, Unlinked, Cart];
+    [
+        Whole,
+        Cut,
+        Apart,
+        Outnumbered,
+        Waiting,
+        Differing,
+        Healing,
+        Away,
+        Siblings,
+        Atomic,
+        Sight,
+        Delete,
+        Join,
+        Loss,
+        Linked,
+        Unlinked,
+        Cart,
+    ];
 
     /// <summary>Returns the situation that the cluster is in now.</summary>
     /// <param name="sides">The ids of the nodes, grouped by which nodes still reach each other.</param>

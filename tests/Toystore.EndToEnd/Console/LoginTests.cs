@@ -69,18 +69,25 @@ public sealed class LoginTests : RealProcessTests
         await limited.RunAsync("GET y:1", "(nil)");
         await limited.RunAsync("GET z:1", "NOPERM");
 
+        await admin.PressAsync("Edit rita");
+        await Assertions
+            .Expect(admin.Page.GetByLabel("Rules"))
+            .ToBeFocusedAsync(new() { Timeout = (float)Browser.Limit.TotalMilliseconds });
+
         // The button goes with its row, and the focus stays near it.
         await admin.PressAsync("Remove lim");
         await admin.PressAsync("Remove");
         await admin.SeesAsync("lim is removed.");
-        await admin.Page.WaitForFunctionAsync("() => document.activeElement.closest('table.users') && !document.activeElement.matches('button')");
+        await admin.Page.WaitForFunctionAsync(
+            "() => document.activeElement.closest('table.users') && !document.activeElement.matches('button')"
+        );
 
         async Task<Browser.Visit> AddAsync(string name, string keys)
         {
             await admin.Page.GetByLabel("Name", new() { Exact = true }).FillAsync(name);
             await admin.Page.GetByLabel("Keys, like").FillAsync(keys);
             await admin.Button("Add").ClickAsync();
-            await admin.SeesAsync(admin.Page.GetByRole(AriaRole.Alert).Or(admin.Page.Locator(".mud-alert")).GetByText(name));
+            await admin.SeesAsync(admin.Page.GetByText($"{name} is added."));
             var visit = await browser.OpenAsync(cluster[1], "cli");
             await visit.LogInAsync(name, await admin.Page.Locator(".secret").InnerTextAsync());
             return visit;

@@ -57,6 +57,8 @@ public sealed class NodePageTests : RealProcessTests
         await visit.SeesAsync(visit.Page.Locator("#authentication"));
         await visit.Page.WaitForFunctionAsync(IsBelowTheBar);
         await visit.TakePictureAsync("manual");
-        Assert.True(await visit.Page.Locator(".prose > p").First.EvaluateAsync<double>("p => parseFloat(getComputedStyle(p).marginBottom)") >= 8);
+        Assert.True(
+            await visit.Page.Locator(".prose > p").First.EvaluateAsync<double>("p => parseFloat(getComputedStyle(p).marginBottom)") >= 8
+        );
     }
 }

@@ -62,6 +62,8 @@
     setTimeout(() => shield.remove(), milliseconds);
   }
 
+  let submitting = null; // the click whose form is about to be submitted
+
   addEventListener('click', event => {
     const target = event.target.closest?.(clickable);
     if (event.target.closest?.('[data-step]')) release(event.target.closest('form')); // it recalls a command without an input event
@@ -72,9 +74,13 @@
     if (!target.matches('button')) return;
     if (target.type !== 'submit' || !target.form) begin(event, target, [target], click);
     else if (held.has(target.form)) swallow(event);
+    else submitting = click;
   }, true);
 
-  addEventListener('submit', event => begin(event, event.target, [...event.target.querySelectorAll('[type=submit]')]), true);
+  addEventListener('submit', event => {
+    begin(event, event.target, [...event.target.querySelectorAll('[type=submit]')], submitting);
+    submitting = null;
+  }, true);
   addEventListener('input', ({ target }) => release(target.form), true);
 
   addEventListener('keydown', event => {

@@ -66,7 +66,9 @@ public sealed class UserChangesTests
         {
             await OrderAsync(world, 0, Admin);
             var signer = world[0].Access.Now.Section.Key!;
-            await Task.WhenAll(Enumerable.Range(1, SessionKey.LoggedOutMax).Select(each => world[0].Parts.Cluster.LogOutAsync(Session(each))));
+            await Task.WhenAll(
+                Enumerable.Range(1, SessionKey.LoggedOutMax).Select(each => world[0].Parts.Cluster.LogOutAsync(Session(each)))
+            );
             Assert.True(world[1].Access.Now.Honours(signer, Session(0)));
             await world[0].Parts.Cluster.LogOutAsync(Session(SessionKey.LoggedOutMax + 1));
             Assert.False(world[1].Access.Now.Honours(signer, Session(0)));

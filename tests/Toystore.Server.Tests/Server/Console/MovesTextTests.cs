@@ -5,7 +5,19 @@ namespace Toystore.Tests.Server.Console;
 /// <summary>The sentence about the progress of moves.</summary>
 public sealed class MovesTextTests
 {
-    private static readonly MovesReport Waiting = new("1.1", false, "All copies are made. n2 is down.", 8, 0, 0, 0, null, [], ["n2 is down."], []);
+    private static readonly MovesReport Waiting = new(
+        "1.1",
+        false,
+        "All copies are made. n2 is down.",
+        8,
+        0,
+        0,
+        0,
+        null,
+        [],
+        ["n2 is down."],
+        []
+    );
 
     [Fact]
     public void Each_figure_is_given_once_in_the_format_of_the_console() =>

@@ -114,11 +114,33 @@ public sealed class PlayStepTests
 
     [Fact]
     public void A_side_that_is_too_small_is_not_said_to_keep_working() =>
-        Assert.Equal(PlayStep.Outnumbered, PlayStep.Of(Halves, Across("dead"), [["tea"], ["milk"]], isOutnumbered: true));
+        Assert.Equal(
+            PlayStep.Outnumbered,
+            PlayStep.Of(
+                Halves,
+                Across("dead"),
+                [
+                    ["tea"],
+                    ["milk"],
+                ],
+                isOutnumbered: true
+            )
+        );
 
     [Fact]
     public void A_write_that_still_waits_is_not_called_the_value_of_its_side() =>
-        Assert.Equal(PlayStep.Waiting, PlayStep.Of(Halves, Across("dead"), [["tea"], ["milk"]], isWriting: true));
+        Assert.Equal(
+            PlayStep.Waiting,
+            PlayStep.Of(
+                Halves,
+                Across("dead"),
+                [
+                    ["tea"],
+                    ["milk"],
+                ],
+                isWriting: true
+            )
+        );
 
     [Fact]
     public void A_node_that_has_not_reported_yet_does_not_indicate_a_partition() =>
