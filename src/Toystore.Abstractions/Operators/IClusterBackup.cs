@@ -216,7 +216,7 @@ internal sealed record ScheduleState(
     public PlaceListing? Listing { get; init; }
 }
 
-/// <summary>What a look at the place of the backups has found, besides the backups that are shown.</summary>
+/// <summary>The outcome of a look at the place of the backups, besides the backups that are shown.</summary>
 /// <param name="Older">The number of backups that are left out because they are older.</param>
 /// <param name="Unusable">The number of backups that are left out because they are damaged, or dated in the future.</param>
 /// <param name="Problem">The reason why the place could not be read; null if it could.</param>

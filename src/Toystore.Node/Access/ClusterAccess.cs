@@ -125,7 +125,7 @@ internal sealed class ClusterAccess(
     /// </summary>
     public async Task<bool> LogOutAsync(SessionId session)
     {
-        var agreeing = changes.ChangeAsync(new ReadyOrder([], 0) { LogOuts = ([session], time.GetUtcNow()) });
+        var agreeing = AgreeAsync();
         await Task.WhenAny(agreeing, Task.Delay(LogOutTimeout, time));
         var outcome = agreeing.IsCompletedSuccessfully ? await agreeing : default(OrderOutcome?);
         if (outcome is { Problem: null, Epoch: var epoch })
@@ -139,6 +139,10 @@ internal sealed class ClusterAccess(
         }
 
         return outcome is { Problem: null };
+
+        // Given the order's own task, WhenAny would continue on the thread pool, outside a simulation.
+        async Task<OrderOutcome> AgreeAsync() =>
+            await changes.ChangeAsync(new ReadyOrder([], 0) { LogOuts = ([session], time.GetUtcNow()) });
     }
 
     /// <inheritdoc/>
