@@ -26,7 +26,7 @@ internal sealed class Caller(EndpointAccess access, Identity identity, Origin or
     public string Name => Now.Name;
 
     /// <summary>The current rights; null if the client is not authenticated.</summary>
-    public Permit? Permit => identity.Session is { } session && session.Until <= access.Time.GetUtcNow() ? null : Now.Permit;
+    public Permit? Permit => identity.Session is { } session && session.Id.Until <= access.Time.GetUtcNow() ? null : Now.Permit;
 
     /// <summary>True if the client is authenticated, or need not be.</summary>
     public bool IsIn => Permit is not null;
@@ -116,7 +116,8 @@ internal sealed class Caller(EndpointAccess access, Identity identity, Origin or
         access.Node?.Audit is not { } log || await log.KeepAsync(entry) || !log.IsStrict;
 
     /// <summary>The message for a caller whose login has become invalid.</summary>
-    public string Gone => $"{Name} is no longer logged in: the user was removed or disabled, or the secret has changed. Log in again.";
+    public string Gone =>
+        $"{Name} is no longer logged in: the session has ended, the user was removed or disabled, or the secret has changed. Log in again.";
 
     /// <summary>Returns the sentence with the rule that would allow a key of this name.</summary>
     public string RemedyForKey(ReadOnlySpan<byte> name, bool writes) => Remedy((writes ? "~" : "%R~") + PatternFor(name));
