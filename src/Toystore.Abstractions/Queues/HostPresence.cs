@@ -12,7 +12,6 @@ internal sealed class HostPresence(QueueCommands queue, IEnumerable<Consumer> co
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(5);
 
     private readonly string _id = IQueueSeams.NewId(queue.Time);
-    private readonly string _name = FormattableString.Invariant($"{Environment.MachineName}:{Environment.ProcessId}");
     private readonly ReadOnlyMemory<byte> _consumers = Consumer.ToJson(consumers);
     private readonly CancellationTokenSource _leaving = new();
     private HashSet<string> _stranded = []; // the types that have been warned of
@@ -72,7 +71,7 @@ internal sealed class HostPresence(QueueCommands queue, IEnumerable<Consumer> co
         Untraced.Begin();
         try
         {
-            var stranded = await queue.AnnounceAsync(_id, _name, _consumers, CancellationToken.None);
+            var stranded = await queue.AnnounceAsync(_id, _consumers, CancellationToken.None);
             _hasRegistered = true;
             foreach (var (type, count) in stranded.Where(jobs => !_stranded.Contains(jobs.Type)))
             {

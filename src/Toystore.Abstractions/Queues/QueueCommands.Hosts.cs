@@ -5,20 +5,17 @@ namespace Toystore.Queues;
 /// <content>The calls by which hosts make themselves known, and those by which operators see and change a queue.</content>
 internal sealed partial class QueueCommands
 {
-    private const int JobsPerPageMax = 100;
-
     private Key[] HostKeys => [keys.Types, keys.Hosts];
 
     /// <summary>Registers the types of a host, and notes that it is live. Returns the jobs that no live host can run.</summary>
     public async Task<List<StrandedJobs>> AnnounceAsync(
         string id,
-        string name,
         ReadOnlyMemory<byte> consumers,
         CancellationToken cancellationToken
     )
     {
-        var command = ToystoreTransactions.EvalOf(QueueScripts.Announce, [.. WideKeys(), .. HostKeys], [id, name, consumers]);
-        return StrandedOf(await RunAsync("Registering job types", command, cancellationToken));
+        var command = ToystoreTransactions.EvalOf(QueueScripts.Announce, [.. WideKeys(), .. HostKeys], [id, HostName, consumers]);
+        return ByType(StrandedOf(await RunAsync("Registering job types", command, cancellationToken)));
     }
 
     /// <summary>Notes that a host has stopped.</summary>
@@ -30,6 +27,7 @@ internal sealed partial class QueueCommands
     {
         var reply = Items(await ReadAsync("Reading hosts", QueueScripts.Describe, [.. WideKeys(), .. HostKeys], [], cancellationToken));
         var hosts = Items(reply[5]).Select(Items).Select(static host => new HostReport($"{host[0]}", TimeOf(host[1]), NamesOf(host[2])));
+        var search = Items(reply[7]);
         return new QueueReport(
             TimeOf(reply[0]),
             CountsOf(reply[1]),
@@ -38,20 +36,26 @@ internal sealed partial class QueueCommands
             TimeSpan.FromMilliseconds(Number(reply[4])),
             [.. hosts.OrderBy(static host => host.Name, StringComparer.Ordinal)],
             NamesOf(reply[6]),
-            StrandedOf(reply[7])
-        );
+            ByType(StrandedOf(search[0]))
+        )
+        {
+            SearchedTo = CursorOf(search[1]),
+            LiveLeases = Number(reply[8]),
+            Schedules = Number(reply[9]),
+        };
     }
 
-    /// <summary>
-    /// Returns up to <paramref name="count"/> jobs, and at most 100, from a position in their list: 0, or <see cref="JobPage.Next"/>.
-    /// Waiting jobs are in the order of their due times, and running ones in that of their leases' ends. The delayed jobs include the
-    /// retries. Dead and completed jobs have no such list. Read rights are enough.
-    /// </summary>
-    public async Task<JobPage> ListJobsAsync(JobState state, long position, int count, CancellationToken cancellationToken)
+    /// <summary>Returns a report with the stranded jobs of the whole backlog. That takes a call for each further 1,000 due jobs.</summary>
+    public async Task<QueueReport> FinishSearchAsync(QueueReport report, CancellationToken cancellationToken)
     {
-        object[] arguments = [state.ToString(), Math.Max(0, position), Math.Clamp(count, 1, JobsPerPageMax)];
-        var reply = Items(await ReadAsync("Listing jobs", QueueScripts.ListJobs, WideKeys(), arguments, cancellationToken));
-        return new JobPage([.. Items(reply[1]).Select(Items).Select(JobOf)], Number(reply[0]) < 0 ? null : Number(reply[0]));
+        Key[] scriptKeys = [.. WideKeys(), .. HostKeys];
+        while (report.SearchedTo is var (score, id))
+        {
+            var reply = Items(await ReadAsync("Searching jobs", QueueScripts.FindStranded, scriptKeys, [score, id], cancellationToken));
+            report = report with { Stranded = ByType(report.Stranded.Concat(StrandedOf(reply[0]))), SearchedTo = CursorOf(reply[1]) };
+        }
+
+        return report;
     }
 
     /// <summary>Returns true if the queue has jobs, hosts, registered types or schedules, has had jobs lately, or is paused.</summary>
@@ -84,18 +88,17 @@ internal sealed partial class QueueCommands
         );
     }
 
-    private static JobReport JobOf(IReadOnlyList<CommandOutcome> job) =>
-        new($"{job[0]}", $"{job[1]}", TimeOf(job[2]), (int)Number(job[3]), $"{job[4]}", Bytes(job[5]), Number(job[6]));
-
     private static List<string> NamesOf(CommandOutcome reply) =>
         [.. Items(reply).Select(static name => $"{name}").Distinct().Order(StringComparer.Ordinal)];
 
+    private static IEnumerable<StrandedJobs> StrandedOf(CommandOutcome reply) =>
+        Items(reply).Select(Items).Select(static kind => new StrandedJobs($"{kind[0]}", Number(kind[1])));
+
     // A type has several kinds if its class was renamed, or a worker of 0.9.0 has declined some of its jobs.
-    private static List<StrandedJobs> StrandedOf(CommandOutcome reply) =>
+    private static List<StrandedJobs> ByType(IEnumerable<StrandedJobs> kinds) =>
         [
-            .. Items(reply)
-                .Select(Items)
-                .GroupBy(static kind => $"{kind[0]}", static kind => Number(kind[1]))
+            .. kinds
+                .GroupBy(static kind => kind.Type, static kind => kind.Count)
                 .Select(static type => new StrandedJobs(type.Key, type.Sum()))
                 .OrderBy(static jobs => jobs.Type, StringComparer.Ordinal),
         ];

@@ -82,9 +82,9 @@ internal sealed partial class QueueCommands
             .Select(static each => new ScheduleVersion($"{each[0]}", $"{each[1]}", IsTrue(each[2])));
         return new ScheduleReport($"{schedule[0]}", now, [.. versions.OrderBy(static each => each.ToString(), StringComparer.Ordinal)])
         {
-            Last = Number(schedule[1]) > 0 ? TimeOf(schedule[1]) : null,
+            Last = TimeOrNullOf(schedule[1]),
             IsPaused = IsTrue(schedule[2]),
-            IsTriggered = IsTrue(schedule[3]),
+            TriggeredAt = TimeOrNullOf(schedule[3]),
         };
     }
 }

@@ -16,6 +16,8 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
 
     private const int TakenAtOnce = 32;
 
+    private static readonly string HostName = FormattableString.Invariant($"{Environment.MachineName}:{Environment.ProcessId}");
+
     private readonly Key[] _keys = [keys.Jobs, keys.States, keys.Waiting, keys.Leased, keys.Dead, keys.Completed, keys.Signal, keys.Clock];
     private readonly Key[] _moreKeys = [keys.Index, keys.Control];
 
@@ -77,7 +79,7 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
     /// <summary>Sends a receiver's request once. It cannot be cancelled, because the reply may hold jobs.</summary>
     public async Task<SyncReply> SyncAsync(SyncRequest request)
     {
-        List<object> arguments = [request.Token, request.Sequence, request.Answered, request.Isolates ? 1 : 0, request.Consumers];
+        List<object> arguments = [HostName, request.Token, request.Sequence, request.Answered, request.Isolates ? 1 : 0, request.Consumers];
         arguments.AddRange(request.Wanted.Cast<object>());
         arguments.Add(request.Settlements.Count);
         foreach (var settlement in request.Settlements)
@@ -122,22 +124,6 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
     /// <summary>Counts the jobs.</summary>
     public async ValueTask<WorkQueueCounts> CountAsync(CancellationToken cancellationToken) =>
         CountsOf(await ReadAsync("Counting jobs", QueueScripts.Count, _keys, [], cancellationToken));
-
-    /// <summary>Looks a job up by its id. Returns null if the queue does not know it. Read rights are enough.</summary>
-    public async ValueTask<JobStatus?> FindAsync(string id, CancellationToken cancellationToken)
-    {
-        ArgumentException.ThrowIfNullOrEmpty(id);
-        var reply = await ReadAsync($"Looking for job {id}", QueueScripts.FindJob, WideKeys(), [id], cancellationToken);
-        return Items(reply) is [var state, var type, var attempts, var due, var error]
-            ? new JobStatus(id, Enum.Parse<JobState>($"{state}"))
-            {
-                Type = $"{type}",
-                Attempts = (int)Number(attempts),
-                DueAt = Number(due) > 0 ? TimeOf(due) : null,
-                Error = Bytes(error).IsEmpty ? null : $"{error}",
-            }
-            : null;
-    }
 
     /// <summary>Returns the present dead letters, without their values. A job that fails again meanwhile is not repeated.</summary>
     public async IAsyncEnumerable<DeadLetter<T>> DeadLettersAsync<T>([EnumeratorCancellation] CancellationToken cancellationToken)
@@ -276,6 +262,8 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
     }
 
     private static DateTimeOffset TimeOf(CommandOutcome reply) => DateTimeOffset.FromUnixTimeMilliseconds(Number(reply));
+
+    private static DateTimeOffset? TimeOrNullOf(CommandOutcome reply) => Number(reply) > 0 ? TimeOf(reply) : null;
 
     private static IReadOnlyList<CommandOutcome> Items(CommandOutcome reply) => ((CommandOutcome.Many)reply).Items;
 

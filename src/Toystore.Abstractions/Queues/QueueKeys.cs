@@ -35,7 +35,7 @@ internal sealed class QueueKeys
     /// <summary>A hash from id to payload, with every job that is waiting, leased or dead.</summary>
     public Key Jobs => KeyOf(":jobs");
 
-    /// <summary>A hash from id to JSON: a job's type, attempts, lease token, last error and trace context.</summary>
+    /// <summary>A hash from id to JSON: a job's type, attempts, lease token and host, last error and trace context.</summary>
     public Key States => KeyOf(StatesPart);
 
     /// <summary>A sorted set of ids, by the time when they are due.</summary>

@@ -8,7 +8,7 @@ namespace Toystore.Queues;
 /// <param name="LongestWait">The time for which the oldest job has been due, or its lease expired; zero if there is none.</param>
 /// <param name="Hosts">The hosts that have announced themselves within the last 45 s. Those of 0.8.0 never do.</param>
 /// <param name="Types">The registered types, also those that no live host has.</param>
-/// <param name="Stranded">The due jobs that hosts have passed over, and that no live host can run.</param>
+/// <param name="Stranded">The due jobs that no live host can run, as far as <see cref="SearchedTo"/>.</param>
 internal sealed record QueueReport(
     DateTimeOffset At,
     WorkQueueCounts Counts,
@@ -20,12 +20,21 @@ internal sealed record QueueReport(
     IReadOnlyList<StrandedJobs> Stranded
 )
 {
+    /// <summary>The last job that the search for stranded jobs has read; null if it has read all.</summary>
+    public JobCursor? SearchedTo { get; init; }
+
+    /// <summary>The number of leases that have not expired.</summary>
+    public long LiveLeases { get; init; }
+
+    /// <summary>The number of its schedules.</summary>
+    public long Schedules { get; init; }
+
     /// <summary>
     /// True if jobs have waited for a minute, and nothing suggests that anybody works on the queue. Workers of 0.8.0 and callers of
     /// <see cref="WorkQueue{T}.ReceiveAsync"/> show only by their leases.
     /// </summary>
     public bool IsUnattended =>
-        !IsPaused && Hosts.Count == 0 && LongestWait >= TimeSpan.FromMinutes(1) && (Counts.Leased == 0 || Counts.Ready == 0);
+        !IsPaused && Hosts.Count == 0 && LongestWait >= TimeSpan.FromMinutes(1) && (LiveLeases == 0 || Counts.Ready == 0);
 }
 
 /// <summary>A host that works on a queue: its machine and process, the time of its last announcement, and its types.</summary>
@@ -33,27 +42,6 @@ internal sealed record HostReport(string Name, DateTimeOffset SeenAt, IReadOnlyL
 
 /// <summary>The due jobs of one type that no live host can run.</summary>
 internal sealed record StrandedJobs(string Type, long Count);
-
-/// <summary>A page of jobs. <c>Next</c> is the position of the next page; null after the last. A page before it may be empty.</summary>
-internal sealed record JobPage(IReadOnlyList<JobReport> Jobs, long? Next);
-
-/// <summary>A job that is waiting or running.</summary>
-/// <param name="Id">The id of the job.</param>
-/// <param name="Type">Its stable name or its class; empty if the producer has recorded none.</param>
-/// <param name="Due">The time at which it is due, or was.</param>
-/// <param name="Attempts">The number of attempts that have begun.</param>
-/// <param name="Error">The last error; empty if there is none.</param>
-/// <param name="PayloadBeginning">The first 4,000 bytes of the payload.</param>
-/// <param name="PayloadBytes">The length of the whole payload.</param>
-internal sealed record JobReport(
-    string Id,
-    string Type,
-    DateTimeOffset Due,
-    int Attempts,
-    string Error,
-    ReadOnlyMemory<byte> PayloadBeginning,
-    long PayloadBytes
-);
 
 /// <summary>The outcome of changing a schedule, or of forgetting a type. The scripts return these numbers.</summary>
 internal enum ChangeOutcome

@@ -48,7 +48,7 @@ internal static partial class QueueScripts
             end
           end
         end
-        return stranded(live)
+        return stranded(live)[1]
         """;
 
     /// <summary>Notes that a host has stopped. Key: <c>hosts</c>. Argument: its id.</summary>
@@ -79,7 +79,9 @@ internal static partial class QueueScripts
         return 1
         """;
 
-    // A job is stranded if it is parked, and no live host would take it.
+    // A job is stranded if it is due or its lease has expired, and no live host would take it. Parked jobs are counted by the index. A busy
+    // host parks nothing, so the others are read one by one: 1,000 in a call, and only after five seconds, so that a queue whose hosts keep
+    // up costs nothing. Without any host, callers of ReceiveAsync may be at work, and QueueReport.IsUnattended decides.
     private const string Hosts = """
         local liveTime = 45000
         local function readHosts()
@@ -90,18 +92,43 @@ internal static partial class QueueScripts
           end
           return live, gone
         end
+        local function isStranded(live, state)
+          for _, host in ipairs(live) do
+            for _, consumer in ipairs(host.consumers) do
+              if rankOf(consumer, state) > 0 then return false end
+            end
+          end
+          return true
+        end
+        local function search(live, found, entries)
+          local kinds = {}
+          for i = 1, #entries, 2 do
+            local state = stateOf(entries[i])
+            local kind = (state.name or '') .. ' ' .. (state.type or '')
+            if not kinds[kind] then
+              kinds[kind] = {state.name or state.type or '', 0}
+              if isStranded(live, state) then table.insert(found, kinds[kind]) end
+            end
+            kinds[kind][2] = kinds[kind][2] + 1
+          end
+        end
+        local function searchWaiting(live, found, first)
+          local count = call('ZCOUNT', waiting, '-inf', now - 5000)
+          local entries = first < count and call('ZRANGE', waiting, first, math.min(first + 1000, count) - 1, 'WITHSCORES') or {}
+          search(live, found, entries)
+          return {found, first + 1000 < count and {entries[#entries], entries[#entries - 1]} or {} }
+        end
         local function stranded(live)
           local found = {}
           for _, head in ipairs(allHeads()) do
-            local isStranded = not head.isStale
-            for _, host in ipairs(live) do
-              for _, consumer in ipairs(host.consumers) do isStranded = isStranded and rankOf(consumer, head.state) == 0 end
-            end
-            if isStranded then
-              table.insert(found, {head.state.name or head.state.type or '', call('ZLEXCOUNT', index, '[' .. head.kind, '(' .. head.kind .. '~')})
+            if not head.isStale and isStranded(live, head.state) then
+              local count = call('ZLEXCOUNT', index, '[' .. head.kind, '(' .. head.kind .. '~')
+              table.insert(found, {head.state.name or head.state.type or '', count})
             end
           end
-          return found
+          if #live == 0 and #found == 0 then return {found, {} } end
+          search(live, found, call('ZRANGEBYSCORE', leased, '-inf', now - 5000, 'WITHSCORES', 'LIMIT', 0, 1000))
+          return searchWaiting(live, found, call('ZCARD', index))
         end
         """;
 }

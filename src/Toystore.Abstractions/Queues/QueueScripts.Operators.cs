@@ -19,37 +19,21 @@ internal static partial class QueueScripts
           table.insert(shown, {host.name, host.seen, hostTypes})
         end
         local oldest = math.floor(math.min(scoreAt(waiting, 0) or now, scoreAt(leased, 0) or now, now))
-        local done = tonumber(call('HGET', clock, 'done') or 0)
-        return {now, counts(), call('HEXISTS', control, 'paused'), done, now - oldest, shown, call('HVALS', types), stranded(live)}
+        local done, isPaused = tonumber(call('HGET', clock, 'done') or 0), call('HEXISTS', control, 'paused')
+        local leases, schedules = call('ZCOUNT', leased, now + 1, '+inf'), call('HLEN', prefix .. 'recurring')
+        return {now, counts(), isPaused, done, now - oldest, shown, call('HVALS', types), stranded(live), leases, schedules}
         """;
 
-    /// <summary>
-    /// Returns where the next page begins (-1 after the last), and a page of jobs. Arguments: a <see cref="JobState"/>, the number of jobs
-    /// to skip, and the size of the page. Retries are found among the delayed jobs, of which one call reads at most 1,000.
-    /// </summary>
-    public const string ListJobs = $$"""
+    /// <summary>Goes on with the search of <see cref="Describe"/> for stranded jobs. Arguments: a <see cref="JobCursor"/>.</summary>
+    public const string FindStranded = $$"""
         {{WideHeader}}
         {{States}}
-        {{Details}}
-        local wanted, skip, size = ARGV[1], tonumber(ARGV[2]), tonumber(ARGV[3])
-        local ready = call('ZCOUNT', waiting, '-inf', now + 1 - step)
-        local source, first, count = waiting, ready, call('ZCARD', waiting) - ready
-        if wanted == 'Ready' then first, count = 0, ready end
-        if wanted == 'Running' then source, first, count = leased, 0, call('ZCARD', leased) end
-        local stop = math.min(count, skip + (wanted == 'Retrying' and 1000 or size))
-        local found = skip < stop and call('ZRANGE', source, first + skip, first + stop - 1, 'WITHSCORES') or {}
-        local page = {}
-        for i = 1, #found, 2 do
-          if #page == size then break end
-          local id, state = found[i], stateOf(found[i])
-          if wanted ~= 'Retrying' or state.attempts > 0 then
-            local due, payload = wanted == 'Running' and state.due or found[i + 1], call('HGET', jobs, id) or ''
-            local shown = state.name or state.type or ''
-            table.insert(page, {id, shown, tonumber(due), state.attempts, errorOf(id, state), string.sub(payload, 1, 4000), #payload})
-          end
-          skip = skip + 1
-        end
-        return {skip < count and skip or -1, page}
+        {{Matching}}
+        {{Hosts}}
+        {{Seeking}}
+        local function slice(from, to) return call('ZRANGE', waiting, from, to, 'WITHSCORES') end
+        local first = countBefore(slice, call('ZCARD', waiting), tonumber(ARGV[1]), ARGV[2], true)
+        return searchWaiting((readHosts()), {}, first)
         """;
 
     /// <summary>Makes a waiting job due. Argument: its id. Returns 1 if it was there.</summary>

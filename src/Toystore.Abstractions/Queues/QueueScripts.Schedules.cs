@@ -101,7 +101,8 @@ internal static partial class QueueScripts
           for _, version in pairs(schedule.versions) do
             table.insert(versions, {version.cron, version.zone, isInUse(version) and 1 or 0})
           end
-          table.insert(page, {name, lastOf(name, schedule), schedule.isPaused and 1 or 0, call('HEXISTS', triggers, name), versions})
+          local triggered = tonumber(call('HGET', triggers, name) or 0)
+          table.insert(page, {name, lastOf(name, schedule), schedule.isPaused and 1 or 0, triggered, versions})
         end
         return {now, found[1], page}
         """;

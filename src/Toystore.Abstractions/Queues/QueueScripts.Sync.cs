@@ -24,7 +24,7 @@ internal static partial class QueueScripts
         local position = 0
         local function text() position = position + 1 return ARGV[position] end
         local function number() return tonumber(text()) end
-        local token, sequence, answered, isolates = text(), number(), number(), number() == 1
+        local host, token, sequence, answered, isolates = text(), text(), number(), number(), number() == 1
         local consumers, free = cjson.decode(text()), 0
         for i, consumer in ipairs(consumers) do
           consumer.number, consumer.free = i, number()
@@ -147,7 +147,7 @@ internal static partial class QueueScripts
             return true
           end
           if action ~= 'Complete' and action ~= 'Release' then noteError(id, state, problem, detail) end
-          state.token = nil
+          state.token, state.run = nil, nil
           call('ZREM', leased, id)
           actions[action](id, state, takeRules(state), at)
           return true
@@ -184,6 +184,7 @@ internal static partial class QueueScripts
           if not payload then return call('HDEL', states, id) end
           state.attempts, state.token, state.due = state.attempts + 1, token, due
           state.lease, state.rules, state.shared = consumer.lease, consumer.rules, isolates and token or nil
+          state.run = string.format('%s %.0f %s', token, now, host)
           save(id, state)
           call('ZADD', leased, now + consumer.lease, id)
           table.insert(record.received, id)

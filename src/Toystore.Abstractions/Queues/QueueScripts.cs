@@ -52,21 +52,6 @@ internal static partial class QueueScripts
         return counts()
         """;
 
-    /// <summary>Returns the parts of a <see cref="JobStatus"/>, or an empty list if the id is unknown. Argument: the id.</summary>
-    public const string FindJob = $$"""
-        {{WideHeader}}
-        {{States}}
-        {{Details}}
-        local id = ARGV[1]
-        local state, due = stateOf(id), tonumber(call('ZSCORE', waiting, id) or '')
-        local function found(name, at) return {name, state.name or state.type or '', state.attempts, at or 0, errorOf(id, state)} end
-        if due then return found(due < now + 1 and 'Ready' or state.attempts > 0 and 'Retrying' or 'Delayed', due) end
-        if call('ZSCORE', leased, id) then return found('Running', tonumber(state.due or 0)) end
-        if call('ZSCORE', dead, id) then return found('Dead') end
-        if tonumber(call('ZSCORE', completed, id) or 0) > now then return found('Completed') end
-        return {}
-        """;
-
     /// <summary>
     /// Returns the highest score of all dead letters, and a page of them. Arguments: a range of scores. Dead letters have unique scores.
     /// </summary>

@@ -12,8 +12,14 @@ internal sealed record ScheduleReport(string Name, DateTimeOffset At, IReadOnlyL
     /// <summary>True if its occurrences are skipped.</summary>
     public bool IsPaused { get; init; }
 
+    /// <summary>The time of a trigger that no host has fulfilled yet; null if there is none.</summary>
+    public DateTimeOffset? TriggeredAt { get; init; }
+
     /// <summary>True if it has a trigger that no host has fulfilled yet.</summary>
-    public bool IsTriggered { get; init; }
+    public bool IsTriggered => TriggeredAt is not null;
+
+    /// <summary>True if its jobs are not being enqueued: it has lost its hosts, or a trigger has waited for three of their checks.</summary>
+    public bool IsUnattended => At - TriggeredAt >= TimeSpan.FromSeconds(15) || (!IsPaused && !IsInUse && Versions.Count > 0);
 
     /// <summary>True if a host has had it within the last two minutes.</summary>
     public bool IsInUse => Versions.Any(static version => version.IsInUse);
@@ -22,6 +28,7 @@ internal sealed record ScheduleReport(string Name, DateTimeOffset At, IReadOnlyL
     public string Note =>
         this switch
         {
+            { IsTriggered: true, IsUnattended: true } => "triggered, but no host has enqueued its job",
             { IsTriggered: true } => "triggered",
             { IsPaused: true } => "paused",
             { Versions: [] } => "no host of this release has it",

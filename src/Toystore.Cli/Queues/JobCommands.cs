@@ -23,18 +23,18 @@ internal static class JobCommands
             using var client = shared.Connect(parsed);
             var queue = await choice.FindAsync(parsed, client, cancellationToken);
             var wanted = Enum.Parse<JobState>(parsed.GetRequiredValue(state), ignoreCase: true);
-            var (jobs, next) = await ReadAsync(queue, wanted, parsed.GetValue(limit) ?? JobsShown, cancellationToken);
+            var (jobs, _, _, hasMore) = await queue.ListJobsAsync(wanted, null, parsed.GetValue(limit) ?? JobsShown, cancellationToken);
             if (parsed.GetValue(shared.Json) || jobs.Count == 0)
             {
                 var none = $"The queue {queue.Name} has no {parsed.GetValue(state)} jobs.";
-                await terminal.PrintAsync(parsed.GetValue(shared.Json), jobs.Select(DocumentOf), none);
+                await terminal.PrintAsync(parsed.GetValue(shared.Json), jobs.Select(ListedDocumentOf), none);
                 return ExitCode.Done;
             }
 
             terminal.Tables.Write(TextTable.Of(["job", "type", "due", "attempts", "last error"], jobs, RowOf));
-            if (next is not null)
+            if (hasMore)
             {
-                await terminal.Output.WriteLineAsync("There may be more. --limit shows them.");
+                await terminal.Output.WriteLineAsync("There are more. --limit shows them.");
             }
 
             return ExitCode.Done;
@@ -54,7 +54,7 @@ internal static class JobCommands
             using var client = shared.Connect(parsed);
             var queue = await choice.FindAsync(parsed, client, cancellationToken);
             var wanted = parsed.GetRequiredValue(id);
-            if (wanted.Length == 0 || await queue.FindAsync(wanted, cancellationToken) is not { } job)
+            if (wanted.Length == 0 || await queue.FindAsync(wanted, payloadBytesMax: 0, cancellationToken) is not { } job)
             {
                 await terminal.Error.WriteLineAsync(
                     $"The queue {queue.Name} has no job {wanted}. It remembers a completed job only for its DeduplicationWindow."
@@ -101,23 +101,9 @@ internal static class JobCommands
         return command;
     }
 
-    private static async Task<JobPage> ReadAsync(QueueCommands queue, JobState state, int limit, CancellationToken cancellationToken)
-    {
-        var jobs = new List<JobReport>();
-        long? position = 0;
-        while (position is not null && jobs.Count < limit)
-        {
-            var page = await queue.ListJobsAsync(state, position.Value, limit - jobs.Count, cancellationToken);
-            jobs.AddRange(page.Jobs);
-            position = page.Next;
-        }
-
-        return new JobPage(jobs, position);
-    }
-
     private static string NameOf(JobState state) => JsonNamingPolicy.CamelCase.ConvertName(state.ToString());
 
-    private static IEnumerable<string> LinesOf(JobStatus job)
+    private static IEnumerable<string> LinesOf(JobReport job)
     {
         yield return SafeText.InOneLine(job.Id);
         yield return $"  state     {NameOf(job.State)}";
@@ -128,26 +114,33 @@ internal static class JobCommands
 
         yield return $"  type      {(job.Type.Length > 0 ? SafeText.InOneLine(job.Type) : "not recorded")}";
         yield return $"  attempts  {Sizes.Count(job.Attempts)}";
-        if (job.DueAt is { } due)
+        if (job.Due is { } due)
         {
             yield return FormattableString.Invariant($"  due       {due:u}");
         }
 
-        if (job.Error is { } error)
+        if (job.Host is { } host)
         {
-            yield return $"  error     {error.ReplaceLineEndings("\n            ")}";
+            yield return FormattableString.Invariant($"  started   {job.StartedAt:u} on {SafeText.InOneLine(host)}");
+        }
+
+        if (job.Error.Length > 0)
+        {
+            yield return $"  error     {job.Error.ReplaceLineEndings("\n            ")}";
         }
     }
 
-    private static object DocumentOf(JobStatus job) =>
+    private static object DocumentOf(JobReport job) =>
         new
         {
             job.Id,
             State = NameOf(job.State),
             job.Type,
-            Due = job.DueAt,
+            job.Due,
             job.Attempts,
-            job.Error,
+            Error = job.Error.Length > 0 ? job.Error : null,
+            job.Host,
+            job.StartedAt,
         };
 
     private static string[] RowOf(JobReport job) =>
@@ -159,7 +152,7 @@ internal static class JobCommands
             SafeText.InOneLine(job.Error.Split('\r', '\n')[0]),
         ];
 
-    private static object DocumentOf(JobReport job) =>
+    private static object ListedDocumentOf(JobReport job) =>
         new
         {
             job.Id,
@@ -168,5 +161,7 @@ internal static class JobCommands
             job.Attempts,
             job.Error,
             job.PayloadBytes,
+            job.Host,
+            job.StartedAt,
         };
 }

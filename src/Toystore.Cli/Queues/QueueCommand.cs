@@ -39,8 +39,7 @@ internal static class QueueCommand
             var queues = new List<Summary>();
             foreach (var keys in await QueueKeys.FindAsync(options => client.ListAsync(options, cancellationToken), number, QueuesMax))
             {
-                var report = await new QueueCommands(client.InDatabase(number), keys, new()).DescribeAsync(cancellationToken);
-                queues.Add(new Summary(keys.Name, report));
+                queues.Add(await SummarizeAsync(new QueueCommands(client.InDatabase(number), keys, new()), cancellationToken));
             }
 
             if (parsed.GetValue(shared.Json) || queues.Count == 0)
@@ -63,7 +62,7 @@ internal static class QueueCommand
         {
             using var client = shared.Connect(parsed);
             var queue = await choice.FindAsync(parsed, client, cancellationToken);
-            var summary = new Summary(queue.Name, await queue.DescribeAsync(cancellationToken));
+            var summary = await SummarizeAsync(queue, cancellationToken);
             var schedules = await queue
                 .SchedulesAsync(cancellationToken)
                 .Take(SchedulesMax)
@@ -82,6 +81,9 @@ internal static class QueueCommand
         });
         return command;
     }
+
+    private static async Task<Summary> SummarizeAsync(QueueCommands queue, CancellationToken cancellationToken) =>
+        new(queue.Name, await queue.FinishSearchAsync(await queue.DescribeAsync(cancellationToken), cancellationToken));
 
     private static void WriteCounts(Terminal terminal, List<Summary> queues) =>
         terminal.Tables.Write(

@@ -1,3 +1,5 @@
+using Toystore.Queues;
+
 namespace Toystore.Server.Console;
 
 /// <summary>The state of the cluster at one moment, as the console shows it.</summary>
@@ -17,8 +19,19 @@ internal sealed record ClusterPicture(
     /// <summary>The work queues of all users.</summary>
     public IReadOnlyList<SurveyedQueue> Queues { get; init; } = [];
 
+    /// <summary>True if the cluster has more queues than the survey reads.</summary>
+    public bool HasMoreQueues { get; init; }
+
     /// <summary>Returns the health of the cluster, and of the queues that a visitor may read.</summary>
-    public HealthSummary HealthFor(Visitor visitor) => HealthSummary.Of(Status, Moves, QueuesFor(visitor));
+    public HealthSummary HealthFor(Visitor visitor)
+    {
+        var findings = QueuesFor(visitor).SelectMany(static queue => queue.Findings());
+        return HealthSummary.Of(Status, Moves, HasMoreQueues ? findings.Append(QueueSurvey.Incomplete) : findings);
+    }
+
+    /// <summary>Returns a fresh report of a queue, with the survey's stranded jobs if the report has not searched the whole backlog.</summary>
+    public QueueReport Complete(QueueAddress address, QueueReport report) =>
+        Queues.FirstOrDefault(queue => queue.Address == address)?.Complete(report) ?? report;
 
     /// <summary>Returns the queues that a visitor may read.</summary>
     public List<SurveyedQueue> QueuesFor(Visitor visitor) => [.. Queues.Where(queue => visitor.MayRead(queue.Address))];
@@ -122,7 +135,7 @@ internal sealed class ClusterFeed(
             var news = inspection is null ? null : await inspection.HistoryAsync(last < Remembered ? last : Remembered, cancellationToken);
             var history = History.Join(before?.History, news, at - Remembered);
             var queues = survey is null ? [] : await survey.ReadAsync(cancellationToken);
-            Now = new ClusterPicture(at, status, moves, history, Rates(before, at, status, history)) { Queues = queues };
+            Now = new ClusterPicture(at, status, moves, history, Rates(before, at, status, history)) { Queues = queues, HasMoreQueues = survey?.HasMore == true };
             Problem = null;
         }
         catch (Exception problem) when (problem is not OperationCanceledException)

@@ -6,7 +6,7 @@ namespace Toystore.Server.Console;
 /// <summary>The severity of a finding.</summary>
 internal enum Weight
 {
-    /// <summary>No problem.</summary>
+    /// <summary>No problem. A finding of this weight is advice, or a remark.</summary>
     Good,
 
     /// <summary>Work in progress that ends by itself.</summary>
@@ -25,11 +25,10 @@ internal sealed record Finding(Weight Weight, string Text, string Page);
 /// <summary>The health of the cluster in a sentence, with the findings that explain it, the worst first.</summary>
 internal sealed record HealthSummary(Weight Weight, string Sentence, IReadOnlyList<Finding> Findings)
 {
-    private const int QueueFindingsMax = 10;
     private const double FreeLeast = 0.1; // the share of a disk below which it counts as nearly full
 
-    /// <summary>Judges the cluster by the reports of its members, and by its queues. <paramref name="moves"/> is null if unknown.</summary>
-    public static HealthSummary Of(ClusterStatus status, MovesReport? moves, IEnumerable<SurveyedQueue>? queues = null)
+    /// <summary>Judges the cluster by the reports of its members, and by the findings about its queues. <paramref name="moves"/> is null if unknown.</summary>
+    public static HealthSummary Of(ClusterStatus status, MovesReport? moves, IEnumerable<Finding>? ofQueues = null)
     {
         if (status.Members.All(static member => member.Node is null))
         {
@@ -66,20 +65,7 @@ internal sealed record HealthSummary(Weight Weight, string Sentence, IReadOnlyLi
         }
         else if (away.Count > 0)
         {
-            var left = Math.Max(0, status.Copies - away.Count);
-            findings.Add(
-                left >= Math.Max(status.R, status.W)
-                    ? new Finding(
-                        Weight.Warning,
-                        $"Some keys have only {left} of {status.Copies} copies for now. Reads and writes continue.",
-                        "ring"
-                    )
-                    : new Finding(
-                        Weight.Bad,
-                        $"Some keys may have only {left} of {status.Copies} copies within reach. Stand-ins accept writes, but reads with R = {status.R} may be refused.",
-                        "ring"
-                    )
-            );
+            findings.Add(JudgeQuorums(status, away.Count));
         }
 
         foreach (var member in status.Members)
@@ -125,7 +111,8 @@ internal sealed record HealthSummary(Weight Weight, string Sentence, IReadOnlyLi
 
         foreach (var problem in status.Problems ?? [])
         {
-            findings.Add(new Finding(Weight.Warning, $"{problem.Summary} {problem.Remedy}", PageOf(problem)));
+            var severity = problem.Kind == ClusterProblem.ManyOwnerSets ? Weight.Good : Weight.Warning;
+            findings.Add(new Finding(severity, $"{problem.Summary} {problem.Remedy}", PageOf(problem)));
         }
 
         foreach (var warning in status.Warnings ?? [])
@@ -143,8 +130,7 @@ internal sealed record HealthSummary(Weight Weight, string Sentence, IReadOnlyLi
             findings.Add(new Finding(Weight.Busy, moves.Summary, "healing"));
         }
 
-        findings.AddRange((queues ?? []).SelectMany(static queue => queue.Findings()).Take(QueueFindingsMax));
-        findings.Sort(static (one, other) => other.Weight.CompareTo(one.Weight));
+        findings = [.. findings.Concat(ofQueues ?? []).OrderByDescending(static finding => finding.Weight)];
         var weight = findings.Count == 0 ? Weight.Good : findings[0].Weight;
         var sentence = weight switch
         {
@@ -162,11 +148,37 @@ internal sealed record HealthSummary(Weight Weight, string Sentence, IReadOnlyLi
         {
             { Kind: ClusterProblem.OverdueBackup } => "backups",
             { Kind: ClusterProblem.StalledFloor } => "healing",
+            { Kind: ClusterProblem.ManyOwnerSets } => "docs/scaling#few-owner-sets",
             { Nodes: [var node] } => $"nodes/{node}",
             _ => "nodes",
         };
 
-    // Assumes the worst: that the members which are down own the same slot.
+    // Assumes the worst: that the members which are down own the same slot. Any member within reach can stand in.
+    private static Finding JudgeQuorums(ClusterStatus status, int away)
+    {
+        var up = status.Members.Count - away;
+        var left = Math.Max(0, status.Copies - away);
+        var hasMajority = 2 * left > status.Copies;
+        if (hasMajority && left >= Math.Max(status.R, status.W))
+        {
+            return new(Weight.Warning, $"Some keys have only {left} of {status.Copies} copies for now. Reads and writes continue.", "ring");
+        }
+
+        var needsMajority =
+            status.Settings?.GetValueOrDefault("without-majority") == "refuse" ? "Atomic operations and Redis commands" : "Atomic operations";
+        string?[] sentences =
+        [
+            up == 1 ? $"{status.Asked} reaches no other node." : $"Some keys may have only {left} of {status.Copies} copies within reach.",
+            up < status.W ? $"Writes with W = {status.W} are refused."
+            : left < status.W ? "Stand-ins accept writes."
+            : null,
+            left < status.R ? $"Reads with R = {status.R} {(up < status.R ? "are" : "may be")} refused." : null,
+            hasMajority ? null : $"{needsMajority} {(2 * up <= status.Copies ? "are" : "may be")} refused.",
+        ];
+        return new(Weight.Bad, string.Join(' ', sentences.OfType<string>()), "ring");
+    }
+
+    // Assumes the worst, as above.
     private static void JudgeRegions(LayoutStatus layout, List<Finding> findings)
     {
         var voting = new RegionLayout([], layout.Voting, []);
@@ -188,6 +200,12 @@ internal sealed record HealthSummary(Weight Weight, string Sentence, IReadOnlyLi
 
     private static void Judge(string id, NodeStatus node, List<Finding> findings)
     {
+        if (node.IsDraining)
+        {
+            var text = $"{id} is drained: it asks its clients to use other nodes. Restart it, or run `toystore drain {id} --undo`.";
+            findings.Add(new Finding(Weight.Warning, text, $"nodes/{id}"));
+        }
+
         if (node.SlotsUnknown > 0)
         {
             findings.Add(

@@ -32,11 +32,11 @@ internal sealed class KeyCountCache(IToystore store, TimeProvider time)
 
     /// <summary>
     /// Returns the number of keys that a user may read in each database. A number is null if the owners cannot tell, or if the user may
-    /// list only some of the keys.
+    /// list only some of the keys, or none in any database.
     /// </summary>
     public async Task<long?[]> CountAsync(Permit? permit, TimeSpan ageMax, CancellationToken cancellationToken)
     {
-        if (permit?.May(GuardedStore.Scan) != true)
+        if (permit?.May(GuardedStore.Scan) != true || (permit.ShownWhole == DatabaseSet.None && permit.ShownInPart == DatabaseSet.None))
         {
             return new long?[Databases.Count];
         }

@@ -17,6 +17,12 @@ internal sealed record QueueAddress(int Database, string Name)
 
     private string Query => $"name={Uri.EscapeDataString(Name)}&db={Database}";
 
+    /// <summary>Returns the URL of the list of its jobs in a state.</summary>
+    public string PageOf(JobState state) => state == JobState.Dead ? DeadLettersPage : $"{Page}&state={state}";
+
+    /// <summary>Returns the URL of one of its jobs.</summary>
+    public string PageOf(string id) => $"queues/job?{Query}&id={Uri.EscapeDataString(id)}";
+
     /// <summary>Returns the queue in a store.</summary>
     public QueueCommands In(IToystore store) => new(store.InDatabase(Database), new QueueKeys(Name), new());
 }

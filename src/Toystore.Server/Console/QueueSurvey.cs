@@ -5,36 +5,6 @@ using Toystore.Queues;
 
 namespace Toystore.Server.Console;
 
-/// <summary>A work queue, and the jobs that it has completed per second since the last survey; null at the first.</summary>
-internal sealed record SurveyedQueue(QueueAddress Address, QueueReport Report, double? PerSecond)
-{
-    /// <summary>Returns the reasons why somebody should look at the queue.</summary>
-    public IEnumerable<Finding> Findings()
-    {
-        var queue = $"The queue {Address.Name}{(Address.Database == 0 ? "" : $" of database {Address.Database}")}";
-        if (Report.Counts.Dead > 0)
-        {
-            yield return new(Weight.Warning, $"{queue} has {Figures.Count(Report.Counts.Dead, "dead letter")}.", Address.DeadLettersPage);
-        }
-
-        foreach (var (type, count) in Report.Stranded)
-        {
-            yield return new(Weight.Warning, $"{queue} has {Figures.Count(count, "job")} of {type} that no host can run.", Address.Page);
-        }
-
-        if (Report is { IsUnattended: true, Stranded: [] })
-        {
-            var wait = Figures.Long(Report.LongestWait.TotalSeconds);
-            yield return new(Weight.Warning, $"{queue} has no host, and a job has waited for {wait}.", Address.Page);
-        }
-
-        if (Report.IsPaused)
-        {
-            yield return new(Weight.Warning, $"{queue} is paused.", Address.Page);
-        }
-    }
-}
-
 /// <summary>
 /// The state of up to 200 work queues, for the overview. Only <see cref="ClusterFeed"/> asks for it. A survey runs in the background, so
 /// that a queue which cannot be reached does not hold up the state of the nodes; such a queue keeps its last values.
@@ -42,10 +12,12 @@ internal sealed record SurveyedQueue(QueueAddress Address, QueueReport Report, d
 internal sealed class QueueSurvey(IToystore store, KeyCountCache counts, TimeProvider time)
 {
     private const int QueuesMax = 200;
+    private const int FewSchedules = 200; // as many as one call reads
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan SearchInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan LongReadInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan RateSpanMax = TimeSpan.FromSeconds(30);
 
     private readonly NoTouchStore _store = new(store);
@@ -54,6 +26,13 @@ internal sealed class QueueSurvey(IToystore store, KeyCountCache counts, TimePro
     private Task _surveying = Task.CompletedTask;
     private long? _surveyedAt;
     private long? _searchedAt;
+
+    /// <summary>The remark for a cluster that has more queues than the survey reads.</summary>
+    public static Finding Incomplete { get; } =
+        new(Weight.Good, $"Only the first {QueuesMax} queues are checked here. Look for the others by name.", "queues");
+
+    /// <summary>True if the cluster has more queues than the survey reads.</summary>
+    public bool HasMore => _found.Count > QueuesMax;
 
     /// <summary>Returns the queues. Begins a survey if one is due, and waits a second for it.</summary>
     public async Task<IReadOnlyList<SurveyedQueue>> ReadAsync(CancellationToken cancellationToken)
@@ -79,6 +58,9 @@ internal sealed class QueueSurvey(IToystore store, KeyCountCache counts, TimePro
         return completed / (now.At - before.At).TotalSeconds;
     }
 
+    private static ValueTask<List<string>> FindUnattendedSchedulesAsync(QueueCommands queue) =>
+        queue.SchedulesAsync(CancellationToken.None).Where(static each => each.IsUnattended).Select(static each => each.Name).ToListAsync();
+
     private bool IsDue(long? last, TimeSpan interval) => last is null || time.GetElapsedTime(last.Value) >= interval;
 
     private async Task SurveyAsync()
@@ -90,7 +72,7 @@ internal sealed class QueueSurvey(IToystore store, KeyCountCache counts, TimePro
             _found = await FindAsync();
         }
 
-        var queues = await Task.WhenAll(_found.Select(ReadAsync));
+        var queues = await Task.WhenAll(_found.Take(QueuesMax).Select(ReadAsync));
         _queues = [.. queues.OfType<SurveyedQueue>()];
     }
 
@@ -100,11 +82,11 @@ internal sealed class QueueSurvey(IToystore store, KeyCountCache counts, TimePro
         var found = new List<QueueAddress>();
         try
         {
-            for (var database = 0; database < Databases.Count && found.Count < QueuesMax; database++)
+            for (var database = 0; database < Databases.Count && found.Count <= QueuesMax; database++)
             {
                 if (keys[database] != 0)
                 {
-                    var queues = await QueueKeys.FindAsync(options => _store.ListAsync(options), database, QueuesMax - found.Count);
+                    var queues = await QueueKeys.FindAsync(options => _store.ListAsync(options), database, QueuesMax + 1 - found.Count);
                     found.AddRange(queues.Select(queue => new QueueAddress(database, queue.Name)));
                 }
             }
@@ -117,13 +99,25 @@ internal sealed class QueueSurvey(IToystore store, KeyCountCache counts, TimePro
         }
     }
 
+    // A long backlog and many schedules take many calls, so they are read once a minute, and when the hosts have changed.
     private async Task<SurveyedQueue?> ReadAsync(QueueAddress address)
     {
         var last = _queues.Find(queue => queue.Address == address);
         try
         {
-            var report = await address.In(_store).DescribeAsync(CancellationToken.None);
-            return new SurveyedQueue(address, report, RateOf(last?.Report, report));
+            var queue = address.In(_store);
+            var report = await queue.DescribeAsync(CancellationToken.None);
+            var isLong = report.SearchedTo is not null || report.Schedules > FewSchedules;
+            var kept = isLong && last?.LongReadAt is { } readAt && !IsDue(readAt, LongReadInterval) && last.HasHostsOf(report) ? last : null;
+            var whole = kept?.Complete(report) ?? await queue.FinishSearchAsync(report, CancellationToken.None);
+            return new SurveyedQueue(address, whole, RateOf(last?.Report, report))
+            {
+                UnattendedSchedules =
+                    report.Schedules == 0 ? []
+                    : report.Schedules > FewSchedules && kept is not null ? kept.UnattendedSchedules
+                    : await FindUnattendedSchedulesAsync(queue),
+                LongReadAt = isLong ? kept?.LongReadAt ?? time.GetTimestamp() : null,
+            };
         }
         catch (ToystoreException)
         {

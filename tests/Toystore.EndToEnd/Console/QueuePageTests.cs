@@ -98,7 +98,7 @@ public sealed class QueuePageTests : RealProcessTests
     private async Task CancelAsync(string id)
     {
         await Job(id).GetByRole(AriaRole.Button, new() { Name = "Cancel the job" }).ClickAsync();
-        await Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Delete" }).ClickAsync();
+        await Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Delete the job" }).ClickAsync();
         await _visit.SeesAsync("No job is");
     }
 

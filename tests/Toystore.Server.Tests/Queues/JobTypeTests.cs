@@ -34,7 +34,7 @@ public sealed class JobTypeTests
         await AdvanceUntilAsync(() => old.MessagesOf(2514).Count > 0);
         Assert.Contains($"{typeof(Letter)} wait in the queue q (1 now)", Assert.Single(old.MessagesOf(2514)), StringComparison.Ordinal);
         Assert.Equal([new($"{typeof(Letter)}", 1)], (await Queue.DescribeAsync(Cancel)).Stranded);
-        Assert.Equal(0, Assert.Single((await Queue.ListJobsAsync(JobState.Ready, 0, 10, Cancel)).Jobs).Attempts);
+        Assert.Equal(0, Assert.Single((await Queue.ListJobsAsync(JobState.Ready, null, 10, Cancel)).Jobs).Attempts);
 
         using var again = await new QueueHost(_store).On<Mail>().On<Letter>().StartAsync();
         Assert.Equal("letter", await again.NextAsync());
@@ -69,7 +69,7 @@ public sealed class JobTypeTests
         using var host = await new QueueHost(_store).On<Mail>().StartAsync();
         Assert.Equal("mail", await host.NextAsync());
         Assert.Equal(3, (await Queue.DescribeAsync(Cancel)).Stranded.Sum(static jobs => jobs.Count));
-        Assert.All((await Queue.ListJobsAsync(JobState.Ready, 0, 10, Cancel)).Jobs, static job => Assert.Equal(0, job.Attempts));
+        Assert.All((await Queue.ListJobsAsync(JobState.Ready, null, 10, Cancel)).Jobs, static job => Assert.Equal(0, job.Attempts));
 
         using var letters = await new QueueHost(_store).On<Letter>().StartAsync();
         Assert.Equal("letter", await letters.NextAsync());

@@ -61,7 +61,7 @@ public sealed class QueueControlTests
     }
 
     [Fact]
-    public async Task Jobs_are_listed_by_state_in_pages_that_read_a_bounded_number()
+    public async Task Jobs_are_listed_by_state_and_a_retry_is_found_behind_many_delayed_jobs()
     {
         await EnqueueAsync("failed");
         await (await _jobs.ReceiveAsync(Cancel)).AbandonAsync("No answer.", Cancel);
@@ -72,19 +72,20 @@ public sealed class QueueControlTests
             await EnqueueAsync($"{number}", TimeSpan.FromMinutes(number < 3 ? 0 : 1));
         }
 
-        Assert.Equal(("0 1", 2), await PageAsync(JobState.Ready, 0));
-        Assert.Equal(("2", null), await PageAsync(JobState.Ready, 2));
-        Assert.Equal(("3 4", 2), await PageAsync(JobState.Delayed, 0));
-        Assert.Equal(("running", null), await PageAsync(JobState.Running, 0));
-        Assert.Equal(("", 1000), await PageAsync(JobState.Retrying, 0));
-        var retry = Assert.Single((await Queue.ListJobsAsync(JobState.Retrying, 1000, 2, Cancel)).Jobs);
+        var second = (await Queue.ListJobsAsync(JobState.Ready, null, 2, Cancel)).Jobs[^1].Cursor;
+        Assert.Equal(("0 1", true), await PageAsync(JobState.Ready, null));
+        Assert.Equal(("2", false), await PageAsync(JobState.Ready, second));
+        Assert.Equal(("3 4", true), await PageAsync(JobState.Delayed, null));
+        Assert.Equal(("running", false), await PageAsync(JobState.Running, null));
+        Assert.Equal(("failed", false), await PageAsync(JobState.Retrying, null));
+        var retry = Assert.Single((await Queue.ListJobsAsync(JobState.Retrying, null, 2, Cancel)).Jobs);
         Assert.Equal(("failed", "System.String", 1, "No answer."), (retry.Id, retry.Type, retry.Attempts, retry.Error));
-        Assert.InRange(retry.Due - _time.GetUtcNow(), TimeSpan.FromHours(2), TimeSpan.FromHours(4));
+        Assert.InRange(retry.Due!.Value - _time.GetUtcNow(), TimeSpan.FromHours(2), TimeSpan.FromHours(4));
 
-        async Task<(string, long?)> PageAsync(JobState state, long position)
+        async Task<(string, bool)> PageAsync(JobState state, JobCursor? after)
         {
-            var page = await Queue.ListJobsAsync(state, position, 2, Cancel);
-            return (string.Join(' ', page.Jobs.Select(static job => job.Id)), page.Next);
+            var page = await Queue.ListJobsAsync(state, after, 2, Cancel);
+            return (string.Join(' ', page.Jobs.Select(static job => job.Id)), page.HasMore);
         }
     }
 
@@ -144,6 +145,21 @@ public sealed class QueueControlTests
         Assert.Equal(ChangeOutcome.Done, await Queue.ChangeScheduleAsync("hourly", ScheduleAction.Remove, Cancel));
         Assert.Equal(ChangeOutcome.NotFound, await Queue.ChangeScheduleAsync("hourly", ScheduleAction.Trigger, Cancel));
         Assert.Empty(await Queue.SchedulesAsync(Cancel).ToListAsync(Cancel));
+    }
+
+    [Fact]
+    public async Task A_schedule_is_unattended_once_it_has_lost_its_hosts_or_a_trigger_waits()
+    {
+        using var host = await StartScheduleAsync();
+        Assert.False((await ScheduleAsync()).IsUnattended);
+        await host.StopAsync();
+        _time.Advance(TimeSpan.FromMinutes(3));
+        Assert.True((await ScheduleAsync()).IsUnattended);
+        await Queue.ChangeScheduleAsync("hourly", ScheduleAction.Pause, Cancel);
+        await Queue.ChangeScheduleAsync("hourly", ScheduleAction.Trigger, Cancel);
+        Assert.False((await ScheduleAsync()).IsUnattended);
+        _time.Advance(TimeSpan.FromSeconds(15));
+        Assert.True(await ScheduleAsync() is { IsUnattended: true, Note: "triggered, but no host has enqueued its job" });
     }
 
     private async Task EnqueueAsync(string id, TimeSpan delay = default) =>

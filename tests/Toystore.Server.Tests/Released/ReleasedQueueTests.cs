@@ -85,6 +85,25 @@ public sealed class ReleasedQueueTests
         await host.StopAsync(Cancel);
     }
 
+    [Fact]
+    public async Task A_job_that_the_last_release_has_taken_over_does_not_show_the_host_of_its_earlier_attempt()
+    {
+        var time = new FakeTimeProvider();
+        var store = new InMemoryToystore(time);
+        var queue = store.GetWorkQueue<string>("q", new() { RetryDelay = TimeSpan.FromMilliseconds(1) });
+        await queue.EnqueueAsync("job", new() { Id = "job" }, Cancel);
+        var consumer = Consumer.ToJson([new Consumer(new("System.String"), queue.Commands.Options)]);
+        await queue.Commands.SyncAsync(new SyncRequest("dies", 1, 0, consumer, Wanted: [1], [], []));
+        Assert.NotNull((await queue.Commands.FindAsync("job", 0, Cancel))?.Host);
+
+        time.Advance(TimeSpan.FromMinutes(1));
+        await new ReleasedLibraries("0.9.0").Bind(Calls.LeaseNextAsync)(async (name, arguments) =>
+            PlainOf(await store.CallAsync(name, arguments, CancellationToken.None))
+        );
+        var job = Assert.Single((await queue.Commands.ListJobsAsync(JobState.Running, null, 10, Cancel)).Jobs);
+        Assert.True(job is { Attempts: 2, Host: null, StartedAt: null }, $"{job}");
+    }
+
     private static object? PlainOf(CommandOutcome reply) =>
         reply switch
         {
@@ -126,6 +145,8 @@ public sealed class ReleasedQueueTests
             await job.DeadLetterAsync("Rejected.");
             return job.Value;
         }
+
+        public static async Task LeaseNextAsync(Run run) => await new Bridge(run).GetWorkQueue<string>("q").ReceiveAsync();
 
         public static async Task EnqueueEventAsync(Run run, string id) =>
             await new Bridge(run).GetWorkQueue<OrderEvent>("q").EnqueueAsync(new Placed("18", 1), new() { Id = id });

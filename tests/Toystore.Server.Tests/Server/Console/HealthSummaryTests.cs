@@ -15,6 +15,7 @@ public sealed class HealthSummaryTests
         "The queue mail of database 2 has no host, and a job has waited for 2 min 0 s.",
         "queues/queue?name=mail&db=2"
     )]
+    [InlineData("behind", "The queue mail of database 2 is behind: a job has waited for 10 min 0 s.", "queues/queue?name=mail&db=2")]
     [InlineData("paused", "The queue mail of database 2 is paused.", "queues/queue?name=mail&db=2")]
     public void All_is_not_well_beside_a_queue_that_needs_attention(string trouble, string text, string page)
     {
@@ -24,10 +25,11 @@ public sealed class HealthSummaryTests
             "dead" => sound with { Counts = new(0, 0, 0, 1) },
             "stranded" => sound with { Stranded = [new("Refund", 3)] },
             "unattended" => sound with { LongestWait = TimeSpan.FromMinutes(2) },
+            "behind" => sound with { LongestWait = TimeSpan.FromMinutes(10), Hosts = [new("host", default, ["Mail"])] },
             _ => sound with { IsPaused = true },
         };
         SurveyedQueue[] queues = [new(new(0, "other"), sound, null), new(new(2, "mail"), troubled, null)];
-        var summary = HealthSummary.Of(Cluster(Up("n1"), Up("n2"), Up("n3")), Settled, queues);
+        var summary = HealthSummary.Of(Cluster(Up("n1"), Up("n2"), Up("n3")), Settled, queues.SelectMany(static queue => queue.Findings()));
         Assert.Equal(Weight.Warning, summary.Weight);
         Assert.Equal([new(Weight.Warning, text, page)], summary.Findings);
     }
@@ -94,6 +96,32 @@ public sealed class HealthSummaryTests
                 finding.Page == $"nodes/n{i}" && finding.Text.StartsWith($"n{i} does not answer", StringComparison.Ordinal)
             );
         }
+    }
+
+    [Theory]
+    [InlineData(5, 1, "n1 reaches no other node. Writes with W = 2 are refused. Reads with R = 2 are refused. Atomic operations are refused.")]
+    [InlineData(3, 1, "n1 reaches no other node. Writes with W = 2 are refused. Reads with R = 2 are refused. Atomic operations are refused.")]
+    [InlineData(5, 3, "Some keys may have only 1 of 3 copies within reach. Stand-ins accept writes. Reads with R = 2 may be refused. Atomic operations may be refused.")]
+    public void Stand_ins_are_said_to_accept_writes_only_if_enough_nodes_are_within_reach(int members, int up, string text)
+    {
+        var nodes = Enumerable.Range(1, members).Select(i => i <= up ? Up($"n{i}") : Up($"n{i}") with { Reachable = false, Node = null });
+        Assert.Equal(new(Weight.Bad, text, "ring"), HealthSummary.Of(Cluster([.. nodes]), Settled).Findings[0]);
+    }
+
+    [Fact]
+    public void A_drained_node_needs_attention()
+    {
+        var summary = HealthSummary.Of(Cluster(Up("n1"), Up("n2") with { Node = Says with { IsDraining = true } }, Up("n3")), Settled);
+        Assert.Equal((Weight.Warning, "nodes/n2"), (summary.Weight, Assert.Single(summary.Findings).Page));
+    }
+
+    [Fact]
+    public void Many_owner_sets_are_advice_that_leads_to_the_manual()
+    {
+        ClusterProblem[] problems = [new(ClusterProblem.ManyOwnerSets, [], "Many sets.", "Lay them out.")];
+        var summary = HealthSummary.Of(Cluster(Up("n1"), Up("n2"), Up("n3")) with { Problems = problems }, Settled);
+        Assert.Equal((Weight.Good, "docs/scaling#few-owner-sets"), (summary.Weight, Assert.Single(summary.Findings).Page));
+        Assert.Contains("id=\"few-owner-sets\"", Documentation.Read("scaling"), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -17,6 +17,7 @@ public sealed class KeyCountCacheTests
     [InlineData("+@all ~*", 7L, 7L)]
     [InlineData("+@all ~* db=1", 0L, 7L)]
     [InlineData("+@all ~a* db=0", null, 0L)]
+    [InlineData("+@all", null, null)]
     [InlineData("+@all -scan ~*", null, null)]
     public async Task A_user_gets_no_count_that_includes_hidden_keys(string rules, long? first, long? second)
     {
