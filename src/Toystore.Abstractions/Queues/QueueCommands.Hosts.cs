@@ -8,11 +8,7 @@ internal sealed partial class QueueCommands
     private Key[] HostKeys => [keys.Types, keys.Hosts];
 
     /// <summary>Registers the types of a host, and notes that it is live. Returns the jobs that no live host can run.</summary>
-    public async Task<List<StrandedJobs>> AnnounceAsync(
-        string id,
-        ReadOnlyMemory<byte> consumers,
-        CancellationToken cancellationToken
-    )
+    public async Task<List<StrandedJobs>> AnnounceAsync(string id, ReadOnlyMemory<byte> consumers, CancellationToken cancellationToken)
     {
         var command = ToystoreTransactions.EvalOf(QueueScripts.Announce, [.. WideKeys(), .. HostKeys], [id, HostName, consumers]);
         return ByType(StrandedOf(await RunAsync("Registering job types", command, cancellationToken)));

@@ -60,7 +60,13 @@ internal sealed partial class QueueCommands
     }
 
     // One job more than wanted is read, since only that tells whether the delayed jobs hold another retry.
-    private async Task<JobPage> WalkAsync(JobState state, bool isAscending, JobCursor? cursor, int count, CancellationToken cancellationToken)
+    private async Task<JobPage> WalkAsync(
+        JobState state,
+        bool isAscending,
+        JobCursor? cursor,
+        int count,
+        CancellationToken cancellationToken
+    )
     {
         var jobs = new List<JobReport>();
         IReadOnlyList<CommandOutcome>? first = null;

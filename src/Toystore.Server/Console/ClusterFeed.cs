@@ -135,7 +135,11 @@ internal sealed class ClusterFeed(
             var news = inspection is null ? null : await inspection.HistoryAsync(last < Remembered ? last : Remembered, cancellationToken);
             var history = History.Join(before?.History, news, at - Remembered);
             var queues = survey is null ? [] : await survey.ReadAsync(cancellationToken);
-            Now = new ClusterPicture(at, status, moves, history, Rates(before, at, status, history)) { Queues = queues, HasMoreQueues = survey?.HasMore == true };
+            Now = new ClusterPicture(at, status, moves, history, Rates(before, at, status, history))
+            {
+                Queues = queues,
+                HasMoreQueues = survey?.HasMore == true,
+            };
             Problem = null;
         }
         catch (Exception problem) when (problem is not OperationCanceledException)

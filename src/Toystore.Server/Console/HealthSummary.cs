@@ -165,7 +165,9 @@ internal sealed record HealthSummary(Weight Weight, string Sentence, IReadOnlyLi
         }
 
         var needsMajority =
-            status.Settings?.GetValueOrDefault("without-majority") == "refuse" ? "Atomic operations and Redis commands" : "Atomic operations";
+            status.Settings?.GetValueOrDefault("without-majority") == "refuse"
+                ? "Atomic operations and Redis commands"
+                : "Atomic operations";
         string?[] sentences =
         [
             up == 1 ? $"{status.Asked} reaches no other node." : $"Some keys may have only {left} of {status.Copies} copies within reach.",

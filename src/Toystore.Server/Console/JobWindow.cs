@@ -13,7 +13,14 @@ namespace Toystore.Server.Console;
 /// <param name="Skipped">The number of jobs before the page. In the list of retries, it counts all delayed jobs.</param>
 /// <param name="HasPrevious">True if there is a page before this one.</param>
 /// <param name="HasNext">True if there is a page after this one.</param>
-internal sealed record JobWindow(JobState State, IReadOnlyList<JobReport> Jobs, WorkQueueCounts Counts, long Skipped, bool HasPrevious, bool HasNext)
+internal sealed record JobWindow(
+    JobState State,
+    IReadOnlyList<JobReport> Jobs,
+    WorkQueueCounts Counts,
+    long Skipped,
+    bool HasPrevious,
+    bool HasNext
+)
 {
     /// <summary>The place after the last job.</summary>
     public const string End = "end";
@@ -26,7 +33,8 @@ internal sealed record JobWindow(JobState State, IReadOnlyList<JobReport> Jobs, 
         {
             (JobState.Dead, 0) => "This queue has no dead letters.",
             (_, 0) => $"No job is {State.ToString().ToLowerInvariant()}.",
-            (JobState.Dead, var shown) => $"{Figures.Range(Skipped, shown, Counts.Dead, "dead letter")}{(shown > 1 ? ", newest first" : "")}",
+            (JobState.Dead, var shown) =>
+                $"{Figures.Range(Skipped, shown, Counts.Dead, "dead letter")}{(shown > 1 ? ", newest first" : "")}",
             (JobState.Retrying, var shown) => Figures.Count(shown, "job") + (HasPrevious || HasNext ? " on this page" : ""),
             (_, var shown) => Figures.Range(Skipped, shown, CountOf(State, Counts), "job"),
         };
@@ -53,7 +61,9 @@ internal sealed record JobWindow(JobState State, IReadOnlyList<JobReport> Jobs, 
         };
 
     private static JobCursor? CursorOf(string? place) =>
-        place?.Split('_', 2) is [var score, var id] && double.TryParse(score, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) && double.IsFinite(number)
+        place?.Split('_', 2) is [var score, var id]
+        && double.TryParse(score, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
+        && double.IsFinite(number)
             ? new JobCursor(score, id)
             : null;
 

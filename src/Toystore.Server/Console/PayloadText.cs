@@ -52,18 +52,30 @@ internal static partial class PayloadText
     // An escape stays if its character cannot be seen, or would change the document.
     private static string Unescape(Match escape)
     {
-        var letters = string.Concat(escape.Groups[1].Captures.Select(static code => (char)ushort.Parse(code.ValueSpan, NumberStyles.HexNumber, CultureInfo.InvariantCulture)));
+        var letters = string.Concat(
+            escape
+                .Groups[1]
+                .Captures.Select(static code => (char)ushort.Parse(code.ValueSpan, NumberStyles.HexNumber, CultureInfo.InvariantCulture))
+        );
         if (Rune.DecodeFromUtf16(letters, out var rune, out _) != OperationStatus.Done)
         {
             return escape.Value;
         }
 
         return rune.Value is '"' or '\\' ? $"\\{letters}"
-            : Rune.GetUnicodeCategory(rune) is UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator ? escape.Value
+            : Rune.GetUnicodeCategory(rune)
+                is UnicodeCategory.Control
+                    or UnicodeCategory.Format
+                    or UnicodeCategory.LineSeparator
+                    or UnicodeCategory.ParagraphSeparator
+                ? escape.Value
             : letters;
     }
 
     // A surrogate pair, one character, or an escaped backslash, after which a u begins no escape.
-    [GeneratedRegex(@"\\u(?<1>d[89ab][0-9a-f]{2})\\u(?<1>d[c-f][0-9a-f]{2})|\\u(?<1>[0-9a-f]{4})|\\\\", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    [GeneratedRegex(
+        @"\\u(?<1>d[89ab][0-9a-f]{2})\\u(?<1>d[c-f][0-9a-f]{2})|\\u(?<1>[0-9a-f]{4})|\\\\",
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
+    )]
     private static partial Regex Escape();
 }

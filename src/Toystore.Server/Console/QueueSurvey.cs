@@ -108,7 +108,8 @@ internal sealed class QueueSurvey(IToystore store, KeyCountCache counts, TimePro
             var queue = address.In(_store);
             var report = await queue.DescribeAsync(CancellationToken.None);
             var isLong = report.SearchedTo is not null || report.Schedules > FewSchedules;
-            var kept = isLong && last?.LongReadAt is { } readAt && !IsDue(readAt, LongReadInterval) && last.HasHostsOf(report) ? last : null;
+            var kept =
+                isLong && last?.LongReadAt is { } readAt && !IsDue(readAt, LongReadInterval) && last.HasHostsOf(report) ? last : null;
             var whole = kept?.Complete(report) ?? await queue.FinishSearchAsync(report, CancellationToken.None);
             return new SurveyedQueue(address, whole, RateOf(last?.Report, report))
             {

@@ -7,7 +7,7 @@ using Toystore.Queues;
 namespace Toystore.Server.Console;
 
 /// <summary>
-/// A page or part that shows the work queue in the page's address, and keeps reading it. It reads nothing from a queue that does not exist,
+/// A page or part that shows one work queue, and keeps reading it. It reads nothing from a queue that does not exist,
 /// since that would look like an empty one.
 /// </summary>
 public abstract class QueueView : LivePage
@@ -21,19 +21,11 @@ public abstract class QueueView : LivePage
     private long _readAt;
     private TimeSpan _rest;
 
-    /// <summary>The name of the queue.</summary>
-    [SupplyParameterFromQuery(Name = "name")]
-    public string? Name { get; set; }
-
-    /// <summary>The database of the queue.</summary>
-    [SupplyParameterFromQuery(Name = "db")]
-    public string? Database { get; set; }
-
     [Inject]
     private protected IDialogService Dialogs { get; set; } = null!;
 
     /// <summary>The queue.</summary>
-    private protected QueueAddress Address => new(KeyPlace.DatabaseOf(Database), Name ?? "");
+    private protected abstract QueueAddress Address { get; }
 
     /// <summary>The means to change the queue.</summary>
     private protected QueueAccess Access => new(Visitor, Snackbar, Address);
@@ -142,6 +134,14 @@ public abstract class QueueView : LivePage
     {
         var prefix = Databases.Join(address.Database, Encoding.UTF8.GetBytes($"{QueueKeys.Prefix}{address.Name}}}:"));
         return await address.In(Visitor.Store).ExistsAsync(CancellationToken.None)
-            || await Visitor.Store.ListAsync(new ListOptions { Prefix = prefix, Order = ListOrder.Name, Limit = 1 }) is ListOutcome.Page([_, ..], _);
+            || await Visitor.Store.ListAsync(
+                new ListOptions
+                {
+                    Prefix = prefix,
+                    Order = ListOrder.Name,
+                    Limit = 1,
+                }
+            )
+                is ListOutcome.Page([_, ..], _);
     }
 }

@@ -50,7 +50,9 @@ internal sealed record SurveyedQueue(QueueAddress Address, QueueReport Report, d
 
         if (UnattendedSchedules.Count > 0)
         {
-            var schedules = UnattendedSchedules is [var name] ? $"the schedule {name}" : Figures.Count(UnattendedSchedules.Count, "schedule");
+            var schedules = UnattendedSchedules is [var name]
+                ? $"the schedule {name}"
+                : Figures.Count(UnattendedSchedules.Count, "schedule");
             yield return new(Weight.Warning, $"{queue} has {schedules}, whose jobs no host enqueues.", Address.Page);
         }
     }

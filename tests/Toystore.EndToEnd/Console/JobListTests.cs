@@ -26,7 +26,7 @@ public sealed class JobListTests : RealProcessTests
 
         await SeeNoSuchQueueAsync();
         await PageThroughDeadLettersAsync();
-        await FollowAJobAsync();
+        await FollowAJobAsync(cluster[1]);
         await PageThroughDelayedJobsAsync();
         await OpenAJobAsync();
         Assert.Empty(_visit.Complaints);
@@ -63,7 +63,7 @@ public sealed class JobListTests : RealProcessTests
     }
 
     // Nothing is refreshed by hand.
-    private async Task FollowAJobAsync()
+    private async Task FollowAJobAsync(RealNode node)
     {
         await ClickAsync("Ready (1)");
         await SeesPageAsync("1 job", "dead-1");
@@ -72,7 +72,7 @@ public sealed class JobListTests : RealProcessTests
         await _visit.PressAsync("Resume the queue");
         await _visit.SeesAsync(_visit.Button("Pause the queue"));
         var job = await _orders.ReceiveAsync(Cancel);
-        await _orders.Commands.SetPausedAsync(true, Cancel);
+        (await node.RunAsync("queue", "pause", "shop")).Expect(0);
         await _visit.SeesAsync("This queue is paused.");
         Assert.True(await Job("dead-1").IsVisibleAsync());
         await Page.Mouse.MoveAsync(0, 0);

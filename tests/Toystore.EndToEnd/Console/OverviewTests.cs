@@ -17,22 +17,31 @@ public sealed class OverviewTests : RealProcessTests
         var cluster = await StartClusterAsync(OneNode);
         await using var browser = await Browser.StartAsync();
         using var client = cluster[1].Connect();
-        using var mailer = await StartHostAsync(client, static services => services.AddToystoreWorker<Mail, Busy<Mail>>("shop", static options => options.Concurrency = 1));
+        using var mailer = await StartHostAsync(client, static services =>
+            services.AddToystoreWorker<Mail, Busy<Mail>>("shop", static options => options.Concurrency = 1)
+        );
         using var refunder = await StartHostAsync(client, static services =>
-            services.AddToystoreWorker<Refund, Busy<Refund>>("shop").AddToystoreRecurringJob("shop", "yearly", "0 0 1 1 *", static _ => new Refund())
+            services
+                .AddToystoreWorker<Refund, Busy<Refund>>("shop")
+                .AddToystoreRecurringJob("shop", "yearly", "0 0 1 1 *", static _ => new Refund())
         );
         var visit = await browser.OpenAsync(cluster[1].Http, "queues/queue?name=shop");
         await visit.SeesAsync("yearly");
         await refunder.StopAsync(Cancel);
         await client.GetWorkQueue<Mail>("shop").EnqueueAsync(new Mail(), cancellationToken: Cancel);
         await visit.SeesAsync("Running (1)");
-        await Task.WhenAll(Enumerable.Range(0, 1100).Chunk(50).Select(async numbers =>
-        {
-            foreach (var _ in numbers)
-            {
-                await client.GetWorkQueue<Mail>("shop").EnqueueAsync(new Mail(), cancellationToken: Cancel);
-            }
-        }));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 1100)
+                .Chunk(50)
+                .Select(async numbers =>
+                {
+                    foreach (var _ in numbers)
+                    {
+                        await client.GetWorkQueue<Mail>("shop").EnqueueAsync(new Mail(), cancellationToken: Cancel);
+                    }
+                })
+        );
         for (var number = 0; number < 7; number++)
         {
             await client.GetWorkQueue<Refund>("shop").EnqueueAsync(new Refund(), cancellationToken: Cancel);
@@ -59,7 +68,10 @@ public sealed class OverviewTests : RealProcessTests
         using var client = cluster[1].Connect();
         foreach (var number in Enumerable.Range(100, 201))
         {
-            await client.GetWorkQueue<string>($"q{number}").Commands.SetPausedAsync(true, Cancel);
+            await client.RunAsync(
+                new CommandRequest([ToystoreCommand.Of("HSET", $"queue:{{q{number}}}:receipt:control", "paused", 1)]),
+                Cancel
+            );
         }
 
         var visit = await browser.OpenAsync(cluster[1].Http, "");
@@ -124,14 +136,14 @@ public sealed class OverviewTests : RealProcessTests
     [Fact]
     public async Task A_user_who_may_list_no_key_is_not_told_that_there_are_none()
     {
-        var cluster = await StartClusterAsync(OneNode with { Token = "a token that is long enough for this cluster" });
+        var cluster = await StartClusterAsync(OneNode with { Token = "the-token-of-this-cluster" });
         await using var browser = await Browser.StartAsync();
         using var client = cluster[1].Connect();
         await client.PutAsync("key", new Value("x"u8.ToArray()), cancellationToken: Cancel);
         Assert.True((await client.ChangeUsersAsync(new([new("ada", ["on", ">a long password", "+%reader"])]), Cancel)).Done);
         var visit = await browser.OpenAsync(cluster[1].Http, "");
-        await visit.Page.Locator("input[type=text], input:not([type])").FillAsync("ada");
-        await visit.Page.Locator("input[type=password]").FillAsync("a long password");
+        await visit.Page.GetByLabel("User").FillAsync("ada");
+        await visit.Page.GetByLabel("Secret").FillAsync("a long password");
         await visit.Page.Keyboard.PressAsync("Enter");
         await visit.SeesAsync(visit.Page.GetByRole(AriaRole.Group, new() { Name = "Keys" }).GetByText("not counted for this user"));
     }

@@ -97,8 +97,8 @@ public sealed class ReleasedQueueTests
         Assert.NotNull((await queue.Commands.FindAsync("job", 0, Cancel))?.Host);
 
         time.Advance(TimeSpan.FromMinutes(1));
-        await new ReleasedLibraries("0.9.0").Bind(Calls.LeaseNextAsync)(async (name, arguments) =>
-            PlainOf(await store.CallAsync(name, arguments, CancellationToken.None))
+        await new ReleasedLibraries("0.9.0").Bind(Calls.LeaseNextAsync)(
+            async (name, arguments) => PlainOf(await store.CallAsync(name, arguments, CancellationToken.None))
         );
         var job = Assert.Single((await queue.Commands.ListJobsAsync(JobState.Running, null, 10, Cancel)).Jobs);
         Assert.True(job is { Attempts: 2, Host: null, StartedAt: null }, $"{job}");

@@ -29,7 +29,15 @@ public sealed class JobWindowTests
         }
 
         var listed = IdsOf(pages);
-        Assert.Equal(ids, state switch { JobState.Dead => listed.Reverse(), JobState.Retrying => listed.Order(), _ => listed });
+        Assert.Equal(
+            ids,
+            state switch
+            {
+                JobState.Dead => listed.Reverse(),
+                JobState.Retrying => listed.Order(),
+                _ => listed,
+            }
+        );
         var second = await ReadAsync(state, before: JobWindow.PlaceOf(pages[2].Jobs[0]));
         var first = await ReadAsync(state, before: JobWindow.PlaceOf(second.Jobs[0]));
         Assert.Equal(listed[..50], IdsOf([first, second]));
@@ -74,7 +82,8 @@ public sealed class JobWindowTests
         Assert.Equal(($"{Environment.MachineName}:{Environment.ProcessId}", _time.GetUtcNow()), (job.Host, job.StartedAt));
     }
 
-    private static string[] IdsOf(IEnumerable<JobWindow> pages) => [.. pages.SelectMany(static page => page.Jobs).Select(static job => job.Id)];
+    private static string[] IdsOf(IEnumerable<JobWindow> pages) =>
+        [.. pages.SelectMany(static page => page.Jobs).Select(static job => job.Id)];
 
     private Task<JobWindow> ReadAsync(JobState state, string? after = null, string? before = null) =>
         JobWindow.ReadAsync(_jobs.Commands, state, after, before);

@@ -24,5 +24,6 @@ public sealed class PayloadTextTests
         Assert.Equal(shown, PayloadText.Of(Encoding.UTF8.GetBytes(payload), isWhole));
 
     [Fact]
-    public void A_beginning_that_ends_within_a_character_is_still_text() => Assert.Equal(@"a\b…", PayloadText.Of(@"a\b€"u8[..^1], isWhole: false));
+    public void A_beginning_that_ends_within_a_character_is_still_text() =>
+        Assert.Equal(@"a\b…", PayloadText.Of(@"a\b€"u8[..^1], isWhole: false));
 }
