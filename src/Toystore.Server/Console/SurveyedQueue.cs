@@ -16,9 +16,17 @@ internal sealed record SurveyedQueue(QueueAddress Address, QueueReport Report, d
     /// <summary>True if the hosts of another report have the same types as those of this one.</summary>
     public bool HasHostsOf(QueueReport other) => TypesOf(Report).SetEquals(TypesOf(other));
 
-    /// <summary>Returns a later report with the stranded jobs of this one, if it has not searched the whole backlog itself.</summary>
-    public QueueReport Complete(QueueReport later) =>
-        later.SearchedTo is not null && HasHostsOf(later) ? later with { Stranded = Report.Stranded, SearchedTo = null } : later;
+    /// <summary>Adds the stranded jobs of this report to a later one, if that has not searched the whole backlog itself.</summary>
+    public QueueReport Complete(QueueReport later)
+    {
+        if (later.SearchedTo is null || !HasHostsOf(later))
+        {
+            return later;
+        }
+
+        var both = Report.Stranded.Concat(later.Stranded).GroupBy(static jobs => jobs.Type, static jobs => jobs.Count);
+        return later with { Stranded = [.. both.Select(static type => new StrandedJobs(type.Key, type.Max()))], SearchedTo = null };
+    }
 
     /// <summary>Returns the reasons why somebody should look at the queue.</summary>
     public IEnumerable<Finding> Findings()

@@ -73,7 +73,7 @@ public sealed class QueueIndexTests
         // Only an announcement notices one job more and one less behind the head.
         if (taken == "b" && isPutBackInFront)
         {
-            await _queue.AnnounceAsync("id", "host", Mails, Cancel);
+            await _queue.AnnounceAsync("id", Mails, Cancel);
         }
 
         Assert.Equal(["mail"], await ReceiveAsync(Mails));

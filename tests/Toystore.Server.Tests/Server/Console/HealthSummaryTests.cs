@@ -35,6 +35,14 @@ public sealed class HealthSummaryTests
     }
 
     [Fact]
+    public void An_earlier_search_of_a_long_backlog_hides_no_stranded_jobs_at_its_front()
+    {
+        var whole = new QueueReport(default, new(5000, 0, 0, 0), IsPaused: false, 0, default, [], [], [new("Refund", 7)]);
+        var front = whole with { Stranded = [new("Refund", 2), new("Sms", 1)], SearchedTo = new("1", "a") };
+        Assert.Equal([new("Refund", 7), new("Sms", 1)], new SurveyedQueue(new(0, "q"), whole, null).Complete(front).Stranded);
+    }
+
+    [Fact]
     public void A_problem_is_shown_with_its_remedy_and_its_page()
     {
         ClusterProblem[] problems =
