@@ -18,7 +18,7 @@ internal sealed record ScheduleReport(string Name, DateTimeOffset At, IReadOnlyL
     /// <summary>True if it has a trigger that no host has fulfilled yet.</summary>
     public bool IsTriggered => TriggeredAt is not null;
 
-    /// <summary>True if its jobs are not being enqueued: it has lost its hosts, or a trigger has waited for three of their checks.</summary>
+    /// <summary>True if it has lost its hosts, or a trigger has waited for three of their checks.</summary>
     public bool IsUnattended => At - TriggeredAt >= TimeSpan.FromSeconds(15) || (!IsPaused && !IsInUse && Versions.Count > 0);
 
     /// <summary>True if a host has had it within the last two minutes.</summary>

@@ -29,7 +29,7 @@ internal sealed record ClusterPicture(
         return HealthSummary.Of(Status, Moves, HasMoreQueues ? findings.Append(QueueSurvey.Incomplete) : findings);
     }
 
-    /// <summary>Returns a fresh report of a queue, with the survey's stranded jobs if the report has not searched the whole backlog.</summary>
+    /// <summary>Adds the survey's stranded jobs to a report that has not searched the whole backlog of its queue.</summary>
     public QueueReport Complete(QueueAddress address, QueueReport report) =>
         Queues.FirstOrDefault(queue => queue.Address == address)?.Complete(report) ?? report;
 

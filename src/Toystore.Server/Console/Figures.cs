@@ -27,7 +27,7 @@ internal static class Figures
     /// <summary>Returns a count with its noun, like <c>1 byte</c> or <c>2,000 bytes</c>.</summary>
     public static string Count(long number, string one) => $"{Count(number)} {one}{(number == 1 ? "" : "s")}";
 
-    /// <summary>Returns the part of a list that a page shows, like <c>26 to 50 of 5,000 jobs</c>, or <c>3 jobs</c> if it shows all.</summary>
+    /// <summary>Returns a page's part of a list, like <c>26 to 50 of 5,000 jobs</c>, or <c>3 jobs</c> if it has all.</summary>
     public static string Range(long skipped, long shown, long all, string one) =>
         shown == all ? Count(all, one) : $"{Count(skipped + 1)} to {Count(skipped + shown)} of {Count(all, one)}";
 

@@ -27,7 +27,7 @@ internal sealed record HealthSummary(Weight Weight, string Sentence, IReadOnlyLi
 {
     private const double FreeLeast = 0.1; // the share of a disk below which it counts as nearly full
 
-    /// <summary>Judges the cluster by the reports of its members, and by the findings about its queues. <paramref name="moves"/> is null if unknown.</summary>
+    /// <summary>Judges the cluster by its members' reports and its queues' findings. <paramref name="moves"/> is null if unknown.</summary>
     public static HealthSummary Of(ClusterStatus status, MovesReport? moves, IEnumerable<Finding>? ofQueues = null)
     {
         if (status.Members.All(static member => member.Node is null))
