@@ -65,7 +65,7 @@ internal sealed record HealthSummary(Weight Weight, string Sentence, IReadOnlyLi
         }
         else if (away.Count > 0)
         {
-            findings.Add(JudgeQuorums(status, away.Count));
+            findings.Insert(0, JudgeQuorums(status, away.Count));
         }
 
         foreach (var member in status.Members)
