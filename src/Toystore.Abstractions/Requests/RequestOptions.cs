@@ -190,6 +190,9 @@ public sealed record ListOptions
     /// </summary>
     internal bool Counts { get; init; }
 
+    /// <summary>True for a listing of the console, which is not a client's use of the store. Not sent to other nodes.</summary>
+    internal bool IsNoTouch { get; init; }
+
     /// <summary>
     /// The policy that decides whether a key is listed if its value has a later delete as a sibling; with last-write-wins it is not. Null
     /// for the key's own policy.

@@ -30,7 +30,7 @@ internal sealed class HostedStore(
 
     /// <inheritdoc/>
     public ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default) =>
-        Store.GetAsync(key, options, cancellationToken).ThenOnPool();
+        StoreFor(options?.IsNoTouch).GetAsync(key, options, cancellationToken).ThenOnPool();
 
     /// <inheritdoc/>
     public ValueTask<WriteOutcome> PutAsync(
@@ -54,7 +54,7 @@ internal sealed class HostedStore(
 
     /// <inheritdoc/>
     public ValueTask<ListOutcome> ListAsync(ListOptions? options = null, CancellationToken cancellationToken = default) =>
-        Store.ListAsync(options, cancellationToken).ThenOnPool();
+        StoreFor(options?.IsNoTouch).ListAsync(options, cancellationToken).ThenOnPool();
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<WatchEvent> WatchAsync(
@@ -77,7 +77,7 @@ internal sealed class HostedStore(
         Key key,
         ElementReadOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => Store.GetElementsAsync(key, options, cancellationToken).ThenOnPool();
+    ) => StoreFor(options?.IsNoTouch).GetElementsAsync(key, options, cancellationToken).ThenOnPool();
 
     /// <inheritdoc/>
     public ValueTask<ElementWriteOutcome> AddElementsAsync(
@@ -101,7 +101,7 @@ internal sealed class HostedStore(
 
     /// <inheritdoc/>
     public ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default) =>
-        Store.RunAsync(request, cancellationToken).ThenOnPool();
+        StoreFor(request.IsNoTouch).RunAsync(request, cancellationToken).ThenOnPool();
 
     /// <inheritdoc/>
     public ValueTask<long> PublishAsync(string channel, ReadOnlyMemory<byte> message, CancellationToken cancellationToken = default) =>
@@ -120,6 +120,9 @@ internal sealed class HostedStore(
             yield return happened;
         }
     }
+
+    // The console's own calls would crowd those of clients out of the reports of slow commands and hot keys.
+    private IToystore StoreFor(bool? isNoTouch) => isNoTouch == true && !node.IsStarting ? node : Store;
 
     // A node does not cancel a write that has begun, so the token is checked here.
     private IToystore StoreForWrite(CancellationToken cancellationToken)

@@ -71,7 +71,7 @@ internal sealed class KeyCountCache(IToystore store, TimeProvider time)
     private async Task AskOwnersAsync()
     {
         await Task.Yield(); // leaves the lock
-        var counts = await ReadableKeys.CountAsync(store, Permit.Everything, CancellationToken.None);
+        var counts = await ReadableKeys.CountAsync(new NoTouchStore(store), Permit.Everything, CancellationToken.None);
         lock (_lock)
         {
             _counts = counts;

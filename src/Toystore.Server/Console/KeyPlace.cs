@@ -27,8 +27,11 @@ public sealed record KeyPlace(string Beginning, string View, string? Key)
     internal static KeyPlace Of(Core.Key key) => new("", "", KeyName.Of(key)) { Database = Core.Databases.Of(key.Span) };
 
     /// <summary>Returns the database that a URL's <c>db</c> parameter names; 0 if it names none.</summary>
-    internal static int DatabaseOf(string? parameter) =>
-        int.TryParse(parameter, out var number) && number is > 0 and < Core.Databases.Count ? number : 0;
+    internal static int DatabaseOf(string? parameter) => TryReadDatabase(parameter, out var database) ? database : 0;
+
+    /// <summary>Parses a URL's <c>db</c> parameter, which is 0 if it is missing. Returns false if there is no such database.</summary>
+    internal static bool TryReadDatabase(string? parameter, out int database) =>
+        int.TryParse(string.IsNullOrEmpty(parameter) ? "0" : parameter, out database) && database is >= 0 and < Core.Databases.Count;
 
     /// <summary>Returns the URL of a page with a database selected.</summary>
     internal static string AddressOf(string page, int database) => database == 0 ? page : $"{page}?db={database}";

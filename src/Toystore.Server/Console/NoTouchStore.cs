@@ -2,12 +2,18 @@ using Toystore.Core;
 
 namespace Toystore.Server.Console;
 
-/// <summary>A store whose reads do not count as uses, so that looking at a cache does not change which keys it evicts.</summary>
+/// <summary>
+/// A store whose reads do not count as uses, so that looking changes neither which keys a cache evicts nor the slow and hot reports.
+/// </summary>
 internal sealed class NoTouchStore(IToystore inner) : DelegatingToystore(inner)
 {
     /// <inheritdoc/>
     public override ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default) =>
         base.GetAsync(key, (options ?? new ReadOptions()) with { IsNoTouch = true }, cancellationToken);
+
+    /// <inheritdoc/>
+    public override ValueTask<ListOutcome> ListAsync(ListOptions? options = null, CancellationToken cancellationToken = default) =>
+        base.ListAsync((options ?? new ListOptions()) with { IsNoTouch = true }, cancellationToken);
 
     /// <inheritdoc/>
     public override ValueTask<ElementReadOutcome> GetElementsAsync(

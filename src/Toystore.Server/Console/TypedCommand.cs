@@ -56,6 +56,16 @@ internal sealed class TypedCommand
     /// <summary>The database that a <c>SELECT</c> asks for; null for any other command.</summary>
     public int? Selects => _name == "SELECT" && int.TryParse(_subcommand, out var database) ? database : null;
 
+    /// <summary>The name of the command's first key, as <c>KeyName</c> writes it; null if it has none. Valid only if it has run.</summary>
+    public string? FirstKey
+    {
+        get
+        {
+            var places = _command.Command?.KeysOf(_command) ?? KeyPlaces.Of([]);
+            return places.MoveNext() ? KeyName.OfBytes(_command.Word(places.Current)) : null;
+        }
+    }
+
     /// <summary>True for <c>CLEAR</c>, which clears the output as in redis-cli.</summary>
     public bool Clears => _name == "CLEAR" && _words.Count == 1;
 

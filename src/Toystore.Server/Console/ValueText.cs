@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text;
-using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
 
@@ -13,7 +12,7 @@ public enum ValueForm
     /// <summary>UTF-8 text.</summary>
     Text,
 
-    /// <summary>JSON, indented unless that makes it too long.</summary>
+    /// <summary>JSON. A document on one line is indented, unless that makes it too long.</summary>
     Json,
 
     /// <summary>Hexadecimal digits, sixteen bytes a line.</summary>
@@ -26,19 +25,14 @@ internal static class ValueText
     /// <summary>The largest value that the console shows whole and can edit, in bytes.</summary>
     public const int BytesMax = 256 << 10;
 
-    private static readonly JsonSerializerOptions Indented = new()
-    {
-        WriteIndented = true,
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-    };
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <summary>Returns the form that suits a value best. An editor for text would hide the characters that reorder it.</summary>
     public static ValueForm FormOf(ReadOnlyMemory<byte> value) =>
         !Utf8.IsValid(value.Span) || value.Span.IndexOfAnyInRange((byte)0, (byte)8) >= 0 ? ValueForm.Hex
-        : IsDocument(value) ? ValueForm.Json
         : Encoding.UTF8.GetString(value.Span[..Math.Min(value.Length, BytesMax)]).Any(static letter => Printable.Reorders(letter))
             ? ValueForm.Hex
+        : IsDocument(value) ? ValueForm.Json
         : ValueForm.Text;
 
     /// <summary>Returns a value as text in a form; only its beginning, if it is longer than <see cref="BytesMax"/>.</summary>
@@ -66,10 +60,7 @@ internal static class ValueText
                 form == ValueForm.Hex
                     ? Convert.FromHexString(string.Concat(text.Where(static letter => !char.IsWhiteSpace(letter))))
                     : Strict.GetBytes(text);
-            if (form == ValueForm.Json)
-            {
-                using var document = JsonDocument.Parse(value);
-            }
+            problem = form == ValueForm.Json ? ProblemOfJson(value) : null;
         }
         catch (FormatException)
         {
@@ -79,40 +70,22 @@ internal static class ValueText
         {
             problem = "This text contains an incomplete character.";
         }
-        catch (JsonException wrong)
-        {
-            problem = $"This is not valid JSON: {wrong.Message}";
-        }
 
         return problem is null;
     }
 
-    /// <summary>
-    /// Returns in one form what was typed in another one. If that fails, returns false, and <paramref name="problem"/> says in a sentence
-    /// why: the text is wrong, or what it stands for would not come back whole from the other form.
-    /// </summary>
-    public static bool TryTurn(string text, ValueForm from, ValueForm to, out string turned, [NotNullWhen(false)] out string? problem)
+    /// <summary>Returns the reason why a value is not JSON, in a sentence; null if it is.</summary>
+    public static string? ProblemOfJson(ReadOnlyMemory<byte> value)
     {
-        turned = text;
-        if (!TryRead(text, from, out var value, out problem))
+        try
         {
-            return false;
+            using var document = JsonDocument.Parse(value);
+            return null;
         }
-
-        if (to != ValueForm.Hex && !Utf8.IsValid(value))
+        catch (JsonException wrong)
         {
-            problem = "These bytes are not UTF-8 text, and can only be edited as Hex.";
-            return false;
+            return $"This is not valid JSON: see line {wrong.LineNumber + 1}, byte {wrong.BytePositionInLine + 1}. As Text, it can be anything.";
         }
-
-        if (value.Length > BytesMax)
-        {
-            problem = $"This is longer than {Figures.Bytes(BytesMax)}, and cannot be shown whole in another form.";
-            return false;
-        }
-
-        turned = Write(value, to);
-        return true;
     }
 
     private static bool IsDocument(ReadOnlyMemory<byte> value) =>
@@ -120,17 +93,16 @@ internal static class ValueText
 
     private static bool TryIndent(ReadOnlyMemory<byte> value, [NotNullWhen(true)] out string? indented)
     {
-        try
+        indented = null;
+        if (ProblemOfJson(value) is not null)
         {
-            using var document = JsonDocument.Parse(value);
-            indented = Printable.InOrder(JsonSerializer.Serialize(document.RootElement, Indented));
-            return indented.Length <= BytesMax; // a longer text could not be sent back
-        }
-        catch (JsonException)
-        {
-            indented = null;
             return false;
         }
+
+        // A layout that could not be restored after an edit is shown as it is.
+        var document = Encoding.UTF8.GetString(value.Span);
+        indented = Printable.InOrder(KeyJsonLayout.Of(document) is null ? document : KeyJsonLayout.Indented.Apply(document));
+        return indented.Length <= BytesMax; // a longer text could not be sent back
     }
 
     private static string Hex(ReadOnlySpan<byte> value)

@@ -168,7 +168,7 @@ public sealed class ConsoleTests : RealProcessTests
             )
         );
         await visit.Button("Read again").ClickAsync();
-        await visit.SeesAsync("unless you change it");
+        await visit.SeesAsync("The key expires at");
         await visit.Page.GetByLabel("Value", new() { Exact = true }).FillAsync("bread");
         await visit.Button("Save").ClickAsync();
         await Polling.UntilAsync(

@@ -106,6 +106,7 @@ public sealed class KeysTests : RealProcessTests
         await forms.GetByText("Text").ClickAsync();
         await visit.SeesAsync("These bytes are not UTF-8 text, and can only be edited as Hex.");
         await visit.SeesAsync(forms.Locator(".mud-toggle-item-selected").GetByText("Hex"));
+        await visit.Page.GetByLabel("Content type").FillAsync("image/png");
         await visit.Button("Save").ClickAsync();
         await visit.SeesAsync("Written: 1 copy.");
         Assert.Equal(
@@ -168,8 +169,7 @@ public sealed class KeysTests : RealProcessTests
         await visit.SeesAsync("There is no such key yet");
         await AddAsync(("a", "1"), ("b", "2"), ("c", "3"));
         await visit.Button("Save").ClickAsync();
-        await visit.Button("Keep it").ClickAsync();
-        await visit.Button("Read again").ClickAsync();
+        await visit.SeesAsync("Not saved: another client has changed the key");
 
         await visit.Button("Remove a").ClickAsync();
         await visit.Button("Remove").ClickAsync();

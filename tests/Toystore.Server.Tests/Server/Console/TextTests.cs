@@ -53,7 +53,7 @@ public sealed class TextTests
     [Theory]
     [InlineData("""{"a":[1,2]}""", ValueForm.Json)]
     [InlineData("{not json}", ValueForm.Text)]
-    [InlineData("""{"half a character":"\ud800"}""", ValueForm.Text)]
+    [InlineData("""{"half a character":"\ud800"}""", ValueForm.Json)]
     [InlineData("hello\nyou", ValueForm.Text)]
     [InlineData("\0", ValueForm.Hex)]
     [InlineData("a\u202eb", ValueForm.Hex)]
@@ -85,30 +85,6 @@ public sealed class TextTests
         Assert.False(ValueText.TryRead(text, form, out _, out var problem));
         Assert.Contains(part, problem, StringComparison.Ordinal);
     }
-
-    [Theory]
-    [InlineData("")]
-    [InlineData("\0")]
-    [InlineData("Ünï\r\ncode")]
-    public void A_text_comes_back_from_hexadecimal_digits_as_it_was(string text)
-    {
-        Assert.True(ValueText.TryTurn(text, ValueForm.Text, ValueForm.Hex, out var digits, out _));
-        Assert.True(ValueText.TryTurn(digits, ValueForm.Hex, ValueForm.Text, out var again, out _));
-        Assert.Equal(text, again);
-    }
-
-    [Theory]
-    [InlineData(ValueForm.Text)]
-    [InlineData(ValueForm.Json)]
-    public void Bytes_that_are_no_text_stay_hexadecimal(ValueForm form)
-    {
-        Assert.False(ValueText.TryTurn("ff fe", ValueForm.Hex, form, out var turned, out var problem));
-        Assert.Equal(("ff fe", "These bytes are not UTF-8 text, and can only be edited as Hex."), (turned, problem));
-    }
-
-    [Fact]
-    public void What_is_too_long_to_be_shown_whole_stays_as_it_is() =>
-        Assert.False(ValueText.TryTurn(new string('x', ValueText.BytesMax + 1), ValueForm.Text, ValueForm.Hex, out _, out _));
 
     [Fact]
     public void Text_with_a_lone_surrogate_is_refused() => Assert.False(ValueText.TryRead("\ud800", ValueForm.Text, out _, out _));
