@@ -67,12 +67,21 @@ internal static class ElementEdit
             && permit!.May(Rights.Of(removal), key.Span, KeyUse.Write)
         )
         {
-            return await CommitAsync(store, key, [Unchanged(key, type, shown), ToystoreCommand.Of(removal, name, shown.Name)], cancellationToken);
+            return await CommitAsync(
+                store,
+                key,
+                [Unchanged(key, type, shown), ToystoreCommand.Of(removal, name, shown.Name)],
+                cancellationToken
+            );
         }
 
         // Members and entries never change. No command removes an item by its position, so it is compared just before.
         var found = await store.GetElementsAsync(key, new ElementReadOptions { Name = shown.Name }, cancellationToken);
-        if (found is not ElementReadOutcome.Page { Elements: [var element] } page || page.Type != type || !ElementText.HaveSameContent(element, shown))
+        if (
+            found is not ElementReadOutcome.Page { Elements: [var element] } page
+            || page.Type != type
+            || !ElementText.HaveSameContent(element, shown)
+        )
         {
             return FailureOf(found);
         }
@@ -133,12 +142,21 @@ internal static class ElementEdit
         type switch
         {
             CollectionType.Hash => Expect(shown.Value, "HGET", Databases.NameOf(key), shown.Name),
-            CollectionType.SortedSet => Expect(Encoding.ASCII.GetBytes(Doubles.Shortest(shown.Score)), "ZSCORE", Databases.NameOf(key), shown.Name),
+            CollectionType.SortedSet => Expect(
+                Encoding.ASCII.GetBytes(Doubles.Shortest(shown.Score)),
+                "ZSCORE",
+                Databases.NameOf(key),
+                shown.Name
+            ),
             _ => throw new InvariantException($"no command compares an element of a {type}"),
         };
 
-    private static ValueTask<CommandOutcome> CommitAsync(IToystore store, Key key, ToystoreCommand[] commands, CancellationToken cancellationToken) =>
-        store.RunAsync(new CommandRequest(commands) { IsTransaction = true, Database = Databases.Of(key.Span) }, cancellationToken);
+    private static ValueTask<CommandOutcome> CommitAsync(
+        IToystore store,
+        Key key,
+        ToystoreCommand[] commands,
+        CancellationToken cancellationToken
+    ) => store.RunAsync(new CommandRequest(commands) { IsTransaction = true, Database = Databases.Of(key.Span) }, cancellationToken);
 
     // An item's index changes with every push and pop at the head. So it is looked up by the item's position, while the list is watched.
     private static async Task<CommandOutcome> SaveItemAsync(

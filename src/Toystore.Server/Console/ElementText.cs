@@ -42,23 +42,39 @@ internal static class ElementText
 
     /// <summary>True if <see cref="ContentOf"/> leaves something out.</summary>
     public static bool IsContentCut(CollectionElement element) =>
-        IsCut(element.Value) || element.Fields.Count > FieldsShown || element.Fields.Any(static field => IsCut(field.Name) || IsCut(field.Value));
+        IsCut(element.Value)
+        || element.Fields.Count > FieldsShown
+        || element.Fields.Any(static field => IsCut(field.Name) || IsCut(field.Value));
 
     /// <summary>Returns the value of an element, or all fields of an entry as text.</summary>
     public static ReadOnlyMemory<byte> WholeContentOf(CollectionElement element) =>
         element.Fields.Count == 0
             ? element.Value
             : Encoding.UTF8.GetBytes(
-                string.Join('\n', element.Fields.Select(static field => $"{KeyName.OfBytes(field.Name.Span)}: {KeyName.OfBytes(field.Value.Span)}"))
+                string.Join(
+                    '\n',
+                    element.Fields.Select(static field => $"{KeyName.OfBytes(field.Name.Span)}: {KeyName.OfBytes(field.Value.Span)}")
+                )
             );
 
     /// <summary>Returns the heading for the names of a type's elements.</summary>
     public static string NameLabel(CollectionType type) =>
-        type switch { CollectionType.Hash => "Field", CollectionType.Stream => "ID", _ => "Member" };
+        type switch
+        {
+            CollectionType.Hash => "Field",
+            CollectionType.Stream => "ID",
+            _ => "Member",
+        };
 
     /// <summary>Returns the heading for the contents of a type's elements.</summary>
     public static string ContentLabel(CollectionType type) =>
-        type switch { CollectionType.Hash => "Value", CollectionType.SortedSet => "Score", CollectionType.List => "Item", _ => "Fields" };
+        type switch
+        {
+            CollectionType.Hash => "Value",
+            CollectionType.SortedSet => "Score",
+            CollectionType.List => "Item",
+            _ => "Fields",
+        };
 
     /// <summary>Returns what an element has beside its name: its value, its score or its fields.</summary>
     public static string ContentOf(CollectionElement element, CollectionType type) =>

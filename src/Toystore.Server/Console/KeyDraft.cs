@@ -45,7 +45,10 @@ internal sealed class KeyDraft
     public bool TryShow(ValueForm form, [NotNullWhen(false)] out string? problem)
     {
         // JSON that is broken while it is being edited is still text.
-        if (!TryReadBytes(Form, out var bytes, out problem) && !(Form == ValueForm.Json && TryReadBytes(ValueForm.Text, out bytes, out problem)))
+        if (
+            !TryReadBytes(Form, out var bytes, out problem)
+            && !(Form == ValueForm.Json && TryReadBytes(ValueForm.Text, out bytes, out problem))
+        )
         {
             return false;
         }
@@ -53,7 +56,8 @@ internal sealed class KeyDraft
         problem =
             form != ValueForm.Hex && !Utf8.IsValid(bytes.Span) ? "These bytes are not UTF-8 text, and can only be edited as Hex."
             : IsTooLarge ? null
-            : bytes.Length > ValueText.BytesMax ? $"This is longer than {Figures.Bytes(ValueText.BytesMax)}, and cannot be shown in another form."
+            : bytes.Length > ValueText.BytesMax
+                ? $"This is longer than {Figures.Bytes(ValueText.BytesMax)}, and cannot be shown in another form."
             : form == ValueForm.Json && !bytes.IsEmpty ? ValueText.ProblemOfJson(bytes)
             : null;
         if (problem is null)

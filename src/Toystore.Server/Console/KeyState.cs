@@ -40,17 +40,18 @@ public sealed class KeyState
     /// <summary>The expiry of the collection or of the last write; null for never.</summary>
     internal DateTimeOffset? ExpiresAt => Values is [.., var last] ? last.ExpiresAt : Collection?.ExpiresAt;
 
-    /// <summary>The versions that the read has seen; null for a collection, and after a failure.</summary>
-    internal ContextToken? Context => (_read as ReadOutcome.Found)?.Context ?? (_read as ReadOutcome.NotFound)?.Context;
+    private ContextToken? Context => (_read as ReadOutcome.Found)?.Context ?? (_read as ReadOutcome.NotFound)?.Context;
 
     /// <summary>Reads a key of any type.</summary>
     internal static async Task<KeyState> ReadAsync(IToystore store, Key key, CancellationToken cancellationToken)
     {
         var read = await store.GetAsync(key, null, cancellationToken);
-        if (read is ReadOutcome.Found found)
+        var lastOnly = new ReadOptions { Policy = ConflictPolicy.LastWriteWins };
+        if (read is ReadOutcome.Found && await store.GetAsync(key, lastOnly, cancellationToken) is ReadOutcome.NotFound)
         {
-            var last = await store.GetAsync(key, new ReadOptions { Policy = ConflictPolicy.LastWriteWins }, cancellationToken);
-            return new KeyState(key, read) { IsHiddenFromRedis = last is ReadOutcome.NotFound(var seen) && seen == found.Context };
+            // A third read tells a hidden value from one that was deleted between the two.
+            var again = new KeyState(key, await store.GetAsync(key, null, cancellationToken));
+            return new KeyState(key, read) { IsHiddenFromRedis = again.HasValuesOf(new KeyState(key, read)) };
         }
 
         if (read is not ReadOutcome.Invalid { IsCollection: true })
@@ -62,7 +63,9 @@ public sealed class KeyState
         var glance =
             await store.GetElementsAsync(key, ElementText.Glance with { WantsVersion = true }, cancellationToken) as ElementReadOutcome.Page
             ?? await store.GetElementsAsync(key, ElementText.Glance, cancellationToken);
-        return glance is ElementReadOutcome.Page page ? new KeyState(key, read) { Collection = page } : new KeyState(key, glance.AsFailure());
+        return glance is ElementReadOutcome.Page page
+            ? new KeyState(key, read) { Collection = page }
+            : new KeyState(key, glance.AsFailure());
     }
 
     /// <summary>True if both states hold the same values, apart from their expiries, or both hold nothing.</summary>
@@ -71,18 +74,20 @@ public sealed class KeyState
         && Values.Count == other.Values.Count
         && Values
             .Zip(other.Values)
-            .All(static pair => pair.First.ContentType == pair.Second.ContentType && pair.First.Bytes.Span.SequenceEqual(pair.Second.Bytes.Span));
+            .All(static pair =>
+                pair.First.ContentType == pair.Second.ContentType && pair.First.Bytes.Span.SequenceEqual(pair.Second.Bytes.Span)
+            );
 
     /// <summary>Replaces the values, or creates the key if it was absent.</summary>
-    internal async Task<WriteOutcome> SaveAsync(IToystore store, Value value, CancellationToken cancellationToken) =>
-        await RefusalOfLocalAsync(store, cancellationToken) ?? await store.PutAsync(Key, value, Unchanged(), cancellationToken);
+    internal Task<WriteOutcome> SaveAsync(IToystore store, Value value, CancellationToken cancellationToken) =>
+        IfUnchangedAsync(store, options => store.PutAsync(Key, value, options, cancellationToken), cancellationToken);
 
     /// <summary>Deletes the values or the collection. Returns null if a collection was deleted, whose copies are not counted.</summary>
     internal async Task<WriteOutcome?> DeleteAsync(IToystore store, Permit? permit, CancellationToken cancellationToken)
     {
         if (Collection is not { Version: var version })
         {
-            return await RefusalOfLocalAsync(store, cancellationToken) ?? await store.DeleteAsync(Key, Unchanged(), cancellationToken);
+            return await IfUnchangedAsync(store, options => store.DeleteAsync(Key, options, cancellationToken), cancellationToken);
         }
 
         if (!ElementEdit.MayTransact(permit))
@@ -115,7 +120,7 @@ public sealed class KeyState
             ? permit?.May(GuardedStore.Set, Key.Span, KeyUse.Both) == true
             : permit?.May(Rights.Of("pexpireat"), Key.Span, KeyUse.Write) == true;
 
-    /// <summary>Sets or removes the expiry of whatever the key holds now, and nothing else. Returns the problem; null if it is done.</summary>
+    /// <summary>Sets or removes the expiry, and nothing else. Returns the problem; null if it is done.</summary>
     internal async Task<string?> ExpireAsync(IToystore store, DateTimeOffset? at, CancellationToken cancellationToken)
     {
         const string gone = "The key was deleted, or has expired.";
@@ -135,27 +140,31 @@ public sealed class KeyState
         {
             WriteOutcome.Done { Update: { Value: null } } => gone,
             WriteOutcome.Done => null,
+            WriteOutcome.PreconditionFailed => "Not changed: the key has changed since it was shown. It has been read again.",
             WriteOutcome.NotDone(NotDoneReason.TooManySiblings, _) => "The key has several values now. Merge them first.",
             _ => Outcomes.Say(outcome, isDelete: false).Text,
         };
     }
 
-    private WriteOptions Unchanged() =>
-        _read.IsLocal.Value ? new() { Context = Context }
-        : _read is ReadOutcome.Found found ? new() { Precondition = new Precondition.Unchanged(found.Context) }
-        : new() { Precondition = new Precondition.Absent() };
-
-    // A local key takes no condition, so it is compared just before the write. The context keeps a write in between from being replaced.
-    private async Task<WriteOutcome?> RefusalOfLocalAsync(IToystore store, CancellationToken cancellationToken)
+    private async Task<WriteOutcome> IfUnchangedAsync(
+        IToystore store,
+        Func<WriteOptions, ValueTask<WriteOutcome>> write,
+        CancellationToken cancellationToken
+    )
     {
         if (!_read.IsLocal.Value)
         {
-            return null;
+            Precondition unchanged = _read is ReadOutcome.Found found
+                ? new Precondition.Unchanged(found.Context)
+                : new Precondition.Absent();
+            return await write(new WriteOptions { Precondition = unchanged });
         }
 
+        // A local key takes no condition, so it is compared just before the write, whose context leaves any later write alone. Only the
+        // values can be compared, since two reads of an unchanged key may return different contexts.
         var now = new KeyState(Key, await store.GetAsync(Key, null, cancellationToken));
         return now.Problem is { } problem ? new WriteOutcome.NotDone(NotDoneReason.Unavailable, problem)
-            : HasValuesOf(now) && (IsAbsent || now.Context == Context) ? null
+            : HasValuesOf(now) && ExpiresAt == now.ExpiresAt ? await write(new WriteOptions { Context = now.Context })
             : new WriteOutcome.PreconditionFailed(now.Context);
     }
 }

@@ -15,7 +15,10 @@ public sealed class KeyEditingTests : KeyPageTests
         await PutAsync("json", Document);
         await OpenAsync("json");
         await ShowAsync("Hex");
-        Assert.Equal(Encoding.UTF8.GetBytes(Document), Convert.FromHexString(string.Concat((await Box("Value").InputValueAsync()).Split())));
+        Assert.Equal(
+            Encoding.UTF8.GetBytes(Document),
+            Convert.FromHexString(string.Concat((await Box("Value").InputValueAsync()).Split()))
+        );
         await ShowAsync("Text");
         await HoldsAsync("Value", Document);
         await ShowAsync("JSON");
@@ -122,7 +125,14 @@ public sealed class KeyEditingTests : KeyPageTests
     public async Task A_delete_of_an_unseen_write_is_refused()
     {
         await StartAsync();
-        foreach (var write in (string[][])[["SET", "string"], ["HSET", "hash", "f"], ["RPUSH", "list"]])
+        foreach (
+            var write in (string[][])
+                [
+                    ["SET", "string"],
+                    ["HSET", "hash", "f"],
+                    ["RPUSH", "list"],
+                ]
+        )
         {
             var key = write[1];
             Redis.Ask([.. write, "1"]);

@@ -81,7 +81,14 @@ public sealed class KeyFindingTests : KeyPageTests
     {
         await StartAsync();
         Redis.Ask("SET", "user:1", "a");
-        foreach (var (page, box) in new[] { ("keys", "Keys that begin with"), ("keys?view=conflicts", "Keys that begin with"), ("insight", "Prefix (optional)") })
+        foreach (
+            var (page, box) in new[]
+            {
+                ("keys", "Keys that begin with"),
+                ("keys?view=conflicts", "Keys that begin with"),
+                ("insight", "Prefix (optional)"),
+            }
+        )
         {
             await Visit.GoToAsync(page);
             await EnterAsync(box, "user:*");
@@ -122,5 +129,6 @@ public sealed class KeyFindingTests : KeyPageTests
         Assert.DoesNotMatch(@"\b(list|get)\b", await Box("Busiest commands").InnerTextAsync());
     }
 
-    private static Task IsInViewAsync(ILocator element) => Assertions.Expect(element).ToBeInViewportAsync(new() { Ratio = 1, Timeout = Limit });
+    private static Task IsInViewAsync(ILocator element) =>
+        Assertions.Expect(element).ToBeInViewportAsync(new() { Ratio = 1, Timeout = Limit });
 }

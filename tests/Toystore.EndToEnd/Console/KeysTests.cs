@@ -169,7 +169,7 @@ public sealed class KeysTests : RealProcessTests
         await visit.SeesAsync("There is no such key yet");
         await AddAsync(("a", "1"), ("b", "2"), ("c", "3"));
         await visit.Button("Save").ClickAsync();
-        await visit.SeesAsync("Not saved: another client has changed the key");
+        await visit.SeesAsync("Not saved: the key has changed");
 
         await visit.Button("Remove a").ClickAsync();
         await visit.Button("Remove").ClickAsync();

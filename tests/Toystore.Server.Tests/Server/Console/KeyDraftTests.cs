@@ -7,12 +7,31 @@ namespace Toystore.Tests.Server.Console;
 /// <summary>A value in the editor keeps every byte that was not edited.</summary>
 public sealed class KeyDraftTests
 {
-    private static readonly string[] Pieces = ["{", "}", "[", "]", "\"a\"", "\"😀\\u00fc\"", ":", ",", " ", "1.0", "\r", "\n", "\ufeff", "\0"];
+    private static readonly string[] Pieces =
+    [
+        "{",
+        "}",
+        "[",
+        "]",
+        "\"a\"",
+        "\"😀\\u00fc\"",
+        ":",
+        ",",
+        " ",
+        "1.0",
+        "\r",
+        "\n",
+        "\ufeff",
+        "\0",
+    ];
 
     [Fact]
     public void Looking_at_a_value_in_any_forms_changes_no_byte() =>
         Gen.Select(
-                Gen.OneOf(Gen.Byte.Array[0, 20], Gen.OneOfConst(Pieces).Array[0, 6].Select(static pieces => Encoding.UTF8.GetBytes(string.Concat(pieces)))),
+                Gen.OneOf(
+                    Gen.Byte.Array[0, 20],
+                    Gen.OneOfConst(Pieces).Array[0, 6].Select(static pieces => Encoding.UTF8.GetBytes(string.Concat(pieces)))
+                ),
                 Gen.Enum<ValueForm>().Array[0, 5]
             )
             .Sample(
