@@ -41,7 +41,7 @@ internal sealed class KeyDraft
 
     private string? TypedType => ContentType == Original.ContentType || !string.IsNullOrWhiteSpace(ContentType) ? ContentType : null;
 
-    /// <summary>Shows the draft in another form. If that cannot hold it, nothing changes, and <paramref name="problem"/> says why.</summary>
+    /// <summary>Shows the draft in another form. If that fails, nothing changes, and <paramref name="problem"/> says why.</summary>
     public bool TryShow(ValueForm form, [NotNullWhen(false)] out string? problem)
     {
         // JSON that is broken while it is being edited is still text.
@@ -68,7 +68,7 @@ internal sealed class KeyDraft
         return problem is null;
     }
 
-    /// <summary>Returns the value to save, with the original's expiry. If the text is invalid, <paramref name="problem"/> says why.</summary>
+    /// <summary>Returns the value to save, with the original's expiry. If it is invalid, <paramref name="problem"/> says why.</summary>
     public bool TryRead(out Value value, [NotNullWhen(false)] out string? problem)
     {
         var isValid = TryReadBytes(Form, out var bytes, out problem);

@@ -15,7 +15,7 @@ internal sealed record KeyJsonLayout(string Gap, bool Indents)
     /// <summary>The layout for reading, with two spaces for each level.</summary>
     public static KeyJsonLayout Indented { get; } = new(" ", Indents: true);
 
-    /// <summary>Returns the one-line layout that reproduces a valid document exactly; null if the document has a layout of its own.</summary>
+    /// <summary>Returns the one-line layout that reproduces a valid document exactly; null if there is none.</summary>
     public static KeyJsonLayout? Of(string document) => Array.Find(OneLine, layout => layout.Apply(document) == document);
 
     /// <summary>Returns a valid document in this layout.</summary>

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Toystore.Server.Console;
 
-/// <summary>A browser's text box turns every line end into LF, and drops a byte order mark. This class puts them back after an edit.</summary>
+/// <summary>The line ends and the byte order mark of a text, which a browser's text box loses.</summary>
 internal static partial class KeyLineEnds
 {
     private const string ByteOrderMark = "\ufeff";

@@ -84,7 +84,7 @@ internal static class ValueText
         }
         catch (JsonException wrong)
         {
-            return $"This is not valid JSON: see line {wrong.LineNumber + 1}, byte {wrong.BytePositionInLine + 1}. As Text, it can be anything.";
+            return $"This is not valid JSON: see line {wrong.LineNumber + 1}, byte {wrong.BytePositionInLine + 1}. Text takes anything.";
         }
     }
 
