@@ -30,7 +30,10 @@ public sealed class KeyDraftTests
         Gen.Select(
                 Gen.OneOf(
                     Gen.Byte.Array[0, 20],
-                    Gen.OneOfConst(Pieces).Array[0, 6].Select(static pieces => Encoding.UTF8.GetBytes(string.Concat(pieces)))
+                    Gen.Int[0, Pieces.Length - 1]
+                        .Select(static index => Pieces[index])
+                        .Array[0, 6]
+                        .Select(static pieces => Encoding.UTF8.GetBytes(string.Concat(pieces)))
                 ),
                 Gen.Enum<ValueForm>().Array[0, 5]
             )
