@@ -19,14 +19,14 @@ internal sealed record ClusterPicture(
     /// <summary>The work queues of all users.</summary>
     public IReadOnlyList<SurveyedQueue> Queues { get; init; } = [];
 
-    /// <summary>True if the cluster has more queues than the survey reads.</summary>
-    public bool HasMoreQueues { get; init; }
+    /// <inheritdoc cref="QueueSurvey.Gap"/>
+    public Finding? QueuesGap { get; init; }
 
     /// <summary>Returns the health of the cluster, and of the queues that a visitor may read.</summary>
     public HealthSummary HealthFor(Visitor visitor)
     {
         var findings = QueuesFor(visitor).SelectMany(static queue => queue.Findings());
-        return HealthSummary.Of(Status, Moves, HasMoreQueues ? findings.Append(QueueSurvey.Incomplete) : findings);
+        return HealthSummary.Of(Status, Moves, QueuesGap is null ? findings : findings.Append(QueuesGap));
     }
 
     /// <summary>Adds the survey's stranded jobs to a report that has not searched the whole backlog of its queue.</summary>
@@ -138,7 +138,7 @@ internal sealed class ClusterFeed(
             Now = new ClusterPicture(at, status, moves, history, Rates(before, at, status, history))
             {
                 Queues = queues,
-                HasMoreQueues = survey?.HasMore == true,
+                QueuesGap = survey?.Gap,
             };
             Problem = null;
         }

@@ -136,7 +136,7 @@ internal sealed record HealthSummary(Weight Weight, string Sentence, IReadOnlyLi
         {
             Weight.Good =>
                 $"All is well: {(status.Members.Count == 1 ? "the one node is" : $"all {status.Members.Count} nodes are")} up, and every key has {status.Copies} {(status.Copies == 1 ? "copy" : "copies")}{(status.Layout is null ? "" : " in each region that serves clients")}.",
-            Weight.Busy => "All is well, and background work is in progress.",
+            Weight.Busy => "Clients are served, and background work is in progress.",
             Weight.Warning => "Clients are served, but something needs attention.",
             _ => "Some requests may fail.",
         };

@@ -20,19 +20,25 @@ internal sealed class QueueSurvey(IToystore store, KeyCountCache counts, TimePro
     private static readonly TimeSpan LongReadInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan RateSpanMax = TimeSpan.FromSeconds(30);
 
+    private static readonly Finding Pending = new(Weight.Busy, "The queues have not been checked yet.", "queues");
+    private static readonly Finding Unreadable = new(Weight.Warning, "Some queues cannot be read, so their figures may be old.", "queues");
+    private static readonly Finding TooMany = new(
+        Weight.Good,
+        $"Only the first {QueuesMax} queues are checked here. Look for the others by name.",
+        "queues"
+    );
+
     private readonly NoTouchStore _store = new(store);
     private volatile List<SurveyedQueue> _queues = [];
+    private volatile Finding? _gap = Pending;
+    private volatile bool _hasFailed; // a call of the current survey
     private List<QueueAddress> _found = [];
     private Task _surveying = Task.CompletedTask;
     private long? _surveyedAt;
     private long? _searchedAt;
 
-    /// <summary>The remark for a cluster that has more queues than the survey reads.</summary>
-    public static Finding Incomplete { get; } =
-        new(Weight.Good, $"Only the first {QueuesMax} queues are checked here. Look for the others by name.", "queues");
-
-    /// <summary>True if the cluster has more queues than the survey reads.</summary>
-    public bool HasMore => _found.Count > QueuesMax;
+    /// <summary>The finding that says what the last survey has left out; null if it has read all queues.</summary>
+    public Finding? Gap => _gap;
 
     /// <summary>Returns the queues. Begins a survey if one is due, and waits a second for it.</summary>
     public async Task<IReadOnlyList<SurveyedQueue>> ReadAsync(CancellationToken cancellationToken)
@@ -66,6 +72,7 @@ internal sealed class QueueSurvey(IToystore store, KeyCountCache counts, TimePro
     private async Task SurveyAsync()
     {
         Untraced.Begin();
+        _hasFailed = false;
         if (IsDue(_searchedAt, SearchInterval))
         {
             _searchedAt = time.GetTimestamp();
@@ -74,6 +81,10 @@ internal sealed class QueueSurvey(IToystore store, KeyCountCache counts, TimePro
 
         var queues = await Task.WhenAll(_found.Take(QueuesMax).Select(ReadAsync));
         _queues = [.. queues.OfType<SurveyedQueue>()];
+        _gap =
+            _hasFailed ? Unreadable
+            : _found.Count > QueuesMax ? TooMany
+            : null;
     }
 
     private async Task<List<QueueAddress>> FindAsync()
@@ -95,6 +106,8 @@ internal sealed class QueueSurvey(IToystore store, KeyCountCache counts, TimePro
         }
         catch (ToystoreException)
         {
+            _hasFailed = true;
+            _searchedAt = null;
             return _found;
         }
     }
@@ -122,6 +135,7 @@ internal sealed class QueueSurvey(IToystore store, KeyCountCache counts, TimePro
         }
         catch (ToystoreException)
         {
+            _hasFailed = true;
             return last is null ? null : last with { PerSecond = null };
         }
     }

@@ -18,7 +18,14 @@ public sealed class ProgramTests : RealProcessTests
     [InlineData(3, false)]
     public async Task Programs_for_redis_go_on_and_lose_nothing_while_a_node_is_killed_and_comes_back(int size, bool isStandalone)
     {
-        var cluster = await StartClusterAsync(new ClusterShape(size) { Durability = "os", IsStandalone = isStandalone, IsRedisCluster = !isStandalone });
+        var cluster = await StartClusterAsync(
+            new ClusterShape(size)
+            {
+                Durability = "os",
+                IsStandalone = isStandalone,
+                IsRedisCluster = !isStandalone,
+            }
+        );
         var victim = await MasterAsync(cluster);
         var tag = await TagOwnedByAsync(victim);
         var nodes = cluster.Nodes.OrderBy(node => node != victim).Select(node => node.RedisAddress).ToList();

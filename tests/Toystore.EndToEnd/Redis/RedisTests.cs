@@ -172,7 +172,14 @@ public sealed class RedisTests : RealProcessTests
         }
 
         await RunAsync("npm", ["install", "--prefix", folder, "--no-audit", "--no-fund"]);
-        var cluster = await StartClusterAsync(new ClusterShape(3) { Durability = "os", IsStandalone = isStandalone, IsRedisCluster = !isStandalone });
+        var cluster = await StartClusterAsync(
+            new ClusterShape(3)
+            {
+                Durability = "os",
+                IsStandalone = isStandalone,
+                IsRedisCluster = !isStandalone,
+            }
+        );
         var clients = Start("node", [Path.Combine(folder, "drive.js"), .. cluster.Nodes.Select(node => $"{node.RedisPort}")]);
         await Polling.UntilAsync(
             "both clients have done everything once",
