@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using System.Text;
 using Toystore.Cli.Moving.Rdb;
 
@@ -9,6 +10,8 @@ namespace Toystore.Cli.Moving;
 /// </summary>
 internal sealed class ImportFile(Stream input, string name) : IDisposable
 {
+    private const int HeadBytes = 512;
+
     private readonly List<FileStream> _copies = [];
 
     /// <summary>The content. It is plain and seekable after <see cref="PrepareAsync"/>.</summary>
@@ -26,12 +29,12 @@ internal sealed class ImportFile(Stream input, string name) : IDisposable
             await CopyAsync(Content, cancellationToken);
         }
 
-        if (FileSignature.Packing(Head()) == FileSignature.Gzip)
+        if (IsGzip(Head()))
         {
             await UnpackAsync(cancellationToken);
         }
 
-        if (FileSignature.WideEncoding(Head()) is { } encoding)
+        if (Utf16Of(Head()) is { } encoding)
         {
             await TranscodeAsync(encoding, cancellationToken);
         }
@@ -51,22 +54,27 @@ internal sealed class ImportFile(Stream input, string name) : IDisposable
     {
         var text = (head.StartsWith("\uFEFF"u8) ? head["\uFEFF"u8.Length..] : head).TrimStart(" \t\r\n"u8);
         var line = head[..^text.Length].Count((byte)'\n') + 1;
-        return FileSignature.Packing(head) is { } packing ? $"at byte 0: This is a {packing} file. Unpack it, and import what it holds."
-            : RdbReader.HasHeader(head) || text is [] or [(byte)'{', ..] ? null
+        return RdbReader.HasHeader(head) || (text is [] or [(byte)'{', ..] && !text.Contains((byte)0)) ? null
             : AppendOnlyFiles.HasCommands(head) ? $"at byte 0: This is an append-only file (AOF). {AppendOnlyFiles.Remedy}"
             : text[0] == '[' ? $"line {line}: This is a JSON array, but an import needs one object per line. Convert it with jq -c '.[]'."
-            : $"line {line}: This is neither an RDB file, which begins with REDIS or VALKEY, nor JSON lines, which begin with {{.";
+            : $"line {line}: This is neither an RDB file, which begins with REDIS or VALKEY, nor JSON lines, which begin with {{. Unpack it if it is an archive, or save it as UTF-8.";
     }
 
+    private static bool IsGzip(ReadOnlySpan<byte> head) => head is [0x1F, 0x8B, ..];
+
+    // Returns null unless the file begins with the byte-order mark of UTF-16.
+    private static UnicodeEncoding? Utf16Of(ReadOnlySpan<byte> head) =>
+        head is [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..]
+            ? new UnicodeEncoding(bigEndian: head[0] == 0xFE, byteOrderMark: false, throwOnInvalidBytes: true)
+            : null;
+
+    // GZipStream notices a truncated file only because the project sets UseStrictValidation.
     private async Task UnpackAsync(CancellationToken cancellationToken)
     {
         try
         {
-            await using var plain = Gzip.Open(Content);
-            if (await CopyAsync(plain, cancellationToken))
-            {
-                Gzip.Finish(Content);
-            }
+            await using var plain = new GZipStream(Content, CompressionMode.Decompress, leaveOpen: true);
+            await CopyAsync(plain, cancellationToken);
         }
         catch (InvalidDataException e)
         {
@@ -76,12 +84,10 @@ internal sealed class ImportFile(Stream input, string name) : IDisposable
 
     private async Task TranscodeAsync(Encoding encoding, CancellationToken cancellationToken)
     {
-        var encodingName = encoding is UTF32Encoding ? "UTF-32" : "UTF-16";
-        var lenient = Encoding.GetEncoding(encoding.CodePage);
-        if (RdbReader.HasHeader(Encoding.UTF8.GetBytes(lenient.GetString(Head()).TrimStart('\uFEFF'))))
+        if (RdbReader.HasHeader(Encoding.Convert(Encoding.GetEncoding(encoding.CodePage), Encoding.UTF8, Head()[2..])))
         {
             throw new InvalidDataException(
-                $"at byte 0: This RDB file was converted to {encodingName} text, as `>` does in Windows PowerShell, which has destroyed it. Write it again with `redis-cli --rdb FILE`."
+                "at byte 0: This RDB file was converted to UTF-16 text, as `>` does in Windows PowerShell, which has destroyed it. Write it again with `redis-cli --rdb FILE`."
             );
         }
 
@@ -92,35 +98,29 @@ internal sealed class ImportFile(Stream input, string name) : IDisposable
         }
         catch (DecoderFallbackException e)
         {
-            throw new InvalidDataException($"while reading {encodingName}: The file is cut short, or damaged. Save it as UTF-8.", e);
+            throw new InvalidDataException("while reading UTF-16: The file is cut short, or damaged. Save it as UTF-8.", e);
         }
     }
 
-    // Makes a copy the content. Returns false if it has copied the head only, because that will be refused.
-    private async Task<bool> CopyAsync(Stream from, CancellationToken cancellationToken)
+    // Makes a copy the content. It copies only the head if that will be refused.
+    private async Task CopyAsync(Stream from, CancellationToken cancellationToken)
     {
         var copy = NewFile.Scratch();
         _copies.Add(copy);
-        var head = new byte[FileSignature.HeadBytes];
+        var head = new byte[HeadBytes];
         head = head[..await from.ReadAtLeastAsync(head, head.Length, throwOnEndOfStream: false, cancellationToken)];
         await copy.WriteAsync(head, cancellationToken);
-        var isWanted =
-            head.Length < FileSignature.HeadBytes
-            || Refusal(head) is null
-            || FileSignature.Packing(head) == FileSignature.Gzip
-            || FileSignature.WideEncoding(head) is not null;
-        if (isWanted)
+        if (head.Length < HeadBytes || Refusal(head) is null || IsGzip(head) || Utf16Of(head) is not null)
         {
             await from.CopyToAsync(copy, cancellationToken);
         }
 
         Content = copy;
-        return isWanted;
     }
 
     private byte[] Head()
     {
-        var head = new byte[FileSignature.HeadBytes];
+        var head = new byte[HeadBytes];
         Content.Position = 0;
         var length = Content.ReadAtLeast(head, head.Length, throwOnEndOfStream: false);
         Content.Position = 0;

@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using System.Text.Json;
 using Toystore.EndToEnd.Processes;
 using Toystore.EndToEnd.Redis;
@@ -89,6 +90,23 @@ public sealed class MovingTests : RealProcessTests
                     server.Ask(request.Split(' '))
                 )
             );
+    }
+
+    [Fact]
+    public async Task A_gzip_file_that_lacks_its_end_is_refused()
+    {
+        var node = (await StartClusterAsync(new ClusterShape(1) { Durability = "os" }))[1];
+        using var packed = new MemoryStream();
+        using (var gzip = new GZipStream(packed, CompressionMode.Compress))
+        {
+            gzip.Write("""{"key":"k","type":"string","values":[{"value":"v"}]}"""u8);
+        }
+
+        var file = Path.Combine(Root, "keys.jsonl.gz");
+        await File.WriteAllBytesAsync(file, packed.ToArray()[..^4], Cancel);
+        Assert.Contains("The file is cut short", (await node.RunAsync("import", file)).Expect(1).Error, StringComparison.Ordinal);
+        await File.WriteAllBytesAsync(file, packed.ToArray(), Cancel);
+        (await node.RunAsync("import", file)).Expect(0);
     }
 
     [Fact]

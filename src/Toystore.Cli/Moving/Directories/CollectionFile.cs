@@ -33,12 +33,23 @@ internal static class CollectionFile
         }
 
         using var file = File.OpenRead(path);
-        Span<byte> beginning = stackalloc byte[FileSignature.HeadBytes];
+        Span<byte> beginning = stackalloc byte[Mark.Length];
         beginning = beginning[..file.ReadAtLeast(beginning, beginning.Length, throwOnEndOfStream: false)];
-        var text = Encoding.GetEncoding((FileSignature.WideEncoding(beginning) ?? Encoding.UTF8).CodePage).GetString(beginning);
-        return !Is(path, beginning) && Is(path, Encoding.UTF8.GetBytes(text.TrimStart('\uFEFF')))
-            ? throw new InvalidDataException("line 1: it was saved as UTF-16, or with a byte-order mark: save it as plain UTF-8")
-            : Is(path, beginning);
+        if (Is(path, beginning))
+        {
+            return true;
+        }
+
+        file.Position = 0;
+        using var reader = new StreamReader(file);
+        var text = new char[Mark.Length];
+        reader.ReadBlock(text);
+        if (Is(path, Encoding.UTF8.GetBytes(text)))
+        {
+            throw new InvalidDataException("line 1: it was saved as UTF-16, or with a byte-order mark: save it as plain UTF-8");
+        }
+
+        return false;
     }
 
     /// <summary>

@@ -52,18 +52,20 @@ public sealed class UserFileTests : IDisposable
 
     [Theory]
     [InlineData("utf-16", "\uFEFF")]
-    [InlineData("utf-16", "")]
-    [InlineData("utf-16BE", "")]
+    [InlineData("utf-16BE", "\uFEFF")]
+    [InlineData("utf-8", "")]
     [InlineData("utf-8", "\uFEFF")]
-    public void A_file_is_read_in_every_form_of_Unicode(string encoding, string mark)
+    public void A_file_is_read_in_UTF_8_or_with_a_byte_order_mark(string encoding, string mark)
     {
         File.WriteAllBytes(_path, Encoding.GetEncoding(encoding).GetBytes($"{mark}user a ~é"));
         Assert.Equal("user a ~é", TextFile.Read(_path));
     }
 
     [Theory]
-    [InlineData("\u001f\u008b\b", 0, "is a gzip file")]
-    [InlineData("\u00ff\u00fe#\0\n\0u", 0, "line 2: the file begins as UTF-16")]
+    [InlineData("\u001f\u008b\b", 0, "unpack it if it is compressed")]
+    [InlineData("u\0s\0", 0, "Save it as UTF-8")]
+    [InlineData("\u00ef\u00bb\u00bfcaf\u00e9", 0, "Save it as UTF-8")]
+    [InlineData("\u00ff\u00fe#\0\n\0u", 0, "see line 2")]
     [InlineData("user", 4 << 20, "has more than 4 MiB")]
     public void A_file_that_cannot_be_read_is_refused_with_the_cause(string start, int more, string problem)
     {

@@ -17,14 +17,12 @@ public sealed class ImportFileTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData("utf-16", "\uFEFF")]
-    [InlineData("utf-16", "")]
-    [InlineData("utf-16BE", "\uFEFF")]
-    [InlineData("utf-16BE", "")]
-    [InlineData("utf-32", "\uFEFF")]
-    public async Task Lines_are_read_in_every_form_of_Unicode_and_in_gzip(string encoding, string mark)
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    [InlineData("utf-16BE")]
+    public async Task Lines_are_read_with_a_byte_order_mark_and_in_gzip(string encoding)
     {
-        var file = Encoding.GetEncoding(encoding).GetBytes(mark + Line);
+        var file = Encoding.GetEncoding(encoding).GetBytes('\uFEFF' + Line);
         Assert.Equal([Shown], await ReadAsync(file, "keys.jsonl"));
         Assert.Equal([Shown], await ReadAsync(Packed(file), "keys.jsonl.gz"));
     }
@@ -52,8 +50,11 @@ public sealed class ImportFileTests
     }
 
     [Theory]
-    [InlineData("\u0028\u00b5\u002f\u00fd", "This is a zstd file")]
-    [InlineData("PK\u0003\u0004", "This is a zip file")]
+    [InlineData("\u0028\u00b5\u002f\u00fd", "Unpack it if it is an archive")]
+    [InlineData("PK\u0003\u0004", "Unpack it if it is an archive")]
+    [InlineData("{\0\"\0", "save it as UTF-8")]
+    [InlineData("\0{\0\"", "save it as UTF-8")]
+    [InlineData("\u00ff\u00fe\0\0{\0\0\0", "save it as UTF-8")]
     [InlineData("*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n", "This is an append-only file")]
     [InlineData("#TS:1798615409\r\n", "This is an append-only file")]
     [InlineData("\n[{}]", "line 2: This is a JSON array")]
@@ -67,9 +68,9 @@ public sealed class ImportFileTests
     public async Task An_empty_input_is_refused() => Assert.Contains("is empty", await RefusalAsync([]), StringComparison.Ordinal);
 
     [Fact]
-    public async Task A_gzipped_tar_file_is_refused_as_a_tar_file() =>
+    public async Task A_gzipped_tar_file_is_refused() =>
         Assert.Contains(
-            "This is a tar file",
+            "Unpack it if it is an archive",
             await RefusalAsync(Packed(Bytes(new string('x', 257) + "ustar\0" + new string('x', 999)))),
             StringComparison.Ordinal
         );

@@ -29,7 +29,7 @@ public sealed class TextFileTests : IDisposable
     public void A_file_in_another_encoding_is_refused_with_the_place()
     {
         var problem = Assert.Throws<UsageException>(() => TextFile.Read(Written(Encoding.Latin1.GetBytes(Text))));
-        Assert.Contains("line 2, column 32 has the byte 0xE9", problem.Message, StringComparison.Ordinal);
+        Assert.Contains("is not UTF-8 text: see line 2.", problem.Message, StringComparison.Ordinal);
     }
 
     [Fact]
