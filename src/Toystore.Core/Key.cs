@@ -59,7 +59,7 @@ public readonly struct Key : IEquatable<Key>, IComparable<Key>
         )
         {
             int half = rest[read];
-            at = at + written;
+            at += written;
             bytes[at++] = (byte)(0xE0 | (half >> 12));
             bytes[at++] = (byte)(0x80 | ((half >> 6) & 0x3F));
             bytes[at++] = (byte)(0x80 | (half & 0x3F));

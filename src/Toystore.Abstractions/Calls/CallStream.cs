@@ -61,7 +61,7 @@ internal sealed class CallStream(Stream stream, Action abort) : IThreadPoolWorkI
             if (end - start < HeaderBytes)
             {
                 buffer.AsSpan(start..end).CopyTo(buffer);
-                end = end - start;
+                end -= start;
                 start = 0;
                 var read = await stream.ReadAsync(buffer.AsMemory(end));
                 if (read == 0)

@@ -79,7 +79,7 @@ internal sealed class BenchConnection(IAnswerReader reader, TimeSpan timeout, by
                     return;
                 }
 
-                kept = kept + received - consumed;
+                kept += received - consumed;
                 _buffer.AsSpan(consumed, kept).CopyTo(_buffer);
             }
         }

@@ -25,7 +25,7 @@ internal sealed class Pager(ReadOnlyMemory<byte> name, CollectionType type, Date
             if (_elements.Count == ElementsMax || (_elements.Count > 0 && _bytes + bytes > ElementRules.PageBytes))
             {
                 yield return new KeyPart.Page(name, type, expiresAt, _offset, _elements);
-                _offset = _offset + _elements.Count;
+                _offset += _elements.Count;
                 _elements = [];
                 _bytes = 0;
             }

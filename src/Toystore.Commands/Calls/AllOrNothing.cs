@@ -133,8 +133,8 @@ internal static class AllOrNothing
 
         void Count(OpenKey key, long length)
         {
-            records = records + 1;
-            bytes = bytes + key.Key.Length + length;
+            records++;
+            bytes += key.Key.Length + length;
         }
     }
 

@@ -29,7 +29,7 @@ internal readonly record struct ScoreRules(
         while (index < request.Count && rules.With(request, index) is { } more)
         {
             rules = more;
-            index = index + 1;
+            index++;
         }
 
         return (rules, index);

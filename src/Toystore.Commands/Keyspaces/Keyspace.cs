@@ -217,7 +217,7 @@ internal sealed partial class Keyspace(DateTimeOffset now, NodeRandom random, Ke
             switch (_journal[index])
             {
                 case Change.OfKey(var key, var before):
-                    key.Changes = key.Changes - 1;
+                    key.Changes--;
                     key.Content = before;
                     ReplacedBytes -= BytesOf(before);
                     break;

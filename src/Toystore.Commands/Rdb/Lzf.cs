@@ -29,8 +29,8 @@ internal static class Lzf
                     return false;
                 }
 
-                from = from + control + 1;
-                to = to + control + 1;
+                from += control + 1;
+                to += control + 1;
                 continue;
             }
 

@@ -154,7 +154,7 @@ internal sealed class RdbInput(Stream file, int pieceBytesMax)
             throw Damage(Offset, "The file is cut short.");
         }
 
-        Offset = Offset + bytes.Length;
+        Offset += bytes.Length;
         Checksum = Crc64.Add(Checksum, bytes);
     }
 }

@@ -120,7 +120,7 @@ internal sealed class JsonDecoder
             _ when Rest.StartsWith("null"u8) => ("T_NULL", 4, LuaValue.JsonNull),
             _ => ("T_NUMBER", 0, ReadNumber(expected)),
         };
-        _at = _at + length;
+        _at += length;
         _value = value;
         return token;
     }

@@ -61,7 +61,7 @@ internal sealed class HyperLogLog
         {
             x *= x;
             before = sum;
-            sum = sum + (x * weight);
+            sum += x * weight;
         }
 
         return sum;
@@ -76,7 +76,7 @@ internal sealed class HyperLogLog
         {
             x = Math.Sqrt(x);
             before = sum;
-            sum = sum - ((1 - x) * (1 - x) * weight);
+            sum -= (1 - x) * (1 - x) * weight;
         }
 
         return sum / 3;

@@ -68,9 +68,9 @@ internal static class SubsequenceCommand
             var length = 0;
             while (row > 0 && column > 0 && first[row - 1] == second[column - 1])
             {
-                row = row - 1;
-                column = column - 1;
-                length = length + 1;
+                row--;
+                column--;
+                length++;
             }
 
             if (length > 0)

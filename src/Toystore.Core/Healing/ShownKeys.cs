@@ -152,8 +152,8 @@ public sealed class ShownKeys
         {
             var tick = TickOf(_expiring[i]);
             var keys = _expiring[i] - (tick << CountBits);
-            expiring = expiring + keys;
-            left = left + ((double)keys * ((tick << TickBits) - now.Milliseconds));
+            expiring += keys;
+            left += (double)keys * ((tick << TickBits) - now.Milliseconds);
         }
 
         return new DatabaseCount(database, At(now), Math.Max(0, expiring), Math.Max(0, left));

@@ -92,7 +92,7 @@ internal static class Retention
             if (now - since < Grace)
             {
                 found.Since[file.Name] = since;
-                waiting = waiting + file.Bytes;
+                waiting += file.Bytes;
                 continue;
             }
 

@@ -65,8 +65,8 @@ internal sealed class RowReader(Archive archive, BackupRow row)
             var file = await archive.FetchAsync(pack.Name, cancellationToken);
             var chunks = (archive.Key.Open(file) is { } plain ? Split(plain, pack.Chunks) : null)
                 ?? throw archive.Damage(Archive.PackFile(pack.Name), "cannot be read as a pack with this key");
-            BytesRead = BytesRead + file.Length;
-            _keptBytes = _keptBytes + chunks.Sum(static each => (long)each.Length);
+            BytesRead += file.Length;
+            _keptBytes += chunks.Sum(static each => (long)each.Length);
             return _kept[pack] = chunks;
         }
         catch (BackupException problem) when (problem.IsDamage)

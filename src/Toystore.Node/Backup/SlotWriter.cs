@@ -36,7 +36,7 @@ internal sealed class SlotWriter(int index, PackWriter packs)
     /// <summary>Takes the state of the slot on one page.</summary>
     public void Note(SlotState state)
     {
-        _hash = _hash ^ state.Hash;
+        _hash ^= state.Hash;
         Doubt = Doubt ?? state.Doubt;
         IsUnread = IsUnread || state.IsUnread;
     }
@@ -181,7 +181,7 @@ internal sealed class PackWriter(Archive archive)
             _open.Name = await archive.AddAsync(file, cancellationToken);
             _open.Bytes = file.Length;
             _open = new Pack();
-            BytesWritten = BytesWritten + file.Length;
+            BytesWritten += file.Length;
             _bytes.ResetWrittenCount();
         }
     }

@@ -52,8 +52,8 @@ internal sealed class DiskFigures
             {
                 if (double.IsFinite(sizes[owner]))
                 {
-                    sum = sum + sizes[owner];
-                    count = count + 1;
+                    sum += sizes[owner];
+                    count++;
                 }
             }
 

@@ -130,7 +130,7 @@ internal sealed class CachedCollection(Key key, ulong[] generations, Collection 
         {
             if (version.Kind == ValueKind.Element)
             {
-                values = values + 1;
+                values++;
                 last = version.Dot;
             }
         }

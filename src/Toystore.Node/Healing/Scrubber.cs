@@ -101,7 +101,7 @@ internal sealed class Scrubber(
                 Log.NotScrubbed(logger, first, problem.Message);
                 await repairer.SearchAsync(first);
                 (unreadable ??= new()).Add(first);
-                slot = slot + 1;
+                slot++;
                 last = null;
                 continue;
             }

@@ -108,7 +108,7 @@ internal sealed partial class WorkQueues : ISlotQueues
             if (IsBorrowed(slot))
             {
                 _usedAt![slot.Index] = 0;
-                _borrowed = _borrowed - 1;
+                _borrowed--;
             }
         }
     }
@@ -188,7 +188,7 @@ internal sealed partial class WorkQueues : ISlotQueues
         if (!IsBorrowed(slot))
         {
             (_usedAt ??= new long[Slot.Count])[slot.Index] = NonZeroTimestamp();
-            _borrowed = _borrowed + 1;
+            _borrowed++;
         }
     }
 

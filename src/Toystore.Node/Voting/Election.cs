@@ -257,7 +257,7 @@ internal sealed class Election(ElectionServices services, ClusterSnapshot cluste
             {
                 case { Verdict: VoteVerdict.Yes } answer:
                     found = SlotVote.Later(found, answer.Vote);
-                    promises = promises + 1;
+                    promises++;
                     break;
                 case { Verdict: VoteVerdict.Led } answer:
                     slot.Rival = answer.Leader;

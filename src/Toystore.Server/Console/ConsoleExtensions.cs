@@ -136,7 +136,7 @@ public static class ConsoleExtensions
     {
         await Task.Yield(); // rendering a page takes long, and this may be the thread that reads the bytes of all other connections
         var others = string.Join(' ', await OtherNodes.FindAsync(context));
-        context.Request.PathBase = context.Request.PathBase + Prefix;
+        context.Request.PathBase += Prefix;
         context.Request.Path = rest;
         var headers = context.Response.Headers;
         headers.ContentSecurityPolicy =

@@ -63,7 +63,7 @@ internal static class KeyName
             if (text.AsSpan(at).StartsWith(@"\\"))
             {
                 written.GetSpan(1)[0] = (byte)'\\';
-                at = at + 2;
+                at += 2;
             }
             else if (
                 text.Length >= at + 4
@@ -72,7 +72,7 @@ internal static class KeyName
             )
             {
                 written.GetSpan(1)[0] = value;
-                at = at + 4;
+                at += 4;
             }
             else
             {

@@ -269,7 +269,7 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
         var all = default(KeyCounts);
         var problem = await ReadPagesAsync(session, Listing(database, ListOptions.LimitMax) with { Counts = true }, page =>
         {
-            keys = keys + (page.Counts?.ByDatabase[database].Keys ?? page.Keys.Count);
+            keys += page.Counts?.ByDatabase[database].Keys ?? page.Keys.Count;
             all = page.Counts;
             return true;
         });

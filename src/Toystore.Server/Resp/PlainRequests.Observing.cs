@@ -29,8 +29,8 @@ internal sealed partial class PlainRequests
                 reads += isConfirmed && !entry.IsPacked ? 1 : 0;
                 if (isConfirmed && !entry.Command.Writes) // a refresh is no lookup
                 {
-                    lookups = lookups + 1;
-                    hits = hits + (entry.HasValue ? 1 : 0);
+                    lookups++;
+                    hits += entry.HasValue ? 1 : 0;
                 }
             }
             else if (areDone || entry.IsDone)

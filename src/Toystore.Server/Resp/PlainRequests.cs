@@ -191,8 +191,8 @@ internal sealed partial class PlainRequests(CommandTable commands, TimeProvider 
             {
                 if (ReferenceEquals(entry.Command, command))
                 {
-                    keys = keys + 1;
-                    calls = calls + (entry.IsFirst ? 1 : 0);
+                    keys++;
+                    calls += entry.IsFirst ? 1 : 0;
                 }
             }
 

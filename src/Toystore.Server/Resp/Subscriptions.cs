@@ -173,9 +173,9 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
         lock (_gate)
         {
             session.Backlog.Add(-_sendingMemory);
-            _bytes = _bytes - _sendingBytes;
+            _bytes -= _sendingBytes;
             _sendingBytes = 0;
-            _memory = _memory - _sendingMemory;
+            _memory -= _sendingMemory;
             _sendingMemory = 0;
             _sending.Clear();
         }
@@ -236,8 +236,8 @@ internal sealed class Subscriptions(Listeners listeners, RespSession session) : 
             }
 
             _waiting.Add(new WaitingMessage(words, session.Version));
-            _bytes = _bytes + MessageBytesMin + length;
-            _memory = _memory + memory;
+            _bytes += MessageBytesMin + length;
+            _memory += memory;
             session.Backlog.Add(memory);
             if (_bytes > BytesMax)
             {

@@ -233,7 +233,7 @@ internal sealed class LogCheck
         }
 
         var sector = SectorBytes - (int)(at % SectorBytes);
-        for (var i = 0; i < Math.Min(end, rest.Length); i = i + sector, sector = SectorBytes)
+        for (var i = 0; i < Math.Min(end, rest.Length); i += sector, sector = SectorBytes)
         {
             if (!rest.Slice(i, Math.Min(sector, rest.Length - i)).ContainsAnyExcept((byte)0))
             {

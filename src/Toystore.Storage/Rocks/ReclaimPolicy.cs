@@ -44,7 +44,7 @@ internal sealed class ReclaimPolicy(SlotTrees trees, ShardSlots share, Func<long
     {
         lock (_lock)
         {
-            _removed = _removed + records;
+            _removed += records;
             _removedAt = time.GetTimestamp();
         }
     }

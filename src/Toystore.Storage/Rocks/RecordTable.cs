@@ -253,8 +253,8 @@ internal sealed unsafe partial class RecordTable(long bytesMax)
 
     private void Outdate(ref SlotState state)
     {
-        state.Writes = state.Writes + 1;
-        state.Era = state.Era + 1;
+        state.Writes++;
+        state.Era++;
         state.IsWhole = false;
         _hasEras = true;
     }
@@ -384,8 +384,8 @@ internal sealed unsafe partial class RecordTable(long bytesMax)
 
     private void Free(RecordEntry* removed)
     {
-        _bytes = _bytes - removed->Cost;
-        _removedBytes = _removedBytes - removed->Cost;
+        _bytes -= removed->Cost;
+        _removedBytes -= removed->Cost;
         NativeMemory.Free(removed);
     }
 

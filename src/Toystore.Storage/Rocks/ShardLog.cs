@@ -202,7 +202,7 @@ internal sealed class ShardLog(string directory, ulong lastChange) : IDisposable
             if (left < HeaderBytes)
             {
                 _buffer.AsSpan(filled, left).Clear();
-                filled = filled + left;
+                filled += left;
                 left = BlockBytes;
             }
 

@@ -75,8 +75,8 @@ internal sealed class AgreementNetwork(AgreementWires wires, NodeId self) : IPee
 
     public void Count(int bytes)
     {
-        Messages = Messages + 1;
-        Bytes = Bytes + bytes;
+        Messages++;
+        Bytes += bytes;
     }
 
     public ValueTask StartAsync(IPeerHandler handler, CancellationToken cancellationToken)

@@ -137,7 +137,7 @@ internal static class CollectionFile
                 {
                     yield return bytes.Slice(0, end).ToArray();
                     reader.AdvanceTo(bytes.GetPosition(1, end));
-                    number = number + 1;
+                    number++;
                     searched = 0;
                 }
                 else if (read.IsCompleted)

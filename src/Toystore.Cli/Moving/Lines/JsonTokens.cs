@@ -100,9 +100,9 @@ internal sealed class JsonTokens(Stream file, int valueBytesMax)
     private void Consume(ref Utf8JsonReader reader)
     {
         var count = (int)reader.BytesConsumed;
-        Line = Line + _buffer.AsSpan(_start, count).Count((byte)'\n');
-        Offset = Offset + count;
-        _start = _start + count;
+        Line += _buffer.AsSpan(_start, count).Count((byte)'\n');
+        Offset += count;
+        _start += count;
         _state = reader.CurrentState;
     }
 

@@ -129,9 +129,9 @@ internal sealed class RdbSink : IKeySink
             Reopen(page);
         }
 
-        _open.Size = _open.Size + size;
-        _open.Elements = _open.Elements + elements.Count;
-        _open.Bytes = _open.Bytes + page.Bytes;
+        _open.Size += size;
+        _open.Elements += elements.Count;
+        _open.Bytes += page.Bytes;
         RdbValues.Write(_output, _open.Code, elements);
         if (page.Stream is { } stream)
         {

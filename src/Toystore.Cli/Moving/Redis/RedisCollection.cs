@@ -91,7 +91,7 @@ internal sealed class RedisCollection(
             var wanted = _batch;
             var items = (byte[][])(await redis.AskAsync("LRANGE", _key, count - overlap, count + wanted - 1))!;
             _hasChanged = last is not null && (items.Length == 0 || !items[0].AsSpan().SequenceEqual(last));
-            count = count + items.Length - overlap;
+            count += items.Length - overlap;
             last = items.LastOrDefault();
             isFull = !_hasChanged && items.Length == wanted + overlap;
             yield return [.. items.Skip(overlap).Select(static item => new CollectionElement(default, item))];

@@ -109,7 +109,7 @@ internal sealed partial class Parser
 
         var block = new Block([.. statements], _steps);
         _steps = outerSteps;
-        _levels = _levels - 1;
+        _levels--;
         _scopes.Function.Blocks--;
         return block;
     }

@@ -145,7 +145,7 @@ internal sealed class Pattern
                     return MatchClosing(at, part + 1);
                 case [(byte)'%', (byte)'b', ..]:
                     at = rest.Length >= 4 ? AfterBalanced(at, rest[2], rest[3]) : throw _call.Error("unbalanced pattern");
-                    part = part + 4;
+                    part += 4;
                     break;
                 case [(byte)'%', (byte)'f', .. var after]:
                     var set = after is [(byte)'[', ..] ? ItemOf(after) : throw _call.Error("missing '[' after '%f' in pattern");
@@ -154,11 +154,11 @@ internal sealed class Pattern
                         at = NoMatch;
                     }
 
-                    part = part + 2 + set.Length;
+                    part += 2 + set.Length;
                     break;
                 case [(byte)'%', >= (byte)'0' and <= (byte)'9', ..]:
                     at = AfterCopy(at, rest[1] - '1');
-                    part = part + 2;
+                    part += 2;
                     break;
                 default:
                     var item = ItemOf(rest);

@@ -184,7 +184,7 @@ internal static class StringLibrary
                 Expand(call, buffer, template.Span, matcher);
             }
 
-            count = count + 1;
+            count++;
             copied = matcher.End;
             from = Math.Max(matcher.End, matcher.Start + 1);
         }

@@ -99,8 +99,8 @@ internal sealed class MissedCopies(
             hasRoom = _underway < UnderwayMax && (_underway == 0 || _bytes + bytes <= BytesMax);
             if (hasRoom)
             {
-                _underway = _underway + 1;
-                _bytes = _bytes + bytes;
+                _underway++;
+                _bytes += bytes;
             }
         }
 
@@ -180,8 +180,8 @@ internal sealed class MissedCopies(
         await KeepAsync(request, owner);
         lock (_lock)
         {
-            _underway = _underway - 1;
-            _bytes = _bytes - bytes;
+            _underway--;
+            _bytes -= bytes;
         }
     }
 

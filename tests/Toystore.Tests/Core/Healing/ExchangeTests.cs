@@ -424,7 +424,7 @@ public sealed class ExchangeTests
                     _ => 0,
                 };
                 most = Math.Max(most, items);
-                steps = steps + (items > 0 ? 1 : 0);
+                steps += items > 0 ? 1 : 0;
             },
         }.Run();
         Assert.Equal(limits.MessageItems, most);

@@ -41,7 +41,7 @@ public sealed class AllocatorMoveTests(ITestOutputHelper output)
 
             var after = Allocator.Allocate(members, 3, table);
             var ratio = Moved(table, after) / (double)Math.Max(1, LeastPossible(members, table));
-            ratios = ratios + ratio;
+            ratios += ratio;
             worstRatio = Math.Max(worstRatio, ratio);
             worstLoad = Math.Max(worstLoad, WorstLoad(members, after));
             AllocatorTests.AssertSpread(members, after, copies: 3);

@@ -43,8 +43,8 @@ public sealed class MoveHistoryTests(ITestOutputHelper output)
             var past = new RandomPast(seed);
             past.Run(documents: 30);
             past.Finish();
-            moved = moved + past.Moved;
-            least = least + past.LeastPossible;
+            moved += past.Moved;
+            least += past.LeastPossible;
         }
 
         output.WriteLine($"{moved} copies moved, at least {least}: {moved / (double)least:F3}");
@@ -70,8 +70,8 @@ public sealed class MoveHistoryTests(ITestOutputHelper output)
                 var plan = MovePlan.Of(topology, next);
                 topology = next.Finish(new MoveLimits(3000, 9000), out var copies);
                 Assert.Equal(plan.Moved, copies);
-                moved = moved + copies;
-                least = least + plan.LeastPossible;
+                moved += copies;
+                least += plan.LeastPossible;
             }
         }
 
