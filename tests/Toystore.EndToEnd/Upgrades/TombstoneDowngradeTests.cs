@@ -21,7 +21,10 @@ public sealed class TombstoneDowngradeTests : RealProcessTests
     public async Task Deleted_keys_stay_deleted_in_a_backup_and_after_a_crash_and_a_rollback_to_the_last_release()
     {
         var lastRelease = await EarlierBuild.ToystoreDllAsync(EarlierBuild.LastRelease, Cancel);
-        var cluster = await StartClusterAsync(new ClusterShape(3));
+
+        // Only a cluster that the last release has founded can go back: it cannot read the settings of a new one.
+        var cluster = await StartEarlierAsync(EarlierBuild.LastRelease, new ClusterShape(3));
+        await RestartAsync(cluster, Dotnet.ToystoreDll);
         await using (var redis = await ConnectAsync(cluster[1]))
         {
             var database = redis.GetDatabase();
@@ -38,19 +41,24 @@ public sealed class TombstoneDowngradeTests : RealProcessTests
         await cluster[3].KillAsync();
         var place = Path.Combine(Root, "backups");
         (await ToystoreAsync("backup", place, "--node", cluster[1].HttpAddress)).Expect(0);
-        await cluster.KillAllAsync();
-        foreach (var node in cluster.Nodes)
-        {
-            node.Program = lastRelease;
-        }
-
-        await cluster.StartAsync(Cancel);
+        await RestartAsync(cluster, lastRelease);
         await ExpectKeptJobsAsync(cluster[3]);
         await cluster.KillAllAsync();
 
         var other = await StartClusterAsync(new ClusterShape(1) { N = 1 });
         (await ToystoreAsync("restore", place, "--node", other[1].HttpAddress)).Expect(0);
         await ExpectKeptJobsAsync(other[1]);
+    }
+
+    private static async Task RestartAsync(RealCluster cluster, string program)
+    {
+        await cluster.KillAllAsync();
+        foreach (var node in cluster.Nodes)
+        {
+            node.Program = program;
+        }
+
+        await cluster.StartAsync(Cancel);
     }
 
     private static RedisKey KeyOf(int job) => $"{{q}}job:{job}";
