@@ -100,7 +100,7 @@ internal sealed class ClusterSource(IToystore store, MoveOptions options, ReadOp
             }
 
             _outage.Note(null);
-            pager = pager ?? new Pager(name, page.Type, page.ExpiresAt);
+            pager ??= new Pager(name, page.Type, page.ExpiresAt);
             last = page;
             var elements = page.Type switch
             {

@@ -37,7 +37,7 @@ internal sealed class SlotWriter(int index, PackWriter packs)
     public void Note(SlotState state)
     {
         _hash ^= state.Hash;
-        Doubt = Doubt ?? state.Doubt;
+        Doubt ??= state.Doubt;
         IsUnread = IsUnread || state.IsUnread;
     }
 
