@@ -92,7 +92,7 @@ public sealed class SentinelFailoverTests : LocalClusterTests
         Assert.DoesNotContain("must be the same", await StatusAsync(), StringComparison.Ordinal);
 
         await joined.KillAsync();
-        Keep(RunningProcess.Toystore([.. join, "--stale-reads", "off"]));
+        Keep(RunningProcess.Toystore([.. join, "--stale-reads", "on"]));
         await Polling.UntilAsync("the node is back", async () => await WritableAsync(6) == HttpStatusCode.OK, Cancel);
         using var redis = await RawRedis.ConnectAsync(7106 + Offset, Cancel);
         Assert.Equal("+OK\r\n", redis.Ask("SELECT", "1"));
