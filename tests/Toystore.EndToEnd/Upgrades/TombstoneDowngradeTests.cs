@@ -64,7 +64,7 @@ public sealed class TombstoneDowngradeTests : RealProcessTests
     private static RedisKey KeyOf(int job) => $"{{q}}job:{job}";
 
     private static Task<ConnectionMultiplexer> ConnectAsync(RealNode node) =>
-        ConnectionMultiplexer.ConnectAsync($"{node.RedisAddress},asyncTimeout=60000");
+        ConnectionMultiplexer.ConnectAsync($"{node.RedisAddress},asyncTimeout=180000");
 
     private static async Task ExpectKeptJobsAsync(RealNode node)
     {

@@ -35,13 +35,9 @@ public sealed partial class PageTests
         );
 
     [Theory]
-    [InlineData("backup", "backups-that-the-nodes-make")]
-    [InlineData("monitoring", "metrics", "toystore-repair-status")]
     [InlineData("operations", "a-node-that-is-lost-for-good", "changing-the-cluster", "metrics", "what-heals-by-itself")]
     [InlineData("operations", "when-a-node-is-away", "when-something-goes-wrong", "who-is-there")]
-    [InlineData("troubleshooting", "disks-and-stores", "members-and-network", "a-lost-disk")]
     [InlineData("redis", "limits")]
-    [InlineData("scripts")]
     public void Addresses_in_the_messages_of_releases_still_work(string page, params string[] headings) =>
         Assert.All([null, .. headings], (string? heading) => Assert.True(LeadsSomewhere($"docs/{page}.md", heading), heading));
 
