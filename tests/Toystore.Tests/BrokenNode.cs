@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 
@@ -7,7 +8,7 @@ namespace Toystore.Tests;
 internal sealed class BrokenNode : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
-    private readonly List<TcpClient> _kept = [];
+    private readonly ConcurrentQueue<TcpClient> _kept = [];
     private readonly Task _accepting;
     private int _requests;
 
@@ -30,7 +31,11 @@ internal sealed class BrokenNode : IDisposable
     public void Dispose()
     {
         _listener.Stop();
-        _kept.ForEach(client => client.Dispose());
+        while (_kept.TryDequeue(out var client))
+        {
+            client.Dispose();
+        }
+
         Assert.True(_accepting.Exception?.InnerException is null or SocketException or ObjectDisposedException);
     }
 
@@ -47,7 +52,7 @@ internal sealed class BrokenNode : IDisposable
 
             if (silent)
             {
-                _kept.Add(client);
+                _kept.Enqueue(client);
             }
             else
             {
