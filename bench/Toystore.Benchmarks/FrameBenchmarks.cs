@@ -8,6 +8,7 @@ using Toystore.Core.Versions;
 using Toystore.Node;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Benchmarks;

@@ -34,7 +34,7 @@ public class RingBenchmarks
     }
 
     [Benchmark]
-    public NodeId Leader() => _ring.Owners(NextSlot())[0];
+    public ulong Leader() => _ring.Owners(NextSlot())[0].Value;
 
     [Benchmark]
     public ulong OwnersAndOneStandIn()
@@ -54,16 +54,16 @@ public class RingBenchmarks
     }
 
     [Benchmark]
-    public Ring Build() => new(_topology);
+    public object Build() => new(_topology);
 
     [Benchmark]
     public bool Decode() => TopologyCodec.TryDecode(_encoded, out _);
 
     [Benchmark]
-    public OwnerTable Found() => Allocator.Allocate(_members, 3);
+    public object Found() => Allocator.Allocate(_members, 3);
 
     [Benchmark]
-    public OwnerTable Join() => Allocator.Allocate(_members, 3, _topology.Owners);
+    public object Join() => Allocator.Allocate(_members, 3, _topology.Owners);
 
     private Slot NextSlot() => new((ushort)((_slot += 7919) % Slot.Count));
 }

@@ -46,20 +46,20 @@ public class StoreBenchmarks
     }
 
     [Benchmark]
-    public async ValueTask<StoreRead> Get() => await _store.GetAsync(Next(), default);
+    public async ValueTask Get() => await _store.GetAsync(Next(), default);
 
     [Benchmark]
-    public async ValueTask<StoreWrite> PutOs() => await _store.WriteAsync(new StoreBatch().Put(Next(), _value), Durability.Os, default);
+    public async ValueTask PutOs() => await _store.WriteAsync(new StoreBatch().Put(Next(), _value), Durability.Os, default);
 
     [Benchmark]
-    public async ValueTask<StoreWrite> PutFsync() =>
+    public async ValueTask PutFsync() =>
         await _store.WriteAsync(new StoreBatch().Put(Next(), _value), Durability.Fsync, default);
 
     [Benchmark(OperationsPerInvoke = BatchKeys)]
-    public async ValueTask<StoreWrite> PutBatchFsync()
+    public async ValueTask PutBatchFsync()
     {
         var first = _next = (_next + BatchKeys) % (Keys - BatchKeys);
-        return await _store.WriteAsync(Batch(_keys.AsSpan(first, BatchKeys)), Durability.Fsync, default);
+        await _store.WriteAsync(Batch(_keys.AsSpan(first, BatchKeys)), Durability.Fsync, default);
     }
 
     private StoreKey Next() => _keys[_next = (_next + 7919) % Keys];

@@ -48,7 +48,7 @@ public class TreeBenchmarks
     public void Apply() => _left.Apply(_changes[_next++ & (Changes - 1)]);
 
     [Benchmark]
-    public VersionsHash HashOfRecord() => VersionsHash.Of(new KeyHash(42), _container);
+    public ulong HashOfRecord() => VersionsHash.Of(new KeyHash(42), _container).Value;
 
     /// <summary>Both sides of an exchange of equal nodes, messages to bytes and back.</summary>
     [Benchmark]
@@ -84,5 +84,5 @@ public class TreeBenchmarks
 
     /// <summary>Trees of an empty node; the column of allocated bytes is what they hold.</summary>
     [Benchmark]
-    public SlotTrees EmptyTrees() => new(isStoreEmpty: true);
+    public object EmptyTrees() => new(isStoreEmpty: true);
 }

@@ -40,13 +40,13 @@ public class VersionBenchmarks
     }
 
     [Benchmark]
-    public Container MergeEqual() => _one.Merge(_copy);
+    public object MergeEqual() => _one.Merge(_copy);
 
     [Benchmark]
-    public Container MergeConcurrent() => _written.Merge(_concurrent);
+    public object MergeConcurrent() => _written.Merge(_concurrent);
 
     [Benchmark]
-    public Container MergeSuperseding() => _one.Merge(_later);
+    public object MergeSuperseding() => _one.Merge(_later);
 
     [Benchmark]
     public ulong Digest() => _concurrent.Digest;

@@ -101,9 +101,6 @@ public abstract class DelegatingToystore(IToystore inner) : IToystore, IHasClock
             ? inner.RunAsync(request, cancellationToken)
             : new(
                 new CommandOutcome.Invalid($"{GetType().Name} overrides ExecuteAsync. Override RunAsync too, for transactions and scripts.")
-                {
-                    IsNotOffered = true,
-                }
             );
 
     /// <inheritdoc/>

@@ -57,7 +57,7 @@ public interface IToystore
         Key key,
         ElementReadOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => new(new ElementReadOutcome.Invalid(ElementRules.NotOffered));
+    );
 
     /// <summary>
     /// Writes 1 to <see cref="ElementReadOptions.LimitMax"/> elements atomically, and creates the collection if the key holds nothing.
@@ -69,7 +69,7 @@ public interface IToystore
         IReadOnlyList<CollectionElement> elements,
         ElementWriteOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => new(new ElementWriteOutcome.Invalid(ElementRules.NotOffered));
+    );
 
     /// <summary>
     /// Removes the elements with these names, 1 to <see cref="ElementReadOptions.LimitMax"/>, atomically. A collection is deleted with its
@@ -79,7 +79,7 @@ public interface IToystore
         Key key,
         IReadOnlyList<ReadOnlyMemory<byte>> names,
         CancellationToken cancellationToken = default
-    ) => new(new ElementWriteOutcome.Invalid(ElementRules.NotOffered));
+    );
 
     /// <summary>
     /// Reports the changes of all keys with a prefix, in the whole cluster, until the enumeration is cancelled or left. After each
@@ -92,47 +92,31 @@ public interface IToystore
         ReadOnlyMemory<byte> prefix,
         WatchOptions? options = null,
         CancellationToken cancellationToken = default
-    ) => throw new ToystoreException($"{GetType().Name} does not offer watches.");
+    );
 
     /// <summary>
     /// Runs a Redis command on one key, with the guarantees that it has for a Redis client. The typed collections are built on this. A
     /// command that blocks returns <see cref="CommandOutcome.Nothing"/> after <see cref="KeyCommand.WaitMax"/> at the latest.
     /// </summary>
     /// <remarks>A command that has begun runs to its end despite a cancellation, so that no popped element is lost.</remarks>
-    ValueTask<CommandOutcome> ExecuteAsync(KeyCommand command, CancellationToken cancellationToken = default) =>
-        new(
-            new CommandOutcome.Invalid($"{GetType().Name} does not offer commands. A wrapper can derive from DelegatingToystore.")
-            {
-                IsNotOffered = true,
-            }
-        );
+    ValueTask<CommandOutcome> ExecuteAsync(KeyCommand command, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Runs any Redis command about keys, a script, or a transaction. A transaction that commits returns a
     /// <see cref="CommandOutcome.Many"/> with one reply for each command. <see cref="ToystoreTransactions"/> has the typed calls.
     /// </summary>
     /// <remarks>Blocking and cancellation work as for <see cref="ExecuteAsync"/>.</remarks>
-    ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default) =>
-        new(
-            new CommandOutcome.Invalid(
-                $"{GetType().Name} does not offer transactions or scripts. A wrapper can derive from DelegatingToystore."
-            )
-            {
-                IsNotOffered = true,
-            }
-        );
+    ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default);
 
     /// <summary>Sends a message to the present subscribers of a channel, at all nodes. Returns their number.</summary>
     /// <exception cref="ToystoreException">The message was not sent, or that is unknown.</exception>
-    ValueTask<long> PublishAsync(string channel, ReadOnlyMemory<byte> message, CancellationToken cancellationToken = default) =>
-        throw new ToystoreException($"{GetType().Name} does not offer channels.");
+    ValueTask<long> PublishAsync(string channel, ReadOnlyMemory<byte> message, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Subscribes to a channel until the enumeration is cancelled or left. The first event is <see cref="ChannelEvent.Subscribed"/>.
     /// </summary>
     /// <exception cref="ToystoreException">The name is invalid, the user lacks the right, or the hosted node stops.</exception>
-    IAsyncEnumerable<ChannelEvent> ListenAsync(string channel, CancellationToken cancellationToken = default) =>
-        throw new ToystoreException($"{GetType().Name} does not offer channels.");
+    IAsyncEnumerable<ChannelEvent> ListenAsync(string channel, CancellationToken cancellationToken = default);
 }
 
 /// <summary>A value with its metadata.</summary>

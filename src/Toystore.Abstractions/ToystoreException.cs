@@ -8,6 +8,9 @@ namespace Toystore;
 /// </summary>
 public sealed class ToystoreException : Exception
 {
+    /// <summary>The beginning of the error for a work queue that has no capacity for another job.</summary>
+    internal const string QueueIsFull = "The queue is full";
+
     private const string IsOverloaded = "The cluster is overloaded. Try again in a moment.";
 
     /// <summary>Creates an exception with a message.</summary>
@@ -116,7 +119,7 @@ public sealed class ToystoreException : Exception
                 ToystoreError.WrongType,
                 "The key holds another type. Use another key, or delete this one."
             ),
-            CommandOutcome.Invalid(var problem) when problem.StartsWith(Queues.QueueScripts.IsFull, StringComparison.Ordinal) => (
+            CommandOutcome.Invalid(var problem) when problem.StartsWith(QueueIsFull, StringComparison.Ordinal) => (
                 ToystoreError.QueueFull,
                 problem
             ),

@@ -14,7 +14,7 @@ public static class ToystoreTestHosting
     /// neither needs its settings, and their health checks report on <paramref name="store"/>. The application's JSON options apply.
     /// </summary>
     /// <param name="services">The services, after the application has added its own.</param>
-    /// <param name="store">The replacement, such as an <see cref="InMemoryToystore"/>. It is not disposed of with the application.</param>
+    /// <param name="store">The replacement, such as an <c>InMemoryToystore</c>. It is not disposed of with the application.</param>
     /// <param name="name">The name that <c>AddKeyedToystoreClient</c> was given; null for the store without a name.</param>
     /// <exception cref="InvalidOperationException">The application has no such store.</exception>
     public static IServiceCollection ReplaceToystore(this IServiceCollection services, IToystore store, string? name = null)

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.DependencyInjection;
+
 namespace Toystore.Caching;
 
 /// <summary>Options of a cache that stores its entries in a cluster.</summary>
@@ -18,7 +20,7 @@ public sealed class ToystoreCacheOptions
     public TimeSpan? Timeout { get; set; }
 
     /// <summary>
-    /// The interval at which a cache of <see cref="ToystoreCachingExtensions.AddToystoreHybridCache"/> polls for changes by other
+    /// The interval at which a cache of <see cref="ToystoreCachingHosting.AddToystoreHybridCache"/> polls for changes by other
     /// instances, and so the longest time for which its own memory returns a stale value. 500 ms by default; each poll costs three small
     /// reads. Intervals longer than a day count as a day.
     /// </summary>

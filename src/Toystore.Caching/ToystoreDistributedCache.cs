@@ -13,7 +13,7 @@ namespace Toystore.Caching;
 /// treats that as a miss.
 /// </summary>
 /// <remarks>An entry without any expiration stays until it is removed, unless an operator has marked its prefix as a cache.</remarks>
-public sealed class ToystoreDistributedCache(IToystore store, IOptions<ToystoreCacheOptions> options, TimeProvider time)
+internal sealed class ToystoreDistributedCache(IToystore store, IOptions<ToystoreCacheOptions> options, TimeProvider time)
     : IBufferDistributedCache
 {
     // While this is set, HybridCache only changes its own memory: the cluster is up to date already.

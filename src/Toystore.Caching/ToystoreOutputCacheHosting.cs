@@ -24,7 +24,7 @@ public static class ToystoreOutputCacheHosting
         Action<ToystoreCacheOptions>? configure = null
     )
     {
-        ToystoreCachingExtensions.AddOptions(services, configure: null);
+        ToystoreCachingHosting.AddOptions(services, configure: null);
         return services.AddHttpContextAccessor().AddOutputCache().Replace(ServiceDescriptor.Singleton<IOutputCacheStore>(Create));
 
         ToystoreOutputCacheStore Create(IServiceProvider provider)

@@ -48,7 +48,7 @@ internal sealed class KeyArgument
         var name = Databases.NameOf(key.Span);
         var text = Encoding.UTF8.GetString(name);
         plain = SafeText.InOneLine(text) == text && !text.Contains('\uFFFD', StringComparison.Ordinal); // U+FFFD stands for invalid UTF-8
-        return encoded || !plain ? KeyPath.Encode(name) : text;
+        return encoded || !plain ? PercentEncoding.Encode(name) : text;
     }
 
     private static Key In(int database, Key name) =>
@@ -63,7 +63,8 @@ internal sealed class KeyArgument
         var text = TextFile.Require(result.Tokens[0].Value, "KEY", "Write it percent-encoded, with --encoded: caf%E9.");
         if (encoded)
         {
-            return KeyPath.TryDecode(text, out var decoded)
+            var ascii = string.Concat(text.EnumerateRunes().Select(static rune => rune.IsAscii ? $"{rune}" : Uri.EscapeDataString($"{rune}")));
+            return PercentEncoding.TryDecodeKey(ascii, out var decoded, out _)
                 ? decoded
                 : throw new UsageException(
                     $"'{text}' is not a percent-encoded key: each % must be followed by two hexadecimal digits, as in a%2Fb."

@@ -84,7 +84,7 @@ internal static class RequestChoices
         };
 
     /// <summary>Returns the policy that <see cref="Policy"/> was given; null if none.</summary>
-    public static ConflictPolicy? ReadPolicy(string? text) => ConflictPolicies.Named(text);
+    public static ConflictPolicy? ReadPolicy(string? text) => PolicyNames.Find(text);
 
     /// <summary>Returns a durability as the option and the documents spell it.</summary>
     public static string Show(WriteDurability durability) => durability == WriteDurability.Fsync ? "fsync" : "os";

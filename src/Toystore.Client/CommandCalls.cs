@@ -70,7 +70,6 @@ internal static class CommandCalls
                 $"The node at {answer.Node} runs a release without this call: upgrade it."
             )
             {
-                IsNotOffered = true,
             },
             Sent.Nowhere(var detail) => new CommandOutcome.NotDone(NotDoneReason.Unavailable, detail) { IsUnreachable = new(true) },
             Sent.Lost(var detail) when onlyReads => new CommandOutcome.NotDone(NotDoneReason.Unavailable, detail),

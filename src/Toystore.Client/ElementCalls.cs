@@ -17,7 +17,7 @@ internal static class ElementCalls
         var target = Requests.KeyTarget(Root, key);
         target += FormattableString.Invariant($"{(target.Contains('?', StringComparison.Ordinal) ? '&' : '?')}limit={options.Limit}");
         target += options.After is { } after ? "&after=" + Uri.EscapeDataString(after) : "";
-        target += options.Name is { } name ? "&name=" + KeyPath.Encode(name.Span) : "";
+        target += options.Name is { } name ? "&name=" + PercentEncoding.Encode(name.Span) : "";
         target += options.IsRaw ? "&raw=true" : "";
         return Requests.WithTouch(Requests.To(node, HttpMethod.Get, target), options.IsNoTouch);
     }

@@ -66,7 +66,7 @@ internal static class Replies
                 StandIns = StandIns(answer),
             },
             404 when answer.IsOurs => new ReadOutcome.NotFound(answer.Context) { StandIns = StandIns(answer) },
-            409 when answer.Problem.Name == ElementCalls.WrongType => new ReadOutcome.Invalid(Presentation.HoldsCollection)
+            409 when answer.Problem.Name == ElementCalls.WrongType => new ReadOutcome.Invalid(RequestRules.HoldsCollection)
             {
                 StandIns = StandIns(answer),
             },
@@ -84,7 +84,7 @@ internal static class Replies
                 StandIns = StandIns(answer),
             },
             412 => new WriteOutcome.PreconditionFailed(answer.Context),
-            409 when answer.Problem.Name == ElementCalls.WrongType => new WriteOutcome.Invalid(Presentation.HoldsCollection),
+            409 when answer.Problem.Name == ElementCalls.WrongType => new WriteOutcome.Invalid(RequestRules.HoldsCollection),
             409 => new WriteOutcome.NotDone(NotDoneReason.TooManySiblings, answer.Detail),
             413 => new WriteOutcome.NotDone(NotDoneReason.TooLarge, answer.Detail),
             429 => new WriteOutcome.NotDone(NotDoneReason.Overloaded, answer.Detail),
@@ -172,7 +172,7 @@ internal static class Replies
             Key? next = null;
             if (page?.Next is not null)
             {
-                if (!KeyPath.TryDecode(page.Next, out var after))
+                if (!PercentEncoding.TryDecodeKey(page.Next, out var after, out _))
                 {
                     return null;
                 }

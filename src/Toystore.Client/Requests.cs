@@ -141,10 +141,10 @@ internal static class Requests
     public static HttpRequestMessage List(Uri node, ListOptions options)
     {
         var target = FormattableString.Invariant($"/v1/keys?limit={options.Limit}");
-        target += options.Prefix.IsEmpty ? "" : "&prefix=" + KeyPath.Encode(options.Prefix.Span);
+        target += options.Prefix.IsEmpty ? "" : "&prefix=" + PercentEncoding.Encode(options.Prefix.Span);
         target += options.After is { } after ? "&after=" + ListCursor.Of(after.Span) : "";
         target += options.Order == ListOrder.Name ? "&order=name" : "";
-        target += options.Delimiter.IsEmpty ? "" : "&delimiter=" + KeyPath.Encode(options.Delimiter.Span);
+        target += options.Delimiter.IsEmpty ? "" : "&delimiter=" + PercentEncoding.Encode(options.Delimiter.Span);
         target += options.R is { } r ? FormattableString.Invariant($"&r={r}") : "";
         target += options.Timeout is { } timeout ? FormattableString.Invariant($"&timeout={(int)timeout.TotalMilliseconds}") : "";
         return To(node, HttpMethod.Get, target);
@@ -153,7 +153,7 @@ internal static class Requests
     /// <summary>Returns the request for the events of a watch.</summary>
     public static HttpRequestMessage Watch(Uri node, ReadOnlyMemory<byte> prefix, WatchOptions options)
     {
-        var target = "/v1/watch?prefix=" + KeyPath.Encode(prefix.Span);
+        var target = "/v1/watch?prefix=" + PercentEncoding.Encode(prefix.Span);
         target += options.Cursor is { } cursor ? "&cursor=" + Uri.EscapeDataString(cursor.Text ?? "-") : "";
         target += options.IncludesPresentKeys ? "&present=true" : "";
         target += options.IncludesValues ? "&values=true" : "";
@@ -203,7 +203,7 @@ internal static class Requests
     }
 
     private static void Add(HttpRequestMessage request, ConflictPolicy? policy) =>
-        Add(request, "Toystore-Policy", policy is { } given ? ConflictPolicies.NameOf(given) : null);
+        Add(request, "Toystore-Policy", policy is { } given ? PolicyNames.Of(given) : null);
 
     private static void Add(HttpRequestMessage request, TimeSpan? timeout) =>
         Add(request, "Toystore-Timeout", (int?)timeout?.TotalMilliseconds);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
@@ -11,7 +10,7 @@ namespace Microsoft.Extensions.DependencyInjection;
 
 #pragma warning restore IDE0130
 
-/// <summary>Registers a client of the cluster that the application's configuration names.</summary>
+/// <summary>Registers a client of a cluster elsewhere, for applications that do not host a node.</summary>
 public static class ToystoreClientHosting
 {
     /// <summary>
@@ -42,19 +41,37 @@ public static class ToystoreClientHosting
         return services.AddClient();
     }
 
-    /// <summary>
-    /// Registers a cluster like <see cref="ToystoreClientExtensions.AddToystoreClient"/>. Without this overload
-    /// <c>AddToystoreClient(new() { ... })</c> would be ambiguous, because <c>new()</c> fits the function that the other overload takes as
-    /// well. Where both namespaces are imported, the compiler prefers the method without an optional parameter, which is not this one.
-    /// </summary>
-    /// <param name="services">The application's services.</param>
-    /// <param name="options">The cluster's nodes, and how to call them.</param>
-    /// <param name="unused">Not used.</param>
-    [OverloadResolutionPriority(1)]
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static IServiceCollection AddToystoreClient(
-        this IServiceCollection services,
-        ToystoreHttpOptions options,
-        bool unused = false
-    ) => ToystoreClientExtensions.AddToystoreClient(services, options);
+    /// <summary>Registers a cluster as <see cref="IToystore"/> and <see cref="IClusterView"/>, accessed over HTTP.</summary>
+    /// <example>
+    /// <code>
+    /// builder.Services.AddToystoreClient(new ToystoreHttpOptions { Nodes = [new Uri("http://10.0.0.1:8101"), new
+    /// Uri("http://10.0.0.2:8101")] });
+    /// </code>
+    /// </example>
+    [OverloadResolutionPriority(1)] // `new()` fits the function that the other overload takes, too
+    public static IServiceCollection AddToystoreClient(this IServiceCollection services, ToystoreHttpOptions options)
+    {
+        services.TryAddSingleton(provider => new ToystoreHttpClient(options, provider)); // made by the container, so that it is disposed with it
+        return services.AddClient();
+    }
+
+    /// <summary>Registers the client under the interfaces that applications use.</summary>
+    internal static IServiceCollection AddClient(this IServiceCollection services)
+    {
+        services.TryAddSingleton(static provider =>
+            ToystoreJsonOptions.ApplyTo(provider.GetRequiredService<ToystoreHttpClient>(), provider)
+        );
+        services.TryAddSingleton<IClusterView>(static provider => provider.GetRequiredService<ToystoreHttpClient>());
+        return services.CreateStoreOnStart(key: null);
+    }
+
+    /// <summary>Makes the host create a store as it starts, so that wrong settings stop the start. That sends no request.</summary>
+    internal static IServiceCollection CreateStoreOnStart(this IServiceCollection services, string? key)
+    {
+        services
+            .AddOptions<ToystoreClientSettings>($"start:{key}")
+            .Configure<IServiceProvider>((_, provider) => provider.GetRequiredKeyedService<IToystore>(key))
+            .ValidateOnStart();
+        return services;
+    }
 }

@@ -7,7 +7,7 @@ namespace Toystore.Core;
 /// </summary>
 /// <param name="Number">The level, from <see cref="First"/> on.</param>
 /// <param name="Since">The number of the topology that raised the cluster to this level; 0 for <see cref="First"/>.</param>
-public readonly record struct ClusterLevel(int Number, ulong Since)
+internal readonly record struct ClusterLevel(int Number, ulong Since)
 {
     /// <summary>The level of releases from before there were levels.</summary>
     public const int First = 1;

@@ -6,8 +6,7 @@ using System.Runtime.InteropServices;
 namespace Toystore.Core;
 
 /// <summary>The checksum CRC-32C (Castagnoli), computed by the processor's own instruction where it has one.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Crc32C
+internal static class Crc32C
 {
     private const int StripeWords = 32;
 

@@ -4,8 +4,7 @@ namespace Toystore.Core;
 /// A moment on a monotonic clock: ticks of 100 ns since a start that only this process knows. For deadlines and for measuring; never
 /// stored, never sent.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Instant(long Ticks) : IComparable<Instant>
+internal readonly record struct Instant(long Ticks) : IComparable<Instant>
 {
     /// <summary>A moment later than any other: the deadline of what is not planned.</summary>
     public static Instant Never => new(long.MaxValue);

@@ -6,7 +6,7 @@ namespace Toystore.Core;
 /// The id of a node, for as long as its data lives: a number from 1, written <c>n</c> and lower-case hexadecimal (<c>n1</c>, <c>n3fa9</c>).
 /// 0 stands for no node.
 /// </summary>
-public readonly record struct NodeId(ulong Value) : IComparable<NodeId>
+internal readonly record struct NodeId(ulong Value) : IComparable<NodeId>
 {
     /// <summary>
     /// Parses what <see cref="ToString"/> returns. False for anything else, such as <c>n0</c>, <c>n07</c> and <c>nA</c>, because each node

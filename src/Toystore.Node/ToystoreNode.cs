@@ -26,7 +26,7 @@ using Toystore.Storage;
 namespace Toystore.Node;
 
 /// <summary>
-/// One Toystore node in this process, on real disks and sockets. <see cref="ToystoreServiceCollectionExtensions.AddToystore"/> registers
+/// One Toystore node in this process, on real disks and sockets. <c>AddToystore</c> registers
 /// it; it starts before all other services of the host, and stops after them. While it does not run, reads, writes and listings are
 /// unavailable, and questions about the cluster throw <see cref="InvalidOperationException"/>.
 /// </summary>

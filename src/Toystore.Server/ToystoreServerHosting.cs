@@ -42,20 +42,6 @@ public static class ToystoreServerHosting
         return host.Services.GetService<MemberServer>()?.StartAsync(cancellationToken) ?? Task.CompletedTask;
     }
 
-    // These three need no using directive here. They are generic, so that a call is not ambiguous where both forms are in scope.
-
-    /// <inheritdoc cref="ConsoleExtensions.AddToystoreConsole"/>
-    public static IServiceCollection AddToystoreConsole<T>(this T services)
-        where T : IServiceCollection => ConsoleExtensions.AddToystoreConsole(services);
-
-    /// <inheritdoc cref="ConsoleExtensions.UseToystoreConsole(IApplicationBuilder)"/>
-    public static IApplicationBuilder UseToystoreConsole<T>(this T app)
-        where T : IApplicationBuilder => ConsoleExtensions.UseToystoreConsole(app);
-
-    /// <inheritdoc cref="HttpDoorExtensions.UseToystoreHttp(IApplicationBuilder)"/>
-    public static IApplicationBuilder UseToystoreHttp<T>(this T app)
-        where T : IApplicationBuilder => HttpDoorExtensions.UseToystoreHttp(app);
-
     private static IServiceCollection AddMemberServer(this IServiceCollection services, Action<OpenedAddresses> open)
     {
         services.Configure(open);

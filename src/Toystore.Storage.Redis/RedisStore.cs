@@ -34,19 +34,19 @@ public sealed class RedisStore : IStore
     }
 
     /// <inheritdoc/>
-    public SlotTrees Trees => _memory.Trees;
+    SlotTrees IStore.Trees => _memory.Trees;
 
     /// <inheritdoc/>
-    public int Level => _memory.Level;
+    int IStore.Level => _memory.Level;
 
     /// <inheritdoc/>
-    public StoreWrite Writable => _writer.Trouble?.Outcome ?? StoreWrite.Done;
+    StoreWrite IStore.Writable => _writer.Trouble?.Outcome ?? StoreWrite.Done;
 
     /// <summary>
     /// The state of the store, as in <see cref="IStore.State"/>. The free room is the server's <c>maxmemory</c> minus the records of this
     /// store.
     /// </summary>
-    public StoreState State
+    StoreState IStore.State
     {
         get
         {
@@ -63,10 +63,10 @@ public sealed class RedisStore : IStore
     }
 
     /// <inheritdoc/>
-    public string? Loss => _link.HasLost ? "its redis-server may have lost acknowledged writes" : null;
+    string? IStore.Loss => _link.HasLost ? "its redis-server may have lost acknowledged writes" : null;
 
     /// <inheritdoc/>
-    public void ForgetLoss()
+    void IStore.ForgetLoss()
     {
         _link.HasLost = false;
         _writer.Look(); // so that the writer saves this in the server
@@ -99,28 +99,28 @@ public sealed class RedisStore : IStore
     }
 
     /// <inheritdoc/>
-    public async ValueTask<bool> RaiseAsync(int level, CancellationToken cancellationToken)
+    async ValueTask<bool> IStore.RaiseAsync(int level, CancellationToken cancellationToken)
     {
         Invariant.Require(level <= ClusterLevel.Newest, "a store is raised to a level that this program can open again");
-        return level <= Level || await WriteAsync(new WriteRequest(level), cancellationToken) == StoreWrite.Done;
+        return level <= _memory.Level || await WriteAsync(new WriteRequest(level), cancellationToken) == StoreWrite.Done;
     }
 
     /// <inheritdoc/>
-    public ValueTask<StoreRead> GetAsync(StoreKey key, CancellationToken cancellationToken)
+    ValueTask<StoreRead> IStore.GetAsync(StoreKey key, CancellationToken cancellationToken)
     {
         RequireOpen();
         return _memory.GetAsync(key, cancellationToken);
     }
 
     /// <inheritdoc/>
-    public bool TryPeek(in StoreKey key, Span<byte> into, out int length)
+    bool IStore.TryPeek(in StoreKey key, Span<byte> into, out int length)
     {
         length = 0;
         return _disposing == 0 && _memory.TryPeek(key, into, out length);
     }
 
     /// <inheritdoc/>
-    public ValueTask<StoreWrite> WriteAsync(StoreBatch batch, Durability durability, CancellationToken cancellationToken)
+    ValueTask<StoreWrite> IStore.WriteAsync(StoreBatch batch, Durability durability, CancellationToken cancellationToken)
     {
         foreach (ref readonly var change in batch.Changes)
         {
@@ -131,14 +131,14 @@ public sealed class RedisStore : IStore
     }
 
     /// <inheritdoc/>
-    public ValueTask<StoreWrite> DropSlotAsync(StorePlace place, CancellationToken cancellationToken)
+    ValueTask<StoreWrite> IStore.DropSlotAsync(StorePlace place, CancellationToken cancellationToken)
     {
         place.RequireValid();
         return WriteAsync(new WriteRequest(place), cancellationToken);
     }
 
     /// <inheritdoc/>
-    public ValueTask<StorePage> ScanAsync(
+    ValueTask<StorePage> IStore.ScanAsync(
         StorePlace first,
         ScanStart start,
         StorePlace last,
@@ -152,7 +152,7 @@ public sealed class RedisStore : IStore
     }
 
     /// <inheritdoc/>
-    public ValueTask<IReadOnlyList<Key>?> NamesAsync(
+    ValueTask<IReadOnlyList<Key>?> IStore.NamesAsync(
         ReadOnlyMemory<byte> prefix,
         ReadOnlyMemory<byte> from,
         int max,
@@ -164,7 +164,7 @@ public sealed class RedisStore : IStore
     }
 
     /// <inheritdoc/>
-    public async ValueTask<IStoreSnapshot> VisitAsync(IReadOnlyList<Slot> slots, Action<Slot> visit, CancellationToken cancellationToken)
+    async ValueTask<IStoreSnapshot> IStore.VisitAsync(IReadOnlyList<Slot> slots, Action<Slot> visit, CancellationToken cancellationToken)
     {
         RequireOpen();
 
@@ -188,7 +188,7 @@ public sealed class RedisStore : IStore
     }
 
     /// <inheritdoc/>
-    public IStoreSnapshot TakeSnapshot()
+    IStoreSnapshot IStore.TakeSnapshot()
     {
         RequireOpen();
         return _memory.TakeSnapshot();
@@ -196,7 +196,7 @@ public sealed class RedisStore : IStore
 
     /// <summary>Writes all records to a file in a directory that must not exist yet. <see cref="MemoryStore.Open"/> opens it.</summary>
     /// <exception cref="StoreException">The copy failed; nothing of it is left.</exception>
-    public ValueTask CheckpointAsync(string directory, CancellationToken cancellationToken)
+    ValueTask IStore.CheckpointAsync(string directory, CancellationToken cancellationToken)
     {
         RequireOpen();
         return _memory.CheckpointAsync(directory, cancellationToken);

@@ -3,7 +3,7 @@ using Toystore.Core;
 namespace Toystore.Storage;
 
 /// <summary>The cluster id of a node that was started alone and given none. It is made up once, then kept in the data directory.</summary>
-public static class ClusterIdFile
+internal static class ClusterIdFile
 {
     /// <summary>Returns the id in the directory. If there is none, saves and returns a new one.</summary>
     /// <param name="directory">The node's own directory.</param>

@@ -7,7 +7,7 @@ namespace Toystore.Storage;
 /// records are given up, a file <c>LOST</c> marks the directory, durably. The store must then count as one that has lost records until the
 /// node has taken note of that for good.
 /// </summary>
-public static class DamagedStore
+internal static class DamagedStore
 {
     private const string Mark = "LOST";
 

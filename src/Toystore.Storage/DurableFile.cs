@@ -7,7 +7,7 @@ namespace Toystore.Storage;
 /// Writes small files so that a power cut leaves either the old text or the new one, never an empty file: without care, a new name can
 /// reach the disk before the contents of its file.
 /// </summary>
-public static class DurableFile
+internal static class DurableFile
 {
     /// <summary>Creates or replaces a file, and its directory if there is none. Both are accessible to the owner alone.</summary>
     /// <exception cref="IOException">The disk refused the write.</exception>

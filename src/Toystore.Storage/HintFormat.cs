@@ -8,13 +8,13 @@ namespace Toystore.Storage;
 /// <param name="Container">The versions and values that the owner must get.</param>
 /// <param name="Since">The time at which the oldest part of the hint was stored.</param>
 /// <param name="Counts">True if some of the hint was counted towards W. It must then not be dropped before W owners hold it.</param>
-public sealed record HintRecord(Container Container, UnixTime Since, bool Counts);
+internal sealed record HintRecord(Container Container, UnixTime Since, bool Counts);
 
 /// <summary>
 /// The format of a stored hint. It has the same frame and checksum as containers (<c>docs/protocols/storage.md</c>):
 /// <code>i64 milliseconds since 1970, little endian | what <see cref="ContainerCodec"/> writes</code>
 /// </summary>
-public static class HintFormat
+internal static class HintFormat
 {
     private const byte Kind = 0x41;
     private const byte CountsFlag = 1;

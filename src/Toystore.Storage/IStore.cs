@@ -21,64 +21,64 @@ public interface IStore : IAsyncDisposable
     /// The outcome that a write would have now, as far as is known: <see cref="StoreWrite.Done"/> when all is well. Cheap, because every
     /// request asks for it.
     /// </summary>
-    StoreWrite Writable { get; }
+    internal StoreWrite Writable { get; }
 
     /// <summary>
     /// The state of the store: whether it takes writes now, its free room, and any problem. Reading this also makes the store check whether
     /// a disk that refused writes takes them again.
     /// </summary>
-    StoreState State { get; }
+    internal StoreState State { get; }
 
     /// <summary>
     /// The time that the slowest write has taken, of those that are under way or have just ended. Zero if the store does not measure it.
     /// Never waits for the disk.
     /// </summary>
-    TimeSpan WriteTime => TimeSpan.Zero;
+    internal TimeSpan WriteTime => TimeSpan.Zero;
 
     /// <summary>
     /// The reason, in a few words, why records may be missing that the store acknowledged before it was opened; null if none are. It stays
     /// until <see cref="ForgetLoss"/>, even if the store is opened again.
     /// </summary>
-    string? Loss => null;
+    internal string? Loss => null;
 
     /// <summary>Clears <see cref="Loss"/>, once the loss is recorded elsewhere for good.</summary>
-    void ForgetLoss() { }
+    internal void ForgetLoss() { }
 
     /// <summary>
     /// The hash trees of <see cref="StoreArea.Data"/>, kept by the store's writers. A successful write is applied, a dropped slot is empty,
     /// and a slot is in doubt if the outcome of a write to it is unknown. The trees are ready at once if the store was empty when it was
     /// opened; otherwise each slot has to be scanned (<see cref="VisitAsync"/>).
     /// </summary>
-    SlotTrees Trees { get; }
+    internal SlotTrees Trees { get; }
 
     /// <summary>The highest cluster level whose formats this store may contain.</summary>
-    int Level => 1;
+    internal int Level => 1;
 
     /// <summary>
     /// The part of the store that has a slot. A batch for slots of several parts may be written in one of them and refused in another.
     /// </summary>
-    int PartOf(Slot slot) => 0;
+    internal int PartOf(Slot slot) => 0;
 
     /// <summary>
     /// True if a batch for several slots is written whole or not at all, even in a crash, and after the batches of all earlier calls.
     /// </summary>
-    bool IsAtomicAcrossSlots => false;
+    internal bool IsAtomicAcrossSlots => false;
 
     /// <summary>
     /// Allows the store to contain the formats of a cluster level, for good. Afterwards a program that does not know the level refuses to
     /// open the directory, and says so. Returns false if the disk refused.
     /// </summary>
-    ValueTask<bool> RaiseAsync(int level, CancellationToken cancellationToken) => new(true);
+    internal ValueTask<bool> RaiseAsync(int level, CancellationToken cancellationToken) => new(true);
 
     /// <summary>Returns the bytes last written under a key. Completes synchronously if no disk has to be read.</summary>
-    ValueTask<StoreRead> GetAsync(StoreKey key, CancellationToken cancellationToken);
+    internal ValueTask<StoreRead> GetAsync(StoreKey key, CancellationToken cancellationToken);
 
     /// <summary>
     /// Copies a record, or the head of a large one, into the caller's memory, for callers that only inspect it. <paramref name="length"/>
     /// is the length of the record, or 0 if there is none. Returns false if the disk would have to be read, if <paramref name="into"/> is
     /// too small, or if anything is wrong; then call <see cref="GetAsync"/>.
     /// </summary>
-    bool TryPeek(in StoreKey key, Span<byte> into, out int length)
+    internal bool TryPeek(in StoreKey key, Span<byte> into, out int length)
     {
         length = 0;
         return false;
@@ -88,19 +88,19 @@ public interface IStore : IAsyncDisposable
     /// Announces keys of <see cref="StoreArea.Data"/> that are about to be peeked at, so that the store can fetch their records into the
     /// processor's cache all at the same time. Changes nothing, and reads no disk.
     /// </summary>
-    void Prefetch(ReadOnlySpan<Key> keys) { }
+    internal void Prefetch(ReadOnlySpan<Key> keys) { }
 
     /// <summary>
     /// True if the store keeps no reference to a batch or its arrays once the write has completed, so that both can be used again.
     /// </summary>
-    bool CopiesBatches => false;
+    internal bool CopiesBatches => false;
 
     /// <summary>
     /// Writes all of a batch or nothing of it (per slot). Batches of concurrent callers are joined into one synced write. A write cannot be
     /// taken back: cancelling only ends the wait. The arrays of the batch must not be changed afterwards, unless the store
     /// <see cref="CopiesBatches"/>.
     /// </summary>
-    ValueTask<StoreWrite> WriteAsync(StoreBatch batch, Durability durability, CancellationToken cancellationToken);
+    internal ValueTask<StoreWrite> WriteAsync(StoreBatch batch, Durability durability, CancellationToken cancellationToken);
 
     /// <summary>
     /// Returns records of an area in order of (target, slot, hash of the key, key), from <paramref name="start"/> in <paramref
@@ -108,7 +108,7 @@ public interface IStore : IAsyncDisposable
     /// records and, past the first record, <paramref name="bytesMax"/> bytes. Both places are of the same area.
     /// </summary>
     /// <exception cref="StoreException">The disk could not be read. A page never ends early without this exception.</exception>
-    ValueTask<StorePage> ScanAsync(
+    internal ValueTask<StorePage> ScanAsync(
         StorePlace first,
         ScanStart start,
         StorePlace last,
@@ -125,7 +125,7 @@ public interface IStore : IAsyncDisposable
     /// may be called once more.
     /// </summary>
     /// <exception cref="StoreException">The disk could not be read; the visitor may have been shown some records.</exception>
-    async ValueTask<StoreKey?> ShowAsync(
+    internal async ValueTask<StoreKey?> ShowAsync(
         StorePlace first,
         ScanStart start,
         StorePlace last,
@@ -141,7 +141,7 @@ public interface IStore : IAsyncDisposable
     /// not yet. The record of a key may have gone since.
     /// </summary>
     /// <exception cref="StoreException">The disk could not be read.</exception>
-    ValueTask<IReadOnlyList<Key>?> NamesAsync(
+    internal ValueTask<IReadOnlyList<Key>?> NamesAsync(
         ReadOnlyMemory<byte> prefix,
         ReadOnlyMemory<byte> from,
         int max,
@@ -154,7 +154,7 @@ public interface IStore : IAsyncDisposable
     /// passed over. Each key is taken from <paramref name="keys"/> once the visitor has seen the record before it.
     /// </summary>
     /// <exception cref="StoreException">The disk could not be read; the visitor may have been shown some records.</exception>
-    async ValueTask ShowKeysAsync(IEnumerable<Key> keys, RecordVisitor visitor, CancellationToken cancellationToken)
+    internal async ValueTask ShowKeysAsync(IEnumerable<Key> keys, RecordVisitor visitor, CancellationToken cancellationToken)
     {
         foreach (var key in keys)
         {
@@ -178,32 +178,32 @@ public interface IStore : IAsyncDisposable
     /// This works even while the disk refuses writes. The visit must be short and must not fail, because it holds up all writes.
     /// </summary>
     /// <exception cref="StoreException">The disk cannot be read; some slots may have been visited all the same.</exception>
-    ValueTask<IStoreSnapshot> VisitAsync(IReadOnlyList<Slot> slots, Action<Slot> visit, CancellationToken cancellationToken);
+    internal ValueTask<IStoreSnapshot> VisitAsync(IReadOnlyList<Slot> slots, Action<Slot> visit, CancellationToken cancellationToken);
 
     /// <summary>
     /// Returns a view of the whole store as it is now, which later writes do not change. Dispose it: it holds back compaction.
     /// </summary>
-    IStoreSnapshot TakeSnapshot();
+    internal IStoreSnapshot TakeSnapshot();
 
     /// <summary>Removes every record of a slot in an area, in order with the other writes.</summary>
-    ValueTask<StoreWrite> DropSlotAsync(StorePlace place, CancellationToken cancellationToken);
+    internal ValueTask<StoreWrite> DropSlotAsync(StorePlace place, CancellationToken cancellationToken);
 
     /// <summary>
     /// Removes the earlier forms of the records of <see cref="StoreArea.System"/> in slot 0 from the store's files, as far as these are its
     /// own and no snapshot needs them. May take seconds, during which scans wait. Returns false if the disk refused.
     /// </summary>
-    ValueTask<bool> EraseReplacedAsync(CancellationToken cancellationToken) => new(true);
+    internal ValueTask<bool> EraseReplacedAsync(CancellationToken cancellationToken) => new(true);
 
     /// <summary>
     /// Makes a consistent copy of the store, which can be opened, in a directory that must not exist yet. The copy has all completed
     /// writes. Its files are hard links where the disk supports them.
     /// </summary>
     /// <exception cref="StoreException">The copy failed; nothing of it is left.</exception>
-    ValueTask CheckpointAsync(string directory, CancellationToken cancellationToken);
+    internal ValueTask CheckpointAsync(string directory, CancellationToken cancellationToken);
 }
 
 /// <summary>A consistent view of a store at one moment.</summary>
-public interface IStoreSnapshot : IDisposable
+internal interface IStoreSnapshot : IDisposable
 {
     /// <summary>Returns a page of the snapshot, as <see cref="IStore.ScanAsync"/> does of the store.</summary>
     ValueTask<StorePage> ScanAsync(
@@ -231,4 +231,4 @@ public interface IStoreSnapshot : IDisposable
 /// <param name="place">The place of the record.</param>
 /// <param name="key">The key of the record.</param>
 /// <param name="bytes">The bytes of the record.</param>
-public delegate void RecordVisitor(in StorePlace place, ReadOnlySpan<byte> key, ReadOnlySpan<byte> bytes);
+internal delegate void RecordVisitor(in StorePlace place, ReadOnlySpan<byte> key, ReadOnlySpan<byte> bytes);

@@ -10,7 +10,7 @@ namespace Toystore.Storage;
 /// A sorted store in memory, which completes every call synchronously. It treats both durabilities alike, because the store is lost with
 /// the process either way.
 /// </summary>
-public sealed class MemoryStore : IStore
+internal sealed class MemoryStore : IStore
 {
     // Guards the three fields below. The thread that holds it is the writer of the trees.
     private readonly Lock _lock = new();

@@ -9,7 +9,7 @@ namespace Toystore.Storage;
 /// The format of a stored container: the bytes of <see cref="ContainerCodec"/> in a frame whose checksum covers the place as well
 /// (<c>docs/protocols/storage.md</c>). Callers who do not need the values can read the head of a large record alone.
 /// </summary>
-public static class RecordFormat
+internal static class RecordFormat
 {
     /// <summary>
     /// The largest length of a small record, in bytes. Such records are kept at hand in memory, and are read and written in batches. One
@@ -217,7 +217,7 @@ public static class RecordFormat
 
 /// <summary>Facts about a record besides its container. Unknown bits make a record unreadable to this version.</summary>
 [Flags]
-public enum RecordFlags : byte
+internal enum RecordFlags : byte
 {
     /// <summary>The holder knows everything that it ever acknowledged of this key.</summary>
     None = 0,

@@ -10,7 +10,7 @@ namespace Toystore.Storage;
 /// <c>OFFERED</c> in it says so, and people may delete it.
 /// </summary>
 /// <param name="Directory">The path of the retired store.</param>
-public sealed record RetiredStore(string Directory)
+internal sealed record RetiredStore(string Directory)
 {
     private const string Prefix = "was-";
     private const string Mark = "OFFERED";

@@ -16,7 +16,7 @@ namespace Toystore.Storage;
 /// read-only, the store refuses writes and still serves reads; it takes writes again by itself. Snapshots and checkpoints have all
 /// completed writes; of writes under way at that moment they have, slot by slot, all or nothing.
 /// </remarks>
-public sealed class RocksDbStore : IStore
+internal sealed class RocksDbStore : IStore
 {
     // A write or read that takes this long means that the disk hangs, or that RocksDB blocks all writes until it has merged files. Requests
     // have timed out long before.
@@ -374,7 +374,7 @@ public sealed class RocksDbStore : IStore
 
     /// <inheritdoc/>
     public IStoreSnapshot TakeSnapshot() =>
-        new RocksSnapshot(_shards, [.. _shards.Select(shard => shard.TakeSnapshot(SlotRange.All))], _scans);
+        new RocksSnapshot(_shards, [.. _shards.Select(shard => shard.TakeSnapshot(Rocks.SlotRange.All))], _scans);
 
     /// <inheritdoc/>
     public ValueTask<bool> EraseReplacedAsync(CancellationToken cancellationToken) =>

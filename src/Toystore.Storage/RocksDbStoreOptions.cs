@@ -3,7 +3,7 @@ using System.ComponentModel.DataAnnotations;
 namespace Toystore.Storage;
 
 /// <summary>The options for opening a <see cref="RocksDbStore"/>.</summary>
-public sealed record RocksDbStoreOptions
+internal sealed record RocksDbStoreOptions
 {
     /// <summary>The directory of the store. It is created if it does not exist, and belongs to one process at a time.</summary>
     [Required]

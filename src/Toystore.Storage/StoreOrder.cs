@@ -7,7 +7,7 @@ using Toystore.Core.Placement;
 namespace Toystore.Storage;
 
 /// <summary>The order in which a store scans an area: by slot, then by a hash of the key, then by the key.</summary>
-public static class StoreOrder
+internal static class StoreOrder
 {
     /// <summary>Returns the hash that orders the keys of a slot.</summary>
     public static KeyHash HashOf(Key key) => HashOf(key.Span);

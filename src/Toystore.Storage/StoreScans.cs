@@ -3,7 +3,7 @@ using Toystore.Core.Placement;
 namespace Toystore.Storage;
 
 /// <summary>Scans and drops slots in areas that are ordered by slot alone, which are all but <see cref="StoreArea.Hints"/>.</summary>
-public static class StoreScans
+internal static class StoreScans
 {
     /// <summary>Returns a page of an area from one slot to another, as <see cref="IStore.ScanAsync"/> does.</summary>
     public static ValueTask<StorePage> ScanAsync(

@@ -5,7 +5,7 @@ using Toystore.Core.Placement;
 namespace Toystore.Storage;
 
 /// <summary>The kinds of record. The value is the first byte of every key on disk.</summary>
-public enum StoreArea : byte
+internal enum StoreArea : byte
 {
     /// <summary>The node's own state, apart from keys.</summary>
     System = 0,
@@ -21,7 +21,7 @@ public enum StoreArea : byte
 }
 
 /// <summary>The conditions under which a write counts as done.</summary>
-public enum Durability : byte
+internal enum Durability : byte
 {
     /// <summary>On disk: the write survives a power loss. The default.</summary>
     Fsync = 0,
@@ -31,7 +31,7 @@ public enum Durability : byte
 }
 
 /// <summary>The place of a slot's records in a store.</summary>
-public readonly record struct StorePlace(StoreArea Area, Slot Slot)
+internal readonly record struct StorePlace(StoreArea Area, Slot Slot)
 {
     /// <summary>The owner that the records are kept for, in <see cref="StoreArea.Hints"/>; <c>default</c> in other areas.</summary>
     public NodeId Target { get; init; }
@@ -51,7 +51,7 @@ public readonly record struct StorePlace(StoreArea Area, Slot Slot)
 }
 
 /// <summary>The full key of a record in a store.</summary>
-public readonly record struct StoreKey(StoreArea Area, Slot Slot, Key Key)
+internal readonly record struct StoreKey(StoreArea Area, Slot Slot, Key Key)
 {
     /// <summary>The owner that the record is kept for, in <see cref="StoreArea.Hints"/>; <c>default</c> in other areas.</summary>
     public NodeId Target { get; init; }
@@ -80,7 +80,7 @@ public readonly record struct StoreKey(StoreArea Area, Slot Slot, Key Key)
 }
 
 /// <summary>The outcomes of a read.</summary>
-public enum StoreReadStatus : byte
+internal enum StoreReadStatus : byte
 {
     /// <summary>The store has no such record.</summary>
     Absent = 0,
@@ -96,10 +96,10 @@ public enum StoreReadStatus : byte
 }
 
 /// <summary>The result of a read. The bytes belong to the caller.</summary>
-public readonly record struct StoreRead(StoreReadStatus Status, ReadOnlyMemory<byte> Bytes);
+internal readonly record struct StoreRead(StoreReadStatus Status, ReadOnlyMemory<byte> Bytes);
 
 /// <summary>The outcomes of a write.</summary>
-public enum StoreWrite : byte
+internal enum StoreWrite : byte
 {
     /// <summary>Done, with the durability that was asked for.</summary>
     Done = 0,
@@ -123,7 +123,7 @@ public enum StoreWrite : byte
 /// <param name="BytesFree">The free room of the store, in bytes; <see cref="long.MaxValue"/> where there is no limit.</param>
 /// <param name="BytesUsed">An estimate of the bytes that the store takes up.</param>
 /// <param name="Problem">The problem and its remedy, in one sentence; null when all is well.</param>
-public sealed record StoreState(StoreWrite Writable, long BytesFree, long BytesUsed, string? Problem)
+internal sealed record StoreState(StoreWrite Writable, long BytesFree, long BytesUsed, string? Problem)
 {
     /// <summary>The store's work since it was opened; zeros if it does not count that.</summary>
     public StoreWork Work { get; init; }
@@ -142,7 +142,7 @@ public sealed record StoreState(StoreWrite Writable, long BytesFree, long BytesU
 /// <param name="Bytes">The total length of the keys and records in them.</param>
 /// <param name="Syncs">The number of batches that were synced to the disk before their callers were answered.</param>
 /// <param name="Syncing">The total time that writing the synced batches took.</param>
-public readonly record struct StoreWork(long Writes, long Batches, long Bytes, long Syncs, TimeSpan Syncing)
+internal readonly record struct StoreWork(long Writes, long Batches, long Bytes, long Syncs, TimeSpan Syncing)
 {
     /// <summary>Adds two counts.</summary>
     public static StoreWork operator +(StoreWork one, StoreWork other) =>
@@ -156,12 +156,12 @@ public readonly record struct StoreWork(long Writes, long Batches, long Bytes, l
 }
 
 /// <summary>A record found by a scan.</summary>
-public readonly record struct StoreRecord(StoreKey Key, ReadOnlyMemory<byte> Bytes);
+internal readonly record struct StoreRecord(StoreKey Key, ReadOnlyMemory<byte> Bytes);
 
 /// <summary>A page of a scan.</summary>
 /// <param name="Records">The records, in order.</param>
 /// <param name="Complete">True if nothing is left up to the scan's end.</param>
-public sealed record StorePage(IReadOnlyList<StoreRecord> Records, bool Complete)
+internal sealed record StorePage(IReadOnlyList<StoreRecord> Records, bool Complete)
 {
     internal StoreKey? ShowTo(RecordVisitor visitor)
     {
@@ -175,7 +175,7 @@ public sealed record StorePage(IReadOnlyList<StoreRecord> Records, bool Complete
 }
 
 /// <summary>A batch of changes that are written together. Not thread-safe while it is being filled.</summary>
-public sealed class StoreBatch
+internal sealed class StoreBatch
 {
     // Most batches hold one record, which needs no array.
     private StoreChange _only;
@@ -254,7 +254,7 @@ public sealed class StoreBatch
 }
 
 /// <summary>A record that is written or removed.</summary>
-public readonly record struct StoreChange(StoreKey Key, ReadOnlyMemory<byte> Bytes, bool Delete)
+internal readonly record struct StoreChange(StoreKey Key, ReadOnlyMemory<byte> Bytes, bool Delete)
 {
     /// <summary>The effect on the tree of the record's slot (<see cref="IStore.Trees"/>); none if it is <c>default</c>.</summary>
     public TreeChange Tree { get; init; }
@@ -263,7 +263,7 @@ public readonly record struct StoreChange(StoreKey Key, ReadOnlyMemory<byte> Byt
 /// <summary>The position in its first slot at which a scan begins; the beginning if <c>default</c>.</summary>
 /// <param name="After">The key right after which the scan begins; null if it does not begin after a key.</param>
 /// <param name="At">The least hash of the first key; ignored if the scan begins after a key.</param>
-public readonly record struct ScanStart(Key? After, KeyHash At)
+internal readonly record struct ScanStart(Key? After, KeyHash At)
 {
     /// <summary>Returns the position right after a key; the beginning if it is null.</summary>
     public static implicit operator ScanStart(Key? after) => new(after, default);
@@ -273,7 +273,7 @@ public readonly record struct ScanStart(Key? After, KeyHash At)
 }
 
 /// <summary>A failure of the store that a retry cannot mend. The message says what failed, and where.</summary>
-public sealed class StoreException(string message, Exception? inner = null) : Exception(message, inner)
+internal sealed class StoreException(string message, Exception? inner = null) : Exception(message, inner)
 {
     /// <summary>
     /// True if a store does not open because its files are damaged. False if it is in use, its disk is full, or this process may not use

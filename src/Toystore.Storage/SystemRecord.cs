@@ -4,7 +4,7 @@ namespace Toystore.Storage;
 /// The format of the records with a node's own state. They have the same frame and checksum as containers. The code that uses a record
 /// versions its payload.
 /// </summary>
-public static class SystemRecord
+internal static class SystemRecord
 {
     private const byte Kind = 0x51;
 

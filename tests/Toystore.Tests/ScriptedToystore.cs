@@ -1,10 +1,11 @@
 using System.Runtime.CompilerServices;
 using Toystore.Core;
+using Toystore.Node.Requests;
 
 namespace Toystore.Tests;
 
 /// <summary>A store that keeps one value per key, remembers what it was last asked, and ends a call as it is told to.</summary>
-internal sealed class ScriptedToystore : IToystore
+internal sealed class ScriptedToystore : IPartialStore
 {
     private readonly Lock _lock = new(); // guards everything below: requests come on any thread
     private readonly Dictionary<Key, Value> _values = [];

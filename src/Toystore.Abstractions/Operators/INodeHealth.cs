@@ -13,7 +13,7 @@ public interface INodeHealth
     /// The reason why the node cannot write: it is not running, or reaches fewer than W members. Null if it can. Atomic operations also
     /// need a majority of their key's owners.
     /// </summary>
-    string? WriteProblem => Problem;
+    string? WriteProblem { get; }
 
     /// <summary>True if the node is no longer a member of its cluster, as <see cref="Problem"/> says: it will not serve again.</summary>
     bool IsGone { get; }

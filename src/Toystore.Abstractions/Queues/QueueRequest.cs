@@ -15,20 +15,6 @@ internal sealed record QueueRequest(StoredQueue Queue, QueueStep Step, byte[][] 
         && Enum.IsDefined(Step)
         && Array.TrueForAll(Arguments, static bytes => bytes is not null);
 
-    /// <summary>Returns the command, which is to run in the queue's database.</summary>
-    public ToystoreCommand ToCommand() =>
-        ToystoreTransactions.EvalOf(
-            Step switch
-            {
-                QueueStep.Find => QueueScripts.Find,
-                QueueStep.Delete => QueueScripts.DeleteQueue,
-                QueueStep.Merge => QueueScripts.Merge,
-                _ => throw new InvalidOperationException($"unknown step {Step}"),
-            },
-            [.. Enum.GetValues<QueuePart>().Select(Queue.KeyOf), new QueueKeys(Queue.Name).Signal],
-            Arguments
-        );
-
     /// <summary>Returns the request that asks whether a queue exists.</summary>
     public static QueueRequest ToFind(StoredQueue queue) => new(queue, QueueStep.Find, Types());
 
@@ -48,6 +34,6 @@ internal enum QueueStep
     /// <summary>Deletes all parts.</summary>
     Delete,
 
-    /// <summary>Adds a batch of a <see cref="QueueCopy"/>.</summary>
+    /// <summary>Adds a batch of a <c>QueueCopy</c>.</summary>
     Merge,
 }

@@ -91,9 +91,6 @@ public abstract record CommandOutcome
         /// <summary>True if the key holds another type than the command needs.</summary>
         public bool IsWrongType { get; init; }
 
-        /// <summary>True if the store runs no commands at all.</summary>
-        internal bool IsNotOffered { get; init; }
-
         /// <summary>True if the node refused the client's credentials, or the user lacks the right.</summary>
         internal HiddenFlag IsDenied { get; init; }
     }

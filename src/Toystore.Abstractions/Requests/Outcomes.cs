@@ -64,7 +64,7 @@ public abstract record ReadOutcome
     public sealed record Invalid(string Problem) : ReadOutcome
     {
         /// <summary>True if the key holds a collection, which has no single value: see <see cref="IToystore.GetElementsAsync"/>.</summary>
-        public bool IsCollection => Problem == Presentation.HoldsCollection;
+        public bool IsCollection => Problem == RequestRules.HoldsCollection;
 
         /// <summary>True if the node refused the client's credentials, or the user lacks the right.</summary>
         internal HiddenFlag IsDenied { get; init; }
@@ -134,7 +134,7 @@ public abstract record WriteOutcome
         public bool NeedsUpgrade { get; init; }
 
         /// <summary>True if the key holds a collection, which has no single value to update.</summary>
-        public bool IsCollection => Problem == Presentation.HoldsCollection;
+        public bool IsCollection => Problem == RequestRules.HoldsCollection;
 
         /// <summary>True if the node refused the client's credentials, or the user lacks the right.</summary>
         internal HiddenFlag IsDenied { get; init; }

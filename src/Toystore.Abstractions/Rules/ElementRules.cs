@@ -13,8 +13,6 @@ internal static class ElementRules
     /// <summary>The length of the longest key of a collection, in bytes. The key is part of the key of each element.</summary>
     public const int KeyBytesMax = 3072;
 
-    public const string NotOffered =
-        "This IToystore does not support collections. If it wraps another one, it must forward the calls for elements.";
     public const string NoCursor = "The position to continue after did not come from a page of this collection. Start again without it.";
     public const string TooLarge = "An element and its name together exceed the cluster's value size limit.";
     public const string StreamIsReadOnly = "Only Redis commands change a stream: use XADD, XDEL or XTRIM.";

@@ -1,16 +1,25 @@
 using System.Text;
 using Toystore.Core;
 using Toystore.Core.Placement;
-using Toystore.Core.Versions;
 
 namespace Toystore;
 
 /// <summary>
-/// The rules for reads, writes and listings that a node, the client and <see cref="InMemoryToystore"/> share. Each check returns the
+/// The rules for reads, writes and listings that a node, the client and <c>InMemoryToystore</c> share. Each check returns the
 /// problem as a sentence, or null if there is none.
 /// </summary>
 internal static class RequestRules
 {
+    /// <summary>The longest content type, in UTF-8 bytes.</summary>
+    public const int ContentTypeBytesMax = 255;
+
+    /// <summary>The longest content encoding, in ASCII characters.</summary>
+    public const int ContentEncodingBytesMax = 64;
+
+    /// <summary>The problem of a request for the value of a key that holds a collection. Nodes recognize it by this text.</summary>
+    public const string HoldsCollection =
+        "The key holds a collection (a hash, a set, a sorted set, a list or a stream), which has no single value: ask for its elements.";
+
     private static readonly TimeSpan TimeoutMin = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan TimeoutMax = TimeSpan.FromSeconds(60);
 
@@ -65,11 +74,11 @@ internal static class RequestRules
 
     /// <summary>Checks the metadata of a value.</summary>
     public static string? Check(Value? value) =>
-        value?.ContentType is { } type && Encoding.UTF8.GetByteCount(type) > Sibling.ContentTypeBytesMax
-            ? $"A content type has at most {Sibling.ContentTypeBytesMax} bytes."
+        value?.ContentType is { } type && Encoding.UTF8.GetByteCount(type) > ContentTypeBytesMax
+            ? $"A content type has at most {ContentTypeBytesMax} bytes."
         : value?.ContentEncoding is { } encoding
-        && (encoding.Length is 0 or > Sibling.ContentEncodingBytesMax || encoding.AsSpan().ContainsAnyExceptInRange(' ', '~'))
-            ? $"A content encoding has 1 to {Sibling.ContentEncodingBytesMax} printable ASCII characters, like gzip."
+        && (encoding.Length is 0 or > ContentEncodingBytesMax || encoding.AsSpan().ContainsAnyExceptInRange(' ', '~'))
+            ? $"A content encoding has 1 to {ContentEncodingBytesMax} printable ASCII characters, like gzip."
         : null;
 
     /// <summary>Returns the length that a write gives its value at least, so that a huge offset is refused before it allocates.</summary>
@@ -85,8 +94,8 @@ internal static class RequestRules
             ? "An expected reply must be null, an integer or a string."
         : command.ContentType is not { } type ? null
         : !command.Name.Equals("SET", StringComparison.OrdinalIgnoreCase) ? "Only SET takes a content type."
-        : type.Length is 0 or > Sibling.ContentTypeBytesMax || type.AsSpan().ContainsAnyExceptInRange(' ', '~')
-            ? $"A content type has 1 to {Sibling.ContentTypeBytesMax} printable ASCII characters."
+        : type.Length is 0 or > ContentTypeBytesMax || type.AsSpan().ContainsAnyExceptInRange(' ', '~')
+            ? $"A content type has 1 to {ContentTypeBytesMax} printable ASCII characters."
         : null;
 
     private static string? Check(ConflictPolicy? policy) =>

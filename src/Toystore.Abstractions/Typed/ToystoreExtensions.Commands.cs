@@ -20,15 +20,7 @@ public static partial class ToystoreExtensions
     )
     {
         var outcome = await store.ExecuteAsync(KeyCommand.Of("INCRBY", key, by), cancellationToken);
-        if (outcome is not CommandOutcome.Invalid { IsNotOffered: true })
-        {
-            return ((CommandOutcome.Number)RequireCounted(key, outcome)).Value;
-        }
-
-        var updated = await store.UpdateAsync(key, new Update.Add(by), LastWrite, cancellationToken);
-        return updated is WriteOutcome.Done { Update.Value: { } sum }
-            ? long.Parse(sum.Bytes.Span, CultureInfo.InvariantCulture)
-            : throw ToystoreException.Of(key, updated);
+        return ((CommandOutcome.Number)RequireCounted(key, outcome)).Value;
     }
 
     /// <summary>

@@ -44,6 +44,6 @@ internal static class BackupProgressBar
 
         await work;
 
-        string Text() => $"{doing}: {Sizes.Count(look().Keys, "key")}, {Sizes.Bytes(look().Bytes)}";
+        string Text() => $"{doing}: {Figures.Count(look().Keys, "key")}, {Figures.Bytes(look().Bytes)}";
     }
 }

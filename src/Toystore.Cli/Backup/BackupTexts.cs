@@ -13,13 +13,13 @@ internal static class BackupTexts
 
     /// <summary>Returns the state of a backup in a few words.</summary>
     public static string State(BackupSummary backup) =>
-        (backup.IncompleteSlots == 0 ? "complete" : $"INCOMPLETE in {Sizes.Count(backup.IncompleteSlots, "slot")}")
+        (backup.IncompleteSlots == 0 ? "complete" : $"INCOMPLETE in {Figures.Count(backup.IncompleteSlots, "slot")}")
         + (backup.Prefix.Length == 0 ? "" : $", only '{backup.Prefix}'")
         + (backup.Key is null ? "" : $", key {backup.Key}");
 
     /// <summary>Returns the sentence about a backup that was made.</summary>
     public static string Made(BackupSummary backup, string place) =>
-        $"Backup {backup.Id}: {Sizes.Count(backup.Keys, "key")}, {State(backup)}. It added {Sizes.Bytes(backup.BytesWritten)} to {place} in {Sizes.Time(Math.Max(0, (backup.Ended - backup.Begun).TotalSeconds))}.";
+        $"Backup {backup.Id}: {Figures.Count(backup.Keys, "key")}, {State(backup)}. It added {Figures.Bytes(backup.BytesWritten)} to {place} in {Figures.Duration(Math.Max(0, (backup.Ended - backup.Begun).TotalSeconds))}.";
 
     /// <summary>Returns a sentence for each reason why slots may lack writes.</summary>
     public static IEnumerable<string> Doubts(BackupManifest backup) =>
@@ -37,7 +37,7 @@ internal static class BackupTexts
             .Take(RangesMax)
             .Select(static range => range.Count() == 1 ? $"{range.First()}" : $"{range.First()}-{range.Last()}");
         return string.Join(", ", shown)
-            + (ranges.Skip(RangesMax).Sum(static range => range.Count()) is > 0 and var more ? $" and {Sizes.Count(more)} more" : "");
+            + (ranges.Skip(RangesMax).Sum(static range => range.Count()) is > 0 and var more ? $" and {Figures.Count(more)} more" : "");
     }
 
     /// <summary>
@@ -50,7 +50,7 @@ internal static class BackupTexts
             {
                 var examples = isDryRun || count.Key is Restored.Newer or Restored.Refused ? state.Examples[count.Key] : [];
                 var lines = examples.Select(static key => $"\n{"", 14}{SafeText.InOneLine(key)}");
-                return $"{Sizes.Count(count.Value), 11} {Outcome(count.Key, isDryRun ? "would be" : count.Value == 1 ? "was" : "were")}{string.Concat(lines)}";
+                return $"{Figures.Count(count.Value), 11} {Outcome(count.Key, isDryRun ? "would be" : count.Value == 1 ? "was" : "were")}{string.Concat(lines)}";
             });
 
     private static string Outcome(Restored outcome, string were) =>

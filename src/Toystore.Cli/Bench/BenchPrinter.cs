@@ -8,16 +8,16 @@ internal static class BenchPrinter
     public static void Print(IAnsiConsole console, BenchReport report)
     {
         var loop = report.Rate is { } rate
-            ? $"open loop at {Sizes.Count(rate)} a second, latency measured from when a request was due"
+            ? $"open loop at {Figures.Count(rate)} a second, latency measured from when a request was due"
             : "closed loop";
         console.WriteLine(
             FormattableString.Invariant(
-                $"{(report.Protocol == "redis" ? "GET and SET in the Redis protocol; " : "")}{loop}; {report.Connections} {Sizes.Plural(report.Connections, "connection")} to {report.Nodes.Count} {Sizes.Plural(report.Nodes.Count, "node")}; {report.ReadPercent} % reads; {Sizes.Count(report.Keys, "key")}, {report.Distribution}; values of {report.ValueBytes} {Sizes.Plural(report.ValueBytes, "byte")}"
+                $"{(report.Protocol == "redis" ? "GET and SET in the Redis protocol; " : "")}{loop}; {report.Connections} {Figures.Plural(report.Connections, "connection")} to {report.Nodes.Count} {Figures.Plural(report.Nodes.Count, "node")}; {report.ReadPercent} % reads; {Figures.Count(report.Keys, "key")}, {report.Distribution}; values of {report.ValueBytes} {Figures.Plural(report.ValueBytes, "byte")}"
             )
         );
         console.WriteLine(
             FormattableString.Invariant(
-                $"{Sizes.Count(report.OperationsPerSecond)} operations a second ({Sizes.Count(report.Operations)} in {report.Seconds:0.0} s)"
+                $"{Figures.Count(report.OperationsPerSecond)} operations a second ({Figures.Count(report.Operations)} in {report.Seconds:0.0} s)"
             )
         );
         console.Write(LatencyTable(report));
@@ -40,7 +40,7 @@ internal static class BenchPrinter
             if (latencies is { } found)
             {
                 double[] times = [found.Mean, found.P50, found.P90, found.P99, found.P999, found.Max];
-                string[] cells = [name, Sizes.Count(found.Count), .. times.Select(Time)];
+                string[] cells = [name, Figures.Count(found.Count), .. times.Select(Time)];
                 table.AddRow(cells);
             }
         }
@@ -55,15 +55,15 @@ internal static class BenchPrinter
         {
             table.AddRow(
                 cost.Id,
-                Sizes.Time(cost.ProcessorSeconds),
+                Figures.Duration(cost.ProcessorSeconds),
                 Time(cost.ProcessorPerOperation),
-                Sizes.Bytes(cost.AllocatedBytesPerOperation)
+                Figures.Bytes(cost.AllocatedBytesPerOperation)
             );
         }
 
         if (report is { ProcessorPerOperation: { } processor, AllocatedBytesPerOperation: { } allocated })
         {
-            table.AddRow("all", Sizes.Time(costs.Sum(cost => cost.ProcessorSeconds)), Time(processor), Sizes.Bytes(allocated));
+            table.AddRow("all", Figures.Duration(costs.Sum(cost => cost.ProcessorSeconds)), Time(processor), Figures.Bytes(allocated));
         }
 
         return table;
@@ -79,24 +79,24 @@ internal static class BenchPrinter
     {
         if (report.Failed > 0)
         {
-            var kinds = string.Join(", ", report.Errors.Select(error => $"{error.Key}: {Sizes.Count(error.Value)}"));
-            console.WriteLine($"{Sizes.Count(report.Failed, "operation")} failed ({kinds})");
+            var kinds = string.Join(", ", report.Errors.Select(error => $"{error.Key}: {Figures.Count(error.Value)}"));
+            console.WriteLine($"{Figures.Count(report.Failed, "operation")} failed ({kinds})");
         }
 
         if (report.Retries > 0)
         {
-            console.WriteLine($"{Sizes.Count(report.Retries, "request")} retried");
+            console.WriteLine($"{Figures.Count(report.Retries, "request")} retried");
         }
 
         if (report.Misses > 0)
         {
-            console.WriteLine($"{Sizes.Count(report.Misses, "read")} found no value");
+            console.WriteLine($"{Figures.Count(report.Misses, "read")} found no value");
         }
 
         if (report.NeverBegun > 0)
         {
             console.WriteLine(
-                $"{Sizes.Count(report.NeverBegun, "request")} fell due but never started: the cluster or this machine cannot keep up with the rate. The time spent waiting counts as latency."
+                $"{Figures.Count(report.NeverBegun, "request")} fell due but never started: the cluster or this machine cannot keep up with the rate. The time spent waiting counts as latency."
             );
         }
 
@@ -108,8 +108,5 @@ internal static class BenchPrinter
         }
     }
 
-    private static string Time(double microseconds) =>
-        microseconds >= 1_000_000 ? FormattableString.Invariant($"{microseconds / 1_000_000:0.00} s")
-        : microseconds >= 1000 ? FormattableString.Invariant($"{microseconds / 1000:0.00} ms")
-        : FormattableString.Invariant($"{microseconds:0} µs");
+    private static string Time(double microseconds) => Figures.Duration(microseconds / 1e6);
 }

@@ -89,7 +89,7 @@ internal static class BackupPlaceCommands
             string[] lines =
             [
                 check.Problems.Count == 0
-                    ? $"Backup {backup.Id} is undamaged, and {BackupTexts.State(backup.Summary)}: read {Sizes.Count(check.Progress.Keys)} of {Sizes.Count(backup.Summary.Keys, "key")}, {Sizes.Bytes(check.Progress.Bytes)}."
+                    ? $"Backup {backup.Id} is undamaged, and {BackupTexts.State(backup.Summary)}: read {Figures.Count(check.Progress.Keys)} of {Figures.Count(backup.Summary.Keys, "key")}, {Figures.Bytes(check.Progress.Bytes)}."
                     : $"Backup {backup.Id} is DAMAGED in slots {BackupTexts.Ranges(check.DamagedSlots)}. Make a new backup, which stores them again; `restore --skip-damaged` restores the rest.",
                 .. BackupTexts.Doubts(backup),
                 .. restored is null ? [] : BackupTexts.Outcomes(restored, isDryRun: false).Prepend("Rehearsed in a single-node cluster:"),
@@ -150,8 +150,8 @@ internal static class BackupPlaceCommands
                 : parsed.GetValue(atOnce) ? (await Retention.SweepNowAsync(archive, cancellationToken), 0)
                 : await Retention.SweepAsync(archive, now, TimeSpan.Zero, cancellationToken);
             var text = isDryRun
-                ? $"{Sizes.Count(gone.Count, "backup")} would be removed."
-                : $"Freed {Sizes.Bytes(freed)}{(waiting == 0 ? "" : $"; a prune in two days, or with --now, frees {Sizes.Bytes(waiting)} more")}.";
+                ? $"{Figures.Count(gone.Count, "backup")} would be removed."
+                : $"Freed {Figures.Bytes(freed)}{(waiting == 0 ? "" : $"; a prune in two days, or with --now, frees {Figures.Bytes(waiting)} more")}.";
             var document = new
             {
                 Removed = gone,
@@ -217,8 +217,8 @@ internal static class BackupPlaceCommands
             [
                 backup.Id,
                 BackupTexts.Time(backup.Begun),
-                Sizes.Count(backup.Keys),
-                Sizes.Bytes(backup.BytesWritten),
+                Figures.Count(backup.Keys),
+                Figures.Bytes(backup.BytesWritten),
                 BackupTexts.State(backup),
             ];
             table.AddRow([.. cells.Select(static cell => Markup.Escape($"{cell} "))]);

@@ -205,7 +205,7 @@ internal static class BenchCommand
                     live.UpdateTarget(
                         new Text(
                             FormattableString.Invariant(
-                                $"{progress.Phase} {progress.Elapsed.TotalSeconds:0.0} s  {Sizes.Count(recent)} op/s  {Sizes.Count(progress.Ended)} done  {Sizes.Count(progress.Failed)} failed"
+                                $"{progress.Phase} {progress.Elapsed.TotalSeconds:0.0} s  {Figures.Count(recent)} op/s  {Figures.Count(progress.Ended)} done  {Figures.Count(progress.Failed)} failed"
                             )
                         )
                     );

@@ -13,11 +13,11 @@ internal static class ClusterTables
             static member =>
                 [
                     member.Id,
-                    Sizes.Count(member.CopiesNow),
-                    Sizes.Count(member.CopiesThen),
-                    Sizes.Count(member.Gains),
-                    Sizes.Count(member.Gives),
-                    Sizes.Bytes(member.BytesGained),
+                    Figures.Count(member.CopiesNow),
+                    Figures.Count(member.CopiesThen),
+                    Figures.Count(member.Gains),
+                    Figures.Count(member.Gives),
+                    Figures.Bytes(member.BytesGained),
                     member.BytesFree is { } free ? Free(free) : "?",
                 ]
         );
@@ -25,8 +25,8 @@ internal static class ClusterTables
     /// <summary>Returns the numbers of a plan that its summary leaves out.</summary>
     public static string Sentence(ChangePlan plan)
     {
-        var least = plan.LeastPossible > 0 ? $" (the minimum is {Sizes.Count(plan.LeastPossible)})" : ""; // a relayout changes no share
-        return $"{Sizes.Count(plan.Copies)} {(plan.Copies == 1 ? "copy" : "copies")} to make{least}; about {Sizes.Time(Math.Max(1, Math.Ceiling(plan.Seconds)))}, longer if clients keep the disks busy.";
+        var least = plan.LeastPossible > 0 ? $" (the minimum is {Figures.Count(plan.LeastPossible)})" : ""; // a relayout changes no share
+        return $"{Figures.Count(plan.Copies)} {(plan.Copies == 1 ? "copy" : "copies")} to make{least}; about {Figures.Duration(Math.Max(1, Math.Ceiling(plan.Seconds)))}, longer if clients keep the disks busy.";
     }
 
     /// <summary>Returns a table of each member's progress.</summary>
@@ -35,13 +35,13 @@ internal static class ClusterTables
             [
                 member.Id,
                 member.Away ? $"{member.State}, away" : member.State,
-                Sizes.Count(member.Copies),
-                Sizes.Count(member.Gains),
-                Sizes.Count(member.Gives),
-                Sizes.Bytes(member.BytesGained),
+                Figures.Count(member.Copies),
+                Figures.Count(member.Gains),
+                Figures.Count(member.Gives),
+                Figures.Bytes(member.BytesGained),
             ]
         );
 
     // A store without a disk reports a huge number, which stands for no limit.
-    private static string Free(long bytes) => bytes > 1L << 60 ? "no limit" : Sizes.Bytes(bytes);
+    private static string Free(long bytes) => bytes > 1L << 60 ? "no limit" : Figures.Bytes(bytes);
 }

@@ -178,7 +178,7 @@ internal static class DrainCommand
             else if (member.Node is { SlotsUnknown: > 0 } node)
             {
                 yield return FormattableString.Invariant(
-                    $"{member.Id} is still restoring {node.SlotsUnknown} {Sizes.Plural(node.SlotsUnknown, "slot")} that its disk lost"
+                    $"{member.Id} is still restoring {node.SlotsUnknown} {Figures.Plural(node.SlotsUnknown, "slot")} that its disk lost"
                 );
             }
         }

@@ -43,13 +43,13 @@ internal sealed record EvictionForecast(string Text, bool MayEvict)
         var excess = bytes - bytesMax;
         var loss =
             excess > 0
-                ? $"About {Sizes.Count(Math.Ceiling((double)keys * excess / bytes))} of them, {Sizes.Bytes(excess)}, would be deleted at once."
+                ? $"About {Figures.Count(Math.Ceiling((double)keys * excess / bytes))} of them, {Figures.Bytes(excess)}, would be deleted at once."
                 : "None of them would be deleted now.";
         var caveat =
-            report.SlotsMissed > 0 ? $" {Sizes.Count(report.SlotsMissed, "slot")} could not be scanned, so there may be more." : "";
+            report.SlotsMissed > 0 ? $" {Figures.Count(report.SlotsMissed, "slot")} could not be scanned, so there may be more." : "";
         var unseen = report.Filtered ? " Keys that you may not read were not counted, and any number of them may be deleted." : "";
         return new EvictionForecast(
-            $"The cache would have {Sizes.Count(keys, "key")} with {Sizes.Bytes(bytes)}. {loss}{caveat}{unseen}",
+            $"The cache would have {Figures.Count(keys, "key")} with {Figures.Bytes(bytes)}. {loss}{caveat}{unseen}",
             MayEvict: excess > 0 || report.SlotsMissed > 0 || report.Filtered
         );
     }

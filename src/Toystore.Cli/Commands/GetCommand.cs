@@ -154,7 +154,7 @@ internal static class GetCommand
             var value = found.Values[i];
             var expires = value.ExpiresAt is { } at ? ", expires " + at.ToString("u", CultureInfo.InvariantCulture) : "";
             await terminal.Error.WriteLineAsync(
-                $"value {i + 1} of {found.Values.Count}: {value.Bytes.Length} {Sizes.Plural(value.Bytes.Length, "byte")}, {value.ContentType ?? "no content type"}{expires}"
+                $"value {i + 1} of {found.Values.Count}: {value.Bytes.Length} {Figures.Plural(value.Bytes.Length, "byte")}, {value.ContentType ?? "no content type"}{expires}"
             );
             await PrintOneAsync(
                 terminal,

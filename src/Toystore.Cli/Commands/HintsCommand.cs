@@ -78,7 +78,7 @@ internal static class HintsCommand
 
     private static Table TableOf(HintsReport report) =>
         TextTable.Of(["kept by", "for", "hints", "bytes", "oldest"], report.Kept, static kept =>
-            [kept.Holder, kept.Target, Sizes.Count(kept.Count), Sizes.Bytes(kept.Bytes), Sizes.Time(kept.OldestSeconds)]
+            [kept.Holder, kept.Target, Figures.Count(kept.Count), Figures.Bytes(kept.Bytes), Figures.Duration(kept.OldestSeconds)]
         );
 
     private static string Sentence(HintsReport report)
@@ -87,7 +87,7 @@ internal static class HintsCommand
         return report.Kept.Count == 0
             ? $"No node keeps hints: as far as is known, every owner has received all its writes.{unknown}"
             : FormattableString.Invariant(
-                $"{report.Kept.Sum(kept => kept.Count)} {Sizes.Plural(report.Kept.Sum(kept => kept.Count), "hint")} waiting for {string.Join(", ", report.Kept.Select(kept => kept.Target).Distinct().Order(StringComparer.Ordinal))}.{unknown}"
+                $"{report.Kept.Sum(kept => kept.Count)} {Figures.Plural(report.Kept.Sum(kept => kept.Count), "hint")} waiting for {string.Join(", ", report.Kept.Select(kept => kept.Target).Distinct().Order(StringComparer.Ordinal))}.{unknown}"
             );
     }
 }

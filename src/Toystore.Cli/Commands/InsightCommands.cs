@@ -135,10 +135,10 @@ internal static class InsightCommands
     private static Task PrintAsync(Terminal terminal, HotReport report)
     {
         Print(terminal, ["key", "per second", "requests", "commands"], report.Keys, static hot =>
-            [KeyText(hot.Database, hot.Key), Rate(hot.PerSecond), Sizes.Count(hot.Requests), string.Join(", ", hot.Commands)]
+            [KeyText(hot.Database, hot.Key), Rate(hot.PerSecond), Figures.Count(hot.Requests), string.Join(", ", hot.Commands)]
         );
         Print(terminal, ["command", "per second", "requests"], report.Commands, static hot =>
-            [hot.Command, Rate(hot.PerSecond), Sizes.Count(hot.Requests)]
+            [hot.Command, Rate(hot.PerSecond), Figures.Count(hot.Requests)]
         );
         return terminal.Output.WriteLineAsync(
             report.Keys.Count == 0 ? "No key stands out." : "Estimated from samples of the last one to two minutes."
@@ -148,16 +148,16 @@ internal static class InsightCommands
     private static Task PrintAsync(Terminal terminal, BigReport report)
     {
         Print(terminal, ["key", "type", "size"], report.Largest, static big =>
-            [KeyText(big.Database, big.Key), big.Type, Sizes.Bytes(big.Bytes)]
+            [KeyText(big.Database, big.Key), big.Type, Figures.Bytes(big.Bytes)]
         );
         foreach (var (title, groups) in new[] { ("prefix", report.Prefixes), ("type", report.Types), ("database", report.Databases) })
         {
             Print(terminal, [title, "keys", "size"], groups, static group =>
-                [group.Name.Length == 0 ? "(none)" : group.Name, Sizes.Count(group.Keys), Sizes.Bytes(group.Bytes)]
+                [group.Name.Length == 0 ? "(none)" : group.Name, Figures.Count(group.Keys), Figures.Bytes(group.Bytes)]
             );
         }
 
-        return terminal.Output.WriteLineAsync($"{Sizes.Count(report.Keys, "key")}, {Sizes.Bytes(report.Bytes)} per copy.");
+        return terminal.Output.WriteLineAsync($"{Figures.Count(report.Keys, "key")}, {Figures.Bytes(report.Bytes)} per copy.");
     }
 
     private static void Print<T>(Terminal terminal, string[] columns, IReadOnlyList<T> rows, Func<T, string[]> cellsOf)
@@ -170,7 +170,7 @@ internal static class InsightCommands
 
     private static string KeyText(int database, string? key) => database == 0 ? key ?? "" : $"{key} (db {database})";
 
-    private static string Milliseconds(double seconds) => $"{Sizes.Count(1000 * seconds)} ms";
+    private static string Milliseconds(double seconds) => $"{Figures.Count(1000 * seconds)} ms";
 
     private static string Rate(double perSecond) => perSecond.ToString(perSecond < 10 ? "0.##" : "#,##0", CultureInfo.InvariantCulture);
 }

@@ -124,9 +124,9 @@ internal sealed class MovesWatch(SharedOptions shared, Terminal terminal, ParseR
     {
         bar.MaxValue = Math.Max(1, _most);
         bar.Value = _most - report.Copies;
-        var left = report.Seconds is { } seconds ? $", about {Sizes.Time(Math.Ceiling(seconds))} left" : "";
+        var left = report.Seconds is { } seconds ? $", about {Figures.Duration(Math.Ceiling(seconds))} left" : "";
         bar.Description = Markup.Escape(
-            $"{Sizes.Count(_most - report.Copies)} of {Sizes.Count(_most)} {(_most == 1 ? "copy" : "copies")}, {Sizes.Bytes(report.Bytes)} to come{left}. {string.Join(" ", report.WaitsFor)}"
+            $"{Figures.Count(_most - report.Copies)} of {Figures.Count(_most)} {(_most == 1 ? "copy" : "copies")}, {Figures.Bytes(report.Bytes)} to come{left}. {string.Join(" ", report.WaitsFor)}"
         );
         return Task.CompletedTask;
     }

@@ -53,7 +53,7 @@ internal static class RegionCommand
         [
             layout.SlotsChangingVoters == 0
                 ? $"Voters: {wanted}."
-                : $"Voters now: {now}. Wanted: {wanted}. Slots still to move: {Sizes.Count(layout.SlotsChangingVoters)}.",
+                : $"Voters now: {now}. Wanted: {wanted}. Slots still to move: {Figures.Count(layout.SlotsChangingVoters)}.",
             $"Local prefixes: {Quoted(layout.LocalPrefixes)}.",
             .. layout.Regions.Select(static region => $"If {region.Name} is lost: {region.IfLost}"),
         ];

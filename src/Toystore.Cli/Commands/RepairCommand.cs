@@ -134,7 +134,7 @@ internal static class RepairCommand
 
     private static string WhyNot(NodeRepair node, PeerRepair peer) =>
         FormattableString.Invariant(
-            $"{node.Id} with {peer.Id}: {peer.Problem ?? (peer.BeganSeconds is null ? "not compared yet" : $"{peer.SlotsUnfinished} {Sizes.Plural(peer.SlotsUnfinished, "slot")} unfinished")}."
+            $"{node.Id} with {peer.Id}: {peer.Problem ?? (peer.BeganSeconds is null ? "not compared yet" : $"{peer.SlotsUnfinished} {Figures.Plural(peer.SlotsUnfinished, "slot")} unfinished")}."
         );
 
     private static async Task<int> PrintAsync(RepairReport report, TimeSpan passed, bool isJson, Terminal terminal)
@@ -177,7 +177,7 @@ internal static class RepairCommand
         return keys == 0
             ? "Compared: no owner was missing anything."
             : FormattableString.Invariant(
-                $"Compared: sent {keys} {Sizes.Plural(keys, "key")} ({Sizes.Bytes(peers.Sum(peer => peer.BytesSent + peer.BytesReceived))}) to owners that were out of date."
+                $"Compared: sent {keys} {Figures.Plural(keys, "key")} ({Figures.Bytes(peers.Sum(peer => peer.BytesSent + peer.BytesReceived))}) to owners that were out of date."
             );
     }
 
@@ -188,7 +188,7 @@ internal static class RepairCommand
         return pairs == 0
             ? $"No two members share a slot.{unknown}"
             : FormattableString.Invariant(
-                $"{pairs} {Sizes.Plural(pairs, "pair")} of owners: {report.PairsEqual} in sync, {report.PairsDiffering} different (writes in flight count), {report.PairsUnknown} unknown.{unknown}"
+                $"{pairs} {Figures.Plural(pairs, "pair")} of owners: {report.PairsEqual} in sync, {report.PairsDiffering} different (writes in flight count), {report.PairsUnknown} unknown.{unknown}"
             );
     }
 }

@@ -27,15 +27,15 @@ internal static class RepairTables
         {
             table.AddRow(
                 node.Id,
-                Sizes.Count(node.Slots),
-                Sizes.Count(node.SlotsScanned),
-                Sizes.Count(node.SlotsUnknown),
-                Sizes.Count(node.SlotsWithoutFloor),
-                node.OldestFloorSeconds is { } age ? Sizes.Time(Math.Max(0, age)) : "",
-                Sizes.Bytes(node.BytesPerSecond) + "/s",
-                Sizes.Count(node.ReadRepairs),
-                Sizes.Count(node.CorruptRecords),
-                Sizes.Count(node.RestoredRecords),
+                Figures.Count(node.Slots),
+                Figures.Count(node.SlotsScanned),
+                Figures.Count(node.SlotsUnknown),
+                Figures.Count(node.SlotsWithoutFloor),
+                node.OldestFloorSeconds is { } age ? Figures.Duration(Math.Max(0, age)) : "",
+                Figures.Bytes(node.BytesPerSecond) + "/s",
+                Figures.Count(node.ReadRepairs),
+                Figures.Count(node.CorruptRecords),
+                Figures.Count(node.RestoredRecords),
                 node.Scrub is not { } scrub ? "off"
                     : scrub is { Done: 0, Rounds: > 0 } ? "all"
                     : FormattableString.Invariant($"{scrub.Done:0%}")
@@ -56,12 +56,12 @@ internal static class RepairTables
             table.AddRow(
                 new Text(node.Id),
                 new Text(peer.Id),
-                new Text(peer.BeganSeconds is { } ago ? Sizes.Time(ago) + " ago" : "not yet"),
-                new Text(peer.BeganSeconds is null ? "" : Sizes.Time(peer.TookSeconds)),
-                new Text(Sizes.Count(peer.SlotsCompared)),
-                new Text(Sizes.Count(peer.SlotsUnfinished)),
-                new Text(Sizes.Count(peer.KeysSent)),
-                new Text(Sizes.Count(peer.KeysReceived)),
+                new Text(peer.BeganSeconds is { } ago ? Figures.Duration(ago) + " ago" : "not yet"),
+                new Text(peer.BeganSeconds is null ? "" : Figures.Duration(peer.TookSeconds)),
+                new Text(Figures.Count(peer.SlotsCompared)),
+                new Text(Figures.Count(peer.SlotsUnfinished)),
+                new Text(Figures.Count(peer.KeysSent)),
+                new Text(Figures.Count(peer.KeysReceived)),
                 new Text(peer.Away ? "it is away" : peer.Problem ?? (peer.Ordered ? "it is being compared" : ""))
             );
         }

@@ -114,7 +114,7 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
         }
 
         await terminal.Error.WriteLineAsync(
-            $"Backup {backup.Id} of {BackupTexts.Time(backup.Begun)}: {Sizes.Count(backup.Summary.Keys, "key")}, {BackupTexts.State(backup.Summary)}."
+            $"Backup {backup.Id} of {BackupTexts.Time(backup.Begun)}: {Figures.Count(backup.Summary.Keys, "key")}, {BackupTexts.State(backup.Summary)}."
         );
         await CheckAsync(parsed, archive, backup, target, cancellationToken);
         var run = new RestoreRun(
@@ -154,7 +154,7 @@ internal sealed class RestoreCommand(SharedOptions shared, Terminal terminal)
         {
             var more = problem is BackupException { IsDamage: true } ? " --skip-damaged" : "";
             await terminal.Error.WriteLineAsync(
-                $"The restore is NOT finished: it has processed {Sizes.Count(state.Counts.Values.Sum(), "key")}, up to slot {state.Slot}. "
+                $"The restore is NOT finished: it has processed {Figures.Count(state.Counts.Values.Sum(), "key")}, up to slot {state.Slot}. "
                     + (run.KeepsState ? $"To continue, run the same command with --resume{more}." : "Start it again with --replace.")
             );
             throw;

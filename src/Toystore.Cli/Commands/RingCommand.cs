@@ -35,7 +35,7 @@ internal static class RingCommand
             var status = await client.StatusAsync(cancellationToken);
             terminal.Tables.WriteLine(
                 FormattableString.Invariant(
-                    $"epoch {ring.Epoch}, {ring.Slots} slots in {ring.Ranges.Count} {Sizes.Plural(ring.Ranges.Count, "range")}"
+                    $"epoch {ring.Epoch}, {ring.Slots} slots in {ring.Ranges.Count} {Figures.Plural(ring.Ranges.Count, "range")}"
                 )
             );
             terminal.Tables.Write(Shares(ring, status));
@@ -75,11 +75,11 @@ internal static class RingCommand
             table.AddRow([
                 member.Id,
                 member.Zone,
-                Sizes.Count(member.Weight),
+                Figures.Count(member.Weight),
                 member.Reachable ? "well" : "unreachable",
-                Sizes.Count(owned.Sum()),
+                Figures.Count(owned.Sum()),
                 FormattableString.Invariant($"{100 * owned.Sum() / copies:0.0} %"),
-                .. owned.Select(slots => Sizes.Count(slots)),
+                .. owned.Select(slots => Figures.Count(slots)),
             ]);
         }
 

@@ -119,7 +119,7 @@ internal static class TopologyCommand
             [
                 member.Id,
                 member.Region is null ? member.Zone : $"{member.Region}/{member.Zone}",
-                Sizes.Count(member.Weight),
+                Figures.Count(member.Weight),
                 member.Peer,
                 member.Acceptor ? "yes" : "",
                 member.Heard ?? "?",

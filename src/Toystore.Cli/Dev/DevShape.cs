@@ -110,7 +110,7 @@ internal sealed record DevShape(int? Nodes, int? Zones, int? N, int? R, int? W, 
         )
         {
             throw new UsageException(
-                $"{directory} holds a cluster of {old.Members.Count} {Sizes.Plural(old.Members.Count, "node")} in {zones} {Sizes.Plural(zones, "zone")} with n={old.N}, durability={old.Durability}, but you asked for a different one. Omit the options to start it, or add --fresh to delete it."
+                $"{directory} holds a cluster of {old.Members.Count} {Figures.Plural(old.Members.Count, "node")} in {zones} {Figures.Plural(zones, "zone")} with n={old.N}, durability={old.Durability}, but you asked for a different one. Omit the options to start it, or add --fresh to delete it."
             );
         }
     }

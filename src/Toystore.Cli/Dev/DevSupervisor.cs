@@ -177,14 +177,14 @@ internal sealed class DevSupervisor(Terminal terminal, DevLayout layout, DevClus
         var running = members.Select(member => layout.RunningNode(member.Id)).OfType<ProcessMark>().ToList();
         if (running.Count > 0)
         {
-            await terminal.Output.WriteLineAsync($"Stopping {running.Count} {Sizes.Plural(running.Count, "node")}.");
+            await terminal.Output.WriteLineAsync($"Stopping {running.Count} {Figures.Plural(running.Count, "node")}.");
         }
 
         var killed = await NodeProcess.StopAllAsync(running, StopTimeout, time);
         if (killed > 0)
         {
             await terminal.Error.WriteLineAsync(
-                $"Killed {killed} {Sizes.Plural(killed, "node")} that did not stop within {StopTimeout.TotalSeconds:0} s."
+                $"Killed {killed} {Figures.Plural(killed, "node")} that did not stop within {StopTimeout.TotalSeconds:0} s."
             );
         }
 

@@ -46,7 +46,7 @@ internal sealed class MoveReport
     public static string Show(ReadOnlyMemory<byte> name) =>
         Key.TryCreate(name, out var key) ? KeyArgument.Show(key, encoded: false, out _)
         : name.IsEmpty ? "\"\""
-        : KeyPath.Encode(name.Span[..NameBytesMax]) + "...";
+        : PercentEncoding.Encode(name.Span[..NameBytesMax]) + "...";
 
     /// <summary>Counts something that did not arrive. <paramref name="name"/> is null if it is not known.</summary>
     public void LeaveOut(string reason, ReadOnlyMemory<byte>? name, long count = 1) => Add(_leftOut, reason, name, count);

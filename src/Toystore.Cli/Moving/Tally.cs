@@ -32,12 +32,12 @@ internal sealed class Tally(string unit)
     /// <summary>Returns the beginning of the text beside the progress bar. <paramref name="all"/> is null if it is unknown.</summary>
     public string Progress(long? all, double seconds) =>
         FormattableString.Invariant(
-            $"{Moved:N0}{(all is null ? "" : $" of {all:N0}")} {Sizes.Plural(all ?? Moved, unit)}, {Sizes.Bytes(Bytes)}, {Moved / seconds:N0} {unit}s/s, {Sizes.Bytes(Bytes / seconds)}/s, {Retries:N0} retried"
+            $"{Moved:N0}{(all is null ? "" : $" of {all:N0}")} {Figures.Plural(all ?? Moved, unit)}, {Figures.Bytes(Bytes)}, {Moved / seconds:N0} {unit}s/s, {Figures.Bytes(Bytes / seconds)}/s, {Retries:N0} retried"
         );
 
     /// <summary>Returns the beginning of the line that is printed at the end.</summary>
     public string Summary(double seconds) =>
         FormattableString.Invariant(
-            $"{Moved} {Sizes.Plural(Moved, unit)}, {Sizes.Bytes(Bytes)} in {Sizes.Time(seconds)} ({Moved / Math.Max(0.001, seconds):0} {unit}s/s), {Retries} retried"
+            $"{Moved} {Figures.Plural(Moved, unit)}, {Figures.Bytes(Bytes)} in {Figures.Duration(seconds)} ({Moved / Math.Max(0.001, seconds):0} {unit}s/s), {Retries} retried"
         );
 }

@@ -82,13 +82,13 @@ internal static class DeadLetterCommands
         return command;
     }
 
-    private static string DeadLetters(long count) => $"{Sizes.Count(count)} {Sizes.Plural(count, "dead letter")}";
+    private static string DeadLetters(long count) => $"{Figures.Count(count)} {Figures.Plural(count, "dead letter")}";
 
     private static string TextOf(DeadLetter<object> letter) =>
         FormattableString.Invariant(
             $"""
             {SafeText.InOneLine(letter.Id)}
-              failed   {letter.FailedAt:u}, after {letter.Attempts} {Sizes.Plural(letter.Attempts, "attempt")}
+              failed   {letter.FailedAt:u}, after {letter.Attempts} {Figures.Plural(letter.Attempts, "attempt")}
               type     {(letter.Type.Length > 0 ? SafeText.InOneLine(letter.Type) : "not recorded")}
               error    {letter.Error.ReplaceLineEndings("\n           ")}
               payload  {Printable.Of(letter.Payload.Span).ReplaceLineEndings("\n           ")}

@@ -113,7 +113,7 @@ internal static class JobCommands
         }
 
         yield return $"  type      {(job.Type.Length > 0 ? SafeText.InOneLine(job.Type) : "not recorded")}";
-        yield return $"  attempts  {Sizes.Count(job.Attempts)}";
+        yield return $"  attempts  {Figures.Count(job.Attempts)}";
         if (job.Due is { } due)
         {
             yield return FormattableString.Invariant($"  due       {due:u}");
@@ -148,7 +148,7 @@ internal static class JobCommands
             SafeText.InOneLine(job.Id),
             SafeText.InOneLine(job.Type),
             FormattableString.Invariant($"{job.Due:u}"),
-            Sizes.Count(job.Attempts),
+            Figures.Count(job.Attempts),
             SafeText.InOneLine(job.Error.Split('\r', '\n')[0]),
         ];
 

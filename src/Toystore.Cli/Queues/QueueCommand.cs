@@ -90,11 +90,11 @@ internal static class QueueCommand
             TextTable.Of(["queue", "ready", "delayed", "leased", "dead", "hosts", "note"], queues, static queue =>
                 [
                     SafeText.InOneLine(queue.Name),
-                    Sizes.Count(queue.Ready),
-                    Sizes.Count(queue.Delayed),
-                    Sizes.Count(queue.Leased),
-                    Sizes.Count(queue.Dead),
-                    Sizes.Count(queue.Hosts.Count),
+                    Figures.Count(queue.Ready),
+                    Figures.Count(queue.Delayed),
+                    Figures.Count(queue.Leased),
+                    Figures.Count(queue.Dead),
+                    Figures.Count(queue.Hosts.Count),
                     NoteOn(queue),
                 ]
             )
@@ -104,7 +104,7 @@ internal static class QueueCommand
         queue switch
         {
             { IsPaused: true } => "paused",
-            { Stranded: [_, ..] stranded } => $"no host can run {Sizes.Count(stranded.Sum(static jobs => jobs.Count), "job")}",
+            { Stranded: [_, ..] stranded } => $"no host can run {Figures.Count(stranded.Sum(static jobs => jobs.Count), "job")}",
             { IsUnattended: true } => "nobody takes its jobs",
             _ => "",
         };
@@ -127,7 +127,7 @@ internal static class QueueCommand
 
         foreach (var (type, count) in queue.Stranded)
         {
-            await terminal.Output.WriteLineAsync($"No running host can run {Sizes.Count(count, "job")} of {SafeText.InOneLine(type)}.");
+            await terminal.Output.WriteLineAsync($"No running host can run {Figures.Count(count, "job")} of {SafeText.InOneLine(type)}.");
         }
     }
 

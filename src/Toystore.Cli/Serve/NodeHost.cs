@@ -89,7 +89,7 @@ internal static class NodeHost
         options.FetchKeys = settings.FetchKeys;
         options.Policies =
         [
-            .. settings.Policies.Select(each => new PolicyOptions { Prefix = each.Prefix, Policy = ConflictPolicies.NameOf(each.Policy) }),
+            .. settings.Policies.Select(each => new PolicyOptions { Prefix = each.Prefix, Policy = PolicyNames.Of(each.Policy) }),
         ];
         options.Members =
         [

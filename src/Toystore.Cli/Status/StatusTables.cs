@@ -31,11 +31,11 @@ internal static class StatusTables
     public static Table Of(IReadOnlyList<CacheStatus> caches) =>
         TableOf(
             caches,
-            ("cache in db", cache => new Text(Sizes.Count(cache.Database))),
+            ("cache in db", cache => new Text(Figures.Count(cache.Database))),
             ("prefix", cache => new Text(cache.Prefix.Length == 0 ? "(all keys)" : cache.Prefix)),
-            ("size", cache => new Text(Sizes.Bytes(cache.Bytes))),
-            ("limit", cache => new Text(Sizes.Bytes(cache.BytesMax))),
-            ("evicted keys", cache => new Text(Sizes.Count(cache.Evicted)))
+            ("size", cache => new Text(Figures.Bytes(cache.Bytes))),
+            ("limit", cache => new Text(Figures.Bytes(cache.BytesMax))),
+            ("evicted keys", cache => new Text(Figures.Count(cache.Evicted)))
         );
 
     /// <summary>Returns the table of the regions.</summary>
@@ -45,8 +45,8 @@ internal static class StatusTables
             ("region", region => new Text(region.Name)),
             ("role", region => new Text(region.Role)),
             ("members up", region => MembersUp(region)),
-            ("votes in slots", region => new Text(Sizes.Count(region.VotingSlots))),
-            ("lag", region => new Text(region.LagSeconds is { } seconds ? Sizes.Time(seconds) : "-"))
+            ("votes in slots", region => new Text(Figures.Count(region.VotingSlots))),
+            ("lag", region => new Text(region.LagSeconds is { } seconds ? Figures.Duration(seconds) : "-"))
         );
 
     // Returns the lines above the tables: the state in a sentence, and then everything that needs attention.
@@ -119,10 +119,10 @@ internal static class StatusTables
             ("http", member => new Text(member.Http ?? "-")),
             ("redis", member => new Text(member.Redis ?? "-")),
             ("zone", member => new Text(member.Region is null ? member.Zone : $"{member.Region}/{member.Zone}")),
-            ("slots", member => new Text(Sizes.Count(member.Slots))),
-            ("up for", Reported(node => Sizes.Time(node.UptimeSeconds))),
-            ("memory", Reported(node => Sizes.Bytes(node.ResidentBytes))),
-            ("disk free", Reported(node => Sizes.Bytes(node.BytesFree)))
+            ("slots", member => new Text(Figures.Count(member.Slots))),
+            ("up for", Reported(node => Figures.Duration(node.UptimeSeconds))),
+            ("memory", Reported(node => Figures.Bytes(node.ResidentBytes))),
+            ("disk free", Reported(node => Figures.Bytes(node.BytesFree)))
         );
 
     private static Table Loads(ClusterStatus status)
@@ -130,12 +130,12 @@ internal static class StatusTables
         (string, Func<MemberStatus, Text>)[] columns =
         [
             ("node", member => new Text(member.Id)),
-            ("weight", member => new Text(Sizes.Count(member.Weight))),
-            ("processor", Reported(node => Sizes.Time(node.ProcessorSeconds))),
-            ("disk used", Reported(node => Sizes.Bytes(node.BytesUsed))),
-            ("reads", Reported(node => Sizes.Count(node.Reads))),
-            ("writes", Reported(node => Sizes.Count(node.Writes))),
-            ("failed", Reported(node => Sizes.Count(node.Failures))),
+            ("weight", member => new Text(Figures.Count(member.Weight))),
+            ("processor", Reported(node => Figures.Duration(node.ProcessorSeconds))),
+            ("disk used", Reported(node => Figures.Bytes(node.BytesUsed))),
+            ("reads", Reported(node => Figures.Count(node.Reads))),
+            ("writes", Reported(node => Figures.Count(node.Writes))),
+            ("failed", Reported(node => Figures.Count(node.Failures))),
         ];
         return status.Members.Any(member => member.Node?.PeerTls is not null)
             ? TableOf(status.Members, [.. columns, ("peer tls", Reported(node => node.PeerTls ?? "none"))])
@@ -148,13 +148,13 @@ internal static class StatusTables
             status.Members,
             ("node", member => new Text(member.Id)),
             ("state", member => StateOf(member.Membership?.State)),
-            ("for", member => new Text(member.Membership is { } membership ? Sizes.Time(membership.ForSeconds) : "-")),
+            ("for", member => new Text(member.Membership is { } membership ? Figures.Duration(membership.ForSeconds) : "-")),
             ("incarnation", member => new Text(member.Node?.Membership?.Incarnation ?? member.Membership?.Incarnation ?? "-")),
             ("says", member => new Text(member.Membership?.By ?? "-")),
             ("alive for", member => Agreement(member.Membership?.Views)),
             ("link", member => LinkOf(member.Link?.State)),
             ("latency", member => Latency(member.Link?.LatencySeconds)),
-            ("lost", member => new Text(member.Link is { } link ? Sizes.Count(link.TimedOut + link.Broken) : "-")),
+            ("lost", member => new Text(member.Link is { } link ? Figures.Count(link.TimedOut + link.Broken) : "-")),
             ("self", member => Slowdown(member.Node?.Membership?.HealthMultiplier))
         );
 
@@ -179,7 +179,7 @@ internal static class StatusTables
 
     private static Text MembersUp(RegionStatus region)
     {
-        var up = $"{Sizes.Count(region.MembersUp)} of {Sizes.Count(region.Members)}";
+        var up = $"{Figures.Count(region.MembersUp)} of {Figures.Count(region.Members)}";
         return region.MembersUp == region.Members ? Good(up) : Bad(up);
     }
 

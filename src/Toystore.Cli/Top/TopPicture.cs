@@ -42,7 +42,7 @@ internal static class TopPicture
     private static string Totals(List<TopRow> rows) =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"{Rate(Sum(rows, row => row.Reads))} reads/s, {Rate(Sum(rows, row => row.Writes))} writes/s, {Rate(Sum(rows, row => row.Failures))} failed/s; {Sizes.Bytes(rows.Sum(row => row.Node?.BytesUsed ?? 0))} stored"
+            $"{Rate(Sum(rows, row => row.Reads))} reads/s, {Rate(Sum(rows, row => row.Writes))} writes/s, {Rate(Sum(rows, row => row.Failures))} failed/s; {Figures.Bytes(rows.Sum(row => row.Node?.BytesUsed ?? 0))} stored"
         );
 
     // Returns null if no node's figure is known, as in the first seconds of a cluster.
@@ -63,8 +63,8 @@ internal static class TopPicture
             new("memory", 11, row => Bytes(row.Node?.ResidentBytes)),
             new("stored", 12, row => Bytes(row.Node?.BytesUsed)),
             new("free", 10, row => Bytes(row.Node?.BytesFree)),
-            new("hints", rows.Exists(row => row.Hints > 0) ? 7 : 13, row => row.Hints is { } hints ? Sizes.Count(hints) : "-"),
-            new("moving", rows.Exists(row => row.Moving > 0) ? 8 : 14, row => row.Moving is { } moving ? Sizes.Count(moving) : "-"),
+            new("hints", rows.Exists(row => row.Hints > 0) ? 7 : 13, row => row.Hints is { } hints ? Figures.Count(hints) : "-"),
+            new("moving", rows.Exists(row => row.Moving > 0) ? 8 : 14, row => row.Moving is { } moving ? Figures.Count(moving) : "-"),
         ];
 
     private static Table TableOf(List<TopRow> rows, int width)
@@ -115,7 +115,7 @@ internal static class TopPicture
     private static string Rate(double? each) =>
         each is not { } rate ? "-"
         : rate is > 0 and < 10 ? rate.ToString("0.0", CultureInfo.InvariantCulture)
-        : Sizes.Count(rate);
+        : Figures.Count(rate);
 
     private static string Milliseconds(double? seconds) =>
         seconds is not > 0
@@ -127,7 +127,7 @@ internal static class TopPicture
                 CultureInfo.InvariantCulture
             );
 
-    private static string Bytes(long? bytes) => bytes is { } number ? Sizes.Bytes(number) : "-";
+    private static string Bytes(long? bytes) => bytes is { } number ? Figures.Bytes(number) : "-";
 
     private sealed record Column(string Head, int Rank, Func<TopRow, string> Text);
 }

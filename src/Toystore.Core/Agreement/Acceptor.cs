@@ -5,8 +5,7 @@ namespace Toystore.Core.Agreement;
 /// <summary>
 /// The answer of an acceptor, and the state that must be on its disk, synced, before the answer is sent; null if nothing changed.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct AcceptorAnswer(RegisterReply Reply, AcceptorState? Next);
+internal readonly record struct AcceptorAnswer(RegisterReply Reply, AcceptorState? Next);
 
 /// <summary>
 /// The acceptor's side of the register: answers requests from the state on its disk. Holds no state itself. The caller handles one request
@@ -15,8 +14,7 @@ public readonly record struct AcceptorAnswer(RegisterReply Reply, AcceptorState?
 /// <param name="self">The id of this node.</param>
 /// <param name="seeds">The seeds with which this node founds a cluster; null if it founds none, because it joins one or because its disk
 /// may not be its first.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Acceptor(NodeId self, SeedList? seeds)
+internal sealed class Acceptor(NodeId self, SeedList? seeds)
 {
     /// <summary>Returns the answer to a request, and the state to write before sending it.</summary>
     public AcceptorAnswer Handle(AcceptorState state, RegisterRequest request) =>

@@ -1,8 +1,7 @@
 namespace Toystore.Core.Agreement;
 
 /// <summary>A member that may become an acceptor. <paramref name="Disk"/>: the id of its disk; null if not known at present.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Candidate(NodeId Node, string Zone, DiskId? Disk)
+internal readonly record struct Candidate(NodeId Node, string Zone, DiskId? Disk)
 {
     /// <summary>The name of the member's region; null in a cluster without regions.</summary>
     public string? Region { get; init; }
@@ -17,8 +16,7 @@ public readonly record struct Candidate(NodeId Node, string Zone, DiskId? Disk)
 /// Zones are filled level by level: each zone gives one acceptor, then each that can gives a second one, until there are enough. If a level
 /// has more candidates than places left, present acceptors come first. Of 5 acceptors, zones of 4, 1 and 1 members give 3, 1, 1.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class AcceptorChoice
+internal static class AcceptorChoice
 {
     /// <summary>
     /// Returns the acceptors to name in the next decree; empty if no member qualifies. <paramref name="present"/>: the acceptors of the

@@ -1,16 +1,14 @@
 namespace Toystore.Core.Agreement;
 
 /// <summary>The decree that an acceptor accepted, and the ballot at which it did.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Vote(Ballot Ballot, Decree Decree);
+internal sealed record Vote(Ballot Ballot, Decree Decree);
 
 /// <summary>
 /// The durable state of an acceptor: on its disk before any other node hears what follows from it. Immutable; encoded by
 /// <see cref="AcceptorStateCodec"/>. The promise and the vote belong to the instance after <see cref="Newest"/>; without one, to the
 /// founding.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AcceptorState
+internal sealed record AcceptorState
 {
     private AcceptorState() { }
 

@@ -10,8 +10,7 @@ namespace Toystore.Core.Agreement;
 /// the part follows and 0 if there is none. A decree: u8 version, u64 lineage, u64 number, u64 origin, u64 previous, u8 acceptors, of each
 /// u64 node and u64 disk; u32 length and the value.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class AcceptorStateCodec
+internal static class AcceptorStateCodec
 {
     private const byte Version = 1;
 

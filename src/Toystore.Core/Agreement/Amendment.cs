@@ -15,8 +15,7 @@ namespace Toystore.Core.Agreement;
 /// before have accepted it, but the new decree may remove them, and they may then be switched off for good.
 /// </para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Amendment
+internal sealed class Amendment
 {
     /// <summary>
     /// The limit of the first pause, doubled for each further one. A pause is random, from half its limit up to all of it.

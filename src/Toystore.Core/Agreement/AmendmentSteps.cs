@@ -5,12 +5,10 @@ namespace Toystore.Core.Agreement;
 /// <summary>
 /// The next step of an <see cref="Amendment"/>: messages to send, and the new state of the amendment; null if it goes on waiting as before.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct AmendmentStep(ImmutableArray<Outgoing> Messages, AmendmentNext? Next);
+internal readonly record struct AmendmentStep(ImmutableArray<Outgoing> Messages, AmendmentNext? Next);
 
 /// <summary>The event that an amendment waits for, or its result.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record AmendmentNext
+internal abstract record AmendmentNext
 {
     private AmendmentNext() { }
 
@@ -40,8 +38,7 @@ public abstract record AmendmentNext
 }
 
 /// <summary>The response of a change to the newest decree.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record Verdict
+internal abstract record Verdict
 {
     private Verdict() { }
 

@@ -8,8 +8,7 @@ namespace Toystore.Core.Agreement;
 /// <param name="Number">The number, from 1: above every number that the proposer has heard of.</param>
 /// <param name="Proposer">The node that makes the attempt.</param>
 /// <param name="Attempt">64 random bits.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Ballot(ulong Number, NodeId Proposer, ulong Attempt) : IComparable<Ballot>
+internal readonly record struct Ballot(ulong Number, NodeId Proposer, ulong Attempt) : IComparable<Ballot>
 {
     /// <inheritdoc/>
     public int CompareTo(Ballot other) =>

@@ -9,8 +9,7 @@ namespace Toystore.Core.Agreement;
 /// it follows, so that decrees form a chain, and the list of seeds with which the chain began. The register does not interpret the value,
 /// which is an encoded topology. Immutable; two decrees are equal if they encode to the same bytes (to 2^-64).
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Decree : IEquatable<Decree>
+internal sealed class Decree : IEquatable<Decree>
 {
     /// <summary>The largest number of acceptors of a decree.</summary>
     public const int AcceptorsMax = 5;

@@ -8,8 +8,7 @@ namespace Toystore.Core.Agreement;
 /// </summary>
 /// <param name="After">The epoch of the decree whose acceptors decide; 0 of lineage 0 for a list of seeds.</param>
 /// <param name="Fingerprint">The fingerprint of that decree, or of the list.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Instance(Epoch After, ulong Fingerprint)
+internal readonly record struct Instance(Epoch After, ulong Fingerprint)
 {
     /// <summary>True for the first decision of a cluster, which its seeds make.</summary>
     public bool IsFounding => After == default;

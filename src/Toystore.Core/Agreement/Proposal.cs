@@ -23,8 +23,7 @@ namespace Toystore.Core.Agreement;
 /// Answers may come in any order, twice, or from earlier attempts. Only <see cref="Again"/> sends a message twice.
 /// </para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Proposal
+internal sealed class Proposal
 {
     private readonly Instance _instance;
     private readonly Decree? _newest;

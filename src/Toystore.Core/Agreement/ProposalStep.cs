@@ -3,19 +3,16 @@ using System.Collections.Immutable;
 namespace Toystore.Core.Agreement;
 
 /// <summary>A request and its receiver, which may be the sender's own acceptor.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Outgoing(NodeId To, RegisterRequest Request);
+internal readonly record struct Outgoing(NodeId To, RegisterRequest Request);
 
 /// <summary>The next step of an attempt: messages to send, usually none, and the outcome once the attempt has ended.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ProposalStep(ImmutableArray<Outgoing> Messages, ProposalOutcome? Outcome)
+internal readonly record struct ProposalStep(ImmutableArray<Outgoing> Messages, ProposalOutcome? Outcome)
 {
     internal static readonly ProposalStep Nothing = new([], null);
 }
 
 /// <summary>The outcome of an attempt.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record ProposalOutcome
+internal abstract record ProposalOutcome
 {
     private ProposalOutcome() { }
 

@@ -8,8 +8,7 @@ namespace Toystore.Core.Agreement;
 /// is u64 lineage, u64 number, u64 fingerprint. Input may be hostile: an invalid message reads as null, and no message allocates much more
 /// than its own length.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RegisterCodec
+internal static class RegisterCodec
 {
     private const byte PrepareType = 1;
     private const byte AcceptType = 2;

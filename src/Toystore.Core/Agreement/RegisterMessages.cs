@@ -3,8 +3,7 @@ using Toystore.Core.Placement;
 namespace Toystore.Core.Agreement;
 
 /// <summary>A request to an acceptor or a learner (docs/decisions/0010), encoded by <see cref="RegisterCodec"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record RegisterRequest
+internal abstract record RegisterRequest
 {
     private RegisterRequest() { }
 
@@ -33,8 +32,7 @@ public abstract record RegisterRequest
 
 /// <summary>The answer to a request. <see cref="Name"/> is the sender.</summary>
 /// <param name="Name">The node that answers, with its present disk.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record RegisterReply(AcceptorName Name)
+internal abstract record RegisterReply(AcceptorName Name)
 {
     /// <summary>The promise, with the vote that was given before; null if there was none.</summary>
     public sealed record Promised(AcceptorName Name, Instance Instance, Ballot Ballot, Vote? Vote) : RegisterReply(Name);
@@ -68,8 +66,7 @@ public abstract record RegisterReply(AcceptorName Name)
 }
 
 /// <summary>The reason why an acceptor or a learner refuses.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Refusal : byte
+internal enum Refusal : byte
 {
     /// <summary>
     /// The node belongs to another lineage: to another cluster, or to this one before or after an operator forced a topology.

@@ -12,8 +12,7 @@ namespace Toystore.Core.Agreement;
 /// seeds know the decision, could vote again. Together with seeds that have heard nothing, and while those that know the decision are cut
 /// off, it could found a second cluster. A host that has reason to believe that its disk is not its first therefore does not act as a seed.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SeedList
+internal sealed class SeedList
 {
     /// <summary>The largest number of seeds of a list.</summary>
     public const int SeedsMax = 255;

@@ -7,8 +7,7 @@ namespace Toystore.Core.Clocks;
 /// 58 s. A sample is a range as wide as its round trip, and only its nearer end counts, so a delay cannot make a clock look wrong.
 /// </remarks>
 /// <param name="Limit">The allowed skew.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ClockTrust(TimeSpan Limit)
+internal readonly record struct ClockTrust(TimeSpan Limit)
 {
     /// <summary>The verdict on the system clock.</summary>
     public ClockState State { get; init; }
@@ -125,8 +124,7 @@ public readonly record struct ClockTrust(TimeSpan Limit)
 }
 
 /// <summary>A node's verdict on its system clock.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ClockState
+internal enum ClockState
 {
     /// <summary>The node uses the clock as it is.</summary>
     Trusted,
@@ -141,8 +139,7 @@ public enum ClockState
 /// <summary>The range of the time by which this node's system clock is ahead of another clock.</summary>
 /// <param name="Least">The difference if the other clock was read when the question left.</param>
 /// <param name="Most">The difference if it was read when the answer arrived.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ClockSample(TimeSpan Least, TimeSpan Most)
+internal readonly record struct ClockSample(TimeSpan Least, TimeSpan Most)
 {
     /// <summary>The other member's <see cref="ClockTrust.Correction"/>.</summary>
     public TimeSpan Correction { get; init; }

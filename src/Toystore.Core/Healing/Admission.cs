@@ -3,8 +3,7 @@ using Toystore.Core.Versions;
 namespace Toystore.Core.Healing;
 
 /// <summary>The verdict on a container that another member sends outside an exchange.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Admission : byte
+internal enum Admission : byte
 {
     /// <summary>Accepted: the container is merged.</summary>
     Taken = 0,
@@ -27,8 +26,7 @@ public enum Admission : byte
 /// floor has passed it, its own write would be dropped as known but its context believed: the versions that it claims to replace would
 /// vanish with it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Admissions
+internal static class Admissions
 {
     /// <summary>
     /// Decides on <paramref name="incoming"/>. <paramref name="held"/>: this member's container of the key, with no floor but its own.

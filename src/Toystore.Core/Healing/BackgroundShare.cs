@@ -18,8 +18,7 @@ namespace Toystore.Core.Healing;
 /// and the latency of the disk alone (clients also wait for the processor and the other owners).
 /// </para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BackgroundShare
+internal sealed class BackgroundShare
 {
     /// <summary>The lowest share: background work always goes on, however busy clients are.</summary>
     public const double Least = 1 / 64.0;

@@ -3,7 +3,7 @@ using Toystore.Core.Placement;
 namespace Toystore.Core.Healing;
 
 /// <content>The comparison of rows, slots and leaves, by their hashes alone.</content>
-public sealed partial class Exchange
+internal sealed partial class Exchange
 {
     // The number of differing slots that a differing row of 128 is expected to have. If there are more, the next exchange asks about some
     // of them again.

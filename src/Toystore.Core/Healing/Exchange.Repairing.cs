@@ -4,7 +4,7 @@ using Toystore.Core.Versions;
 namespace Toystore.Core.Healing;
 
 /// <content>The lists of the leaves that differ, and the repair of their records.</content>
-public sealed partial class Exchange
+internal sealed partial class Exchange
 {
     // Two sides that merge each other's record agree after one and a half rounds. More rounds happen only if clients write the key each
     // time.

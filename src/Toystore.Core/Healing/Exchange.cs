@@ -30,8 +30,7 @@ namespace Toystore.Core.Healing;
 /// other side's record comes here. If both sides know something new, the receiver notices after merging, and the merged record goes back.
 /// </para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class Exchange
+internal sealed partial class Exchange
 {
     private readonly SlotTrees _trees;
     private readonly SlotSet _compared;

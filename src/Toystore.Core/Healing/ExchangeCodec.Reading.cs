@@ -4,7 +4,7 @@ using Toystore.Core.Versions;
 
 namespace Toystore.Core.Healing;
 
-public static partial class ExchangeCodec
+internal static partial class ExchangeCodec
 {
     private const int LeavesLimit = 1 << TreeShape.DepthMax;
 

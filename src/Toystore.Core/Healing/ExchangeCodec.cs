@@ -8,8 +8,7 @@ namespace Toystore.Core.Healing;
 /// The encoding of an exchange's messages; <c>docs/protocols/anti-entropy.md</c> has the layout. Reading trusts nothing, never throws, and
 /// accepts only bytes that writing would produce; values and keys are slices of the input.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static partial class ExchangeCodec
+internal static partial class ExchangeCodec
 {
     private const byte RowsType = 1;
     private const byte SlotsType = 2;

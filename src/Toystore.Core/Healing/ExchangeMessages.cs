@@ -7,8 +7,7 @@ namespace Toystore.Core.Healing;
 /// A request from the node that began an exchange to the other one, encoded by <see cref="ExchangeCodec"/>.
 /// <c>docs/protocols/anti-entropy.md</c> shows the whole conversation.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record ExchangeRequest
+internal abstract record ExchangeRequest
 {
     private ExchangeRequest() { }
 
@@ -41,8 +40,7 @@ public abstract record ExchangeRequest
 }
 
 /// <summary>The other node's answer, item by item in the order of the request.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record ExchangeAnswer
+internal abstract record ExchangeAnswer
 {
     private ExchangeAnswer() { }
 
@@ -75,72 +73,59 @@ public abstract record ExchangeAnswer
 }
 
 /// <summary>A row, 0 to 127, with the slots of it to compare (bit i is slot 128 * row + i) and a hash of their roots.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RowHash(byte Row, UInt128 Slots, ulong Hash);
+internal readonly record struct RowHash(byte Row, UInt128 Slots, ulong Hash);
 
 /// <summary>Some slots of a row, with their roots in order, shortened to 24 bits.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RowRoots(byte Row, UInt128 Slots, IReadOnlyList<uint> Roots);
+internal readonly record struct RowRoots(byte Row, UInt128 Slots, IReadOnlyList<uint> Roots);
 
 /// <summary>
 /// The comparison of a row's slots: those that differ; those that cannot be compared here (this node is no owner, or does not know the tree
 /// now); the XOR of the whole hashes of the others, which tells whether any only looked equal; and the depths of the trees of those that
 /// differ, in order.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RowRootsAnswer(UInt128 Differing, UInt128 Unavailable, ulong EqualSum, IReadOnlyList<byte> Depths);
+internal readonly record struct RowRootsAnswer(UInt128 Differing, UInt128 Unavailable, ulong EqualSum, IReadOnlyList<byte> Depths);
 
 /// <summary>
 /// Leaves of a slot whose tree is folded to 2^<paramref name="Depth"/> leaves: all of them, or those in <paramref name="Selected"/>,
 /// ascending; with their hashes in order, shortened to 16 bits.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SlotLeaves(Slot Slot, byte Depth, IReadOnlyList<ushort>? Selected, IReadOnlyList<ushort> Hashes);
+internal readonly record struct SlotLeaves(Slot Slot, byte Depth, IReadOnlyList<ushort>? Selected, IReadOnlyList<ushort> Hashes);
 
 /// <summary>
 /// The comparison of a slot's leaves, in the order of the request. Bit i of <paramref name="Differing"/> (bit i % 8 of byte i / 8) is 1 if
 /// the i-th leaf differs; null if the slot cannot be compared. <paramref name="EqualSum"/>: the XOR of the whole hashes of the other
 /// leaves.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SlotLeavesAnswer(IReadOnlyList<byte>? Differing, ulong EqualSum);
+internal readonly record struct SlotLeavesAnswer(IReadOnlyList<byte>? Differing, ulong EqualSum);
 
 /// <summary>Leaves of a slot, each with its records.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SlotLists(Slot Slot, byte Depth, IReadOnlyList<LeafList> Leaves);
+internal readonly record struct SlotLists(Slot Slot, byte Depth, IReadOnlyList<LeafList> Leaves);
 
 /// <summary>The records of a leaf, ordered by the hash of the key; for each, the hash of its versions, shortened to 24 bits.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LeafList(ushort Leaf, IReadOnlyList<uint> Records);
+internal readonly record struct LeafList(ushort Leaf, IReadOnlyList<uint> Records);
 
 /// <summary>
 /// The comparison of a slot's records, leaf by leaf in the order of the request; null if the slot cannot be read.
 /// <paramref name="SameSum"/>: the XOR of the whole hashes of the records that both nodes hold.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SlotListsAnswer(IReadOnlyList<LeafAnswer>? Leaves, ulong SameSum);
+internal readonly record struct SlotListsAnswer(IReadOnlyList<LeafAnswer>? Leaves, ulong SameSum);
 
 /// <summary>
 /// The differences of a leaf: positions of listed records that this node lacks or has otherwise, and its records that are not listed.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LeafAnswer(IReadOnlyList<ushort> Lacking, IReadOnlyList<Headline> Others);
+internal readonly record struct LeafAnswer(IReadOnlyList<ushort> Lacking, IReadOnlyList<Headline> Others);
 
 /// <summary>A summary of a record: the beginning of its key's hash, and the highest dot that it knows.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Headline(KeyPrefix Key, Dot Highest);
+internal readonly record struct Headline(KeyPrefix Key, Dot Highest);
 
 /// <summary>A key and its container.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct HeldRecord(Key Key, Container Container);
+internal readonly record struct HeldRecord(Key Key, Container Container);
 
 /// <summary>A request for all records of a slot whose key hash begins with these bits.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct WantedRecords(Slot Slot, KeyPrefix Key);
+internal readonly record struct WantedRecords(Slot Slot, KeyPrefix Key);
 
 /// <summary>The outcome for a record that was pushed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum PushOutcome : byte
+internal enum PushOutcome : byte
 {
     /// <summary>Merged and durable; the node now holds exactly the versions that were pushed.</summary>
     Same = 0,
@@ -153,9 +138,7 @@ public enum PushOutcome : byte
 }
 
 /// <summary>The outcome for a record that was pushed, with the container now held if that has other versions.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PushAnswer(PushOutcome Outcome, Container? Held);
+internal readonly record struct PushAnswer(PushOutcome Outcome, Container? Held);
 
 /// <summary>The records that were wanted; null if they could not be read.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct WantedAnswer(IReadOnlyList<HeldRecord>? Records);
+internal readonly record struct WantedAnswer(IReadOnlyList<HeldRecord>? Records);

@@ -1,4 +1,5 @@
 using Toystore.Core.Bytes;
+using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 
 namespace Toystore.Core.Healing;

@@ -1,3 +1,4 @@
+using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 
 namespace Toystore.Core.Healing;
@@ -6,8 +7,7 @@ namespace Toystore.Core.Healing;
 /// The answering side of an exchange. Stateless: each request carries all that its answer needs. <c>mine</c> always names the slots that
 /// this node owns, or is gaining, and is willing to compare.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ExchangeResponder
+internal static class ExchangeResponder
 {
     /// <summary>Returns the rows that differ. <paramref name="ticket"/>: this node's own mark, fixed before it compared anything.</summary>
     public static ExchangeAnswer.Rows Answer(ExchangeRequest.Rows request, SlotTrees trees, SlotSet mine, HybridTime ticket)

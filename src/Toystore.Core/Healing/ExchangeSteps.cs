@@ -6,8 +6,7 @@ namespace Toystore.Core.Healing;
 /// <summary>
 /// The next step of an exchange, which the node carries out. There is exactly one at a time; each names the method that takes its result.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record ExchangeStep
+internal abstract record ExchangeStep
 {
     private ExchangeStep() { }
 
@@ -41,8 +40,7 @@ public abstract record ExchangeStep
 /// One leaf of a slot folded to 2^<paramref name="Depth"/> leaves: the records whose key hash is from <see cref="First"/> to
 /// <see cref="Last"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LeafRange(Slot Slot, int Depth, int Leaf)
+internal readonly record struct LeafRange(Slot Slot, int Depth, int Leaf)
 {
     /// <summary>The lowest key hash of the leaf.</summary>
     public KeyHash First => new((ulong)Leaf << 32 << (32 - Depth));
@@ -55,8 +53,7 @@ public readonly record struct LeafRange(Slot Slot, int Depth, int Leaf)
 /// A record as an exchange lists it: the hashes of its key and of its versions, the highest dot that it knows, and its approximate size on
 /// the wire in bytes. Records without versions are left out.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ListedRecord(KeyHash Key, VersionsHash Versions, Dot Highest, int Bytes)
+internal readonly record struct ListedRecord(KeyHash Key, VersionsHash Versions, Dot Highest, int Bytes)
 {
     /// <summary>Returns the entry of a record for the list.</summary>
     public static ListedRecord Of(KeyHash hash, Key key, Container container) =>
@@ -71,8 +68,7 @@ public readonly record struct ListedRecord(KeyHash Key, VersionsHash Versions, D
 }
 
 /// <summary>The purpose of an exchange.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ExchangeManner : byte
+internal enum ExchangeManner : byte
 {
     /// <summary>
     /// Comparison of two owners that should hold the same. Differences are checked twice, with a pause between, since writes may be in
@@ -103,12 +99,10 @@ public enum ExchangeManner : byte
 /// <param name="MessageItems">The number of leaves listed, and of records sent, asked for or read, for one message: urgent requests wait
 /// behind them. Default 64.</param>
 /// <param name="ContainerBytes">The bytes of containers sent and received after which the exchange ends. Default 8 MiB.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ExchangeLimits(int SlotsMax = 1024, int MessageBytes = 64 << 10, int MessageItems = 64, long ContainerBytes = 8 << 20);
+internal sealed record ExchangeLimits(int SlotsMax = 1024, int MessageBytes = 64 << 10, int MessageItems = 64, long ContainerBytes = 8 << 20);
 
 /// <summary>The result of an exchange for one slot.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SlotVerdict : byte
+internal enum SlotVerdict : byte
 {
     /// <summary>Not compared to the end, so it may differ; left to another exchange.</summary>
     Unfinished = 0,
@@ -134,12 +128,10 @@ public enum SlotVerdict : byte
 /// <param name="BytesSent">The number of bytes sent to the other node.</param>
 /// <param name="KeysReceived">The number of keys received from the other node.</param>
 /// <param name="BytesReceived">The number of bytes received from the other node.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SlotRepair(Slot Slot, bool IsPhantom, int KeysSent, long BytesSent, int KeysReceived, long BytesReceived);
+internal readonly record struct SlotRepair(Slot Slot, bool IsPhantom, int KeysSent, long BytesSent, int KeysReceived, long BytesReceived);
 
 /// <summary>The result of an exchange.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ExchangeResult
+internal sealed class ExchangeResult
 {
     private readonly SlotVerdicts _verdicts;
     private readonly Dictionary<Slot, Instant> _moments;

@@ -1,3 +1,4 @@
+using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 
 namespace Toystore.Core.Healing;
@@ -13,8 +14,7 @@ namespace Toystore.Core.Healing;
 /// acknowledged.</param>
 /// <param name="Floors">The floors of this side.</param>
 /// <param name="Knowing">Those of the slots of which this side has lost nothing.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ExchangeTerms(
+internal sealed record ExchangeTerms(
     ActorId Process,
     ProcessSet Processes,
     SlotSet Slots,
@@ -46,5 +46,4 @@ public sealed record ExchangeTerms(
 /// The progress of an owner with all others: each of them holds all that this owner held up to the reading. Valid for the processes of the
 /// tickets that it rests on.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OwnerRow(ProcessSet Processes, SlotSet Slots, SlotReadings Readings);
+internal sealed record OwnerRow(ProcessSet Processes, SlotSet Slots, SlotReadings Readings);

@@ -28,8 +28,7 @@ namespace Toystore.Core.Healing;
 /// rounds before the floor rises again; meanwhile it stays. A slot that names a removed owner keeps its floor until it has moved.
 /// </para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FloorRounds
+internal sealed class FloorRounds
 {
     private readonly TimeSpan _margin;
     private readonly NodeId _self;

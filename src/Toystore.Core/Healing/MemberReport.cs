@@ -1,3 +1,4 @@
+using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 
 namespace Toystore.Core.Healing;
@@ -11,8 +12,7 @@ namespace Toystore.Core.Healing;
 /// <param name="Clock">The reading of the member's clock.</param>
 /// <param name="Held">The slots of which the member holds undelivered copies.</param>
 /// <param name="Drops">The number of copies that this process has dropped undelivered.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MemberReport(ActorId Process, HybridTime Mark, HybridTime Clock, SlotSet Held, ulong Drops)
+internal sealed record MemberReport(ActorId Process, HybridTime Mark, HybridTime Clock, SlotSet Held, ulong Drops)
 {
     /// <summary>
     /// The number of the topology that the member followed (docs/protocols/moves.md, rule 16). The report says nothing about slots that

@@ -10,8 +10,7 @@ namespace Toystore.Core.Healing;
 /// <param name="IsEmptied">True if the member holds nothing for others: neither former copies nor hints. Its clients' jobs have
 /// ended, too (rule 26).</param>
 /// <param name="HasRoom">True if the member's disk takes writes, and has room for slots that it does not own yet.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MoveStanding(Epoch Epoch, SlotSet Knowing, SlotSet Merged, bool IsEmptied, bool HasRoom)
+internal sealed record MoveStanding(Epoch Epoch, SlotSet Knowing, SlotSet Merged, bool IsEmptied, bool HasRoom)
 {
     /// <summary>The average size of one of the member's slots, in bytes; 0 if it has none.</summary>
     public long BytesPerSlot { get; init; }
@@ -20,5 +19,4 @@ public sealed record MoveStanding(Epoch Epoch, SlotSet Knowing, SlotSet Merged, 
 /// <summary>The time for which a node has held a member dead.</summary>
 /// <param name="Member">The dead member.</param>
 /// <param name="Seconds">The time in whole seconds. Only time in which the reporting node ran, and saw most members, counts.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct MemberAbsence(NodeId Member, uint Seconds);
+internal readonly record struct MemberAbsence(NodeId Member, uint Seconds);

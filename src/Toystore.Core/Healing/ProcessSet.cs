@@ -7,8 +7,7 @@ namespace Toystore.Core.Healing;
 /// The set of processes, one of each member, that answered a round of reports, as a 64-bit hash: equal for two rounds exactly if the
 /// processes are the same (to 2^-64). 0 means no set.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ProcessSet(ulong Hash)
+internal readonly record struct ProcessSet(ulong Hash)
 {
     /// <summary>No set.</summary>
     public static ProcessSet None => default;

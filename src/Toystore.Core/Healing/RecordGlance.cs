@@ -6,8 +6,7 @@ namespace Toystore.Core.Healing;
 /// A summary of a record for scans, read from the bytes of its container without creating one: the hash of its versions, and the floor from
 /// which on something of it may be swept.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public ref struct RecordGlance : IContainerVisitor
+internal ref struct RecordGlance : IContainerVisitor
 {
     private const int EntriesMax = 64;
 
@@ -99,8 +98,7 @@ public ref struct RecordGlance : IContainerVisitor
 }
 
 /// <summary>The condition under which something of a record may be swept, as far as a glance tells.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum GlanceSweep
+internal enum GlanceSweep
 {
     /// <summary>Never, unless the record changes.</summary>
     Never = 0,

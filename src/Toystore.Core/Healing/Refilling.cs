@@ -10,8 +10,7 @@ namespace Toystore.Core.Healing;
 /// moves, the others are the owners it moves away from; in stage 2 also those it moves to. With regions, that goes for each of the
 /// owner's groups (<see cref="RefillSources"/>).
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Refilling
+internal sealed class Refilling
 {
     private readonly NodeId _self;
     private readonly OwnerSet[] _knowing = new OwnerSet[Slot.Count]; // positions among all owners of the slot

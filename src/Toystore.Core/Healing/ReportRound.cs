@@ -6,8 +6,7 @@ namespace Toystore.Core.Healing;
 /// <summary>
 /// The reports of all members of a topology, gathered in one pass. If one member does not answer, the round is void: ask all of them again.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ReportRound(Topology topology)
+internal sealed class ReportRound(Topology topology)
 {
     private readonly Dictionary<NodeId, MemberReport> _reports = [];
 

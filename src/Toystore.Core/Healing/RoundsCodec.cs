@@ -9,8 +9,7 @@ namespace Toystore.Core.Healing;
 /// The encoding of the messages that raise floors, laid out in docs/protocols/anti-entropy.md. Input may be hostile: an invalid message
 /// reads as null, and a message allocates at most 256 KiB and a small multiple of its bytes.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RoundsCodec
+internal static class RoundsCodec
 {
     private const byte HelloType = 1;
     private const byte ReportType = 2;

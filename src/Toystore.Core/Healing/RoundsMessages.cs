@@ -1,3 +1,4 @@
+using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 
 namespace Toystore.Core.Healing;
@@ -5,8 +6,7 @@ namespace Toystore.Core.Healing;
 /// <summary>
 /// A request from one member to another, for floors and moves (docs/protocols/anti-entropy.md), encoded by <see cref="RoundsCodec"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record RoundsRequest
+internal abstract record RoundsRequest
 {
     private RoundsRequest() { }
 
@@ -62,8 +62,7 @@ public abstract record RoundsRequest
 }
 
 /// <summary>The answer to a request.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record RoundsAnswer
+internal abstract record RoundsAnswer
 {
     private RoundsAnswer() { }
 
@@ -114,8 +113,7 @@ public abstract record RoundsAnswer
 /// <summary>
 /// The root of a slot's tree, shortened to 32 bits, and the number of its keys that show a value. Owners with the same root count the same.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SlotCount(uint Root, int Keys)
+internal readonly record struct SlotCount(uint Root, int Keys)
 {
     /// <summary>
     /// The counts of the databases that have keys; null unless they were asked for. <see cref="Keys"/> is that of database 0.
@@ -129,11 +127,9 @@ public readonly record struct SlotCount(uint Root, int Keys)
 /// <param name="Tide">A number on the disk that only grows: at every start, and now and then while the member writes. If another member
 /// remembers a higher one, the disk is an older copy of itself.</param>
 /// <param name="IsNew">True if the disk had noted no founding when this process started, and has never taken a write.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct DiskWord(ulong Life, ulong Tide, bool IsNew);
+internal readonly record struct DiskWord(ulong Life, ulong Tide, bool IsNew);
 
 /// <summary>A member's memory of another member's disk.</summary>
 /// <param name="HasMet">True if it has heard of an earlier process of that member which may have had another disk.</param>
 /// <param name="Tide">The highest tide that any earlier process told; 0 if there was none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct DiskMemory(bool HasMet, ulong Tide);
+internal readonly record struct DiskMemory(bool HasMet, ulong Tide);

@@ -5,8 +5,7 @@ namespace Toystore.Core.Healing;
 /// the others are counted by the moment of their expiry, to 16 ms, in at most 8 bytes a key. Each database
 /// but 0 has a count of its own inside. Safe to call from any thread.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ShownKeys
+internal sealed class ShownKeys
 {
     private const int TickBits = 4; // a tick is 2^4 ms
     private const int CountBits = 24;

@@ -7,8 +7,7 @@ namespace Toystore.Core.Healing;
 /// A clock reading for each slot; 0 where there is none. Takes 1 KiB, and 48 bytes for each different reading in a row of 128 slots. Not
 /// thread-safe while it changes.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SlotReadings
+internal sealed class SlotReadings
 {
     private readonly ReadingRow[] _rows = new ReadingRow[SlotSet.RowLength];
 

@@ -34,7 +34,7 @@ namespace Toystore.Core.Healing;
 /// a write that may or may not have happened) is reported as not ready.
 /// </para>
 /// </remarks>
-public sealed class SlotTrees
+internal sealed class SlotTrees
 {
     // The leaves of every empty slot, of which a small store has many: never written to.
     private static readonly ulong[] Nothing = new ulong[1 << TreeShape.DepthMin];

@@ -7,7 +7,7 @@ namespace Toystore.Core.Healing;
 /// The effect of one write on the tree of its slot: the record of a key had the versions <paramref name="Before"/>, and now has
 /// <paramref name="After"/>.
 /// </summary>
-public readonly record struct TreeChange(Slot Slot, KeyHash Key, VersionsHash Before, VersionsHash After)
+internal readonly record struct TreeChange(Slot Slot, KeyHash Key, VersionsHash Before, VersionsHash After)
 {
     /// <summary>
     /// The moment until which the key's last write showed a value before the change; <see cref="ShownKeys.Never"/> if it did not expire,

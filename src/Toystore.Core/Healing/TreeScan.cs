@@ -9,7 +9,7 @@ namespace Toystore.Core.Healing;
 /// </summary>
 /// <param name="first">The first slot that the scan may cover.</param>
 /// <param name="last">The last slot that the scan may cover.</param>
-public sealed class TreeScan(Slot first, Slot last)
+internal sealed class TreeScan(Slot first, Slot last)
 {
     internal const int DepthUnknown = 8;
 

@@ -5,8 +5,7 @@ namespace Toystore.Core.Healing;
 /// 1.4 bytes of leaves per key. A tree with fewer than a quarter of those keys may shrink. Up to 192 keys a slot (three million on a node
 /// that owns all slots) the number never changes.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TreeShape
+internal static class TreeShape
 {
     /// <summary>The smallest depth: 2^4 leaves.</summary>
     public const int DepthMin = 4;

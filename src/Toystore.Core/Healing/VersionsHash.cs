@@ -12,7 +12,7 @@ namespace Toystore.Core.Healing;
 /// The hash covers the dots in their order, each as its three words, then their number, through a chain of finalizers. Dots are minted by
 /// nodes and name one write of one key, so no client can choose what is hashed here. Fixed forever, since it crosses the wire.
 /// </remarks>
-public readonly record struct VersionsHash(ulong Value)
+internal readonly record struct VersionsHash(ulong Value)
 {
     private const ulong Seed = 0x746f7973746f7265; // "toystore"
 

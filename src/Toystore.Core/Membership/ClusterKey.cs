@@ -6,8 +6,7 @@ namespace Toystore.Core.Membership;
 /// A secret that the members of a cluster share: 16, 24 or 32 bytes (AES-128, -192, -256). Anybody who has the secret can speak in the name
 /// of any member; nobody else can.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClusterKey : IEquatable<ClusterKey>
+internal sealed class ClusterKey : IEquatable<ClusterKey>
 {
     private readonly byte[] _secret;
 

@@ -8,8 +8,7 @@ namespace Toystore.Core.Membership;
 /// counter rises with each refutation and each change of facts, and carries over into the boot number. A restarted member is therefore
 /// never taken for its own past (in SWIM §4.2, counters start at 0 again).
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Incarnation(ulong Value) : IComparable<Incarnation>
+internal readonly record struct Incarnation(ulong Value) : IComparable<Incarnation>
 {
     /// <summary>
     /// The most by which an incarnation may exceed the last known one: 65,536 boots. A larger leap is forged, and refused; otherwise one

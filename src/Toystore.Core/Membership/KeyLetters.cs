@@ -14,8 +14,7 @@ namespace Toystore.Core.Membership;
 /// <param name="By">The member that asks.</param>
 /// <param name="To">The member that is asked.</param>
 /// <param name="Question">The random id of this request.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record KeyOrder(KeyStep Step, NodeId By, NodeId To, Guid Question)
+internal sealed record KeyOrder(KeyStep Step, NodeId By, NodeId To, Guid Question)
 {
     /// <summary>
     /// The revision that the member had when it was last asked. If it has another one by now, somebody else is changing keys. For
@@ -84,8 +83,7 @@ public sealed record KeyOrder(KeyStep Step, NodeId By, NodeId To, Guid Question)
 }
 
 /// <summary>The result of a <see cref="KeyOrder"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum KeyEnd : byte
+internal enum KeyEnd : byte
 {
     /// <summary>
     /// No key of the reader opens the letter, or the letter is open and the reader accepts only sealed ones. This is the only answer that
@@ -104,8 +102,7 @@ public enum KeyEnd : byte
 /// <param name="End">The result.</param>
 /// <param name="By">The member that answers.</param>
 /// <param name="Question">The id of the request; empty if the request could not be opened.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record KeyAnswer(KeyEnd End, NodeId By, Guid Question)
+internal sealed record KeyAnswer(KeyEnd End, NodeId By, Guid Question)
 {
     /// <summary>The fingerprints of the member's keys, the one in use first.</summary>
     public ImmutableArray<string> Keys { get; init; } = [];

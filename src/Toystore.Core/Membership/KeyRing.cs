@@ -9,8 +9,7 @@ namespace Toystore.Core.Membership;
 /// first one in the same way. Once added, that key opens packets and seals nothing yet. Once used, it seals, and open packets are still
 /// accepted. When all members use it, open packets are refused.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record KeyRing
+internal sealed record KeyRing
 {
     /// <summary>The most keys of a ring. Each key is tried on a packet until one opens it.</summary>
     public const int KeysMax = 4;
@@ -163,8 +162,7 @@ public sealed record KeyRing
 }
 
 /// <summary>A step that one member asks of another about its keys. The numbers are those on the wire.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum KeyStep : byte
+internal enum KeyStep : byte
 {
     /// <summary>Asks for the fingerprints of the member's keys.</summary>
     Tell = 1,

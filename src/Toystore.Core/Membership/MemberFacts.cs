@@ -6,8 +6,7 @@ namespace Toystore.Core.Membership;
 /// The facts that a member publishes about itself, as a whole under one incarnation. None of them identifies the member, and all of them
 /// may change. At most <see cref="FactsCodec.BytesMax"/> bytes on the wire, so that they always fit into a packet.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MemberFacts
+internal sealed record MemberFacts
 {
     /// <summary>The longest <see cref="Name"/> and <see cref="Version"/>, in characters.</summary>
     public const int TextCharsMax = 64;

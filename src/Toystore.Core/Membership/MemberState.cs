@@ -4,8 +4,7 @@ namespace Toystore.Core.Membership;
 /// The state of a member, as others believe it. The numbers are those on the wire, and their order is the order of precedence within one
 /// incarnation.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum MemberState
+internal enum MemberState
 {
     /// <summary>The member answers, or nobody says otherwise.</summary>
     Alive = 0,

@@ -10,8 +10,7 @@ namespace Toystore.Core.Membership;
 /// <param name="FactsIncarnation">The incarnation under which the member published them.</param>
 /// <param name="By">The member that reported this one as suspect or dead; none in other states.</param>
 /// <param name="Since">The time from which on this node has believed the state.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MemberView(
+internal sealed record MemberView(
     NodeId Node,
     MemberState State,
     Incarnation Incarnation,
@@ -24,5 +23,4 @@ public sealed record MemberView(
 /// <summary>All members at one moment, this node included. Immutable.</summary>
 /// <param name="Version">A number that grows with every change: snapshots with the same version are the same.</param>
 /// <param name="Members">All known members, dead ones too, ascending by id.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MembershipSnapshot(long Version, ImmutableArray<MemberView> Members);
+internal sealed record MembershipSnapshot(long Version, ImmutableArray<MemberView> Members);

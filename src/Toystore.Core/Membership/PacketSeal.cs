@@ -29,8 +29,7 @@ namespace Toystore.Core.Membership;
 /// </para>
 /// <para>Not thread-safe: one thread at a time.</para>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PacketSeal
+internal sealed class PacketSeal
 {
     private const byte Version = 1;
     private const byte OpenForm = 0;
@@ -219,8 +218,7 @@ public sealed class PacketSeal
 }
 
 /// <summary>The result of opening a packet.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SealVerdict
+internal enum SealVerdict
 {
     /// <summary>Opened: the body can be read.</summary>
     Opened,

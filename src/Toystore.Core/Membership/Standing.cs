@@ -10,8 +10,7 @@ namespace Toystore.Core.Membership;
 /// overrides Dead(i), and Dead(i) says nothing about i+1.
 /// </para>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Standing(Incarnation Incarnation, MemberState State) : IComparable<Standing>
+internal readonly record struct Standing(Incarnation Incarnation, MemberState State) : IComparable<Standing>
 {
     /// <summary>Returns the standing that overrides the other.</summary>
     public Standing Join(Standing other) => CompareTo(other) >= 0 ? this : other;

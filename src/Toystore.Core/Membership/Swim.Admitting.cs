@@ -6,7 +6,7 @@ namespace Toystore.Core.Membership;
 /// Admission of members. Anybody with the cluster's key, or anybody at all where there is none, could make up members, so the driver says
 /// who is one. Packets from other nodes change nothing, and neither does news about other nodes.
 /// </summary>
-public sealed partial class Swim
+internal sealed partial class Swim
 {
     private Func<NodeId, bool> _admits = static _ => true;
     private Seldom _strangers = new(TimeSpan.FromSeconds(10));

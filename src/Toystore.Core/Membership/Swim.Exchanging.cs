@@ -7,7 +7,7 @@ namespace Toystore.Core.Membership;
 /// Exchanges of whole tables over TCP. A node exchanges tables when it joins; now and then with a live member, so that a missed rumour does
 /// no harm; and now and then with a dead one, so that the two sides of a partition find each other again.
 /// </summary>
-public sealed partial class Swim
+internal sealed partial class Swim
 {
     /// <summary>The longest table that is sent or read, in bytes.</summary>
     public const int TableBytesMax = 32 << 20;

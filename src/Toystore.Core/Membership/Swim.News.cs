@@ -3,7 +3,7 @@ using Toystore.Core.Placement;
 namespace Toystore.Core.Membership;
 
 /// <summary>Handling of news: the changes that it makes to the state of members.</summary>
-public sealed partial class Swim
+internal sealed partial class Swim
 {
     private readonly List<(Contact Contact, Instant Until)> _recentlyDead = [];
     private Seldom _clashes = new(TimeSpan.FromSeconds(10));

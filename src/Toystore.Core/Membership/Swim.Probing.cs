@@ -1,7 +1,7 @@
 namespace Toystore.Core.Membership;
 
 /// <summary>Probing: the failures that this node detects by itself.</summary>
-public sealed partial class Swim
+internal sealed partial class Swim
 {
     /// <summary>
     /// The time for which a relay waits for an ack, in nack times: as long as an asker with the usual options can wait for it.

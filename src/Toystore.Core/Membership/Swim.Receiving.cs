@@ -4,7 +4,7 @@ using Toystore.Core.Placement;
 namespace Toystore.Core.Membership;
 
 /// <summary>Handling of packets that arrive.</summary>
-public sealed partial class Swim
+internal sealed partial class Swim
 {
     private Seldom _foreign = new(TimeSpan.FromSeconds(10));
     private Seldom _unreadable = new(TimeSpan.FromSeconds(10));

@@ -3,7 +3,7 @@ using Toystore.Core.Placement;
 namespace Toystore.Core.Membership;
 
 /// <summary>Gossip: the rumours that this node sends.</summary>
-public sealed partial class Swim
+internal sealed partial class Swim
 {
     private const int PacketsAtOnceMax = 3;
 

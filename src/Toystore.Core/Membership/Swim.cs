@@ -22,8 +22,7 @@ namespace Toystore.Core.Membership;
 /// <c>Swim.News</c> changes the state of members; <c>Swim.Probing</c>, <c>Swim.Telling</c> and <c>Swim.Exchanging</c> do what falls due.
 /// </para>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class Swim
+internal sealed partial class Swim
 {
     private readonly SwimOptions _options;
     private readonly Random _random;

@@ -3,8 +3,7 @@ namespace Toystore.Core.Membership;
 /// <summary>
 /// Counters of what a member has done since it was created. They only grow. Not thread-safe, like <see cref="Swim"/> itself.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SwimCounts
+internal sealed class SwimCounts
 {
     private readonly long[] _refused = new long[Enum.GetValues<SealVerdict>().Length];
 

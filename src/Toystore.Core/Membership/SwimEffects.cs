@@ -4,8 +4,7 @@ using Toystore.Core.Placement;
 namespace Toystore.Core.Membership;
 
 /// <summary>The kinds of actions that <see cref="Swim"/> asks for.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SwimEffectKind
+internal enum SwimEffectKind
 {
     /// <summary>Send the packet to <see cref="SwimEffect.To"/> over UDP. It may get lost.</summary>
     SendPacket,
@@ -34,8 +33,7 @@ public enum SwimEffectKind
 /// <param name="To">The address to contact.</param>
 /// <param name="Node">The member that is expected there; 0 in a reply.</param>
 /// <param name="Number">The number to pass back with the result.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SwimEffect(SwimEffectKind Kind, Endpoint To, NodeId Node, uint Number)
+internal readonly record struct SwimEffect(SwimEffectKind Kind, Endpoint To, NodeId Node, uint Number)
 {
     internal int Start { get; init; }
 
@@ -46,8 +44,7 @@ public readonly record struct SwimEffect(SwimEffectKind Kind, Endpoint To, NodeI
 /// The actions that a call to <see cref="Swim"/> asks for, in order, and its events. The driver owns this object: it carries out all
 /// actions and then clears them. The packets lie in one buffer that is reused.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SwimEffects
+internal sealed class SwimEffects
 {
     private readonly List<SwimEffect> _effects = [];
     private readonly List<SwimEvent> _events = [];

@@ -6,8 +6,7 @@ namespace Toystore.Core.Membership;
 /// An event that people, metrics and the rest of the node want to know of. Rare. For the present members, read
 /// <see cref="MembershipSnapshot"/>: adding up events gives wrong numbers.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record SwimEvent
+internal abstract record SwimEvent
 {
     private SwimEvent() { }
 

@@ -34,8 +34,7 @@ namespace Toystore.Core.Placement;
 /// need logarithms, which are not the same to the last bit on every platform.
 /// </para>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Allocator
+internal static class Allocator
 {
     // A chain of moves costs more than it evens out, so members may stay up to 1 % above their share. With four unequal zones, a run of 120
     // joins and leaves then moves 1.03 x the least possible instead of 1.09 x.

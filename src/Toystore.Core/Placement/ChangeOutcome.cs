@@ -1,7 +1,7 @@
 namespace Toystore.Core.Placement;
 
 /// <summary>The result of applying changes to a topology.</summary>
-public abstract record ChangeOutcome
+internal abstract record ChangeOutcome
 {
     private ChangeOutcome() { }
 
@@ -23,7 +23,7 @@ public abstract record ChangeOutcome
 
 /// <summary>Risks that an operator has accepted. A change that carries another risk is refused.</summary>
 [Flags]
-public enum ChangeConsent
+internal enum ChangeConsent
 {
     /// <summary>No risk.</summary>
     None = 0,

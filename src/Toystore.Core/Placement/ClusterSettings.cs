@@ -5,7 +5,7 @@ namespace Toystore.Core.Placement;
 /// </summary>
 /// <param name="Order">The scope in which Redis commands are atomic and ordered.</param>
 /// <param name="WithoutMajority">The treatment of Redis commands whose keys have no reachable majority.</param>
-public readonly record struct ClusterSettings(CommandOrder Order, WithoutMajority WithoutMajority)
+internal readonly record struct ClusterSettings(CommandOrder Order, WithoutMajority WithoutMajority)
 {
     /// <summary>The databases and prefixes whose keys may be evicted.</summary>
     internal CacheMarks Caches

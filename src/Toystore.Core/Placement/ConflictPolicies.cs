@@ -6,7 +6,7 @@ namespace Toystore.Core.Placement;
 /// The conflict policies of all keys. The longest prefix that matches a key decides; without a match, the policy is
 /// <see cref="ConflictPolicy.Siblings"/>. A new cluster has a rule for the empty prefix, which matches every key. Immutable.
 /// </summary>
-public sealed class ConflictPolicies
+internal sealed class ConflictPolicies
 {
     /// <summary>The most rules that a cluster may have, besides the one for the empty prefix.</summary>
     public const int RulesMax = 256;
@@ -27,28 +27,6 @@ public sealed class ConflictPolicies
         Array.Exists(_rules, rule => rule.Policy == ConflictPolicy.Counters) ? ClusterLevel.OfCollections
         : Array.Exists(_rules, rule => rule.Policy == ConflictPolicy.Replace) ? ClusterLevel.OfReplacing
         : ClusterLevel.First;
-
-    /// <summary>Returns the name of a policy for users: <c>siblings</c>, <c>lww</c>, <c>replace</c> or <c>counters</c>.</summary>
-    public static string NameOf(ConflictPolicy policy) =>
-        policy switch
-        {
-            ConflictPolicy.Siblings => "siblings",
-            ConflictPolicy.LastWriteWins => "lww",
-            ConflictPolicy.Replace => "replace",
-            ConflictPolicy.Counters => "counters",
-            _ => throw new ArgumentOutOfRangeException(nameof(policy), policy, "No such policy."),
-        };
-
-    /// <summary>Finds the policy with this name; null if there is none.</summary>
-    public static ConflictPolicy? Named(string? name) =>
-        name switch
-        {
-            "siblings" => ConflictPolicy.Siblings,
-            "lww" => ConflictPolicy.LastWriteWins,
-            "replace" => ConflictPolicy.Replace,
-            "counters" => ConflictPolicy.Counters,
-            _ => null,
-        };
 
     /// <summary>The rules, ascending by the bytes of their prefix.</summary>
     public ReadOnlySpan<PolicyRule> Rules => _rules;

@@ -7,14 +7,14 @@ namespace Toystore.Core.Placement;
 /// <param name="Id">The id of the node.</param>
 /// <param name="Gone">The number of the topology with which the node went.</param>
 /// <param name="Exit">The way in which the node went.</param>
-public readonly record struct FormerMember(NodeId Id, ulong Gone, MemberExit Exit)
+internal readonly record struct FormerMember(NodeId Id, ulong Gone, MemberExit Exit)
 {
     /// <summary>The name of the region that the node was in; null in a cluster without regions.</summary>
     public string? Region { get; init; }
 }
 
 /// <summary>The way in which a member went.</summary>
-public enum MemberExit : byte
+internal enum MemberExit : byte
 {
     /// <summary>Left in peace: the member owned nothing, and had nothing that others need.</summary>
     Left = 0,

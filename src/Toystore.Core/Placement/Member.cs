@@ -3,7 +3,7 @@ namespace Toystore.Core.Placement;
 /// <summary>A member of the cluster, as the topology describes it.</summary>
 /// <param name="Id">The id of the node.</param>
 /// <param name="PeerEndpoint">The address for the other nodes (TCP and, for gossip, UDP).</param>
-public sealed record Member(NodeId Id, Endpoint PeerEndpoint)
+internal sealed record Member(NodeId Id, Endpoint PeerEndpoint)
 {
     /// <summary>The zone of a member that was given none.</summary>
     public const string ZoneDefault = "default";

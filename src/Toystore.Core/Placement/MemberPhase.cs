@@ -1,7 +1,7 @@
 namespace Toystore.Core.Placement;
 
 /// <summary>The phase of a member's life in the cluster.</summary>
-public enum MemberPhase : byte
+internal enum MemberPhase : byte
 {
     /// <summary>The member owns its share of the slots.</summary>
     Present = 0,

@@ -6,7 +6,7 @@ namespace Toystore.Core.Placement;
 /// Reports from members that let moves go on. All were made under topologies up to <see cref="AsOf"/>. A report on a slot that has changed
 /// since then does not count, so old facts are harmless. A missing report means that nothing is known.
 /// </summary>
-public sealed record MoveFacts
+internal sealed record MoveFacts
 {
     private static readonly Dictionary<NodeId, SlotSet> NoSlots = [];
 

@@ -6,7 +6,7 @@ namespace Toystore.Core.Placement;
 /// </summary>
 /// <param name="PerMember">The most moves in which one member gains or loses a copy; with 0, none begins.</param>
 /// <param name="InAll">The most moves in the whole cluster; with 0, none begins.</param>
-public readonly record struct MoveLimits(int PerMember, int InAll)
+internal readonly record struct MoveLimits(int PerMember, int InAll)
 {
     /// <summary>The default limits: 128 per member, 4096 in all.</summary>
     public static MoveLimits Default => new(128, 4096);

@@ -6,8 +6,7 @@ namespace Toystore.Core.Placement;
 /// The moves that a topology leads to, to be seen before it is proposed: what must move that does not move yet, from whom to whom, and what
 /// is at risk meanwhile. A copy is a copy of one slot.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MovePlan
+internal sealed record MovePlan
 {
     /// <summary>The plan for each member, and for removed members whose copies are missing, ascending by id.</summary>
     public required ImmutableArray<MemberPlan> Members { get; init; }
@@ -195,5 +194,4 @@ public sealed record MovePlan
 /// <param name="Lost">The number of copies that it will give away.</param>
 /// <param name="BytesGained">The size of <paramref name="Gained"/> in bytes.</param>
 /// <param name="BytesLost">The size of <paramref name="Lost"/> in bytes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct MemberPlan(NodeId Id, int CopiesNow, int CopiesThen, int Gained, int Lost, long BytesGained, long BytesLost);
+internal readonly record struct MemberPlan(NodeId Id, int CopiesNow, int CopiesThen, int Gained, int Lost, long BytesGained, long BytesLost);

@@ -1,7 +1,7 @@
 namespace Toystore.Core.Placement;
 
 /// <summary>The stage that the move of a slot has reached (docs/protocols/moves.md).</summary>
-public enum MoveStage : byte
+internal enum MoveStage : byte
 {
     /// <summary>The slot does not move.</summary>
     Settled = 0,

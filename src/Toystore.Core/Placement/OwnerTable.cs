@@ -5,7 +5,7 @@ namespace Toystore.Core.Placement;
 /// <see cref="Quorums.CopiesMax"/> different owners. While a cluster grows from 1 to 3 members, not all slots have equally many. A
 /// <em>sparse</em> table covers some slots only: the others have no owners in it.
 /// </summary>
-public sealed class OwnerTable
+internal sealed class OwnerTable
 {
     private static readonly int[] StartsOfNothing = new int[Slot.Count + 1];
 

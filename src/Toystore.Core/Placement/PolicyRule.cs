@@ -7,7 +7,7 @@ namespace Toystore.Core.Placement;
 /// The conflict policy of the keys that begin with <see cref="Prefix"/> (0 to 4096 bytes; an empty one matches every key), unless a longer
 /// prefix matches. The bytes are not copied: they must not change afterwards.
 /// </summary>
-public readonly struct PolicyRule(ReadOnlyMemory<byte> prefix, ConflictPolicy policy) : IEquatable<PolicyRule>
+internal readonly struct PolicyRule(ReadOnlyMemory<byte> prefix, ConflictPolicy policy) : IEquatable<PolicyRule>
 {
     /// <summary>Creates a rule for keys that begin with the UTF-8 bytes of <paramref name="prefix"/>.</summary>
     public PolicyRule(string prefix, ConflictPolicy policy)

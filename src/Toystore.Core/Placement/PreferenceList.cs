@@ -8,7 +8,7 @@ namespace Toystore.Core.Placement;
 /// slot's own that spreads over zones and, by weight, over members. Every node with the same topology has the same list. Enumerating it
 /// with <c>foreach</c> allocates nothing.
 /// </summary>
-public readonly struct PreferenceList : IEnumerable<NodeId>
+internal readonly struct PreferenceList : IEnumerable<NodeId>
 {
     private readonly Ring _ring;
     private readonly Slot _slot;

@@ -5,7 +5,7 @@ namespace Toystore.Core.Placement;
 /// copies, 1 to N answers. Default 3, 2, 2. R + W &lt;= N is allowed, because a caller may prefer speed, but then a read may miss the write
 /// before it (<see cref="Overlap"/>).
 /// </summary>
-public readonly record struct Quorums(int Copies, int Reads, int Writes)
+internal readonly record struct Quorums(int Copies, int Reads, int Writes)
 {
     /// <summary>The most copies of a key.</summary>
     public const int CopiesMax = 16;

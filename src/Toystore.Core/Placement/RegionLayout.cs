@@ -6,7 +6,7 @@ namespace Toystore.Core.Placement;
 /// <summary>A data centre with its own owners of every slot (docs/protocols/regions.md).</summary>
 /// <param name="Name">The name: 1 to 64 ASCII letters, digits, <c>-</c>, <c>.</c> and <c>_</c>.</param>
 /// <param name="IsWitness">True if the region only breaks ties: it has one owner of each slot instead of three, and no clients.</param>
-public sealed record Region(string Name, bool IsWitness = false)
+internal sealed record Region(string Name, bool IsWitness = false)
 {
     /// <summary>True if the region is being removed. It disappears with its last member.</summary>
     public bool IsLeaving { get; init; }
@@ -16,7 +16,7 @@ public sealed record Region(string Name, bool IsWitness = false)
 }
 
 /// <summary>The regions of a cluster, the ones that vote, and the prefixes of local keys. Immutable.</summary>
-public sealed class RegionLayout
+internal sealed class RegionLayout
 {
     /// <summary>The most regions of a cluster.</summary>
     public const int RegionsMax = 5;

@@ -15,7 +15,7 @@ namespace Toystore.Core.Placement;
 /// <see cref="Whole"/> ring. Without regions, all of these are one object.
 /// </para>
 /// </summary>
-public sealed class Ring
+internal sealed class Ring
 {
     private const int SlotsOfAWord = 64;
     private const int WordsOfOne = Slot.Count / SlotsOfAWord;

@@ -5,7 +5,7 @@ namespace Toystore.Core.Placement;
 /// <see cref="New"/>, each by its own quorums. An owner that is in both counts in both; while the slot is settled, both are the same. A
 /// read needs R of <see cref="Readable"/>.
 /// </summary>
-public readonly ref struct SlotPlacement
+internal readonly ref struct SlotPlacement
 {
     private readonly Quorums _quorums;
 

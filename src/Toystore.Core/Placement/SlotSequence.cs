@@ -1,16 +1,12 @@
 using System.Collections;
 using System.Numerics;
-using Toystore.Core.Placement;
 
-#pragma warning disable IDE0130 // public under this name
-namespace Toystore.Core.Healing;
-
-#pragma warning restore IDE0130
+namespace Toystore.Core.Placement;
 
 /// <summary>Slots in ascending order, given as bits. An enumeration returns the slots that are set when it gets to them.</summary>
 /// <param name="words">The bits of the slots, 64 a word.</param>
 /// <param name="first">The slot that the lowest bit of the first word stands for.</param>
-public readonly struct SlotSequence(ulong[] words, Slot first) : IEnumerable<Slot>
+internal readonly struct SlotSequence(ulong[] words, Slot first) : IEnumerable<Slot>
 {
     /// <summary>Enumerates the slots.</summary>
     public Enumerator GetEnumerator() => new(words, first);

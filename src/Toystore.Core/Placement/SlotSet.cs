@@ -1,13 +1,9 @@
 using System.Numerics;
-using Toystore.Core.Placement;
 
-#pragma warning disable IDE0130 // public under this name
-namespace Toystore.Core.Healing;
-
-#pragma warning restore IDE0130
+namespace Toystore.Core.Placement;
 
 /// <summary>A set of slots, stored as bits: 128 rows of 128. 2 KiB. Not thread-safe while it changes.</summary>
-public sealed class SlotSet
+internal sealed class SlotSet
 {
     /// <summary>The number of rows, and of slots in a row.</summary>
     public const int RowLength = 128;

@@ -6,7 +6,7 @@ namespace Toystore.Core.Placement;
 /// The members that do not own a slot, in the order in which they stand in for its owners. Enumerating it with <c>foreach</c> allocates
 /// nothing.
 /// </summary>
-public readonly struct StandIns : IEnumerable<NodeId>
+internal readonly struct StandIns : IEnumerable<NodeId>
 {
     private readonly Ring _ring;
     private readonly Slot _slot;

@@ -5,7 +5,7 @@ using Toystore.Core.Bytes;
 namespace Toystore.Core.Placement;
 
 /// <content>Creates the first document of a cluster.</content>
-public sealed partial class Topology
+internal sealed partial class Topology
 {
     /// <summary>
     /// Creates the first document of a cluster: number 1 of a lineage that follows from the cluster's id, with owners from

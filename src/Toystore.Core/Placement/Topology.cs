@@ -8,7 +8,7 @@ namespace Toystore.Core.Placement;
 /// requests (docs/protocols/topology.md). Immutable: a change makes a new document with the next epoch. Every instance is valid. A cluster
 /// that never changes has one settled document.
 /// </summary>
-public sealed partial class Topology
+internal sealed partial class Topology
 {
     /// <summary>The most members of a cluster.</summary>
     public const int MembersMax = 4096;

@@ -4,7 +4,7 @@ namespace Toystore.Core.Placement;
 /// A change of the topology that an operator, or a node, asks for. A change that the topology has already does nothing, so every change can
 /// be retried (<see cref="Topology.Change"/>).
 /// </summary>
-public abstract record TopologyChange
+internal abstract record TopologyChange
 {
     private TopologyChange() { }
 

@@ -10,8 +10,7 @@ namespace Toystore.Core.Placement;
 /// encodes to the same bytes again. Nearly all of it is owners: some 50 KB for N = 3 and up to 256 members, 100 KB for more
 /// (docs/protocols/topology.md has the format, and the sizes while slots move).
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TopologyCodec
+internal static class TopologyCodec
 {
     /// <summary>The longest encoding that is accepted, in bytes: more than documents need.</summary>
     public const int BytesMax = 8 << 20;

@@ -3,8 +3,7 @@ using System.Runtime.CompilerServices;
 namespace Toystore.Core.Quorum;
 
 /// <summary>A set of owners of a slot, as positions in its owner list.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public record struct OwnerSet
+internal record struct OwnerSet
 {
     /// <summary>The largest number of owners of a slot (N).</summary>
     public const int OwnersMax = 16;

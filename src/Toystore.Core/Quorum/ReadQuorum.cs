@@ -3,8 +3,7 @@ using Toystore.Core.Versions;
 namespace Toystore.Core.Quorum;
 
 /// <summary>The state of a quorum read.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ReadState : byte
+internal enum ReadState : byte
 {
     /// <summary>Undecided: more owners have to answer.</summary>
     Pending,
@@ -44,8 +43,7 @@ public enum ReadState : byte
 /// stale, since what it holds is on its way to the owners anyway.
 /// </para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public struct ReadQuorum
+internal struct ReadQuorum
 {
     private readonly int _owners;
     private readonly int _standIns;

@@ -1,8 +1,7 @@
 namespace Toystore.Core.Quorum;
 
 /// <summary>The state of a quorum write.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum WriteState : byte
+internal enum WriteState : byte
 {
     /// <summary>Undecided: more owners have to answer.</summary>
     Pending,
@@ -37,8 +36,7 @@ public enum WriteState : byte
 /// rule 6). An owner in both sets counts in both, and a stand-in counts where its owner would.
 /// </para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public struct WriteQuorum
+internal struct WriteQuorum
 {
     private readonly OwnerSet _first;
     private readonly OwnerSet _second; // the new owners, while a slot moves

@@ -15,8 +15,7 @@ namespace Toystore.Core.Versions;
 /// with a floor the version is 2, and <c>u64 floor</c> comes after the entries. The checksum guards against typing errors, not against
 /// forgers: a reader who may write may also delete.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct CausalContext(Slot Slot, VersionVector Seen)
+internal readonly record struct CausalContext(Slot Slot, VersionVector Seen)
 {
     /// <summary>The largest number of entries in a token.</summary>
     public const int EntriesMax = 1000;

@@ -25,7 +25,7 @@ namespace Toystore.Core.Versions;
 /// <para>The elements of a small collection are live versions too, but are kept apart from the siblings, in <see cref="Packed"/>.</para>
 /// <para>Invariant: the context covers every live dot. Siblings are sorted by dot, ascending. Immutable.</para>
 /// </remarks>
-public sealed class Container
+internal sealed class Container
 {
     /// <summary>The container of a key of which nothing is known.</summary>
     public static readonly Container Empty = new([], default, PackedElements.None);

@@ -4,7 +4,7 @@ using System.Text.Unicode;
 namespace Toystore.Core.Versions;
 
 // Reads a container in place, without creating one: for scans that need the dots of a million containers.
-public static partial class ContainerCodec
+internal static partial class ContainerCodec
 {
     /// <summary>
     /// Reads a container that takes up all of <paramref name="bytes"/>, and shows its dots to <paramref name="visitor"/>. False for bytes
@@ -233,8 +233,7 @@ internal readonly record struct PackedRange(int Start, int Length, int Count, ul
 }
 
 /// <summary>Computes <see cref="Container.Digest"/> from the bytes of a container.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public struct DigestOfBytes : IContainerVisitor
+internal struct DigestOfBytes : IContainerVisitor
 {
     private ulong _digest;
 
@@ -262,8 +261,7 @@ public struct DigestOfBytes : IContainerVisitor
 /// <param name="Entry">The position of the actor among the context's entries; the number of entries if it has none.</param>
 /// <param name="Kind">The kind of value.</param>
 /// <param name="ExpiresAt">The moment of expiry; null for never.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct WalkedVersion(Dot Dot, int Entry, ValueKind Kind, UnixTime? ExpiresAt)
+internal readonly record struct WalkedVersion(Dot Dot, int Entry, ValueKind Kind, UnixTime? ExpiresAt)
 {
     /// <summary>The length of the value, whose bytes come last of the version's.</summary>
     public int ValueLength { get; init; }
@@ -282,8 +280,7 @@ public readonly record struct WalkedVersion(Dot Dot, int Entry, ValueKind Kind, 
 }
 
 /// <summary>Finds the last write (<see cref="Container.LastWrite"/>) in the bytes of a container, and computes its digest.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public struct LastWriteOfBytes : IContainerVisitor
+internal struct LastWriteOfBytes : IContainerVisitor
 {
     private WalkedVersion _last;
     private ulong _digest;
@@ -320,8 +317,7 @@ public struct LastWriteOfBytes : IContainerVisitor
 }
 
 /// <summary>Receives the parts of a container, in the order of its bytes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IContainerVisitor
+internal interface IContainerVisitor
 {
     /// <summary>Receives the floor of the context, and the numbers of entries and versions. Called first.</summary>
     void Begin(HybridTime floor, int entries, int versions);

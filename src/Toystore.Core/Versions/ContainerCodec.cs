@@ -23,8 +23,7 @@ namespace Toystore.Core.Versions;
 /// node and u64 generation follow. Numbers are little-endian; a varint is LEB128 of at most 5 bytes. Reading trusts nothing: a count is
 /// checked against the remaining bytes before anything is allocated for it.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static partial class ContainerCodec
+internal static partial class ContainerCodec
 {
     private const byte WithoutFloor = 1;
     private const byte WithFloor = 2;
@@ -403,7 +402,7 @@ public static partial class ContainerCodec
 
     private static bool IsEncoding(ReadOnlySpan<byte> from) =>
         from.Length > 0
-        && from[0] is > 0 and <= Sibling.ContentEncodingBytesMax
+        && from[0] is > 0 and <= RequestRules.ContentEncodingBytesMax
         && from.Length > from[0]
         && !from.Slice(1, from[0]).ContainsAnyExceptInRange((byte)' ', (byte)'~');
 

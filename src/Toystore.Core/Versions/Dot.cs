@@ -5,7 +5,7 @@ namespace Toystore.Core.Versions;
 /// the node may remember less than it has sent (a lost record, a failed write). An actor never mints a reading twice (basho/riak_kv#679 is
 /// the failure that this rules out).
 /// </summary>
-public readonly record struct ActorId(NodeId Node, ulong Generation) : IComparable<ActorId>
+internal readonly record struct ActorId(NodeId Node, ulong Generation) : IComparable<ActorId>
 {
     /// <summary>Compares by node, then by generation.</summary>
     public int CompareTo(ActorId other)
@@ -22,7 +22,7 @@ public readonly record struct ActorId(NodeId Node, ulong Generation) : IComparab
 /// A reading of a hybrid logical clock (Kulkarni et al. 2014): the upper 48 bits are milliseconds since 1970, the lower 16 a counter that
 /// carries into them. 0 is before every reading.
 /// </summary>
-public readonly record struct HybridTime(ulong Value) : IComparable<HybridTime>
+internal readonly record struct HybridTime(ulong Value) : IComparable<HybridTime>
 {
     private const int CounterBits = 16;
 
@@ -66,7 +66,7 @@ public readonly record struct HybridTime(ulong Value) : IComparable<HybridTime>
 /// The name of one write: the actor that minted it, and the reading of that actor's clock. Ordered by reading, then actor, which is the
 /// order of last-write-wins.
 /// </summary>
-public readonly record struct Dot(ActorId Actor, HybridTime Time) : IComparable<Dot>
+internal readonly record struct Dot(ActorId Actor, HybridTime Time) : IComparable<Dot>
 {
     /// <summary>Compares by reading, then by actor.</summary>
     public int CompareTo(Dot other)

@@ -8,8 +8,7 @@ namespace Toystore.Core.Versions;
 /// than the skew bound is not adopted: one node with a wrong clock must not drag the others along. The clock lives as long as its actor,
 /// which no process takes over from another, so nothing of it has to be stored. Not thread-safe: it has one owner.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HybridClock
+internal sealed class HybridClock
 {
     private readonly TimeSpan _skewMax;
     private HybridTime _last;

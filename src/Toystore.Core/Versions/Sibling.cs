@@ -5,7 +5,7 @@ namespace Toystore.Core.Versions;
 /// <summary>
 /// The kind of value that a sibling holds: a byte in every record.
 /// </summary>
-public enum ValueKind : byte
+internal enum ValueKind : byte
 {
     /// <summary>Opaque bytes.</summary>
     Bytes = 0,
@@ -24,14 +24,8 @@ public enum ValueKind : byte
 }
 
 /// <summary>One live value of a key, with the dot of its write. Immutable: a dot names the same content everywhere and forever.</summary>
-public sealed class Sibling
+internal sealed class Sibling
 {
-    /// <summary>The longest content type, in UTF-8 bytes.</summary>
-    public const int ContentTypeBytesMax = 255;
-
-    /// <summary>The longest content encoding, in ASCII characters.</summary>
-    public const int ContentEncodingBytesMax = 64;
-
     private readonly Rare? _rare; // siblings are created with every read and write, and most have none of it
 
     /// <summary>
@@ -48,8 +42,8 @@ public sealed class Sibling
     {
         Invariant.Require(
             contentType is null
-                || contentType.Length <= ContentTypeBytesMax / 3
-                || Encoding.UTF8.GetByteCount(contentType) <= ContentTypeBytesMax,
+                || contentType.Length <= RequestRules.ContentTypeBytesMax / 3
+                || Encoding.UTF8.GetByteCount(contentType) <= RequestRules.ContentTypeBytesMax,
             "a content type has at most 255 bytes"
         );
         Invariant.Require(kind != ValueKind.Tombstone || (value.IsEmpty && contentType is null), "a tombstone has no content");

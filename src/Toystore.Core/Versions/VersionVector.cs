@@ -9,7 +9,7 @@ namespace Toystore.Core.Versions;
 /// Without the floor, the vector would gain an entry with every process that ever wrote the key. docs/protocols/floors.md explains where a
 /// floor comes from.
 /// </remarks>
-public readonly struct VersionVector : IEquatable<VersionVector>
+internal readonly struct VersionVector : IEquatable<VersionVector>
 {
     private const int LinearMax = 8; // healthy vectors have a handful of entries; the binary search is for hostile ones
 

@@ -3,6 +3,7 @@ using Toystore.Core.Placement;
 using Toystore.Node.Changes;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Access;
 

@@ -8,6 +8,7 @@ using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
 using Toystore.Node.Rounds;
 using Toystore.Node.Routing;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Backup;
 

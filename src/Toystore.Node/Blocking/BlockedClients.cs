@@ -2,6 +2,7 @@ using Toystore.Commands;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
+using Toystore.Node.Runtime;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Blocking;

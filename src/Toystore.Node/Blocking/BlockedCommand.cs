@@ -1,4 +1,5 @@
 using Toystore.Commands;
+using Toystore.Node.Runtime;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Blocking;

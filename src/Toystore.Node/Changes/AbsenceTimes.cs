@@ -5,6 +5,7 @@ using Toystore.Core.Membership;
 using Toystore.Core.Placement;
 using Toystore.Node.Copies;
 using Toystore.Node.Membership;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Node.Changes;

@@ -230,7 +230,7 @@ internal sealed class ClusterChanges(
     private static string Moves(ChangePlan plan) =>
         plan.Copies == 0
             ? "No data has to move."
-            : FormattableString.Invariant($"Slot copies to move: {plan.Copies}, about {PlanReport.Size(plan.Bytes)}.");
+            : FormattableString.Invariant($"Slot copies to move: {plan.Copies}, about {Figures.Bytes(plan.Bytes)}.");
 
     private async Task<ClusterStatus?> StatusAsync(CancellationToken cancellationToken) =>
         view() is { } members ? await members.StatusAsync(cancellationToken) : null;

@@ -5,6 +5,7 @@ using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Changes;
 

@@ -23,7 +23,7 @@ internal sealed class ClusterTopology(TopologyAgreement agreement, NodeSetup set
         var decides = acceptors.Length > 0 && acceptorsUp >= Instance.Majority(acceptors.Length);
         var policies = topology
             .Policies.Rules.ToArray()
-            .Select(rule => new TopologyPolicy(Encoding.UTF8.GetString(rule.Prefix.Span), ConflictPolicies.NameOf(rule.Policy)));
+            .Select(rule => new TopologyPolicy(Encoding.UTF8.GetString(rule.Prefix.Span), PolicyNames.Of(rule.Policy)));
         return new TopologyReport(
             topology.ClusterId.ToString(),
             decree?.Epoch.ToString(),

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Toystore.Core.Healing;
+using Toystore.Core.Placement;
 using Toystore.Storage;
 
 namespace Toystore.Node.Changes;

@@ -1,5 +1,6 @@
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Changes;
 

@@ -91,6 +91,6 @@ internal static class OptionsDifference
             ", ",
             policies
                 .Rules.ToArray()
-                .Select(rule => $"{System.Text.Encoding.UTF8.GetString(rule.Prefix.Span)}: {ConflictPolicies.NameOf(rule.Policy)}")
+                .Select(rule => $"{System.Text.Encoding.UTF8.GetString(rule.Prefix.Span)}: {PolicyNames.Of(rule.Policy)}")
         );
 }

@@ -60,22 +60,9 @@ internal static class PlanReport
             : string.Join(
                 " ",
                 full.Select(member =>
-                    $"{member.Id} would get about {Size(member.BytesGained)} and has only {Size(member.BytesFree!.Value)} free."
+                    $"{member.Id} would get about {Figures.Bytes(member.BytesGained)} and has only {Figures.Bytes(member.BytesFree!.Value)} free."
                 )
             ) + " Give it more disk space or less weight, or add another member in the same change.";
-    }
-
-    /// <summary>Formats a number of bytes for people, like <c>1.5 GiB</c>.</summary>
-    public static string Size(double bytes)
-    {
-        var unit = 0;
-        var units = (string[])["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
-        for (; bytes >= 1024 && unit < units.Length - 1; unit++)
-        {
-            bytes /= 1024;
-        }
-
-        return FormattableString.Invariant($"{bytes:0.#} {units[unit]}");
     }
 
     private static IEnumerable<string> Risks(Topology last, Topology next, MovePlan plan, DiskFigures disks)
@@ -115,7 +102,7 @@ internal static class PlanReport
             }
             else if (member.Gained > 0 && last.Member(member.Id) is null)
             {
-                yield return $"No data moves to {member.Id} until it is running. It is not known whether its disk has {Size(member.BytesGained)} free.";
+                yield return $"No data moves to {member.Id} until it is running. It is not known whether its disk has {Figures.Bytes(member.BytesGained)} free.";
             }
             else if (member.Gained > 0 && disks.IsAway(member.Id))
             {

@@ -95,7 +95,7 @@ internal static class ProgressReport
 
         return moves.Copies > 0
             ? FormattableString.Invariant(
-                $"Slot copies still to make: {moves.Copies}, about {PlanReport.Size(bytes)}. Slots moving now: {topology.MovingCount}."
+                $"Slot copies still to make: {moves.Copies}, about {Figures.Bytes(bytes)}. Slots moving now: {topology.MovingCount}."
             )
             : FormattableString.Invariant($"All copies are made. Slots being handed over: {topology.MovingCount + topology.PendingCount}.");
     }

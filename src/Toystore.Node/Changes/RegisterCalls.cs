@@ -4,6 +4,7 @@ using Toystore.Core.Agreement;
 using Toystore.Core.Placement;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Changes;
 

@@ -113,7 +113,7 @@ internal sealed class SettingChange(TopologyAgreement agreement, OperatorDecisio
             return new Invalid("A prefix is not a pattern: leave out the * at its end.");
         }
 
-        var limited = $"limited to {PlanReport.Size(mark.BytesMax)}. Beyond that, its least recently used keys are deleted";
+        var limited = $"limited to {Figures.Bytes(mark.BytesMax)}. Beyond that, its least recently used keys are deleted";
         return new Edit(subject, limited, limited, settings => settings with { Caches = settings.Caches.With(mark) });
     }
 

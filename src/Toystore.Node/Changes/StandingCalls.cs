@@ -4,6 +4,7 @@ using Toystore.Core.Healing;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Changes;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Collections;
 

@@ -1,9 +1,11 @@
 using Toystore.Core;
 using Toystore.Core.Healing;
+using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Eviction;
 

@@ -7,6 +7,7 @@ using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Node.Healing;

@@ -3,6 +3,7 @@ using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Node.Healing;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using Toystore.Core;
 using Toystore.Core.Healing;
+using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;

@@ -307,7 +307,7 @@ internal static class OptionsReader
 
     private static PolicyRule? ReadPolicy(PolicyOptions options, string name, List<string> problems)
     {
-        if (ConflictPolicies.Named(options.Policy) is { } policy)
+        if (PolicyNames.Find(options.Policy) is { } policy)
         {
             return new PolicyRule(Encoding.UTF8.GetBytes(options.Prefix), policy);
         }

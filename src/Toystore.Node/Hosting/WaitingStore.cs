@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Requests;
 
 namespace Toystore.Node;
 
@@ -7,7 +8,7 @@ namespace Toystore.Node;
 /// A placeholder for the store while this node cannot serve, for example because it does not know the topology yet. Every request fails
 /// with the reason.
 /// </summary>
-internal sealed class WaitingStore(string problem) : IToystore
+internal sealed class WaitingStore(string problem) : IPartialStore
 {
     /// <inheritdoc/>
     public ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default) =>

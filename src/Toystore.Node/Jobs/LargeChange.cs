@@ -1,4 +1,5 @@
 using Toystore.Commands;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Jobs;
 

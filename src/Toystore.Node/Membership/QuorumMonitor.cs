@@ -3,6 +3,7 @@ using Toystore.Core;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Membership;
 

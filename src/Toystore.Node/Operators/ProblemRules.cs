@@ -52,7 +52,7 @@ internal static class ProblemRules
         select new ClusterProblem(
             ClusterProblem.LaggingRegion,
             MembersOf(status, region),
-            $"The region {region.Name} is {Duration(region.LagSeconds!.Value)} behind the others. It lacks their latest writes.",
+            $"The region {region.Name} is {Figures.Duration(region.LagSeconds!.Value)} behind the others. It lacks their latest writes.",
             "Watch the backlog with `toystore hints`. If it does not shrink, check the link's bandwidth and the region's disks."
         );
 
@@ -74,7 +74,7 @@ internal static class ProblemRules
         select new ClusterProblem(
             ClusterProblem.ClockSkew,
             [member.Id],
-            $"The clock of {member.Id} is {Duration(Math.Abs(skew))} {(skew > 0 ? "ahead" : "behind")}. The node uses the cluster's time instead, and leads only where no other node can.",
+            $"The clock of {member.Id} is {Figures.Duration(Math.Abs(skew))} {(skew > 0 ? "ahead" : "behind")}. The node uses the cluster's time instead, and leads only where no other node can.",
             "Fix NTP on its machine (`timedatectl` shows the state). The node recovers without a restart."
         );
 
@@ -87,7 +87,7 @@ internal static class ProblemRules
             yield return new(
                 ClusterProblem.ClockSkew,
                 disputed.ConvertAll(static member => member.Id),
-                $"The members' clocks differ by {Duration(seconds)}, and no majority says which is right. Keys and locks can expire early.",
+                $"The members' clocks differ by {Figures.Duration(seconds)}, and no majority says which is right. Keys and locks can expire early.",
                 "Check NTP on every machine (`timedatectl` shows the state)."
             );
         }
@@ -101,7 +101,7 @@ internal static class ProblemRules
         select new ClusterProblem(
             ClusterProblem.SlowDisk,
             [member.Id],
-            (isStillSlow ? $"The disk of {member.Id} is slow: a write takes {Duration(seconds)}." : $"The disk of {member.Id} was slow.")
+            (isStillSlow ? $"The disk of {member.Id} is slow: a write takes {Figures.Duration(seconds)}." : $"The disk of {member.Id} was slow.")
                 + (member.Node!.IsComingBack ? " Other nodes lead its slots until it has been fast for a while." : ""),
             "Check the disk's latency and its I/O limits, or replace it. The node recovers without a restart."
         );
@@ -119,7 +119,7 @@ internal static class ProblemRules
             ClusterProblem.ExpiringCertificate,
             nodes,
             $"The certificate in --{alike.Key.Setting} of {string.Join(", ", nodes)} "
-                + (seconds > 0 ? $"expires in {Duration(seconds)}. New connections will then fail." : "has expired. New connections fail."),
+                + (seconds > 0 ? $"expires in {Figures.Duration(seconds)}. New connections will then fail." : "has expired. New connections fail."),
             alike.Key.Setting.EndsWith("-ca", StringComparison.Ordinal)
                 ? "Add a new authority to that file, and then replace the certificates that the old one issued. No restart is needed."
                 : "Renew it (with `toystore certificates renew` if Toystore made it), and replace the file. No restart is needed."
@@ -133,7 +133,7 @@ internal static class ProblemRules
             yield return new(
                 ClusterProblem.OverdueBackup,
                 [],
-                $"There has been no complete backup for {Duration(newest.Seconds)}, although one is due every {Duration(newest.IntervalSeconds)}.",
+                $"There has been no complete backup for {Figures.Duration(newest.Seconds)}, although one is due every {Figures.Duration(newest.IntervalSeconds)}.",
                 "Run `toystore backup`, which makes one or says why it cannot."
             );
         }
@@ -193,7 +193,7 @@ internal static class ProblemRules
             yield return new(
                 ClusterProblem.StalledFloor,
                 stalled.ConvertAll(static node => node.Id),
-                $"A floor has not risen for {Duration(stalled.Max(static node => node.Vitals.FloorStalledSeconds))}, so deleted and expired data still takes up space.",
+                $"A floor has not risen for {Figures.Duration(stalled.Max(static node => node.Vitals.FloorStalledSeconds))}, so deleted and expired data still takes up space.",
                 away.Count > 0
                     ? $"Floors need every member: start or replace {string.Join(", ", away)}."
                     : "Run `toystore repair status` to see which members cannot compare their copies, and `toystore hints` for undelivered writes."
@@ -219,14 +219,4 @@ internal static class ProblemRules
 
     private static string[] MembersOf(ClusterStatus status, RegionStatus region) =>
         [.. status.Members.Where(member => member.Region == region.Name).Select(static member => member.Id)];
-
-    private static string Duration(double seconds) =>
-        seconds switch
-        {
-            < 10 => Invariant($"{seconds:0.###} s"),
-            < 120 => Invariant($"{seconds:0} s"),
-            < 2 * 3600 => Invariant($"{seconds / 60:0} minutes"),
-            < 2 * 86_400 => Invariant($"{seconds / 3600:0} hours"),
-            _ => Invariant($"{seconds / 86_400:0} days"),
-        };
 }

@@ -1,4 +1,5 @@
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Peers;

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Peers;
 

@@ -25,7 +25,7 @@ internal sealed class Router(
     NodeLimits limits,
     TimeProvider time,
     KeyLister lister
-) : IToystore
+) : IPartialStore
 {
     // The most conditional writes of one slot that take a place in the WorkWindow. Any beyond this number bypass the window and queue at
     // the slot's leader, so that one slot cannot fill the window.

@@ -1,4 +1,5 @@
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Requests;
 

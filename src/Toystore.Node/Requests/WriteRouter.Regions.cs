@@ -2,6 +2,7 @@ using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Requests;
 

@@ -5,6 +5,7 @@ using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Rounds;
 
@@ -152,7 +153,7 @@ internal sealed class ConditionalWork(
     {
         if (Presentation.HeadOf(current, UnixTime.From(now)) is not null)
         {
-            return Commit.Confirm(new WriteOutcome.Invalid(Presentation.HoldsCollection));
+            return Commit.Confirm(new WriteOutcome.Invalid(RequestRules.HoldsCollection));
         }
 
         var values = Presentation.Values(current, IsLastWrite ? ConflictPolicy.LastWriteWins : ConflictPolicy.Siblings, UnixTime.From(now));

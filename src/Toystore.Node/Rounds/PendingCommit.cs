@@ -4,6 +4,7 @@ using Toystore.Core;
 using Toystore.Core.Versions;
 using Toystore.Node.Publishing;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 using Toystore.Node.Watching;
 
 namespace Toystore.Node.Rounds;

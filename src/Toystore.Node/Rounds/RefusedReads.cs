@@ -1,3 +1,5 @@
+using Toystore.Node.Runtime;
+
 namespace Toystore.Node.Rounds;
 
 /// <summary>

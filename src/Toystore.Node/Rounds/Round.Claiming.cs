@@ -1,5 +1,6 @@
 using Toystore.Core.Placement;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Node.Voting;
 using Toystore.Tasks;
 

@@ -3,6 +3,7 @@ using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Node.Rounds;
@@ -38,7 +39,7 @@ internal sealed class ShareWork(
         var now = Services.Time.GetUtcNow();
         if (Presentation.HeadOf(current, UnixTime.From(now)) is not null)
         {
-            return Ending.Decided(new WriteOutcome.Invalid(Presentation.HoldsCollection));
+            return Ending.Decided(new WriteOutcome.Invalid(RequestRules.HoldsCollection));
         }
 
         var counter = MergingCounter.Of(current, UnixTime.From(now));

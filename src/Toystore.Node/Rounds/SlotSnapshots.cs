@@ -4,6 +4,7 @@ using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Core.Voting;
 using Toystore.Node.Copies;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Rounds;
 

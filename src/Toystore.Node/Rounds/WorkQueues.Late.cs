@@ -1,6 +1,7 @@
 using Toystore.Commands;
 using Toystore.Core.Placement;
 using Toystore.Node.Jobs;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Rounds;
 

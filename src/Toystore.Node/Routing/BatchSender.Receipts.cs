@@ -6,6 +6,7 @@ using Toystore.Node.Cluster;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Routing;
 

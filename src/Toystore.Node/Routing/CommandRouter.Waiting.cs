@@ -2,6 +2,7 @@ using Toystore.Commands;
 using Toystore.Node.Blocking;
 using Toystore.Node.Jobs;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Routing;
 

@@ -1,13 +1,10 @@
-#pragma warning disable IDE0130 // public under this name
-namespace Toystore.Node;
-
-#pragma warning restore IDE0130
+namespace Toystore.Node.Runtime;
 
 /// <summary>
 /// The moment after which nobody waits for an answer any more, on this machine's monotonic clock (<see cref="TimeProvider.GetTimestamp"/>).
 /// A deadline crosses the wire as the time that is left.
 /// </summary>
-public readonly record struct Deadline(long Timestamp)
+internal readonly record struct Deadline(long Timestamp)
 {
     /// <summary>Returns the deadline that lies this far in the future.</summary>
     public static Deadline After(TimeSpan span, TimeProvider time) =>

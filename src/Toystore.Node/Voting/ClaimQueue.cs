@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
+using Toystore.Node.Runtime;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Voting;

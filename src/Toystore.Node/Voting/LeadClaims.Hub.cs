@@ -5,6 +5,7 @@ using Toystore.Core.Voting;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Voting;
 

@@ -5,6 +5,7 @@ using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Voting;
 

@@ -3,6 +3,7 @@ using Toystore.Core.Placement;
 using Toystore.Core.Voting;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Voting;
 

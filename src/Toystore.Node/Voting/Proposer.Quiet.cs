@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Voting;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Voting;
 

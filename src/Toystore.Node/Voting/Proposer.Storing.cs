@@ -4,6 +4,7 @@ using Toystore.Core.Versions;
 using Toystore.Core.Voting;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Voting;

@@ -7,6 +7,7 @@ using Toystore.Node.Copies;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 using Toystore.Tasks;
 

@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Versions;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Watching;
 

@@ -1,5 +1,6 @@
 using Toystore.Core;
 using Toystore.Core.Healing;
+using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
 
 namespace Toystore.Node.Watching;

@@ -2,16 +2,21 @@ using System.Diagnostics;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using MudBlazor;
 using MudBlazor.Services;
+using Toystore;
+using Toystore.Server;
 using Toystore.Server.Access;
+using Toystore.Server.Console;
 using Toystore.Server.Http;
 using Toystore.Server.Resp;
 
-namespace Toystore.Server.Console;
+#pragma warning disable IDE0130 // applications find these methods without a using directive
+namespace Microsoft.Extensions.DependencyInjection;
+
+#pragma warning restore IDE0130
 
 /// <summary>Extension methods that add the web console to an application.</summary>
 public static class ConsoleExtensions

@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.AspNetCore.WebUtilities;
 using Microsoft.Net.Http.Headers;
 using Toystore.Core;
@@ -46,14 +47,13 @@ internal readonly record struct Form(Key Key, Value Value, string? Problem)
             var end = body.IndexOf((byte)'&');
             var field = end < 0 ? body : body[..end];
             body = end < 0 ? default : body[(end + 1)..];
-            if (field.StartsWith("key="u8) && !TryDecode(field[4..], out key))
+            if (field.StartsWith("key="u8))
             {
-                return new Form { Problem = "The field 'key' is not form-encoded." };
+                key = Decode(field[4..]);
             }
-
-            if (field.StartsWith("value="u8) && !TryDecode(field[6..], out value))
+            else if (field.StartsWith("value="u8))
             {
-                return new Form { Problem = "The field 'value' is not form-encoded." };
+                value = Decode(field[6..]);
             }
         }
 
@@ -107,32 +107,5 @@ internal readonly record struct Form(Key Key, Value Value, string? Problem)
         : value is null ? new Form { Problem = "The form must have a field 'value'." }
         : new Form(name, new Value(value, contentType), null);
 
-    private static bool TryDecode(ReadOnlySpan<byte> field, out byte[]? bytes)
-    {
-        bytes = null;
-        var decoded = new byte[field.Length];
-        var length = 0;
-        for (var i = 0; i < field.Length; i++)
-        {
-            int value = field[i];
-            if (value == '%')
-            {
-                if (i + 2 >= field.Length || !PercentEncoding.TryHex((char)field[i + 1], (char)field[i + 2], out value))
-                {
-                    return false;
-                }
-
-                i += 2;
-            }
-            else if (value == '+')
-            {
-                value = ' ';
-            }
-
-            decoded[length++] = (byte)value;
-        }
-
-        bytes = decoded[..length];
-        return true;
-    }
+    private static byte[] Decode(ReadOnlySpan<byte> field) => WebUtility.UrlDecodeToBytes(field.ToArray(), 0, field.Length);
 }

@@ -1,14 +1,19 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Toystore;
 using Toystore.Node;
 using Toystore.Node.Peers;
+using Toystore.Server;
 using Toystore.Server.Access;
+using Toystore.Server.Http;
 
-namespace Toystore.Server.Http;
+#pragma warning disable IDE0130 // applications find these methods without a using directive
+namespace Microsoft.Extensions.DependencyInjection;
+
+#pragma warning restore IDE0130
 
 /// <summary>Extension methods that add Toystore's HTTP API to an application.</summary>
 public static class HttpDoorExtensions

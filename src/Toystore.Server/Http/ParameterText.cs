@@ -48,7 +48,7 @@ internal static class ParameterText
 
     public static bool TryPolicy(string? text, out ConflictPolicy? policy, [NotNullWhen(false)] out string? problem)
     {
-        policy = ConflictPolicies.Named(text) is not ConflictPolicy.Counters and var named ? named : null; // that one is for prefixes
+        policy = PolicyNames.Find(text) is not ConflictPolicy.Counters and var named ? named : null; // that one is for prefixes
         problem = policy is null && text is not null ? $"Toystore-Policy is '{text}'; it must be 'replace', 'siblings' or 'lww'." : null;
         return problem is null;
     }

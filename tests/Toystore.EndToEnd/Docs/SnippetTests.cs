@@ -72,15 +72,13 @@ public sealed partial class SnippetTests
     public void A_wrong_snippet_is_found(string code, string error) =>
         Assert.Contains(error, Assert.Single(ErrorsOf(code)), StringComparison.Ordinal);
 
-    [Theory]
-    [InlineData("")]
-    [InlineData("using Toystore.Caching; using Toystore.Node; using Toystore.Server.Console; using Toystore.Server.Http;")]
-    public void Registration_needs_no_using_directive_and_is_not_ambiguous_with_one(string usings) =>
+    [Fact]
+    public void Registration_needs_no_using_directive() =>
         Assert.Empty(
             Errors(
                 Libraries.Value.RemoveAllSyntaxTrees(),
-                $$"""
-                using Microsoft.AspNetCore.Builder; using Microsoft.Extensions.DependencyInjection; {{usings}}
+                """
+                using Microsoft.AspNetCore.Builder; using Microsoft.Extensions.DependencyInjection;
                 var builder = WebApplication.CreateBuilder();
                 builder.Services.AddToystore().AddToystore(options => options.N = 1).AddToystoreConsole().AddToystoreLocks();
                 builder.Services.AddToystoreDistributedCache().AddToystoreHybridCache();

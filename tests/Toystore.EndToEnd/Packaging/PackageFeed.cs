@@ -128,16 +128,16 @@ public sealed partial class PackageFeed : IAsyncLifetime
         (await command.EndAsync(TestContext.Current.CancellationToken, TimeSpan.FromMinutes(10))).Expect(0); // trimming is slow
     }
 
+    /// <summary>Returns the folder into which the program of a README is built.</summary>
+    internal string OutputOf(string package) => Path.Combine(_root, package, "bin", "Debug", "net10.0");
+
     /// <summary>Starts the program of a README, in its own folder.</summary>
-    internal RunningProcess Start(string package, params string[] words)
-    {
-        var folder = Path.Combine(_root, package);
-        return RunningProcess.Start(
+    internal RunningProcess Start(string package, params string[] words) =>
+        RunningProcess.Start(
             Dotnet.Host,
-            [Path.Combine(folder, "bin", "Debug", "net10.0", $"Try.{package}.dll"), .. words],
-            directory: folder
+            [Path.Combine(OutputOf(package), $"Try.{package}.dll"), .. words],
+            directory: Path.Combine(_root, package)
         );
-    }
 
     /// <summary>Publishes a program trimmed, with warnings as errors, and returns its executable.</summary>
     internal async Task<string> PublishTrimmedAsync(string readme)

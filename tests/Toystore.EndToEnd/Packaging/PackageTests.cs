@@ -16,6 +16,7 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
         dotnet add package Toystore.Caching
         dotnet add package Toystore.Locks
         dotnet add package Toystore.RateLimiting
+        dotnet add package Toystore.Testing
         ```csharp
         using System.Text.Json.Serialization;
         using Microsoft.Extensions.Caching.Distributed;
@@ -121,9 +122,15 @@ public sealed class PackageTests(PackageFeed feed) : RealProcessTests, IClassFix
         );
     }
 
+    [Fact]
+    public void A_program_with_the_client_gets_the_queues_and_nothing_of_a_node() =>
+        Assert.Equal(
+            ["Toystore.Abstractions.dll", "Toystore.Client.dll", "Toystore.Queues.dll"],
+            Directory.GetFiles(feed.OutputOf("Toystore.Client"), "Toystore.*.dll").Select(Path.GetFileName).Order(StringComparer.Ordinal)
+        );
+
     [Theory]
-    [InlineData("Toystore.Core", "eggs\nmilk\n")]
-    [InlineData("Toystore.Storage", "hello\n")]
+    [InlineData("Toystore.Testing", "1\nUnavailable\n")]
     [InlineData("Toystore.Node", "\nhello\n")]
     public async Task A_program_that_uses_a_package_prints_the_expected_output(string package, string printed) =>
         Assert.Contains(printed, (await Keep(feed.Start(package)).EndAsync(Cancel)).Expect(0).Output, StringComparison.Ordinal);

@@ -8,6 +8,7 @@ using Toystore.Caching;
 using Toystore.Caching.Hybrid;
 using Toystore.Core;
 using Toystore.Node;
+using Toystore.Node.Requests;
 using Toystore.Tests.Node.Worlds;
 
 namespace Toystore.Tests.Caching;
@@ -131,7 +132,7 @@ public sealed class ToystoreHybridCacheTests
     }
 
     // One of its reads fails.
-    private sealed class Fickle(IToystore store) : IToystore
+    private sealed class Fickle(IToystore store) : IPartialStore
     {
         private int _reads;
 

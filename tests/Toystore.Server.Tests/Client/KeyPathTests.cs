@@ -18,7 +18,7 @@ public sealed class KeyPathTests
     [InlineData("azAZ09-_~", "azAZ09-_~")]
     [InlineData("a?b#c&d=e+f", "a%3Fb%23c%26d%3De%2Bf")]
     public void A_key_is_encoded_byte_by_byte(string key, string encoded) =>
-        Assert.Equal(encoded, KeyPath.Encode(Encoding.UTF8.GetBytes(key)));
+        Assert.Equal(encoded, PercentEncoding.Encode(Encoding.UTF8.GetBytes(key)));
 
     [Theory]
     [InlineData("cart:17.json", "/cart%3A17%2Ejson")]
@@ -39,7 +39,7 @@ public sealed class KeyPathTests
             .Byte.Array[1, 200]
             .Sample(bytes =>
             {
-                Assert.True(KeyPath.TryDecode(KeyPath.Encode(bytes), out var key));
+                Assert.True(PercentEncoding.TryDecodeKey(PercentEncoding.Encode(bytes), out var key, out _));
                 Assert.Equal(Key.From(bytes), key);
             });
 
@@ -48,5 +48,5 @@ public sealed class KeyPathTests
     [InlineData("%")]
     [InlineData("%4")]
     [InlineData("a%4g")]
-    public void An_invalid_encoding_is_refused(string text) => Assert.False(KeyPath.TryDecode(text, out _));
+    public void An_invalid_encoding_is_refused(string text) => Assert.False(PercentEncoding.TryDecodeKey(text, out _, out _));
 }

@@ -134,7 +134,7 @@ public sealed class ReleasedValuesTests
     }
 
     /// <summary>A store of one value, which uses only what the first release has.</summary>
-    private sealed class OneValue : IToystore
+    private sealed class OneValue : Toystore.Node.Requests.IPartialStore
     {
         public StoredForm Stored { get; set; }
 

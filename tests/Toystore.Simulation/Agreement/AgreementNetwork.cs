@@ -3,6 +3,7 @@ using Toystore.Core.Placement;
 using Toystore.Node;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Simulation.Chances;
 
 namespace Toystore.Simulation.Agreement;

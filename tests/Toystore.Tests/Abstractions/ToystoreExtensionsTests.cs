@@ -3,6 +3,7 @@ using Microsoft.Extensions.Options;
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node;
+using Toystore.Node.Requests;
 using Toystore.Tests.Storage.Redis;
 
 namespace Toystore.Tests.Abstractions;
@@ -205,7 +206,7 @@ public sealed class ToystoreExtensionsTests
     private sealed record Cart(string[] Items);
 
     /// <summary>A store without keys whose writes end as they are told to.</summary>
-    private sealed class Doubtful(Queue<WriteOutcome> writes) : IToystore
+    private sealed class Doubtful(Queue<WriteOutcome> writes) : IPartialStore
     {
         public ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default) =>
             new(new ReadOutcome.NotFound(null));

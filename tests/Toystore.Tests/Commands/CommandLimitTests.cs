@@ -3,6 +3,7 @@ using Toystore.Commands;
 using Toystore.Commands.Streams;
 using Toystore.Core;
 using Toystore.Node;
+using Toystore.Node.Runtime;
 using Toystore.Tests.Node.Collections;
 
 namespace Toystore.Tests.Commands;

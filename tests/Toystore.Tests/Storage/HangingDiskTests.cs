@@ -16,7 +16,7 @@ public sealed class HangingDiskTests : IDisposable
     [Theory]
     [InlineData(Durability.Fsync)]
     [InlineData(Durability.Os)]
-    public async Task A_disk_that_hangs_is_reported_and_refuses_writes_until_it_answers(Durability durability)
+    internal async Task A_disk_that_hangs_is_reported_and_refuses_writes_until_it_answers(Durability durability)
     {
         await using var store = RocksDbStore.Open(new RocksDbStoreOptions { Directory = _disk["store"], FreeBytesReserve = 0 }, _time);
         Assert.Equal(StoreWrite.Done, await store.WriteAsync(Put("before"), durability, Cancel));

@@ -32,7 +32,7 @@ public sealed class RecordFormatTests
     [Theory]
     [InlineData(RecordFlags.None)]
     [InlineData(RecordFlags.Incomplete)]
-    public void A_record_comes_back_with_its_flags(RecordFlags flags)
+    internal void A_record_comes_back_with_its_flags(RecordFlags flags)
     {
         Assert.True(RecordFormat.TryDecode(Place, RecordFormat.Encode(Place, Sample, flags), out var container, out var read));
         Assert.Equal(flags, read);
@@ -100,7 +100,7 @@ public sealed class RecordFormatTests
     [Theory]
     [InlineData(RecordFlags.None)]
     [InlineData(RecordFlags.Incomplete)]
-    public void A_large_record_round_trips_and_its_head_has_everything_but_the_values(RecordFlags flags)
+    internal void A_large_record_round_trips_and_its_head_has_everything_but_the_values(RecordFlags flags)
     {
         var record = RecordFormat.Encode(Place, Large, flags, level: 2);
         Assert.True(RecordFormat.TryDecode(Place, record, out var container, out var read));

@@ -17,7 +17,7 @@ public sealed class RocksDbStoreTests : IDisposable
     [Theory]
     [InlineData(1, Durability.Os)]
     [InlineData(3, Durability.Fsync)]
-    public async Task A_store_opened_again_has_everything(int shards, Durability durability)
+    internal async Task A_store_opened_again_has_everything(int shards, Durability durability)
     {
         await using (var store = Open(shards: shards))
         {

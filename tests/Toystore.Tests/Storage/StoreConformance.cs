@@ -43,7 +43,7 @@ public abstract partial class StoreConformance : IAsyncDisposable
     [Theory]
     [InlineData(Durability.Fsync)]
     [InlineData(Durability.Os)]
-    public async Task A_completed_write_is_readable(Durability durability)
+    internal async Task A_completed_write_is_readable(Durability durability)
     {
         var store = Open();
         Assert.Equal(StoreWrite.Done, await store.WriteAsync(new StoreBatch().Put(StoreKey.Data("a"), Bytes(1, 2, 3)), durability, Cancel));
@@ -533,20 +533,20 @@ public abstract partial class StoreConformance : IAsyncDisposable
         return bytes;
     }
 
-    protected static async Task PutAsync(IStore store, StoreKey key, params byte[] bytes) =>
+    private protected static async Task PutAsync(IStore store, StoreKey key, params byte[] bytes) =>
         Assert.Equal(StoreWrite.Done, await store.WriteAsync(new StoreBatch().Put(key, bytes), Durability.Os, Cancel));
 
-    protected static async Task ExpectAsync(IStore store, StoreKey key, params byte[] bytes)
+    private protected static async Task ExpectAsync(IStore store, StoreKey key, params byte[] bytes)
     {
         var read = await store.GetAsync(key, Cancel);
         Assert.Equal(StoreReadStatus.Found, read.Status);
         Assert.Equal(bytes, read.Bytes.ToArray());
     }
 
-    protected static ValueTask<StorePage> ScanAsync(IStore store, int first, int last, int bytesMax = int.MaxValue) =>
+    private protected static ValueTask<StorePage> ScanAsync(IStore store, int first, int last, int bytesMax = int.MaxValue) =>
         store.ScanAsync(StoreArea.Data, new Slot((ushort)first), null, new Slot((ushort)last), int.MaxValue, bytesMax, Cancel);
 
-    protected static ValueTask<StorePage> ScanHintsAsync(IStore store, ulong first, ulong last) =>
+    private protected static ValueTask<StorePage> ScanHintsAsync(IStore store, ulong first, ulong last) =>
         store.ScanAsync(
             StorePlace.Hints(new NodeId(first), default),
             null,
@@ -557,7 +557,7 @@ public abstract partial class StoreConformance : IAsyncDisposable
         );
 
     /// <summary>Writes keys in no order, and returns them in the store's.</summary>
-    protected static async Task<List<StoreKey>> FillAsync(IStore store, int count, int slots = Slot.Count)
+    private protected static async Task<List<StoreKey>> FillAsync(IStore store, int count, int slots = Slot.Count)
     {
         var random = new Random(7);
         var keys = Enumerable

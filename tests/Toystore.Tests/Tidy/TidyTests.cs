@@ -9,24 +9,26 @@ public sealed partial class TidyTests
 
     [Fact]
     public void The_core_does_no_io_waits_for_nothing_and_logs_nothing() =>
-        NoLine(["src/Toystore.Core"], OutsideWorld(), "Core is told what happened and says what to do: no I/O, tasks, clocks or loggers");
+        NoLine(["src/Toystore.Core", "src/Toystore.Abstractions/Core"], OutsideWorld(), "Core is told what happened and says what to do: no I/O, tasks, clocks or loggers");
 
     [Fact]
     public void The_core_has_no_packages() =>
-        Assert.DoesNotContain("Reference Include", Sources.Text("src/Toystore.Core/Toystore.Core.csproj"), StringComparison.Ordinal);
+        Assert.DoesNotContain("PackageReference", Sources.Text("src/Toystore.Core/Toystore.Core.csproj"), StringComparison.Ordinal);
 
     [Theory]
-    [InlineData("Toystore.Core")]
-    [InlineData("Toystore.Abstractions", "Toystore.Core")]
+    [InlineData("Toystore.Abstractions")]
+    [InlineData("Toystore.Queues", "Toystore.Abstractions")]
+    [InlineData("Toystore.Core", "Toystore.Abstractions")]
     [InlineData("Toystore.Storage", "Toystore.Core")]
     [InlineData("Toystore.Storage.Redis", "Toystore.Storage")]
-    [InlineData("Toystore.Commands", "Toystore.Abstractions")]
-    [InlineData("Toystore.Node", "Toystore.Abstractions", "Toystore.Commands", "Toystore.Storage")]
+    [InlineData("Toystore.Commands", "Toystore.Core")]
+    [InlineData("Toystore.Testing", "Toystore.Commands", "Toystore.Queues")]
+    [InlineData("Toystore.Node", "Toystore.Commands", "Toystore.Queues", "Toystore.Storage")]
     [InlineData("Toystore.Server", "Toystore.Node")]
-    [InlineData("Toystore.Client", "Toystore.Abstractions", "Toystore.Commands")]
+    [InlineData("Toystore.Client", "Toystore.Queues")]
     [InlineData("Toystore.Locks", "Toystore.Abstractions")]
     [InlineData("Toystore.RateLimiting", "Toystore.Abstractions")]
-    [InlineData("Toystore.EntityFrameworkCore", "Toystore.Abstractions")]
+    [InlineData("Toystore.EntityFrameworkCore", "Toystore.Queues")]
     [InlineData("Toystore.Aspire.Hosting")]
     [InlineData("Toystore.Caching", "Toystore.Abstractions")]
     [InlineData("Toystore.Cli", "Toystore.Server", "Toystore.Client")]

@@ -111,7 +111,7 @@ internal sealed class JsonTokens(Stream file, int valueBytesMax)
         var kept = _end - _start;
         if (_isAtEnd || kept >= valueBytesMax)
         {
-            throw _isAtEnd ? new JsonException("The file is cut short.") : TooLarge(Sizes.Bytes(valueBytesMax));
+            throw _isAtEnd ? new JsonException("The file is cut short.") : TooLarge(Figures.Bytes(valueBytesMax));
         }
 
         var buffer = kept < _buffer.Length ? _buffer : new byte[Math.Min(2 * kept, valueBytesMax)];

@@ -256,7 +256,7 @@ internal sealed class RdbReader(Stream file, DatabaseChoice choice, MoveReport r
             var cause = AppendOnlyFiles.HasCommands(rest)
                 ? $"They are the commands of an append-only file (AOF). {AppendOnlyFiles.Remedy}"
                 : "Use another copy.";
-            throw RdbInput.Damage(end, $"The RDB file ends here, but is followed by {left} {Sizes.Plural(left, "byte")}. {cause}");
+            throw RdbInput.Damage(end, $"The RDB file ends here, but is followed by {left} {Figures.Plural(left, "byte")}. {cause}");
         }
     }
 }

@@ -68,7 +68,7 @@ internal sealed class ExtraKeys(IToystore store, MoveOptions options, QueueImpor
 
     private static string Refusal(List<Key> examples, long count) =>
         $"""
-            Nothing was written, because the cluster has {Sizes.Count(count, "key")} that the source lacks: {string.Join(
+            Nothing was written, because the cluster has {Figures.Count(count, "key")} that the source lacks: {string.Join(
                 ", ",
                 examples.Select(Show)
             )}{(count > examples.Count ? " and more" : "")}. Choose one of:

@@ -5,6 +5,7 @@ using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Node.Requests;

@@ -1,4 +1,5 @@
 using Toystore.Core.Placement;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Requests;
 

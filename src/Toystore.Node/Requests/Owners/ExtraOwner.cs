@@ -1,6 +1,7 @@
 using Toystore.Core;
 using Toystore.Core.Quorum;
 using Toystore.Node.Cluster;
+using Toystore.Node.Runtime;
 using Toystore.Tasks;
 
 namespace Toystore.Node.Requests;

@@ -3,6 +3,7 @@ using Toystore.Core.Quorum;
 using Toystore.Core.Versions;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Node.Requests;

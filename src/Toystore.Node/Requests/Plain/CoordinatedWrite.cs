@@ -1,6 +1,7 @@
 using Toystore.Core;
 using Toystore.Core.Placement;
 using Toystore.Node.Cluster;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Node.Requests;
 

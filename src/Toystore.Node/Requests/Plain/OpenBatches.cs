@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Toystore.Node.Runtime;
 using Toystore.Node.Sockets;
 using Toystore.Tasks;
 

@@ -146,7 +146,7 @@ internal sealed class ReadCoordinator(
         var version = options.IsOrdered ? container.Digest : 0;
         if (Presentation.HeadOf(container, now) is not null)
         {
-            return new ReadOutcome.Invalid(Presentation.HoldsCollection) { StandIns = standIns, Version = version };
+            return new ReadOutcome.Invalid(RequestRules.HoldsCollection) { StandIns = standIns, Version = version };
         }
 
         var values = Presentation.Values(container, policy, now);

@@ -1,5 +1,6 @@
 using Toystore.Node.Copies;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 
 namespace Toystore.Node.Requests;

@@ -52,7 +52,7 @@ public sealed class ClusterCommandTests
         Assert.Equal(ExitCode.Done, await terminal.RunAsync("cluster", "join", "n4", "h:1", "--plan", "--node", node.HostAndPort));
         Assert.True(IsPlan(Assert.Single(node.Asked)));
         Assert.All(
-            (string[])["12,288 copies to make (the minimum is 12,000); about 2m 8s", "2.00 GiB", "Nothing has been changed yet."],
+            (string[])["12,288 copies to make (the minimum is 12,000); about 2 min 8 s", "2 GiB", "Nothing has been changed yet."],
             text => Assert.Contains(text, terminal.Output, StringComparison.Ordinal)
         );
         Assert.DoesNotContain("n9", terminal.Output, StringComparison.Ordinal);

@@ -13,7 +13,7 @@ public sealed class HintsCommandTests
         await using var node = await ScriptedNode.StartAsync(200, Kept(7200));
         var terminal = new TestTerminal();
         Assert.Equal(ExitCode.Done, await terminal.RunAsync("hints", "--node", node.HostAndPort));
-        Assert.All((string[])["n2", "n3", "1,500", "2.00 MiB", "2h 0m", "1500 hints waiting for n3. n4 did not answer."], text =>
+        Assert.All((string[])["n2", "n3", "1,500", "2 MiB", "2 h", "1500 hints waiting for n3. n4 did not answer."], text =>
             Assert.Contains(text, terminal.Output, StringComparison.Ordinal)
         );
     }

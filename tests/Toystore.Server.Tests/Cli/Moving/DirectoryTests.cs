@@ -285,7 +285,7 @@ public sealed class DirectoryTests : IDisposable
                 return;
             }
 
-            Assert.True(KeyPath.TryDecode(target["/v1/keys/".Length..].Split("?key=")[^1], out var key));
+            Assert.True(PercentEncoding.TryDecodeKey(target["/v1/keys/".Length..].Split("?key=")[^1], out var key, out _));
             if (context.Request.Method == "POST")
             {
                 _values[key.ToString()] = Bodies(context);

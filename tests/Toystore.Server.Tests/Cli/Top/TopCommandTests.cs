@@ -20,7 +20,7 @@ public sealed class TopCommandTests
         var terminal = new TestTerminal();
         Assert.Equal(ExitCode.Done, await terminal.RunAsync("top", "--node", node.HostAndPort));
         Assert.Equal("", terminal.Error);
-        Assert.All((string[])["All is well.", "Two slots move.", "30 reads/s", "12.5", "150%", "1.00 MiB", " 3 ", "▁▄█"], text =>
+        Assert.All((string[])["All is well.", "Two slots move.", "30 reads/s", "12.5", "150%", "1 MiB", " 3 ", "▁▄█"], text =>
             Assert.Contains(text, terminal.Output, StringComparison.Ordinal)
         );
     }

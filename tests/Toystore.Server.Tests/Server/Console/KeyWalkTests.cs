@@ -1,4 +1,5 @@
 using Toystore.Core;
+using Toystore.Node.Requests;
 using Toystore.Server.Console;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
@@ -58,7 +59,7 @@ public sealed class KeyWalkTests
         });
 
     // So many keys in the order of a cluster.
-    private sealed class ManyKeys(int count) : IToystore
+    private sealed class ManyKeys(int count) : IPartialStore
     {
         private readonly Key[] _keys =
         [

@@ -7,7 +7,7 @@ using Toystore.Storage;
 namespace Toystore.Tests.Server.Console;
 
 /// <summary>A node that has the keys which a test gives it, and reports of each what its owners hold.</summary>
-internal sealed class ScriptedKeys : IToystore
+internal sealed class ScriptedKeys : IPartialStore
 {
     private readonly HybridClock _clock = new(new ActorId(new NodeId(1), 1), default, TimeSpan.Zero);
     private readonly SortedDictionary<Key, Container> _held = new(Comparer<Key>.Create(StoreOrder.Compare));

@@ -94,10 +94,10 @@ public sealed class TextTests
     {
         Assert.Equal(
             ["0 B", "999 B", "1.95 KiB", "12.5 MiB", "1 GiB"],
-            new long[] { 0, 999, 2000, 12 << 20 | 1 << 19, 1 << 30 }.Select(Figures.Bytes)
+            new double[] { 0, 999, 2000, 12 << 20 | 1 << 19, 1 << 30 }.Select(Figures.Bytes)
         );
         Assert.Equal(["–", "120 µs", "1.5 ms", "2.25 s"], new[] { 0, 0.00012, 0.0015, 2.25 }.Select(Figures.Brief));
-        Assert.Equal(["5 s", "2 min 5 s", "3 h 0 min", "2 d 1 h"], new double[] { 5, 125, 10800, 176400 }.Select(Figures.Long));
+        Assert.Equal(["5 s", "2 min 5 s", "3 h", "2 d 1 h"], new double[] { 5, 125, 10800, 176400 }.Select(Figures.Long));
         Assert.Equal(
             ["0.4", "12,300", "1 byte", "2,000 bytes"],
             [Figures.Count(0.4), Figures.Count(12300), Figures.Count(1, "byte"), Figures.Count(2000, "byte")]

@@ -37,8 +37,8 @@ public sealed class ListRouteTests
         var last = Key.From(Encoding.Latin1.GetBytes(string.Concat(Enumerable.Repeat(latin1, times))));
         door.Store.NextList = new ListOutcome.Page([], last);
         var next = (await door.Get("/v1/keys")).Json.GetProperty("next").GetString()!;
-        Assert.True(KeyPath.TryDecode(next, out var decoded));
-        foreach (var after in (string[])[next, Uri.EscapeDataString(next), HttpUtility.UrlEncode(next), KeyPath.Encode(decoded.Span)])
+        Assert.True(PercentEncoding.TryDecodeKey(next, out var decoded, out _));
+        foreach (var after in (string[])[next, Uri.EscapeDataString(next), HttpUtility.UrlEncode(next), PercentEncoding.Encode(decoded.Span)])
         {
             Assert.Equal(200, (await door.Get("/v1/keys?after=" + after)).Status);
             Assert.Equal(last, door.Store.LastList!.After);

@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Requests;
 using Toystore.Server.Resp;
 
 namespace Toystore.Tests.Server.Resp;
@@ -72,7 +73,7 @@ public sealed class ClosedConnectionTests
     }
 
     /// <summary>Three keys on three pages, the first of which takes until the gate is open.</summary>
-    private sealed class PagedToystore : IToystore
+    private sealed class PagedToystore : IPartialStore
     {
         public TaskCompletionSource Asked { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

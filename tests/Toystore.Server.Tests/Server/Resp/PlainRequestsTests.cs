@@ -174,7 +174,7 @@ public sealed class PlainRequestsTests : IAsyncLifetime
     [Theory]
     [InlineData(StoreWrite.ReadOnly, "-READONLY")]
     [InlineData(StoreWrite.Failed, "-UNKNOWN")]
-    public async Task A_delete_that_the_disk_does_not_take_says_so(StoreWrite outcome, string error)
+    internal async Task A_delete_that_the_disk_does_not_take_says_so(StoreWrite outcome, string error)
     {
         await using var client = _server.Connect();
         _store.Rule = _ => outcome;
@@ -254,7 +254,7 @@ public sealed class PlainRequestsTests : IAsyncLifetime
     [InlineData(StoreWrite.ReadOnly, "-READONLY")]
     [InlineData(StoreWrite.Overloaded, "-TRYAGAIN")]
     [InlineData(StoreWrite.Failed, "-UNKNOWN")]
-    public async Task A_write_that_the_disk_refuses_is_answered_with_the_error_of_a_single_write(StoreWrite outcome, string error)
+    internal async Task A_write_that_the_disk_refuses_is_answered_with_the_error_of_a_single_write(StoreWrite outcome, string error)
     {
         await using var client = _server.Connect();
         Assert.Equal("+OK", await client.AskAsync("SET k 1"));

@@ -1,11 +1,12 @@
 using System.Text;
 using Toystore.Core;
 using Toystore.Core.Placement;
+using Toystore.Node.Requests;
 
 namespace Toystore.Tests.Server.Resp;
 
 /// <summary>An <see cref="InMemoryToystore"/> that records the calls that have begun, and can hold one back.</summary>
-internal sealed class RecordingToystore(TimeProvider? time = null) : IToystore
+internal sealed class RecordingToystore(TimeProvider? time = null) : IPartialStore
 {
     private readonly InMemoryToystore _store = new(time, ConflictPolicy.LastWriteWins);
     private readonly Lock _lock = new(); // guards the two below: requests come on any thread

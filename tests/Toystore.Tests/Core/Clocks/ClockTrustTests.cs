@@ -22,7 +22,7 @@ public sealed class ClockTrustTests
     [InlineData(5, Distrusted, 60, 0, 60, 61, 62)]
     [InlineData(5, Distrusted, -60, -60, -60, -60)]
     [InlineData(5, Trusted, 1, 0, 1, 60, 60)]
-    public void A_majority_decides(int members, ClockState state, int skew, params int[] samples) =>
+    internal void A_majority_decides(int members, ClockState state, int skew, params int[] samples) =>
         Assert.Equal(Confirmed with { State = state, Skew = Seconds(skew) }, New.After(Exact(samples), members));
 
     [Theory]
@@ -40,7 +40,7 @@ public sealed class ClockTrustTests
     [InlineData(0, 60, Trusted)]
     [InlineData(9, 60, Trusted)]
     [InlineData(11, 12, Distrusted)]
-    public void A_delay_never_counts_as_skew(int least, int most, ClockState state)
+    internal void A_delay_never_counts_as_skew(int least, int most, ClockState state)
     {
         var slow = new ClockSample(Seconds(least), Seconds(most));
         Assert.Equal(state, New.After([slow, slow], 3).State);
@@ -52,7 +52,7 @@ public sealed class ClockTrustTests
     [InlineData(3, Checking, -12, 6, 6)]
     [InlineData(2, Checking, 60, -60)]
     [InlineData(1, Trusted, 0, 3600)]
-    public void Steps_beyond_the_limit_are_not_followed(int members, ClockState state, int correction, params int[] steps)
+    internal void Steps_beyond_the_limit_are_not_followed(int members, ClockState state, int correction, params int[] steps)
     {
         var trust = steps.Aggregate(Confirmed, (before, step) => before.AfterStep(Seconds(step), members));
         Assert.Equal((state, Seconds(correction)), (trust.State, trust.Correction));
@@ -64,7 +64,7 @@ public sealed class ClockTrustTests
     [InlineData(true, Distrusted, -60, 60)]
     [InlineData(true, Distrusted, -60)]
     [InlineData(false, Distrusted, 0)]
-    public void A_confirmed_time_is_kept_unless_a_majority_has_jumped(
+    internal void A_confirmed_time_is_kept_unless_a_majority_has_jumped(
         bool isConfirmed,
         ClockState state,
         int correction,
@@ -87,7 +87,7 @@ public sealed class ClockTrustTests
     [Theory]
     [InlineData(9, Distrusted)]
     [InlineData(5, Trusted)]
-    public void Trust_returns_at_half_the_limit(int skew, ClockState state) =>
+    internal void Trust_returns_at_half_the_limit(int skew, ClockState state) =>
         Assert.Equal(state, New.After(Exact(11, 11), 3).After(Exact(skew, skew), 3).State);
 
     [Theory]

@@ -305,7 +305,7 @@ public sealed class ExchangeTests
     [InlineData(true, typeof(ExchangeStep.Fetch), SlotVerdict.Unfinished, SlotVerdict.Repaired)]
     [InlineData(false, typeof(ExchangeStep.List), SlotVerdict.Unfinished, SlotVerdict.Unfinished)]
     [InlineData(false, typeof(ExchangeStep.Fetch), SlotVerdict.Repaired, SlotVerdict.Unfinished)]
-    public void A_side_that_cannot_read_leaves_the_slot_unfinished(
+    internal void A_side_that_cannot_read_leaves_the_slot_unfinished(
         bool isLeft,
         Type step,
         SlotVerdict newOnTheLeft,

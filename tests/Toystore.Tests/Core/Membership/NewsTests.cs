@@ -22,7 +22,7 @@ public sealed class NewsTests
     [InlineData(2, 4, MemberState.Suspect)]
     [InlineData(2, 3, MemberState.Dead)]
     [InlineData(5, 4, MemberState.Dead)]
-    public void Another_region_can_only_make_a_member_of_this_one_a_suspect(int accused, int by, MemberState state)
+    internal void Another_region_can_only_make_a_member_of_this_one_a_suspect(int accused, int by, MemberState state)
     {
         var scene = new Scene();
         scene.Swim.IsNear = static node => node.Value <= 3;
@@ -91,7 +91,7 @@ public sealed class NewsTests
     [Theory]
     [InlineData(MemberState.Suspect)]
     [InlineData(MemberState.Dead)]
-    public void An_accusation_of_an_older_incarnation_is_ignored(MemberState state)
+    internal void An_accusation_of_an_older_incarnation_is_ignored(MemberState state)
     {
         var scene = new Scene();
         scene.Receive(2, Say.Alive(3, Say.Boot + 5));
@@ -152,7 +152,7 @@ public sealed class NewsTests
     [InlineData(MemberState.Suspect)]
     [InlineData(MemberState.Dead)]
     [InlineData(MemberState.Left)]
-    public void An_accused_member_refutes_at_once_to_its_accuser_and_by_gossip(MemberState state)
+    internal void An_accused_member_refutes_at_once_to_its_accuser_and_by_gossip(MemberState state)
     {
         var scene = new Scene();
         scene.Receive(

@@ -51,7 +51,7 @@ public sealed class StandingTests
     [InlineData(MemberState.Dead, 1, MemberState.Alive, 2, false)]
     [InlineData(MemberState.Alive, 2, MemberState.Dead, 1, true)]
     [InlineData(MemberState.Alive, 1, MemberState.Dead, 1, false)]
-    public void Incarnation_and_state_decide_which_standing_overrides(
+    internal void Incarnation_and_state_decide_which_standing_overrides(
         MemberState said,
         ulong saidOf,
         MemberState held,

@@ -8,8 +8,8 @@ public sealed class ChangeRefusalTests
     private static readonly Topology Four = Clusters.Topology(Clusters.Of(4));
     private static readonly Topology Zoned = Clusters.Topology(Clusters.Parse("a1 a1 b1 b1 c1"));
 
-    public static TheoryData<TopologyChange, string> Refused() =>
-        new(
+    public static IEnumerable<ITheoryDataRow> Refused() =>
+        new TheoryData<TopologyChange, string>(
             (
                 new TopologyChange.Join(Clusters.Member(2) with { PeerEndpoint = new Endpoint("other", 1) }),
                 "n2 is already a member, at host2:7000. A joining node needs its own id."
@@ -46,7 +46,7 @@ public sealed class ChangeRefusalTests
 
     [Theory]
     [MemberData(nameof(Refused))]
-    public void An_impossible_change_is_refused_with_its_reason(TopologyChange change, string reason) =>
+    internal void An_impossible_change_is_refused_with_its_reason(TopologyChange change, string reason) =>
         Assert.Equal(reason, Four.Refusal(change));
 
     [Fact]

@@ -130,7 +130,7 @@ public sealed class RegionTopologyTests
     [InlineData("east", Everything)]
     [InlineData("east west", ChangeConsent.None)]
     [InlineData("east west north", ChangeConsent.None)]
-    public void The_other_region_takes_over_from_a_lost_home(string voting, ChangeConsent consent)
+    internal void The_other_region_takes_over_from_a_lost_home(string voting, ChangeConsent consent)
     {
         var topology = Found(voting).After(consent, new RemoveRegion("east", IsLost: true)).Finish();
 

@@ -157,8 +157,8 @@ public sealed class TopologyChangeTests
         Assert.All(Clusters.Slots(), slot => Assert.Equal((2, 3), (two.OwnersOf(slot).Length, three.OwnersOf(slot).Length)));
     }
 
-    public static TheoryData<TopologyChange> Done() =>
-        new(
+    public static IEnumerable<ITheoryDataRow> Done() =>
+        new TheoryData<TopologyChange>(
             (TopologyChange[])
                 [
                     new TopologyChange.Join(Moving.Newcomer(5)),
@@ -178,7 +178,7 @@ public sealed class TopologyChangeTests
 
     [Theory]
     [MemberData(nameof(Done))]
-    public void Repeating_a_change_has_no_effect(TopologyChange change)
+    internal void Repeating_a_change_has_no_effect(TopologyChange change)
     {
         var topology = Clusters
             .Topology([.. Clusters.Of(4).Select(member => member with { Zone = "z1" }), Clusters.Member(5, "z1")])

@@ -75,8 +75,8 @@ public sealed class TopologyTests
         Assert.Equal("N is 0; it must be 1 to 16. A cluster has 1 to 4096 members; this one has 0.", failure.Message);
     }
 
-    public static TheoryData<Member, string> BadMembers() =>
-        new(
+    public static IEnumerable<ITheoryDataRow> BadMembers() =>
+        new TheoryData<Member, string>(
             (Clusters.Member(0), "n0, at host0:7000, is not a valid id; ids start at n1."),
             (
                 Clusters.Member(1) with
@@ -110,7 +110,7 @@ public sealed class TopologyTests
 
     [Theory]
     [MemberData(nameof(BadMembers))]
-    public void An_invalid_member_gets_a_specific_message(Member bad, string problem) =>
+    internal void An_invalid_member_gets_a_specific_message(Member bad, string problem) =>
         Assert.Equal([problem], Topology.Problems(Clusters.Id, [Clusters.Member(1), bad], Quorums.Default, []));
 
     [Theory]
@@ -120,8 +120,8 @@ public sealed class TopologyTests
     public void Invalid_quorums_get_a_specific_message(int n, int r, int w, string problem) =>
         Assert.Equal([problem], Topology.Problems(Clusters.Id, Clusters.Of(3), new Quorums(n, r, w), []));
 
-    public static TheoryData<PolicyRule, string> BadRules() =>
-        new(
+    public static IEnumerable<ITheoryDataRow> BadRules() =>
+        new TheoryData<PolicyRule, string>(
             (new PolicyRule("a", ConflictPolicy.LastWriteWins), "The prefix \"a\" has more than one conflict policy."),
             (new PolicyRule("b", (ConflictPolicy)7), "The conflict policy of the prefix \"b\" is unknown (7)."),
             (
@@ -132,7 +132,7 @@ public sealed class TopologyTests
 
     [Theory]
     [MemberData(nameof(BadRules))]
-    public void An_invalid_policy_gets_a_specific_message(PolicyRule bad, string problem) =>
+    internal void An_invalid_policy_gets_a_specific_message(PolicyRule bad, string problem) =>
         Assert.Equal(
             [problem],
             Topology.Problems(Clusters.Id, Clusters.Of(3), Quorums.Default, [new PolicyRule("a", ConflictPolicy.Siblings), bad])

@@ -76,7 +76,7 @@ public sealed class ReadQuorumTests
     [InlineData(5, 3, "0=a 1#a 2? 3! 4#a", ReadState.Agreed, "a")]
     [InlineData(5, 3, "0=c 1#c 2=a 3=b 4!", ReadState.NeedsContainers, "cb")]
     [InlineData(5, 3, "0=c 1=c 2=a 3=b 4?d", ReadState.NeedsRepair, "cb")]
-    public void The_state_of_a_read_does_not_depend_on_the_order_of_answers(
+    internal void The_state_of_a_read_does_not_depend_on_the_order_of_answers(
         int owners,
         int needed,
         string script,
@@ -114,7 +114,7 @@ public sealed class ReadQuorumTests
     [InlineData(1, 1, "0! 1! 2! 3+d", ReadState.Agreed, "d")]
     [InlineData(1, 1, "0! 1! 2! 3+-", ReadState.Hopeless, "-")]
     [InlineData(1, 1, "0?a 1! 2! 3+b", ReadState.Agreed, "ab")]
-    public void A_stand_in_counts_as_an_answer_only_if_it_has_the_key(
+    internal void A_stand_in_counts_as_an_answer_only_if_it_has_the_key(
         int needed,
         int standIns,
         string script,
@@ -155,7 +155,7 @@ public sealed class ReadQuorumTests
     [InlineData(3, 2, "0=a 1#b 1=b", ReadState.NeedsRepair)]
     [InlineData(3, 2, "0=a 1#b 1=a", ReadState.Agreed)]
     [InlineData(3, 2, "0=a 1=b 0=ab 1=ab", ReadState.Agreed)]
-    public void An_owner_counts_once_however_often_it_is_heard_of(int owners, int needed, string script, ReadState state) =>
+    internal void An_owner_counts_once_however_often_it_is_heard_of(int owners, int needed, string script, ReadState state) =>
         Assert.Equal(state, Fold(owners, needed, script.Split(' ')).State);
 
     [Fact]

@@ -37,7 +37,7 @@ public sealed class WriteQuorumTests
     [InlineData(5, 3, "rrr--", WriteState.Pending)]
     [InlineData(5, 3, "rrrrr", WriteState.NotDone)]
     [InlineData(5, 3, "rrrrl", WriteState.Unknown)]
-    public void The_state_of_a_write_follows_from_its_answers_in_either_order(int owners, int needed, string heard, WriteState state)
+    internal void The_state_of_a_write_follows_from_its_answers_in_either_order(int owners, int needed, string heard, WriteState state)
     {
         var forwards = new WriteQuorum(owners, needed);
         var backwards = new WriteQuorum(owners, needed);
@@ -61,7 +61,7 @@ public sealed class WriteQuorumTests
     [InlineData("rs", WriteState.Done)]
     [InlineData("rl", WriteState.Unknown)]
     [InlineData("lr", WriteState.Unknown)]
-    public void A_second_copy_that_is_refused_says_nothing_about_the_first(string heard, WriteState state)
+    internal void A_second_copy_that_is_refused_says_nothing_about_the_first(string heard, WriteState state)
     {
         var quorum = new WriteQuorum(1, 1);
         foreach (var what in heard)
@@ -111,7 +111,7 @@ public sealed class WriteQuorumTests
     [InlineData(3, 2, "rA? r r", WriteState.Unknown, 0)]
     [InlineData(3, 2, "rAS r r", WriteState.Unknown, 0)]
     [InlineData(1, 1, "uAS", WriteState.Done, 1)]
-    public void A_stand_in_counts_only_for_an_owner_that_cannot_be_reached_and_never_beside_it(
+    internal void A_stand_in_counts_only_for_an_owner_that_cannot_be_reached_and_never_beside_it(
         int owners,
         int needed,
         string heard,
@@ -165,7 +165,7 @@ public sealed class WriteQuorumTests
     [InlineData("ooogg", 2, 1, "ss---", WriteState.Pending)]
     [InlineData("ooogg", 2, 1, "ss-s-", WriteState.Done)]
     [InlineData("ooogg", 2, 1, "ss-rr", WriteState.Unknown)]
-    public void A_write_to_a_moving_slot_needs_quorums_of_old_and_new_owners(
+    internal void A_write_to_a_moving_slot_needs_quorums_of_old_and_new_owners(
         string sets,
         int needed,
         int neededOfGaining,

@@ -211,7 +211,7 @@ public sealed class KeyRestorerTests
     [Theory]
     [InlineData(StoreWrite.Full)]
     [InlineData(StoreWrite.ReadOnly)]
-    public void An_entry_has_to_be_sent_again_while_too_few_disks_take_it(StoreWrite state) => TestCluster.Run(Three, async cluster =>
+    internal void An_entry_has_to_be_sent_again_while_too_few_disks_take_it(StoreWrite state) => TestCluster.Run(Three, async cluster =>
         {
             var restore = await BeginAsync(cluster, RestoreMode.Missing);
             cluster.Nodes[1].Store.Rule = cluster.Nodes[2].Store.Rule = _ => state;

@@ -136,7 +136,7 @@ public sealed class SurveyTests
     [Theory]
     [InlineData(StoreWrite.Full)]
     [InlineData(StoreWrite.ReadOnly)]
-    public void Disks_that_take_no_writes_are_backed_up(StoreWrite state) => TestCluster.Run(Three, async cluster =>
+    internal void Disks_that_take_no_writes_are_backed_up(StoreWrite state) => TestCluster.Run(Three, async cluster =>
         {
             await cluster.PutAsync(0, Cart, "a", w: 3);
             await cluster.AskAsync(0, "sadd {cart}set x y");

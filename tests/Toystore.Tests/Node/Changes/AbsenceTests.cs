@@ -101,7 +101,7 @@ public sealed class AbsenceTests : IAsyncDisposable
     [Theory]
     [InlineData(MemberState.Alive)]
     [InlineData(MemberState.Left)]
-    public async Task Absence_time_resets_when_a_member_returns(MemberState state)
+    internal async Task Absence_time_resets_when_a_member_returns(MemberState state)
     {
         var times = await StartAsync();
         Hold(Other, MemberState.Dead);

@@ -7,6 +7,7 @@ using Toystore.Node.Changes;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Tests.Core.Placement;
 
 namespace Toystore.Tests.Node.Changes;

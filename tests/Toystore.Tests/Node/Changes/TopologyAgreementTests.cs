@@ -1,6 +1,7 @@
 using Toystore.Node;
 using Toystore.Node.Changes;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
 

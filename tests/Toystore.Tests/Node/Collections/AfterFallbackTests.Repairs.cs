@@ -12,7 +12,7 @@ public sealed partial class AfterFallbackTests
     [InlineData(StoreWrite.Full, 2)]
     [InlineData(StoreWrite.ReadOnly, 1)]
     [InlineData(StoreWrite.ReadOnly, 2)]
-    public void A_read_is_answered_although_one_of_two_disks_refuses_the_new_head(StoreWrite refusal, int owner) =>
+    internal void A_read_is_answered_although_one_of_two_disks_refuses_the_new_head(StoreWrite refusal, int owner) =>
         RunWithArrival(
             async (cluster, owners) =>
             {

@@ -3,6 +3,7 @@ using Toystore.Core;
 using Toystore.Node;
 using Toystore.Node.Collections;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
 
@@ -92,7 +93,7 @@ public sealed partial class AfterFallbackTests
     [Theory]
     [InlineData(StoreWrite.Full)]
     [InlineData(StoreWrite.ReadOnly)]
-    public void A_read_is_answered_although_no_disk_takes_the_new_head(StoreWrite refusal) =>
+    internal void A_read_is_answered_although_no_disk_takes_the_new_head(StoreWrite refusal) =>
         RunWithArrival(
             async (cluster, owners) =>
             {
@@ -172,7 +173,7 @@ public sealed partial class AfterFallbackTests
     [InlineData(StoreWrite.Full, 0)]
     [InlineData(StoreWrite.Full, 1)]
     [InlineData(StoreWrite.ReadOnly, 0)]
-    public void An_element_that_a_majority_cannot_store_shows_only_once_it_can(StoreWrite refusal, int writer) =>
+    internal void An_element_that_a_majority_cannot_store_shows_only_once_it_can(StoreWrite refusal, int writer) =>
         Unpacked.RunAlsoPacked(Five, async cluster =>
         {
             var owners = cluster.OwnersOf("{t}");

@@ -1,6 +1,7 @@
 using Toystore.Node;
 using Toystore.Node.Collections;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
 using static Toystore.Tests.Node.Collections.ThreeOwners;

@@ -3,6 +3,7 @@ using Toystore.Core;
 using Toystore.Node;
 using Toystore.Node.Collections;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
 using static Toystore.Tests.Node.Collections.ThreeOwners;

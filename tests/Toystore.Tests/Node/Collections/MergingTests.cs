@@ -1,5 +1,6 @@
 using Toystore.Node;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
 

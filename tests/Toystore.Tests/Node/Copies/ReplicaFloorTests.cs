@@ -175,7 +175,7 @@ public sealed class ReplicaFloorTests
     [Theory]
     [InlineData(ValueKind.Tombstone, 0)]
     [InlineData(ValueKind.Element, 1)]
-    public void A_purge_tells_the_collection_of_an_element_only_if_it_drops_a_value(ValueKind kind, int expected) =>
+    internal void A_purge_tells_the_collection_of_an_element_only_if_it_drops_a_value(ValueKind kind, int expected) =>
         Run(async world =>
         {
             var key = ThreeOwners.Added.Key;

@@ -353,7 +353,7 @@ public sealed class ReplicaTests
     [Theory]
     [InlineData(StoreWrite.ReadOnly)]
     [InlineData(StoreWrite.Failed)]
-    public void An_unwritable_store_does_not_acknowledge_data_that_it_can_read(StoreWrite writable) =>
+    internal void An_unwritable_store_does_not_acknowledge_data_that_it_can_read(StoreWrite writable) =>
         Run(
             async (replica, store, _) =>
             {

@@ -1,6 +1,7 @@
 using CsCheck;
 using Toystore.Core;
 using Toystore.Core.Healing;
+using Toystore.Core.Placement;
 using Toystore.Node.Eviction;
 
 namespace Toystore.Tests.Node.Eviction;

@@ -7,6 +7,7 @@ using Toystore.Node;
 using Toystore.Node.Membership;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 using Toystore.Tests.Core.Placement;
 using Toystore.Tests.Node.Worlds;

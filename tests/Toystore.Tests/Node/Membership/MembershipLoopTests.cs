@@ -6,6 +6,7 @@ using Toystore.Node;
 using Toystore.Node.Membership;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Scheduling;
 using Toystore.Storage;

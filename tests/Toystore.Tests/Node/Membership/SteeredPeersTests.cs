@@ -6,6 +6,7 @@ using Toystore.Node.Membership;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Tests.Node.Membership;
 
@@ -24,7 +25,7 @@ public sealed class SteeredPeersTests
     [InlineData(MemberState.Suspect, (byte)PeerState.Suspect)]
     [InlineData(MemberState.Dead, (byte)PeerState.Refusing)]
     [InlineData(MemberState.Left, (byte)PeerState.Refusing)]
-    public void A_verdict_newer_than_the_last_answer_sets_the_state(MemberState state, byte expected)
+    internal void A_verdict_newer_than_the_last_answer_sets_the_state(MemberState state, byte expected)
     {
         _links.LastAnswer = 99;
         _verdict = Held(state, since: 100);
@@ -35,7 +36,7 @@ public sealed class SteeredPeersTests
     [Theory]
     [InlineData(MemberState.Suspect)]
     [InlineData(MemberState.Dead)]
-    public async Task The_first_answer_after_a_verdict_brings_a_member_back(MemberState state)
+    internal async Task The_first_answer_after_a_verdict_brings_a_member_back(MemberState state)
     {
         _links.LastAnswer = 101;
         _verdict = Held(state, since: 100);
@@ -54,7 +55,7 @@ public sealed class SteeredPeersTests
     [Theory]
     [InlineData(MemberState.Dead)]
     [InlineData(MemberState.Left)]
-    public async Task A_dead_or_departed_member_gets_no_requests(MemberState state)
+    internal async Task A_dead_or_departed_member_gets_no_requests(MemberState state)
     {
         _verdict = Held(state, since: 100);
         Assert.IsType<PeerReply.Unreachable>(await AskAsync(Request));

@@ -133,7 +133,7 @@ public sealed class ProblemTests
             await cluster.PassAsync(14 * Minute);
             await AssertNoneAsync(cluster);
             await cluster.PassAsync(2 * Minute);
-            await AssertOneAsync(cluster, ClusterProblem.OverdueBackup, "for 16 minutes", "toystore backup");
+            await AssertOneAsync(cluster, ClusterProblem.OverdueBackup, "for 16 min", "toystore backup");
             place.ChangesLeft = int.MaxValue;
             await cluster.PassAsync(2 * Minute);
             await AssertNoneAsync(cluster);

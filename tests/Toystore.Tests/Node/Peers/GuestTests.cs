@@ -7,6 +7,7 @@ using Toystore.Core.Placement;
 using Toystore.Node;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 
 namespace Toystore.Tests.Node.Peers;
 

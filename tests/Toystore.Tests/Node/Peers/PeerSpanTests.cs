@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Toystore.Node;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Tests.Node.Runtime;
 
 namespace Toystore.Tests.Node.Peers;

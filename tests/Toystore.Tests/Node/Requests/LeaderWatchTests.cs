@@ -4,6 +4,7 @@ using Toystore.Node;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Voting;
 using Toystore.Tests.Node.Worlds;

@@ -38,7 +38,7 @@ public sealed class OnlyCopyBatchTests
     [InlineData(StoreWrite.Done, true)]
     [InlineData(StoreWrite.Full, false)]
     [InlineData(StoreWrite.Failed, true)]
-    public void Writes_of_one_key_build_on_each_other_and_share_an_outcome(StoreWrite outcome, bool isLate) =>
+    internal void Writes_of_one_key_build_on_each_other_and_share_an_outcome(StoreWrite outcome, bool isLate) =>
         Run(
             async (cluster, batch) =>
             {
@@ -180,7 +180,7 @@ public sealed class OnlyCopyBatchTests
     [InlineData(StoreWrite.ReadOnly, true)]
     [InlineData(StoreWrite.Overloaded, false)]
     [InlineData(StoreWrite.Failed, true)]
-    public void The_outcome_of_a_write_is_that_of_the_store(StoreWrite outcome, bool isLate) =>
+    internal void The_outcome_of_a_write_is_that_of_the_store(StoreWrite outcome, bool isLate) =>
         Run(
             async (cluster, batch) =>
             {

@@ -3,6 +3,7 @@ using Toystore.Node;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 using Toystore.Tests.Node.Worlds;
 

@@ -7,6 +7,7 @@ using Toystore.Node.Copies;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
 using Toystore.Node.Requests;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 using Toystore.Tests.Core.Placement;
 using Toystore.Tests.Node.Worlds;
@@ -243,7 +244,7 @@ public sealed class SharedBatchTests
     [Theory]
     [InlineData(Durability.Os)]
     [InlineData(Durability.Fsync)]
-    public void A_single_plain_write_is_answered_with_the_outcome_of_its_disk_write(Durability durability) =>
+    internal void A_single_plain_write_is_answered_with_the_outcome_of_its_disk_write(Durability durability) =>
         TestCluster.Run(async cluster =>
         {
             Assert.IsType<PeerReply.Stored>(await SendAsync(Store(cluster, "k")));
@@ -308,7 +309,7 @@ public sealed class SharedBatchTests
     [InlineData(StoreWrite.Full, false, false)]
     [InlineData(StoreWrite.Full, true, true)]
     [InlineData(StoreWrite.ReadOnly, true, false)]
-    public void An_owner_coordinates_no_write_that_its_store_would_refuse(StoreWrite writable, bool isDelete, bool isTaken) =>
+    internal void An_owner_coordinates_no_write_that_its_store_would_refuse(StoreWrite writable, bool isDelete, bool isTaken) =>
         TestCluster.Run(cluster =>
         {
             cluster.Nodes[0].Store.Writable = writable;

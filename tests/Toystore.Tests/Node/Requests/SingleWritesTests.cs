@@ -104,7 +104,7 @@ public sealed class SingleWritesTests
     [Theory]
     [InlineData(WriteDurability.Os, Durability.Os)]
     [InlineData(WriteDurability.Fsync, Durability.Fsync)]
-    public void Every_owner_writes_as_durably_as_the_client_asks(WriteDurability asked, Durability expected) =>
+    internal void Every_owner_writes_as_durably_as_the_client_asks(WriteDurability asked, Durability expected) =>
         TestCluster.Run(async cluster =>
         {
             var outcome = await cluster[0].PutAsync("k", TestCluster.Value("v"), new WriteOptions { Durability = asked });

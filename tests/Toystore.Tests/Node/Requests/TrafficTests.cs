@@ -6,6 +6,7 @@ using Toystore.Core.Placement;
 using Toystore.Node;
 using Toystore.Node.Cluster;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 using Toystore.Tests.Core.Placement;
 using Toystore.Tests.Node.Worlds;

@@ -3,6 +3,7 @@ using Toystore.Core.Placement;
 using Toystore.Core.Voting;
 using Toystore.Node;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Voting;

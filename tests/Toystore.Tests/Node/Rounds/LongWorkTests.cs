@@ -79,7 +79,7 @@ public sealed class LongWorkTests
     [InlineData(StoreWrite.Full, false, "OOM", "0")]
     [InlineData(StoreWrite.Failed, false, "UNKNOWN", "0")]
     [InlineData(StoreWrite.Failed, true, "UNKNOWN", "1")]
-    public void A_failed_write_leaves_its_collection_in_memory_as_the_disk_has_it(
+    internal void A_failed_write_leaves_its_collection_in_memory_as_the_disk_has_it(
         StoreWrite failure,
         bool stays,
         string error,

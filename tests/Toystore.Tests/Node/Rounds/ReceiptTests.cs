@@ -3,6 +3,7 @@ using Toystore.Core;
 using Toystore.Node;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Voting;
 using Toystore.Tests.Node.Worlds;

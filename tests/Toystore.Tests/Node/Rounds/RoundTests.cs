@@ -3,6 +3,7 @@ using Toystore.Core.Versions;
 using Toystore.Node;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
 using static Toystore.Tests.Node.Collections.ThreeOwners;

@@ -20,7 +20,7 @@ public sealed class GivingUpTests
     [InlineData(3, StoreWrite.Failed)]
     [InlineData(5, StoreWrite.Full)]
     [InlineData(5, StoreWrite.ReadOnly)]
-    public void Every_node_serves_everything_while_one_disk_refuses_writes(int members, StoreWrite disk) =>
+    internal void Every_node_serves_everything_while_one_disk_refuses_writes(int members, StoreWrite disk) =>
         Run(members, async (cluster, work) =>
         {
             SetDisk(cluster, disk, 0);
@@ -51,7 +51,7 @@ public sealed class GivingUpTests
     [InlineData(5, StoreWrite.ReadOnly, Passage.LoseRequest)]
     [InlineData(5, StoreWrite.Failed, Passage.Refuse)]
     [InlineData(3, StoreWrite.Failed, Passage.LoseRequest)]
-    public void The_next_owner_lends_a_slot_if_the_first_has_a_bad_disk_and_one_cut_link(int members, StoreWrite disk, Passage passage) =>
+    internal void The_next_owner_lends_a_slot_if_the_first_has_a_bad_disk_and_one_cut_link(int members, StoreWrite disk, Passage passage) =>
         TestCluster.Run(VotingWorld.Five with { Members = members }, async cluster =>
         {
             var a = cluster.KeyOf(0, 1, 2);
@@ -172,7 +172,7 @@ public sealed class GivingUpTests
     [Theory]
     [InlineData(StoreWrite.Full, "OOM")]
     [InlineData(StoreWrite.ReadOnly, "READONLY")]
-    public void Reads_succeed_although_the_writes_in_their_batch_cannot_be_stored(StoreWrite disks, string error) =>
+    internal void Reads_succeed_although_the_writes_in_their_batch_cannot_be_stored(StoreWrite disks, string error) =>
         Run(3, async (cluster, work) =>
         {
             await cluster.AskAsync(0, $"hset {work.Own}hash field value");
@@ -203,7 +203,7 @@ public sealed class GivingUpTests
     [Theory]
     [InlineData(StoreWrite.Full)]
     [InlineData(StoreWrite.ReadOnly)]
-    public void Updates_go_on_although_no_command_has_moved_their_slot(StoreWrite disk) => Run(3, async (cluster, work) =>
+    internal void Updates_go_on_although_no_command_has_moved_their_slot(StoreWrite disk) => Run(3, async (cluster, work) =>
         {
             SetDisk(cluster, disk, 0);
             foreach (var key in (Key[])[(Key)work.A, (Key)work.Own])
@@ -260,7 +260,7 @@ public sealed class GivingUpTests
     [InlineData(3, StoreWrite.Full)]
     [InlineData(5, StoreWrite.Full)]
     [InlineData(3, StoreWrite.ReadOnly)]
-    public void Removals_run_when_no_disk_has_room_and_other_writes_as_soon_as_a_quorum_has(int members, StoreWrite first) =>
+    internal void Removals_run_when_no_disk_has_room_and_other_writes_as_soon_as_a_quorum_has(int members, StoreWrite first) =>
         Run(members, async (cluster, work) =>
         {
             var a = $"{work.A}full";

@@ -4,6 +4,7 @@ using Toystore.Core.Placement;
 using Toystore.Node;
 using Toystore.Node.Jobs;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;
 

@@ -1,6 +1,7 @@
 using Toystore.Core;
 using Toystore.Node;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Storage;
 using Toystore.Tests.Node.Collections;
 using Toystore.Tests.Node.Worlds;

@@ -150,7 +150,7 @@ public sealed class DiskConditionsTests
     [InlineData(1, Durability.Fsync)]
     [InlineData(0, Durability.Os)]
     [InlineData(1, Durability.Os)]
-    public void A_failed_write_is_invisible_but_may_appear_after_a_restart(int stays, Durability durability) =>
+    internal void A_failed_write_is_invisible_but_may_appear_after_a_restart(int stays, Durability durability) =>
         DiskWorld.Run(async world =>
         {
             world.Conditions.WriteErrors = 1;

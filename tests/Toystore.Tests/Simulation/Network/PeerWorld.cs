@@ -4,6 +4,7 @@ using Toystore.Core.Versions;
 using Toystore.Node;
 using Toystore.Node.Peers;
 using Toystore.Node.Peers.Messages;
+using Toystore.Node.Runtime;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Network;
 using Toystore.Simulation.Scheduling;

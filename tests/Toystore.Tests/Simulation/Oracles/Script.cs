@@ -3,6 +3,7 @@ using Toystore.Core.Healing;
 using Toystore.Core.Placement;
 using Toystore.Core.Versions;
 using Toystore.Node.Copies;
+using Toystore.Node.Requests;
 using Toystore.Node.Runtime;
 using Toystore.Simulation.Chances;
 using Toystore.Simulation.Histories;
@@ -328,7 +329,7 @@ internal sealed class Script : IClusterUnderTest
             RequestId = new Guid(_names, 1, 1, new byte[8]),
         };
 
-    private sealed class Reader(Script script) : IToystore
+    private sealed class Reader(Script script) : IPartialStore
     {
         public ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default)
         {

@@ -333,13 +333,13 @@ public sealed class RedisStoreTests : IAsyncLifetime
         Assert.Contains("Prefix must be", (await Assert.ThrowsAsync<ArgumentException>(OpenAsync)).Message, StringComparison.Ordinal);
     }
 
-    private static async Task<StoreWrite> PutAsync(RedisStore store, byte value) =>
+    private static async Task<StoreWrite> PutAsync(IStore store, byte value) =>
         await store.WriteAsync(new StoreBatch().Put(A, new[] { value }), Durability.Fsync, Cancel);
 
-    private static async Task<int> GetAsync(RedisStore store) => (await store.GetAsync(A, Cancel)).Bytes.Span[0];
+    private static async Task<int> GetAsync(IStore store) => (await store.GetAsync(A, Cancel)).Bytes.Span[0];
 
-    private static Task UntilAsync(RedisStore store, StoreWrite writable) =>
+    private static Task UntilAsync(IStore store, StoreWrite writable) =>
         RedisServer.UntilAsync($"the store says {writable}", () => Task.FromResult(store.State.Writable == writable));
 
-    private Task<RedisStore> OpenAsync() => RedisStore.OpenAsync(_options, TimeProvider.System, Cancel);
+    private async Task<IStore> OpenAsync() => await RedisStore.OpenAsync(_options, TimeProvider.System, Cancel);
 }

@@ -15,7 +15,7 @@ public sealed class ShardTroubleTests
         "/sync/No space left",
         StoreWrite.ReadOnly
     )]
-    public void A_disk_that_became_read_only_in_the_middle_of_a_write_has_failed_whatever_its_directory_is_called(
+    internal void A_disk_that_became_read_only_in_the_middle_of_a_write_has_failed_whatever_its_directory_is_called(
         string message,
         string directory,
         StoreWrite outcome
