@@ -6,14 +6,6 @@ namespace Toystore.Tests.Tidy;
 /// <summary>Reads from an assembly which of its folders use each other.</summary>
 internal static class Folders
 {
-    // Public types, whose names stay as they are, in a folder that they would not be looked for in by their names.
-    private static readonly Dictionary<string, string> Kept = new()
-    {
-        ["Toystore.Node.Deadline"] = "Runtime",
-        ["Toystore.Core.Healing.SlotSequence"] = "Placement",
-        ["Toystore.Core.Healing.SlotSet"] = "Placement",
-    };
-
     /// <summary>Fails if top-level folders of the project depend on each other in a cycle.</summary>
     public static void AssertNoCycle(string assembly, string project)
     {
@@ -60,8 +52,7 @@ internal static class Folders
 
     private static Place PlaceOf(string project, IType type)
     {
-        var folder = Kept.FirstOrDefault(kept => $"{type.FullName}+".StartsWith($"{kept.Key}+", StringComparison.Ordinal)).Value
-            ?? type.Namespace.FullName[project.Length..].TrimStart('.');
+        var folder = type.Namespace.FullName[project.Length..].TrimStart('.');
         return new Place(folder, type.FullName);
     }
 

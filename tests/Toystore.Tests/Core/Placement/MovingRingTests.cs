@@ -85,7 +85,7 @@ public sealed class MovingRingTests
         {
             Assert.Equal(Clusters.Slots().Where(slot => topology.HoldersOf(slot).Contains(id)), ring.SlotsOf(id).ToArray());
             Assert.Equal(Clusters.Slots().Where(slot => ring.IsOwner(slot, id)), ring.SlotsOf(id).ToArray());
-            Assert.Equal(Toystore.Core.Healing.SlotSet.OwnedBy(ring, id).ToArray(), ring.SlotsOf(id).ToArray());
+            Assert.Equal(Toystore.Core.Placement.SlotSet.OwnedBy(ring, id).ToArray(), ring.SlotsOf(id).ToArray());
             Assert.Equal(
                 Clusters.Slots().Where(slot => topology.GainingOf(slot).Contains(id) && !topology.OwnersOf(slot).Contains(id)),
                 ring.SlotsGainedBy(id).ToArray()

@@ -134,7 +134,7 @@ public sealed class JoiningTests
             }
 
             var entry = new PeerRequest.Enter(new Member(new NodeId(4), new Endpoint("127.0.0.1", 7004)));
-            var soon = Toystore.Node.Deadline.After(TimeSpan.FromSeconds(5), world.Time);
+            var soon = Toystore.Node.Runtime.Deadline.After(TimeSpan.FromSeconds(5), world.Time);
             await new LoopNetwork(world.Fabric, new NodeId(4)).CallAsync(world[0].Id, default, entry, soon, CancellationToken.None);
             await world.PassAsync(60_000);
             Assert.Equal(4, Members(world[0]).Length);
@@ -152,7 +152,7 @@ public sealed class JoiningTests
                     world[0].Id,
                     default,
                     request,
-                    Toystore.Node.Deadline.After(TimeSpan.FromSeconds(5), world.Time),
+                    Toystore.Node.Runtime.Deadline.After(TimeSpan.FromSeconds(5), world.Time),
                     CancellationToken.None
                 );
             Assert.True(Assert.IsType<PeerReply.Entered>(reply).IsRefused);

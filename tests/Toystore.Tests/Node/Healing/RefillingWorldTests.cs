@@ -224,7 +224,7 @@ public sealed class RefillingWorldTests
                 to.Id,
                 to.Engine.Snapshot.Epoch,
                 new PeerRequest.ReadContainer(K),
-                Toystore.Node.Deadline.After(TimeSpan.FromSeconds(5), cluster.Time),
+                Toystore.Node.Runtime.Deadline.After(TimeSpan.FromSeconds(5), cluster.Time),
                 default
             );
         return Assert.IsType<PeerReply.Held>(reply).Unknowing;

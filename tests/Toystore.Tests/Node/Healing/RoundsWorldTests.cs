@@ -202,7 +202,7 @@ public sealed class RoundsWorldTests
                 to.Id,
                 to.Engine.Snapshot.Epoch,
                 request,
-                Toystore.Node.Deadline.After(TimeSpan.FromSeconds(5), cluster.Time),
+                Toystore.Node.Runtime.Deadline.After(TimeSpan.FromSeconds(5), cluster.Time),
                 default
             );
 
@@ -214,7 +214,7 @@ public sealed class RoundsWorldTests
                 node.Id,
                 node.Engine.Snapshot.Epoch,
                 new PeerRequest.ReadContainer(K),
-                Toystore.Node.Deadline.After(TimeSpan.FromSeconds(5), cluster.Time),
+                Toystore.Node.Runtime.Deadline.After(TimeSpan.FromSeconds(5), cluster.Time),
                 default
             );
         return Assert.IsType<PeerReply.Held>(reply).Container;

@@ -33,7 +33,7 @@ public sealed class MembershipWorldTests
                         victim.Id,
                         asker.Engine.Snapshot.Epoch,
                         new PeerRequest.ReadDigest("k"),
-                        Toystore.Node.Deadline.After(Second, asker.Clock),
+                        Toystore.Node.Runtime.Deadline.After(Second, asker.Clock),
                         CancellationToken.None
                     ),
                 null!
@@ -62,7 +62,7 @@ public sealed class MembershipWorldTests
                         other.Id,
                         asker.Engine.Snapshot.Epoch,
                         new PeerRequest.ReadDigest("k"),
-                        Toystore.Node.Deadline.After(Second, asker.Clock),
+                        Toystore.Node.Runtime.Deadline.After(Second, asker.Clock),
                         CancellationToken.None
                     ),
                 null!

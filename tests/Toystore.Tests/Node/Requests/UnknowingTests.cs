@@ -232,7 +232,7 @@ public sealed class UnknowingTests
                 cluster.Nodes[node].Id,
                 cluster.Nodes[node].Engine.Snapshot.Epoch,
                 request,
-                Toystore.Node.Deadline.After(TimeSpan.FromSeconds(5), cluster.Time),
+                Toystore.Node.Runtime.Deadline.After(TimeSpan.FromSeconds(5), cluster.Time),
                 CancellationToken.None
             )
             .AsTask();
