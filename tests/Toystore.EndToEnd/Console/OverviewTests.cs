@@ -130,7 +130,7 @@ public sealed class OverviewTests : RealProcessTests
         await Task.WhenAll(cluster[2].KillAsync(), cluster[3].KillAsync());
         await visit.SeesAsync("n1 reaches no other node. Writes with W = 2 are refused.");
         await visit.TakePictureAsync("alone");
-        Assert.IsNotType<WriteOutcome.Done>(await client.PutAsync("key", new Value("x"u8.ToArray()), cancellationToken: Cancel));
+        Assert.IsNotType<WriteOutcome.Done>(await client.PutAsync("key", new Value("x"u8.ToArray()), Expect.ForRefusal, Cancel));
     }
 
     [Fact]

@@ -38,9 +38,8 @@ public sealed class PowerCutTests : RealProcessTests
             await Polling.UntilAsync($"{until} writes are acknowledged", () => history.Acknowledged >= until || work.IsCompleted, Cancel);
             await cluster.KillAllAsync();
             await over.CancelAsync();
-            await work;
-
             await cluster.StartAsync(Cancel);
+            await work; // a call that found its node gone has waited for it
             foreach (var r in (int[])[2, 3])
             {
                 await CheckAsync(

@@ -13,8 +13,8 @@ internal sealed class GlobalLoad : IAsyncDisposable
     private readonly ConcurrentQueue<(string Key, string Value, bool IsStrict)> _written = new();
     private readonly ConcurrentQueue<(string Key, string Holder)> _granted = new();
     private readonly ConcurrentQueue<string> _numbers = new();
+    private readonly CancellationTokenSource _ending = new();
     private readonly Task _clients;
-    private volatile bool _isEnding;
 
     /// <summary>Starts one client on each store. All their keys have the prefix.</summary>
     public GlobalLoad(string prefix, params IToystore[] stores) =>
@@ -38,7 +38,7 @@ internal sealed class GlobalLoad : IAsyncDisposable
     /// <summary>Stops the clients, and checks through a store that nothing acknowledged was lost or given out twice.</summary>
     public async Task CheckAsync(IToystore store)
     {
-        await DisposeAsync();
+        await StopAsync();
         Assert.Distinct(_numbers);
         Assert.Distinct(_granted.Select(static grant => grant.Key));
         var together = new ParallelOptions { MaxDegreeOfParallelism = 16, CancellationToken = Cancel };
@@ -48,7 +48,14 @@ internal sealed class GlobalLoad : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _isEnding = true;
+        await StopAsync();
+        _ending.Dispose();
+    }
+
+    // The calls are cancelled, since one for a lost region would wait for it until its timeout.
+    private async Task StopAsync()
+    {
+        await _ending.CancelAsync();
         await _clients;
     }
 
@@ -81,7 +88,7 @@ internal sealed class GlobalLoad : IAsyncDisposable
         async Task WriteAsync()
         {
             var key = $"{prefix}/orders/{name}/{writes++}";
-            if (await store.PutAsync(key, value) is WriteOutcome.Done done)
+            if (await store.PutAsync(key, value, null, _ending.Token) is WriteOutcome.Done done)
             {
                 _written.Enqueue((key, name, done.StandIns == 0));
             }
@@ -91,7 +98,7 @@ internal sealed class GlobalLoad : IAsyncDisposable
         async Task LockAsync()
         {
             var key = $"{prefix}/locks/{locks}";
-            var outcome = await store.PutAsync(key, value, IfAbsent);
+            var outcome = await store.PutAsync(key, value, IfAbsent, _ending.Token);
             locks += outcome is WriteOutcome.Done or WriteOutcome.PreconditionFailed ? 1 : 0;
             if (outcome is WriteOutcome.Done)
             {
@@ -101,7 +108,7 @@ internal sealed class GlobalLoad : IAsyncDisposable
 
         async Task CountAsync()
         {
-            if (await store.UpdateAsync($"{prefix}/counter", new Update.Add(1)) is WriteOutcome.Done { Update.Value: { } number })
+            if (await store.UpdateAsync($"{prefix}/counter", new Update.Add(1), null, _ending.Token) is WriteOutcome.Done { Update.Value: { } number })
             {
                 _numbers.Enqueue(TextOf(number));
             }
@@ -110,10 +117,17 @@ internal sealed class GlobalLoad : IAsyncDisposable
 
     private async Task RepeatAsync(Func<Task> request)
     {
-        while (!_isEnding)
+        try
         {
-            await request();
-            await Task.Delay(Pause);
+            while (true)
+            {
+                await request();
+                await Task.Delay(Pause, _ending.Token);
+            }
+        }
+        catch (OperationCanceledException) when (_ending.IsCancellationRequested)
+        {
+            // A call that was not acknowledged promises nothing.
         }
     }
 }

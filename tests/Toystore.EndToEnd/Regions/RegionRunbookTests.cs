@@ -30,7 +30,7 @@ public sealed class RegionRunbookTests : RealProcessTests
         await using var failing = new GlobalLoad("failing", east, west);
         await failing.ProgressAsync();
         await Task.WhenAll(cluster.Nodes.Take(3).Select(static node => node.KillAsync()));
-        Assert.IsNotType<WriteOutcome.Done>(await west.UpdateAsync("refused", new Update.Add(1), cancellationToken: Cancel));
+        Assert.IsNotType<WriteOutcome.Done>(await west.UpdateAsync("refused", new Update.Add(1), Expect.ForRefusal, Cancel));
         await FollowAsync("A region is lost", cluster, cluster[4]);
         await failing.ProgressAsync();
         await CheckAsync(cluster[4]);

@@ -15,7 +15,7 @@ internal sealed class Writer(RealNode node, string name, Random random, int shar
     private ContextToken? _own;
     private string? _ownValue;
 
-    /// <summary>Writes until an answer is no acknowledgement: then the node is gone, and nobody knows what became of that write.</summary>
+    /// <summary>Writes until it is cancelled, or until an answer is no acknowledgement. A call that has begun runs to its end.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         using var client = node.Connect();
