@@ -72,7 +72,7 @@ internal sealed class BackupClient(ToystoreHttpOptions options) : IClusterBackup
             {
                 Sent.Answered { Answer: { Status: HttpStatusCode.OK } answer } => read(answer.Body),
                 Sent.Answered { Answer: { Status: HttpStatusCode.NotFound } answer } => throw new BackupException(
-                    $"{answer.Node} does not support backups: it runs an earlier release, or is not a Toystore node. Upgrade it, or check the address."
+                    $"{answer.Node} offers no backups: check the address."
                 ),
                 Sent.Answered { Answer: var answer } => throw new BackupException(answer.Detail)
                 {

@@ -135,9 +135,6 @@ internal sealed class CallRouter : INodeEvents, IDisposable
             case Sent.Answered({ IsNodeTrouble: true } answer):
                 node.Leave(answer.HealthText, attempt.Carrier);
                 return Verdict.NodeTrouble;
-            case Sent.Answered({ IsRefusal: true, Problem.Name: "unavailable" }) when node.Monitor.IsInTrouble:
-                node.Monitor.NoteAnswer(); // earlier releases do not mark their own trouble
-                return Verdict.NodeTrouble;
             default:
                 NoteAnswer(attempt, result, now);
                 return LacksQuorum(result, now - attempt.Since) && CandidatesOf(attempt.Call).Count > 1 ? Verdict.NoQuorum

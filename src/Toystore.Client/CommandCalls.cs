@@ -46,7 +46,7 @@ internal static class CommandCalls
     /// <summary>Creates the HTTP request for commands, with a body of <see cref="CommandJson"/>.</summary>
     public static HttpRequestMessage Execute(Uri node, CommandRequest request, ReadOnlyMemory<byte> body, int announcedBytesMin)
     {
-        // The body of a KeyCommand has the database in its key, which earlier releases understand.
+        // The body of a KeyCommand has the database in its key.
         var query = request.Database == 0 || request.IsOnOneKey ? "" : FormattableString.Invariant($"?database={request.Database}");
         var target = (request.IsTransaction ? "/v1/transactions" : "/v1/commands") + query;
         return Requests.To(node, HttpMethod.Post, target).WithBody(body, "application/json", announcedBytesMin);
@@ -66,12 +66,6 @@ internal static class CommandCalls
             Sent.Succeeded(CommandOutcome outcome) => outcome,
             Sent.Answered({ Status: HttpStatusCode.OK } answer) => CommandJson.ReadReply(answer.Body)
                 ?? new CommandOutcome.Unknown("The answer is not a reply to a command: check the address."),
-            Sent.Answered(var answer) when IsFromOlderNode(answer) => new CommandOutcome.Invalid(
-                $"The node at {answer.Node} runs a release without this call: upgrade it."
-            )
-            {
-                IsNotOffered = true,
-            },
             Sent.Nowhere(var detail) => new CommandOutcome.NotDone(NotDoneReason.Unavailable, detail) { IsUnreachable = new(true) },
             Sent.Lost(var detail) when onlyReads => new CommandOutcome.NotDone(NotDoneReason.Unavailable, detail),
             _ => CommandOutcome.OfFailure(ElementCalls.OfWrite(sent)),
@@ -86,12 +80,6 @@ internal static class CommandCalls
             var failure when failure.AsFailure() is not null => throw ToystoreException.Of("Publishing the message", key: default, failure),
             _ => throw new ToystoreException("The answer is not a number of subscribers: check the address.", mayBeDone: true),
         };
-
-    // Release 0.6.0 has /v1/commands, but only for one key, and without a database.
-    private static bool IsFromOlderNode(Answer answer) =>
-        answer.Problem.Name == "no-such-path"
-        || answer.Detail.StartsWith("The JSON cannot be read. 'key' is missing.", StringComparison.Ordinal)
-        || answer.Detail.StartsWith("A command takes no query parameters.", StringComparison.Ordinal);
 
     private static string TargetOf(byte[] channel) => KeyPath.Target("/v1/channels/", "name", channel);
 }

@@ -11,7 +11,7 @@ internal sealed class ConnectionSharing(NodeLink link, ClientContext context) : 
 {
     private const int RequestsMax = 8; // under way while the connection is opened
 
-    private static readonly TimeSpan RefusedFor = TimeSpan.FromSeconds(30); // the node may be upgraded meanwhile
+    private static readonly TimeSpan RefusedFor = TimeSpan.FromSeconds(30); // a proxy that refuses may be reconfigured meanwhile
 
     private readonly Lock _lock = new(); // guards the replacing of _connection, and _isDisposed
     private volatile SharedConnection? _connection;

@@ -44,7 +44,6 @@ internal static class ElementCalls
                 MayBeStale = Replies.IsStale(answer),
                 IsWrongType = true,
             },
-            Sent.Answered { Answer: { Problem.Name: "no-such-path" } answer } => new ElementReadOutcome.Invalid(TooOld(answer)),
             _ => Replies.Read(sent) switch
             {
                 ReadOutcome.Unavailable(_, _, var detail) => new ElementReadOutcome.Unavailable(detail),
@@ -63,7 +62,6 @@ internal static class ElementCalls
             {
                 IsWrongType = true,
             },
-            Sent.Answered { Answer: { Problem.Name: "no-such-path" } answer } => new ElementWriteOutcome.Invalid(TooOld(answer)),
             _ => Replies.Write(sent) switch
             {
                 WriteOutcome.NotDone(var reason, var detail) => new ElementWriteOutcome.NotDone(reason, detail),
@@ -75,6 +73,4 @@ internal static class ElementCalls
 
     private static ElementWriteOutcome.Done? DoneOf(Answer answer) =>
         ElementJson.Read(answer.Body, out _, static root => new ElementWriteOutcome.Done(ElementJson.Needed(root, "changed").GetInt32()));
-
-    private static string TooOld(Answer answer) => $"The node at {answer.Node} runs a release without collections: upgrade it.";
 }

@@ -4,11 +4,11 @@ namespace Toystore.Client;
 
 /// <summary>
 /// Sends the writes for one node as POST. When an answer is lost, proxies such as nginx repeat a PUT or a DELETE at another node, which
-/// makes a conditional write run twice. A node of an earlier release refuses the POST, and gets the usual method for a while.
+/// makes a conditional write run twice. If a proxy refuses the POST, the usual method is sent for a while.
 /// </summary>
 internal sealed class PostedWrites(ClientContext context)
 {
-    private static readonly TimeSpan RefusedFor = TimeSpan.FromSeconds(30); // the node may be upgraded meanwhile
+    private static readonly TimeSpan RefusedFor = TimeSpan.FromSeconds(30); // the proxy may be reconfigured meanwhile
 
     private long _refusedUntil; // in ticks
 
@@ -41,7 +41,7 @@ internal sealed class PostedWrites(ClientContext context)
         return true;
     }
 
-    /// <summary>Returns true, and remembers it, if the node or a proxy before it has refused such a POST without doing anything.</summary>
+    /// <summary>Returns true, and remembers it, if a proxy before the node has refused such a POST without doing anything.</summary>
     public bool NoteIfRefused(Sent result)
     {
         var isRefused = result is Sent.Answered(var answer) && RefusesPost(answer);
@@ -58,7 +58,6 @@ internal sealed class PostedWrites(ClientContext context)
         {
             HttpStatusCode.MethodNotAllowed => true,
             HttpStatusCode.Forbidden => !answer.IsOurs,
-            HttpStatusCode.BadRequest => answer.Detail.StartsWith("The query parameter 'method' is unknown", StringComparison.Ordinal),
             _ => false,
         };
 }

@@ -89,7 +89,6 @@ internal static class Replies
             413 => new WriteOutcome.NotDone(NotDoneReason.TooLarge, answer.Detail),
             429 => new WriteOutcome.NotDone(NotDoneReason.Overloaded, answer.Detail),
             503 when answer.IsOurs => new WriteOutcome.NotDone(WhyNotDone(answer.Problem.Name), answer.Detail),
-            415 when answer.Problem.Name == "upgrade-unfinished" => new WriteOutcome.Invalid(answer.Detail) { NeedsUpgrade = true },
             >= 400 and < 500 => new WriteOutcome.Invalid(
                 answer.IsOurs || answer.Problem.Detail is not null ? answer.Detail : NotOurs(answer)
             )

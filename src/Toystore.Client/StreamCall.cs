@@ -21,9 +21,6 @@ internal sealed class StreamCall<T>(
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(12); // a node sends a ping every 5 s
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>The name of the feature, for the error of a node that lacks it.</summary>
-    public string Feature { get; init; } = "watches or channels";
-
     /// <summary>False to give up when no node answers, even after the stream has begun.</summary>
     public bool WaitsForCluster { get; init; } = true;
 
@@ -62,9 +59,7 @@ internal sealed class StreamCall<T>(
     private ToystoreException? ProblemOf(Sent sent, bool hasBegun) =>
         sent switch
         {
-            Sent.Answered({ Status: HttpStatusCode.NotFound } answer) when !hasBegun => new(
-                $"{answer.Node} does not support {Feature}: upgrade it."
-            ),
+            Sent.Answered({ Status: HttpStatusCode.NotFound } answer) when !hasBegun => new(answer.Detail),
             Sent.Answered(
                 {
                     Status: < HttpStatusCode.InternalServerError

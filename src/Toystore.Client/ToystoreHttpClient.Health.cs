@@ -43,9 +43,8 @@ public sealed partial class ToystoreHttpClient
             return problem;
         }
 
-        // The health routes ignore credentials. This route checks them, and needs no right. The first release does not have it.
-        var login = await ProbeAsync("/v1/access/me");
-        return login is Sent.Answered({ Status: HttpStatusCode.NotFound }) ? null : ProblemOf(login);
+        // The health routes ignore credentials. This route checks them, and needs no right.
+        return ProblemOf(await ProbeAsync("/v1/access/me"));
 
         ValueTask<Sent> ProbeAsync(string path)
         {

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -7,8 +6,6 @@ namespace Toystore.Client;
 /// <content>The reports on slow, hot and big keys.</content>
 public sealed partial class ToystoreHttpClient
 {
-    private const string Reports = "reports on slow, hot and big keys";
-
     /// <summary>Returns the slowest commands of the last seconds.</summary>
     internal Task<SlowReport> SlowAsync(int seconds, int rows, CancellationToken cancellationToken) =>
         ReportAsync($"/v1/cluster/slow?last={seconds}&limit={rows}", InsightWire.Default.SlowReport, cancellationToken);
@@ -23,7 +20,6 @@ public sealed partial class ToystoreHttpClient
     {
         var call = new StreamCall<BigReport>(_sender, (node, _) => RequestTo(node), ReadEvent)
         {
-            Feature = Reports,
             WaitsForCluster = false,
         };
         try
@@ -48,11 +44,6 @@ public sealed partial class ToystoreHttpClient
             json.SequenceEqual("{}"u8) ? null : JsonSerializer.Deserialize(json, InsightWire.Default.BigReport);
     }
 
-    private async Task<T> ReportAsync<T>(string target, JsonTypeInfo<T> type, CancellationToken cancellationToken)
-    {
-        var sent = await GetReportAsync(target, cancellationToken);
-        return sent is Sent.Answered({ Status: HttpStatusCode.NotFound } answer)
-            ? throw new ClusterUnreachableException($"{answer.Node} does not support {Reports}: upgrade it.") { IsRejection = true }
-            : Read(sent, type);
-    }
+    private async Task<T> ReportAsync<T>(string target, JsonTypeInfo<T> type, CancellationToken cancellationToken) =>
+        Read(await GetReportAsync(target, cancellationToken), type);
 }

@@ -8,7 +8,7 @@ internal sealed record Problem(string? Type, string? Title, string? Detail, int?
 {
     private const string TypePrefix = "urn:toystore:problem:";
 
-    /// <summary>True if the cause is the state of the node that answers. Releases up to 0.8.0 do not say.</summary>
+    /// <summary>True if the cause is the state of the node that answers.</summary>
     public bool NodeTrouble { get; init; }
 
     /// <summary>The last part of the type, such as <c>disk-full</c>; empty if the error does not come from a Toystore node.</summary>

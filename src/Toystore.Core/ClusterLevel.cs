@@ -35,26 +35,11 @@ public readonly record struct ClusterLevel(int Number, ulong Since)
     /// <summary>The level from which on atomic operations are voted on, and transactions and scripts may span slots.</summary>
     public const int OfBallots = 6;
 
-    /// <summary>The level from which on there are <see cref="Databases"/> other than 0.</summary>
-    public const int OfDatabases = 6;
-
-    /// <summary>The level from which on the commands of Redis 8 run, and fields of a hash may expire.</summary>
-    public const int OfRedis8 = 6;
-
-    /// <summary>The level from which on users may be limited to some databases.</summary>
-    public const int OfDatabaseRights = 7;
-
-    /// <summary>The level from which a leader runs the listings, flushes, <c>OBJECT</c> and <c>MEMORY</c> of a transaction.</summary>
-    public const int OfListingJobs = 7;
-
     /// <summary>The level from which on all Redis commands share one order, and the topology has settings.</summary>
     public const int OfOneOrder = 7;
 
     /// <summary>The level from which on a small collection is stored in the record of its key.</summary>
     public const int OfPackedCollections = 7;
-
-    /// <summary>The level from which leaders run transactions that have conditions, and that roll back after an error.</summary>
-    public const int OfRollbacks = 7;
 
     /// <summary>The level from which a cluster may span regions.</summary>
     public const int OfRegions = 7;

@@ -126,13 +126,6 @@ public static class RecordFormat
     }
 
     /// <summary>
-    /// Computes the digest of a record's container (<see cref="Container.Digest"/>) from its bytes alone. Returns false for a record that
-    /// <see cref="TryDecodeWithoutValues"/> would not read. Allocates nothing.
-    /// </summary>
-    public static bool TryDigest(in StoreKey key, ReadOnlySpan<byte> record, out ulong digest, out RecordFlags flags) =>
-        TryReadLast(key, record, out _, out digest, out flags);
-
-    /// <summary>
     /// Finds the value that a reader sees where the last write wins, in the bytes of a record; null if it sees none. Returns false for a
     /// record that <see cref="TryDecode"/> would not read, a large one, one of a collection, and one that only looks absent because its
     /// last write hides a value. Allocates nothing. <paramref name="digest"/>: see <see cref="Container.Digest"/>.

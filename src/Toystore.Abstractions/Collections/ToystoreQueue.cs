@@ -103,7 +103,7 @@ public sealed class ToystoreQueue<T> : TypedCollection<T>
             case CommandOutcome.Nothing or CommandOutcome.NotDone { Reason: NotDoneReason.Unavailable or NotDoneReason.Overloaded }:
                 return waited;
             default:
-                // The node runs an earlier release, the user may not move items, or the list is full.
+                // The user may not move items, or the list is full.
                 var popped = await TryRunAsync("BLPOP", [seconds], cancellationToken);
                 return popped is CommandOutcome.Many([_, var item]) ? item : popped;
         }

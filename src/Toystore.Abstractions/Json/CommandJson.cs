@@ -69,7 +69,7 @@ internal static class CommandJson
         ElementJson.Parse(bytes, out problem, isWrite: true, read: static root =>
             ElementJson.Given(root, "key") is null
                 ? new CommandRequest([CommandOf(WithOnly(root, CommandMembers))])
-                : new CommandRequest([CommandOf(root)]) { IsOnOneKey = true } // released nodes ignore unknown properties in this form
+                : new CommandRequest([CommandOf(root)]) { IsOnOneKey = true } // unknown properties are ignored in this form
         );
 
     /// <summary>Reads the body of a request for a transaction; null, with the problem, if it is invalid.</summary>

@@ -28,7 +28,7 @@ public sealed record ClusterStatus(
 {
     /// <summary>
     /// The level of the cluster: the newest storage and message formats that it uses. Releases that know only earlier levels cannot take
-    /// part. 0 from a node that does not report a level, which means level 1.
+    /// part.
     /// </summary>
     public int Level { get; init; }
 
@@ -39,7 +39,7 @@ public sealed record ClusterStatus(
     /// <summary>The upgrade that can be finished; null if the cluster is at the newest level that the answering node knows.</summary>
     public UpgradeStatus? Upgrade { get; init; }
 
-    /// <summary>Problems with their remedies, the most urgent first; null if there are none, or the node does not report them.</summary>
+    /// <summary>Problems with their remedies, the most urgent first; null if there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<ClusterProblem>? Problems { get; init; }
 
@@ -227,9 +227,7 @@ public sealed record NodeStatus(
     string? Problem
 )
 {
-    /// <summary>
-    /// The newest cluster level that the node's release knows. 0 from a release that does not report it, which means level 1.
-    /// </summary>
+    /// <summary>The newest cluster level that the node's release knows.</summary>
     public int Level { get; init; }
 
     /// <summary>True while the node asks its clients to go elsewhere (<see cref="INodeDrain"/>).</summary>
@@ -260,7 +258,7 @@ public sealed record NodeStatus(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool CannotLead { get; init; }
 
-    /// <summary>The address of the node's Redis Sentinel; null if it has none, or does not report it.</summary>
+    /// <summary>The address of the node's Redis Sentinel; null if it has none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Sentinel { get; init; }
 
@@ -364,7 +362,7 @@ public sealed record HintStatus(string Target, long Count, long Bytes, double Ol
 /// <param name="Ranges">Runs of slots with the same owners, ascending, without gaps.</param>
 public sealed record RingStatus(string Epoch, int Slots, IReadOnlyList<SlotRange> Ranges)
 {
-    /// <summary>The members, by id, with their addresses for clients; empty from a node that does not report them.</summary>
+    /// <summary>The members, by id, with their addresses for clients.</summary>
     public IReadOnlyList<RingMember> Members { get; init; } = [];
 }
 

@@ -108,12 +108,10 @@ internal sealed record BigReport(
     IReadOnlyList<MissingMember> Missing
 )
 {
-    /// <summary>
-    /// The totals of each database, of those keys that a cache with the scanned prefix would have. Null from a node of release 0.7.
-    /// </summary>
-    public IReadOnlyList<SizeGroup>? Evictable { get; init; }
+    /// <summary>The totals of each database, of those keys that a cache with the scanned prefix would have.</summary>
+    public IReadOnlyList<SizeGroup> Evictable { get; init; } = [];
 
-    /// <summary>True if the caller may not read every key, so that some may be left out. False from a node of release 0.7.</summary>
+    /// <summary>True if the caller may not read every key, so that some may be left out.</summary>
     public bool Filtered { get; init; }
 
     /// <summary>Returns a sentence for each reason why figures may be too low.</summary>

@@ -94,7 +94,7 @@ public abstract record WriteOutcome
     }
 
     /// <summary>The write was not done: the key does not meet the precondition.</summary>
-    /// <param name="Context">The present versions of the key; null from releases that return no context for a key without values.</param>
+    /// <param name="Context">The present versions of the key; null if the store gives none.</param>
     public sealed record PreconditionFailed(ContextToken? Context) : WriteOutcome;
 
     /// <summary>The write was not done, and will not happen later either.</summary>
@@ -130,9 +130,6 @@ public abstract record WriteOutcome
     /// <summary>The write was not done: the request is invalid; <paramref name="Problem"/> says why, and what would be valid.</summary>
     public sealed record Invalid(string Problem) : WriteOutcome
     {
-        /// <summary>True if the cluster can store this once its upgrade is finished (<c>toystore cluster upgrade</c>).</summary>
-        public bool NeedsUpgrade { get; init; }
-
         /// <summary>True if the key holds a collection, which has no single value to update.</summary>
         public bool IsCollection => Problem == Presentation.HoldsCollection;
 

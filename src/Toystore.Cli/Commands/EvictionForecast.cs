@@ -39,7 +39,7 @@ internal sealed record EvictionForecast(string Text, bool MayEvict)
     private static EvictionForecast Of(BigReport report, int database, long bytesMax)
     {
         var name = database.ToString(CultureInfo.InvariantCulture);
-        var (_, keys, bytes) = (report.Evictable ?? report.Databases).FirstOrDefault(group => group.Name == name) ?? new(name, 0, 0);
+        var (_, keys, bytes) = report.Evictable.FirstOrDefault(group => group.Name == name) ?? new(name, 0, 0);
         var excess = bytes - bytesMax;
         var loss =
             excess > 0

@@ -4,7 +4,7 @@ namespace Toystore.Cli.Commands;
 
 /// <summary>
 /// <c>toystore cluster upgrade</c>: shows whether all members support the newest level, and raises the cluster to it. Nodes of this
-/// release do that by themselves, so an operator needs it only to go on without a member, or for a cluster that still runs 0.7.0.
+/// release do that by themselves, so an operator needs it only to go on without a member.
 /// </summary>
 internal static class UpgradeCommand
 {
@@ -14,7 +14,7 @@ internal static class UpgradeCommand
         {
             Description =
                 "Raise the cluster to the newest level that the contacted node supports. "
-                + "After that, no node can go back to a release before 0.7.0.",
+                + "After that, no node can go back to a release that does not know the level.",
         };
         var cancel = new Option<bool>("--cancel")
         {
@@ -24,7 +24,7 @@ internal static class UpgradeCommand
         };
         var without = new Option<string[]>("--without")
         {
-            Description = "With --finish: do not wait for this member; repeatable. It can return once it runs 0.7.0 or later.",
+            Description = "With --finish: do not wait for this member; repeatable. It can return once it runs this release.",
             HelpName = "ID",
         };
         var command = new Command(
@@ -51,14 +51,6 @@ internal static class UpgradeCommand
 
             using var client = shared.Connect(parsed);
             var status = await client.StatusAsync(cancellationToken);
-            if (status.Level == 0)
-            {
-                await terminal.Error.WriteLineAsync(
-                    $"{status.Asked} runs an earlier release, which has no levels: upgrade it, or ask an upgraded node."
-                );
-                return ExitCode.Failed;
-            }
-
             if (!parsed.GetValue(finish) && !parsed.GetValue(cancel))
             {
                 var text = status.Upgrade?.Summary ?? $"The cluster is at level {status.Level}, the newest that {status.Asked} knows.";

@@ -31,7 +31,6 @@ internal static class KubernetesFiles
             new=$(kubectl "$@" get pod "$pod" --ignore-not-found --output "$state")
             if [ "${new% *}" != "${old% *}" ] && [ "${new#* }" = True ]; then break; fi
           done
-          sleep 20 # after a rollback to 0.7.0 or earlier, a pod is ready before the others count on it
         done
         """;
 

@@ -162,9 +162,7 @@ internal sealed class ClusterToJoin : ISettingSource
         }
         catch (ClusterUnreachableException e) when (isNew)
         {
-            throw new UsageException(
-                $"The member did not say whether the cluster has a key. {e.Message} If it runs 0.9.0 or an older release, upgrade the members first."
-            );
+            throw new UsageException($"The member did not say whether the cluster has a key. {e.Message}");
         }
         catch (ClusterUnreachableException)
         {

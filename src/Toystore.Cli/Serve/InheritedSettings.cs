@@ -13,7 +13,6 @@ namespace Toystore.Cli.Serve;
 /// </summary>
 internal static class InheritedSettings
 {
-    // Not part of joined.json, because earlier releases reject the properties there that they do not know.
     private const string FileName = "inherited.json";
 
     private static readonly JsonSerializerOptions Json = new() { WriteIndented = true };

@@ -14,9 +14,7 @@ namespace Toystore.Cli.Serve;
 /// </remarks>
 internal sealed class JoiningPod : ISettingSource
 {
-    /// <summary>
-    /// The setting with the address through which pods join. It is only a variable, which an earlier release ignores after a downgrade.
-    /// </summary>
+    /// <summary>The setting with the address through which pods join. It is only a variable.</summary>
     public const string SettingName = "pods-join";
 
     private readonly Setting _join;

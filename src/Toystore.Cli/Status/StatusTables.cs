@@ -61,12 +61,6 @@ internal static class StatusTables
         var isWell = status.Healthy && lines.Count == 0;
         lines.InsertRange(0, upgrade is null ? [isWell ? Good(status.Summary) : Doubtful(status.Summary)] : LinesOf(upgrade));
 
-        // A node of an earlier release does not list the upgrade as a problem.
-        if (status is { Problems: null, Upgrade: { } pending })
-        {
-            lines.Add(new Text(pending.Summary));
-        }
-
         if (DifferentVersions(status) is { } versions)
         {
             lines.Add(Doubtful($"The nodes run different versions: {versions}."));

@@ -51,7 +51,7 @@ internal sealed class TopSource(StatusSource source, TimeProvider time)
         }
         catch (ClusterUnreachableException)
         {
-            return null; // the node has just stopped, or runs an earlier release
+            return null; // the node has just stopped
         }
     }
 }

@@ -120,11 +120,11 @@ internal static class ElementChoice
     {
         var first = order.CountWhile(element => element.Cursor < cursor.Position);
         var end = first + (int)Math.Min(count, order.Count - first);
-        while (end < order.Count && cursor.Of(order[end]) == cursor.Of(order[end - 1]))
+        while (end < order.Count && ScanCursor.Of(order[end]) == ScanCursor.Of(order[end - 1]))
         {
             end++;
         }
 
-        return (order.Range(first, end), end < order.Count ? cursor.Of(order[end]) : default);
+        return (order.Range(first, end), end < order.Count ? ScanCursor.Of(order[end]) : default);
     }
 }

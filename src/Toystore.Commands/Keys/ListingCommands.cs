@@ -128,15 +128,15 @@ internal static class ListingCommands
         foreach (var key in listing.From(keys, cursor))
         {
             // All keys that share a cursor are on one page.
-            if (page.Count >= count && cursor.Of(key) != cursor.Of(page[^1]))
+            if (page.Count >= count && ScanCursor.Of(key) != ScanCursor.Of(page[^1]))
             {
-                return (page, cursor.Of(key));
+                return (page, ScanCursor.Of(key));
             }
 
             page.Add(key);
         }
 
-        return (page, listing.IsComplete ? default : cursor.At(listing.End));
+        return (page, listing.IsComplete ? default : ScanCursor.At(listing.End));
     }
 
     private static Reply NamesOf(Keyspace keys, IEnumerable<Key> listed) =>

@@ -38,12 +38,6 @@ internal static class NodeCommands
     /// <summary>The command <c>toy.evict key</c>: <c>DEL</c> of a key in a cache, announced as <c>evicted</c>. Needs a majority.</summary>
     public const string Evict = "toy.evict";
 
-    /// <summary>
-    /// The command <c>toy.take key member</c>: <c>SREM</c> as an atomic operation. Only 0.7.0 sends it, for an <c>SMOVE</c> that has begun
-    /// before an upgrade was finished.
-    /// </summary>
-    public const string Take = "toy.take";
-
     /// <summary>The command with which backups use a leader's snapshots. The leader answers it, without a keyspace.</summary>
     public const string Snapshot = "toy.snapshot";
 
@@ -76,7 +70,6 @@ internal static class NodeCommands
                             return Reply.Of(keys.TypeOf(key) > KeyType.String && keys.Delete(key));
                         }),
                         Atomic(Evict, 2, static (keys, request) => Reply.Of(keys.Delete(request.Key(1)))).Announces("evicted"),
-                        Atomic(Take, 3, static (keys, request) => SetCommands.Remove(keys.Find(request.Key(1), KeyType.Set), request)),
                         Reads(Look, 2, static (keys, request) => ReplyOf(keys.Look(request.Key(1)))),
                         Reads(Dump, 2, static (keys, request) => ReplyOf(keys[request.Key(1)].Content)),
                         WritesAnywhere(Copy, 5, CopyAsync) with

@@ -7,7 +7,7 @@ namespace Toystore.Commands.Streams;
 internal static class ReadCommands
 {
     // The command "toy.lastid key [group [min-idle-time]]" of nodes returns what $ stands for, or the error that reading the key would
-    // give. The last argument asks for an array, which also has the time for ReadyIn. A leader of 0.7.0 ignores it.
+    // give. The last argument asks for an array, which also has the time for ReadyIn.
     private const string LastId = "toy.lastid";
     private const long ReadyInMsMax = 86_400_000; // within the range of any timer; a reader that wakes early asks again
 

@@ -46,21 +46,14 @@ public readonly record struct ClockTrust(TimeSpan Limit)
     /// <summary>Returns the verdict after a comparison with the other members that have answered, however few.</summary>
     /// <param name="samples">One sample for each answer.</param>
     /// <param name="members">The number of members, including this node.</param>
-    /// <param name="older">The number of them whose release reports no clock.</param>
-    public ClockTrust After(IReadOnlyList<ClockSample> samples, int members, int older = 0)
+    public ClockTrust After(IReadOnlyList<ClockSample> samples, int members)
     {
         if (ByMajority(samples, members) is { } decided)
         {
             return decided;
         }
 
-        // A majority of the upgraded members decides for this node, but is too small for other nodes to rely on.
-        if (ByMajority(samples, members - older) is { } provisional)
-        {
-            return provisional with { IsConfirmed = false };
-        }
-
-        var next = WithoutMajority(samples, members - older);
+        var next = WithoutMajority(samples, members);
         var largest = samples
             .Select(sample => sample.Plus(next.Correction - sample.Correction).Certain)
             .Append(TimeSpan.Zero)

@@ -124,8 +124,7 @@ public readonly record struct SlotCount(uint Root, int Keys)
 }
 
 /// <summary>A member's statement about its own disk.</summary>
-/// <param name="Life">The number of the member's process. Its upper half is that of the disk's id, its lower half is random. Earlier
-/// releases draw all of it, so that each of their processes seems to have another disk.</param>
+/// <param name="Life">The number of the member's process. Its upper half is that of the disk's id, its lower half is random.</param>
 /// <param name="Tide">A number on the disk that only grows: at every start, and now and then while the member writes. If another member
 /// remembers a higher one, the disk is an older copy of itself.</param>
 /// <param name="IsNew">True if the disk had noted no founding when this process started, and has never taken a write.</param>

@@ -29,7 +29,6 @@ public sealed class Ring
     private readonly byte[] _allCounts;
     private readonly MemberSlots _held;
     private readonly MemberSlots _gained;
-    private readonly MemberSlots _lost;
     private readonly ulong[] _owned; // for each member, the slots that it owns in any stage, as bits
     private readonly Dictionary<NodeId, int> _indexes;
     private readonly int _evenCount; // of the owners of every slot, if none moves and all have as many; otherwise 0
@@ -79,7 +78,6 @@ public sealed class Ring
         _owned = new ulong[topology.Members.Length * WordsOfOne];
         var held = new MemberSlots.Builder(topology.Members.Length);
         var gained = new MemberSlots.Builder(topology.Members.Length);
-        var lost = new MemberSlots.Builder(topology.Members.Length);
         var end = 0;
         for (var slot = 0; slot < Slot.Count; slot++)
         {
@@ -93,9 +91,9 @@ public sealed class Ring
             foreach (var owner in readable)
             {
                 Add(owner);
-                if (!other.IsEmpty && !other.Contains(owner))
+                if (isReadNew && !other.IsEmpty && !other.Contains(owner))
                 {
-                    (isReadNew ? gained : lost).Add(positionOf[owner], slot);
+                    gained.Add(positionOf[owner], slot);
                 }
             }
 
@@ -104,7 +102,10 @@ public sealed class Ring
                 if (!readable.Contains(owner))
                 {
                     Add(owner);
-                    (isReadNew ? lost : gained).Add(positionOf[owner], slot);
+                    if (!isReadNew)
+                    {
+                        gained.Add(positionOf[owner], slot);
+                    }
                 }
             }
 
@@ -143,7 +144,6 @@ public sealed class Ring
 
         _held = held.Finish();
         _gained = gained.Finish();
-        _lost = lost.Finish();
     }
 
     /// <summary>The topology that the ring was built from.</summary>
@@ -250,9 +250,6 @@ public sealed class Ring
 
     /// <summary>Returns the slots that are moving to a node which did not own them, ascending. No allocation.</summary>
     public ReadOnlySpan<Slot> SlotsGainedBy(NodeId node) => Of(_gained, node);
-
-    /// <summary>Returns the slots that are moving away from a node, ascending. No allocation.</summary>
-    public ReadOnlySpan<Slot> SlotsLostBy(NodeId node) => Of(_lost, node);
 
     /// <summary>
     /// Returns the slots that a node owns in any stage as bits: bit i of word j is slot 64 j + i. Empty if it is no member.

@@ -181,23 +181,6 @@ public struct ReadQuorum
     /// <summary>True if nothing has been heard from this owner yet.</summary>
     public readonly bool IsAwaited(int owner) => !Heard.Has(owner);
 
-    /// <summary>True if an owner holds other values than <see cref="Merged"/>, and has given only their digest.</summary>
-    public readonly bool LacksContainers
-    {
-        get
-        {
-            for (var owner = 0; owner < _owners; owner++)
-            {
-                if (LacksContainerOf(owner))
-                {
-                    return true;
-                }
-            }
-
-            return false;
-        }
-    }
-
     /// <summary>True if this owner holds other values than <see cref="Merged"/>, and has given only their digest.</summary>
     public readonly bool LacksContainerOf(int owner) =>
         (_gaveDigest.Has(owner) || _gaveOnlyDigest.Has(owner)) && _digests[owner] != Merged.Digest;

@@ -9,12 +9,8 @@ public static partial class ContainerCodec
     /// <summary>
     /// Reads a container that takes up all of <paramref name="bytes"/>, and shows its dots to <paramref name="visitor"/>. False for bytes
     /// that <see cref="TryRead"/> would refuse, or would not read to the end; by then the visitor may have seen some of them. Allocates
-    /// nothing.
+    /// nothing. <paramref name="packed"/>: the packed elements, which the visitor is not shown.
     /// </summary>
-    public static bool TryWalk<TVisitor>(ReadOnlySpan<byte> bytes, ref TVisitor visitor)
-        where TVisitor : struct, IContainerVisitor, allows ref struct => TryWalkAll(bytes, ref visitor, out _);
-
-    /// <summary>Walks a container as <see cref="TryWalk"/> does, and finds its packed elements, which the visitor is not shown.</summary>
     internal static bool TryWalkAll<TVisitor>(ReadOnlySpan<byte> bytes, ref TVisitor visitor, out PackedRange packed)
         where TVisitor : struct, IContainerVisitor, allows ref struct
     {
@@ -257,7 +253,7 @@ public struct DigestOfBytes : IContainerVisitor
     void IContainerVisitor.Live(in WalkedVersion version) => _digest ^= DotHash.Of(version.Dot);
 }
 
-/// <summary>A live version of a container, as <see cref="ContainerCodec.TryWalk"/> shows it.</summary>
+/// <summary>A live version of a container, as <see cref="ContainerCodec.TryWalkAll"/> shows it.</summary>
 /// <param name="Dot">The name of the write.</param>
 /// <param name="Entry">The position of the actor among the context's entries; the number of entries if it has none.</param>
 /// <param name="Kind">The kind of value.</param>

@@ -136,10 +136,7 @@ internal sealed class BackupRun
             terms,
             await _archive.StoredAsync(cancellationToken),
             HeartbeatAsync
-        )
-        {
-            HasSnapshots = state.Level >= ClusterLevel.OfBallots,
-        };
+        );
         await Task.WhenAll(Enumerable.Range(0, RowsAtOnce).Select(_ => WorkAsync(shared, cancellationToken)));
 
         // Retention protects a run's packs only while the run's files exist. If they are gone, the run was finished elsewhere or removed.

@@ -309,7 +309,7 @@ internal sealed class QueueRestore(
                         IsTransient = true,
                     },
                     [var outcome] => ((Restored)outcome, problem),
-                    _ => throw new BackupException("The cluster runs an earlier release, which cannot restore work queues. Upgrade it."),
+                    _ => throw new BackupException($"The answer about the work queue {request.Queue} is malformed."),
                 };
             },
             cancellationToken

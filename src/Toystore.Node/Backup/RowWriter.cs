@@ -121,10 +121,10 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
     private async Task ReadOrConfirmAsync(int[] slots, CancellationToken cancellationToken)
     {
         var earlier = Array.ConvertAll(slots, slot => _writers[slot - _first]);
-        var empty = shared.HasSnapshots ? await _snapshots.BeginAsync(slots, cancellationToken) : [];
+        var empty = await _snapshots.BeginAsync(slots, cancellationToken);
         foreach (var slot in slots)
         {
-            _writers[slot - _first] = new SlotWriter(slot - _first, _packs) { MayBeTorn = shared.HasSnapshots && !empty.Contains(slot) };
+            _writers[slot - _first] = new SlotWriter(slot - _first, _packs) { MayBeTorn = !empty.Contains(slot) };
         }
 
         await ReadAsync([.. slots.Except(empty)], cancellationToken);
@@ -267,9 +267,6 @@ internal sealed class RowWriter(RowWriter.Shared shared, int row)
         private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
         private int _pauses;
-
-        /// <summary>False for a node of 0.7.0 whose upgrade is unfinished. Then the keys of a slot are read one after the other.</summary>
-        public bool HasSnapshots { get; init; }
 
         /// <summary>True if a pack of an earlier backup is there.</summary>
         public bool Has(Pack pack) => Stored.GetValueOrDefault(Archive.PackFile(pack.Name)) == pack.Bytes;

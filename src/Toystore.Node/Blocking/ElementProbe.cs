@@ -125,15 +125,9 @@ internal sealed class ElementProbe(
         var readyIn = ReadCommands.ReadyIn(replies[1]);
         var isDelivered =
             group is not null
-            && replies[1] switch
-            {
-                Reply.Array([Reply.Bulk(var lastId), _]) => HasReached(group, lastId) && readyIn != TimeSpan.Zero,
-
-                // A leader of 0.7.0 does not say when pending entries can be claimed.
-                Reply.Bulk(var lastId) => HasReached(group, lastId)
-                    && (options.ClaimsAfterMs is null || FieldOf(group, "pending"u8) is Reply.Integer(0)),
-                _ => false,
-            };
+            && replies[1] is Reply.Array([Reply.Bulk(var lastId), _])
+            && HasReached(group, lastId)
+            && readyIn != TimeSpan.Zero;
         if (isDelivered && readyIn is { } delay)
         {
             WillBeReady?.Invoke(stream, delay);

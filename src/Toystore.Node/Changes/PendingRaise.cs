@@ -46,7 +46,7 @@ internal static class PendingRaise
         var sentences = outdated.Select(static id => $"{id} runs an older release.").ToList();
         if (outdated.Count > 0)
         {
-            sentences.Add("Stop all nodes and start this release on each, or go back to the old release and upgrade through 0.7.0.");
+            sentences.Add("Stop all nodes and start this release on each.");
         }
 
         if (away.Count > 0)

@@ -21,8 +21,7 @@ internal static class SharedSettings
         new("network", static options => Word(options.Network)),
         new("backup-every", static options => Duration(options.Backup.Every)),
         new("backup-keep", static options => options.Backup.Keep),
-        // After a downgrade, 0.7.0 would refuse to start with this among its inherited settings.
-        new("redis-master", static options => options.RedisMasterIsHub ? "hub" : "spread", IsInherited: false),
+        new("redis-master", static options => options.RedisMasterIsHub ? "hub" : "spread"),
         // Paths are local to a machine, and only an operator may relax a check of certificates.
         new("backup-to", static options => IsSet(options.Backup is { Place: not null } or { To.Length: > 0 }), IsInherited: false),
         new("backup-key", static options => IsSet(options.Backup.Key is { Length: > 0 }), IsInherited: false),

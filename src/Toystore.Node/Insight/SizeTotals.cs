@@ -46,7 +46,7 @@ internal sealed class SizeTotals
         _prefixes.Add(page.Prefixes);
         _types.Add(page.Types);
         _databases.Add(page.Databases);
-        _evictable.Add(page.Evictable ?? page.Databases);
+        _evictable.Add(page.Evictable);
         foreach (var key in page.Largest)
         {
             Keep(key);

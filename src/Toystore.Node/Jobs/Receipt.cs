@@ -37,7 +37,7 @@ internal sealed record Receipt(Key Key, long Number)
     {
         Span<byte> name = stackalloc byte[NameBytes];
         BinaryPrimitives.WriteUInt64BigEndian(name, sender);
-        name[^1] = 0; // stored receipts, and those of 0.7.0, may have 1 here
+        name[^1] = 0; // stored receipts may have 1 here
         return ElementKeys.OfSlot(slot, name);
     }
 

@@ -10,8 +10,7 @@ namespace Toystore.Server.Http;
 /// members to write. None of them waits for a disk or another node.
 /// </summary>
 /// <remarks>
-/// Only <c>/health/ready?settled=true</c> asks the members, until the node has settled after its start. It is a parameter because earlier
-/// releases ignore those, so a pod that is downgraded still becomes ready.
+/// Only <c>/health/ready?settled=true</c> asks the members, until the node has settled after its start.
 /// </remarks>
 internal sealed class HealthRoutes(INodeHealth? health)
 {

@@ -4,7 +4,7 @@ namespace Toystore.Server.Http;
 
 /// <summary>
 /// The parameter <c>?method=</c>, by which a POST to a key or a collection stands for a PUT or a DELETE. Proxies repeat those two when an
-/// answer is lost, which makes a conditional write run twice. It is not a header, since earlier releases would ignore that.
+/// answer is lost, which makes a conditional write run twice.
 /// </summary>
 internal static class MethodParameter
 {

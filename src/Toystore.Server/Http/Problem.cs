@@ -209,12 +209,6 @@ internal sealed class Problem(string name, int status, string title, string deta
             ),
             WriteOutcome.NotDone notDone => Of(notDone),
             WriteOutcome.Unknown unknown => Unknown(unknown.Detail, unknown.Needed, unknown.Got),
-            WriteOutcome.Invalid { NeedsUpgrade: true } early => new(
-                "upgrade-unfinished",
-                415,
-                "The cluster does not support this yet",
-                early.Problem
-            ),
             WriteOutcome.Invalid { IsCollection: true } => HoldsCollection,
             WriteOutcome.Invalid invalid => Invalid(invalid.Problem),
             _ => throw new Core.InvariantException($"{outcome} is not a problem"),

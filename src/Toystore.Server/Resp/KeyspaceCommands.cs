@@ -124,7 +124,7 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
         var failed = await ReadPagesAsync(session, first, page =>
         {
             listed.AddRange(page.Keys);
-            next = page.Next is { } last ? cursor.Of(last) : default;
+            next = page.Next is { } last ? ScanCursor.Of(last) : default;
             return next == cursor;
         });
         if (failed is not null)
@@ -134,7 +134,7 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
 
         var matcher = new NameMatcher();
         var keys = listed.FindAll(key =>
-            (next == default || cursor.Of(key) != next) && matcher.Matches(pattern.Span, Databases.NameOf(key.Span))
+            (next == default || ScanCursor.Of(key) != next) && matcher.Matches(pattern.Span, Databases.NameOf(key.Span))
         );
         if (type is not null)
         {

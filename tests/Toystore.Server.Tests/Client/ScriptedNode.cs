@@ -21,7 +21,7 @@ internal sealed class ScriptedNode : IAsyncDisposable
 
     public string HostAndPort => Address.Authority;
 
-    /// <summary>Starts a node. Unless it <paramref name="sharesConnections"/>, it refuses their upgrades as 0.7.0 does.</summary>
+    /// <summary>Starts a node. Unless it <paramref name="sharesConnections"/>, it refuses their upgrades, as a proxy may.</summary>
     public static async Task<ScriptedNode> StartAsync(Func<HttpContext, Task> answer, bool sharesConnections = false)
     {
         var builder = WebApplication.CreateSlimBuilder();

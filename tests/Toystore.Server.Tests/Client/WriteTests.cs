@@ -297,14 +297,13 @@ public sealed class WriteTests
     }
 
     [Theory]
-    [InlineData(405, "method-not-allowed", "This path takes GET, HEAD, PUT, DELETE.")]
-    [InlineData(400, "invalid", "The query parameter 'method' is unknown; this request takes key.")]
-    public async Task A_node_that_takes_no_write_as_POST_gets_the_usual_methods(int status, string name, string detail)
+    [InlineData(403)]
+    [InlineData(405)]
+    public async Task A_proxy_that_refuses_writes_as_POST_gets_the_usual_methods(int status)
     {
-        var problem = $$"""{"type":"urn:toystore:problem:{{name}}","detail":"{{detail}}"}""";
         await using var node = await ScriptedNode.StartAsync(context =>
             context.Request.Method == "POST"
-                ? ScriptedNode.WriteAsync(context, status, problem, ("Content-Type", "application/problem+json"))
+                ? ScriptedNode.WriteAsync(context, status, "Not allowed", ("Content-Type", "text/html"))
                 : ScriptedNode.WriteAsync(context, 204, "", ("Toystore-Context", "c"))
         );
         using var client = Client(node.Address);

@@ -97,7 +97,7 @@ internal sealed class BackupOperator
             var stored = (await archive.ListAsync(Archive.Packs, default)).ToDictionary(static its => its.Name, static its => its.Bytes);
             try
             {
-                var shared = new RowWriter.Shared(hasty, archive, [], "", stored, static _ => Task.CompletedTask) { HasSnapshots = true };
+                var shared = new RowWriter.Shared(hasty, archive, [], "", stored, static _ => Task.CompletedTask);
                 notes[row] = await new RowWriter(shared, row).WriteAsync(notes.GetValueOrDefault(row), default);
             }
             catch (BackupException problem) when (!problem.IsDamage)

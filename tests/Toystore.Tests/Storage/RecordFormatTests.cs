@@ -114,7 +114,7 @@ public sealed class RecordFormatTests
         {
             Assert.True(RecordFormat.TryDecodeWithoutValues(Place, part.Span, out container, out read));
             Assert.Equal((flags, Large.Context, Large.Digest), (read, container.Context, container.Digest));
-            Assert.True(RecordFormat.TryDigest(Place, part.Span, out var digest, out read));
+            Assert.True(RecordFormat.TryReadLast(Place, part.Span, out _, out var digest, out read));
             Assert.Equal((flags, Large.Digest), (read, digest));
             Assert.True(RecordFormat.TryGlance(Place.Place, Place.Key.Span, default, part.Span, out var glance, out read));
             Assert.Equal((flags, true), (read, glance.IsSplit));
@@ -140,7 +140,7 @@ public sealed class RecordFormatTests
         for (var length = 0; length < record.Length; length += length < headLength + 20 ? 1 : 997)
         {
             Assert.False(RecordFormat.TryDecode(Place, record.AsMemory(0, length), out _, out _));
-            Assert.Equal(length == headLength, RecordFormat.TryDigest(Place, record.AsSpan(0, length), out _, out _));
+            Assert.Equal(length == headLength, RecordFormat.TryReadLast(Place, record.AsSpan(0, length), out _, out _, out _));
         }
 
         Assert.False(RecordFormat.TryDecode(Place, record.Append((byte)0).ToArray(), out _, out _));

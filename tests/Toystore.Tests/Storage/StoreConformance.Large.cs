@@ -115,7 +115,7 @@ public abstract partial class StoreConformance
         {
             var key = new StoreKey(place.Area, place.Slot, Key.From(name.ToArray()));
             Assert.True(RecordFormat.TryDecodeWithoutValues(key, bytes, out var container, out _));
-            Assert.True(RecordFormat.TryDigest(key, bytes, out var digest, out _));
+            Assert.True(RecordFormat.TryReadLast(key, bytes, out _, out var digest, out _));
             Assert.Equal(container.Digest, digest);
             shown.Add(key, digest);
         }

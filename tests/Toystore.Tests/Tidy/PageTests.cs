@@ -34,13 +34,6 @@ public sealed partial class PageTests
             "the page or heading is not there"
         );
 
-    [Theory]
-    [InlineData("operations", "a-node-that-is-lost-for-good", "changing-the-cluster", "metrics", "what-heals-by-itself")]
-    [InlineData("operations", "when-a-node-is-away", "when-something-goes-wrong", "who-is-there")]
-    [InlineData("redis", "limits")]
-    public void Addresses_in_the_messages_of_releases_still_work(string page, params string[] headings) =>
-        Assert.All([null, .. headings], (string? heading) => Assert.True(LeadsSomewhere($"docs/{page}.md", heading), heading));
-
     [Fact]
     public void The_first_program_for_applications_is_the_sample_and_short()
     {

@@ -6,8 +6,7 @@ namespace Toystore.Node.Peers.Messages;
 internal abstract partial record PeerRequest
 {
     /// <summary>
-    /// Delivers a message to its channel's subscribers at the receiver. Answered by <see cref="PeerReply.Published"/>; releases that do
-    /// not know it have no listeners.
+    /// Delivers a message to its channel's subscribers at the receiver. Answered by <see cref="PeerReply.Published"/>.
     /// </summary>
     public sealed record Publish(ChannelKind Kind, ReadOnlyMemory<byte> Channel, ReadOnlyMemory<byte> Message) : PeerRequest
     {
@@ -27,7 +26,7 @@ internal abstract partial record PeerRequest
 
     /// <summary>
     /// Asks for the number of subscribers at the receiver: of each channel in <paramref name="Names"/> or, if there are no names, of each
-    /// channel that matches the pattern. If both names and a pattern are given, pattern subscribers are counted too, except by 0.7.0.
+    /// channel that matches the pattern. If both names and a pattern are given, pattern subscribers are counted too.
     /// Answered by <see cref="PeerReply.Channels"/>.
     /// </summary>
     public sealed record AskChannels(ChannelKind Kind, ReadOnlyMemory<byte> Pattern, IReadOnlyList<ReadOnlyMemory<byte>> Names)
@@ -54,7 +53,7 @@ internal abstract partial record PeerRequest
     }
 
     /// <summary>
-    /// Passes on the sources of scripts. Answered by <see cref="PeerReply.Scripts"/>; releases that do not know it keep none.
+    /// Passes on the sources of scripts. Answered by <see cref="PeerReply.Scripts"/>.
     /// </summary>
     public sealed record Scripts(ScriptAction Action, ReadOnlyMemory<byte> Source) : PeerRequest
     {

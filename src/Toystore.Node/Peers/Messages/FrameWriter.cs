@@ -30,9 +30,8 @@ internal sealed class FrameWriter : IBufferWriter<byte>
     public ReadOnlyMemory<byte> Written => _buffer.AsMemory(0, _length);
 
     /// <summary>
-    /// Appends a request as one frame. <paramref name="trace"/>: the span of the request; null if none is recorded, or if the receiver does
-    /// not know spans. <paramref name="sent"/>: this node's monotonic clock in µs when <paramref name="microsecondsLeft"/> were left; null
-    /// if the receiver does not know this field.
+    /// Appends a request as one frame. <paramref name="trace"/>: the span of the request; null if none is recorded.
+    /// <paramref name="sent"/>: this node's monotonic clock in µs when <paramref name="microsecondsLeft"/> were left; null to omit it.
     /// </summary>
     public void Request(
         ulong requestId,

@@ -42,8 +42,7 @@ internal abstract partial record PeerRequest
     }
 
     /// <summary>
-    /// Asks for the dot of the last write of a key that an owner has. Answered by <see cref="PeerReply.LastWrite"/>, or by
-    /// <see cref="PeerReply.Held"/> from a release that does not have this request.
+    /// Asks for the dot of the last write of a key that an owner has. Answered by <see cref="PeerReply.LastWrite"/>.
     /// </summary>
     public sealed record ReadLast(Key Key) : OfKey(Key)
     {

@@ -163,9 +163,6 @@ internal sealed record Redirect(LeaderRole Role, NodeId Leader = default, NodeId
     /// <summary>The redirect of a node that reaches no majority, for a job that can do without one.</summary>
     public static readonly Redirect ToFallback = new(LeaderRole.Fallback);
 
-    /// <summary>
-    /// Returns the redirect of a node that has missed its majority, although the owners may only be slow. Nodes of 0.7.0 take it for
-    /// <see cref="ToFallback"/>.
-    /// </summary>
+    /// <summary>Returns the redirect of a node that has missed its majority, although the owners may only be slow.</summary>
     public static Redirect ToOtherOwners(NodeId self) => new(LeaderRole.Fallback, self);
 }

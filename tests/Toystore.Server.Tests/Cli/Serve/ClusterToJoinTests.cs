@@ -17,7 +17,7 @@ public sealed class ClusterToJoinTests : IDisposable
     [Theory]
     [InlineData(200, ExitCode.Done, "")]
     [InlineData(403, ExitCode.Usage, "TOYSTORE_USER and TOYSTORE_SECRET of an admin")]
-    [InlineData(404, ExitCode.Usage, "upgrade the members first")]
+    [InlineData(404, ExitCode.Usage, "did not say whether the cluster has a key")]
     public async Task A_new_node_joins_only_if_a_member_gives_it_the_keys(int status, int exitCode, string advice)
     {
         const string Status = """

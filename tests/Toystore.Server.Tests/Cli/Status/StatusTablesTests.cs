@@ -73,21 +73,6 @@ public sealed class StatusTablesTests
     public void Nodes_that_do_not_report_their_schedule_are_not_said_to_have_none() =>
         Assert.Equal(["All is well."], LinesAboveTheTables(Well));
 
-    [Fact]
-    public void The_upgrade_of_a_release_that_reports_no_problems_is_shown()
-    {
-        const string Summary = "The upgrade to level 6 is not finished.";
-        var status = new ClusterStatus("", "a.1", "n1", true, "", 3, 3, 2, 2, [])
-        {
-            Upgrade = new UpgradeStatus(Summary, 6, "", [], [], []),
-        };
-        using var terminal = new TestTerminal();
-
-        terminal.Open().Tables.Write(StatusTables.Of(status));
-
-        Assert.Contains(Summary, terminal.Output, StringComparison.Ordinal);
-    }
-
     private static string[] LinesAboveTheTables(ClusterStatus status)
     {
         using var terminal = new TestTerminal();

@@ -125,7 +125,7 @@ internal sealed class ClientFaults(ClientWorld world)
     private async Task RetireSeedsAsync()
     {
         var oldest = Cluster.Members[..2];
-        oldest.ForEach(_ => Cluster.Join(isOld: false));
+        oldest.ForEach(_ => Cluster.Join());
         await world.PassAsync(DiscoverySeconds);
         Cluster.Members.RemoveRange(0, oldest.Count);
         foreach (var node in oldest)
@@ -154,7 +154,7 @@ internal sealed class ClientFaults(ClientWorld world)
     private async Task ChangeNameAsync()
     {
         var former = Cluster.Members[0];
-        Network.NamedHost = Cluster.Join(isOld: false).Host;
+        Network.NamedHost = Cluster.Join().Host;
         await world.PassAsync(DiscoverySeconds);
         var followedBy = Cluster.Now;
         await world.PassAsync(5);

@@ -30,7 +30,6 @@ internal static class ClientOracle
             FakeOutcome.Unknown when call.WasSentIntoSilence => "A write was sent to a node that was silent",
             FakeOutcome.Unknown => call.Connection?.FaultedAt >= call.Began ? null : "A write is unknown without a fault",
             _ when call.WasRefusedByCluster || call.Kind == FakeCallKind.Impossible => null,
-            _ when call.UnmarkedRefusals >= (outage == default ? 2 : 1) => null, // such a call gets only one other node
             _ when outage == default => "A call failed that the cluster would have served",
             _ => ProblemInOutage(call, outage.From, outage.Until),
         };

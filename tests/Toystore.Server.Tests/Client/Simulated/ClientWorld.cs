@@ -38,7 +38,6 @@ internal sealed class ClientWorld
         Layout = layout;
         Cluster = new FakeCluster(Loop);
         Network = new FakeNetwork(Cluster, Chance) { PassesUpgrades = passesUpgrades ?? Chance.Hits(0.7) };
-        HasOldNodes = layout is Layout.Seeds or Layout.Listed && Chance.Hits(0.3);
         var size = layout switch
         {
             Layout.Seeds => 5,
@@ -47,7 +46,7 @@ internal sealed class ClientWorld
         };
         while (Cluster.Members.Count < size)
         {
-            Cluster.Join(isOld: HasOldNodes && Chance.Hits(0.5));
+            Cluster.Join();
         }
 
         Network.NamedHost = Cluster.Members[0].Host;
@@ -62,8 +61,6 @@ internal sealed class ClientWorld
     public FakeCluster Cluster { get; }
 
     public FakeNetwork Network { get; }
-
-    public bool HasOldNodes { get; }
 
     public FakeLogCollector Log { get; } = new();
 

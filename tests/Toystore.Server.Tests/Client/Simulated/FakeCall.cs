@@ -48,9 +48,6 @@ internal sealed record FakeCall(string Name, FakeCallKind Kind, TimeSpan Began, 
     /// <summary>The time that nodes had spent on it when they hung or died, which is the cluster's own too.</summary>
     public TimeSpan LostTime { get; set; }
 
-    /// <summary>The number of times that an old node has refused it for its own trouble, without saying so.</summary>
-    public int UnmarkedRefusals { get; set; }
-
     /// <summary>The number of times that a node has refused it at once, for lack of a quorum.</summary>
     public int QuorumRefusals { get; set; }
 

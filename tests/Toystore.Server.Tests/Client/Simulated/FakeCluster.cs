@@ -44,9 +44,9 @@ internal sealed class FakeCluster(EventLoop loop)
 
     public string NewHost() => $"10.0.0.{++_hosts}";
 
-    public FakeNode Join(bool isOld)
+    public FakeNode Join()
     {
-        var node = new FakeNode(this, $"n{Nodes.Count + 1}", NewHost()) { IsOld = isOld };
+        var node = new FakeNode(this, $"n{Nodes.Count + 1}", NewHost());
         Nodes.Add(node);
         Members.Add(node);
         return node;

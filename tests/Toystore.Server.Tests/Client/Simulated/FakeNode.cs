@@ -44,9 +44,6 @@ internal sealed class FakeNode(FakeCluster cluster, string id, string host)
         }
     }
 
-    /// <summary>True for a node of 0.8.0, which marks no trouble as its own, and takes no write as POST.</summary>
-    public bool IsOld { get; init; }
-
     public bool Serves => Phase is NodePhase.Up or NodePhase.Draining;
 
     /// <summary>The ring that a node was left with when it retired.</summary>
@@ -112,11 +109,6 @@ internal sealed class FakeNode(FakeCluster cluster, string id, string host)
         }
 
         var isOnKey = target.StartsWith("/v1/keys/", StringComparison.Ordinal);
-        if (IsOld && isOnKey && method == HttpMethod.Post)
-        {
-            return Respond(405, "application/problem+json", Refusal(405, "method-not-allowed").Body);
-        }
-
         if (await RunAsync(KeyOf(target, body)!) is { } refusal)
         {
             return Respond(refusal.Status, "application/problem+json", refusal.Body);
@@ -144,8 +136,7 @@ internal sealed class FakeNode(FakeCluster cluster, string id, string host)
         cluster.NoteArrival();
         if (!Serves)
         {
-            call.UnmarkedRefusals += IsOld ? 1 : 0;
-            return Refusal(503, "unavailable", isOwnTrouble: !IsOld);
+            return Refusal(503, "unavailable", isOwnTrouble: true);
         }
 
         if (cluster.Load == Load.Refusing)

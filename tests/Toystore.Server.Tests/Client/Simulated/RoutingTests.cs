@@ -9,7 +9,7 @@ namespace Toystore.Tests.Client.Simulated;
 [Collection(nameof(ProcessWideListeners))]
 public sealed class RoutingTests
 {
-    private const int SeedWithoutOldNodes = 1;
+    private const int Seed = 1;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
@@ -19,7 +19,7 @@ public sealed class RoutingTests
     [InlineData(NodePhase.Down, "refused")]
     public void The_client_logs_once_when_it_leaves_a_node_and_once_when_it_returns(NodePhase phase, string reason)
     {
-        var world = new ClientWorld(SeedWithoutOldNodes, Layout.Listed);
+        var world = new ClientWorld(Seed, Layout.Listed);
         world.Run(async () =>
         {
             world.Cluster.Members[0].Phase = phase;
@@ -37,7 +37,7 @@ public sealed class RoutingTests
     [Fact]
     public void A_client_that_starts_on_one_side_of_a_partition_finds_the_other()
     {
-        var world = new ClientWorld(SeedWithoutOldNodes, Layout.Seeds);
+        var world = new ClientWorld(Seed, Layout.Seeds);
         world.Cluster.CutOff.AddRange(world.Cluster.Members[..2]);
         world.Run(async () =>
         {
@@ -52,7 +52,7 @@ public sealed class RoutingTests
     [Fact]
     public void A_call_that_most_owners_refuse_goes_to_no_further_node()
     {
-        var world = new ClientWorld(SeedWithoutOldNodes, Layout.Seeds);
+        var world = new ClientWorld(Seed, Layout.Seeds);
         world.Run(async () =>
         {
             await world.CallAsync(FakeCallKind.Read);
@@ -67,7 +67,7 @@ public sealed class RoutingTests
     [InlineData(NodePhase.Hung)]
     public void A_read_settles_for_a_stale_answer_if_the_majority_gives_none(NodePhase majority)
     {
-        var world = new ClientWorld(SeedWithoutOldNodes, Layout.Listed);
+        var world = new ClientWorld(Seed, Layout.Listed);
         world.Cluster.ServesStaleReads = true;
         world.Cluster.CutOff.Add(world.Cluster.Members[0]);
         world.Cluster.Members[1..].ForEach(node => node.Phase = majority);
@@ -82,7 +82,7 @@ public sealed class RoutingTests
     [Fact]
     public void A_repeatable_call_waits_for_a_hung_node_if_there_is_no_other()
     {
-        var world = new ClientWorld(SeedWithoutOldNodes, Layout.Name);
+        var world = new ClientWorld(Seed, Layout.Name);
         world.Run(async () =>
         {
             world.Cluster.Members[0].Phase = NodePhase.Hung;
@@ -101,7 +101,7 @@ public sealed class RoutingTests
 
         static int ConnectionsOf(int queues)
         {
-            var world = new ClientWorld(SeedWithoutOldNodes, Layout.Listed, passesUpgrades: true);
+            var world = new ClientWorld(Seed, Layout.Listed, passesUpgrades: true);
             world.Run(async () =>
             {
                 world.StartCallers(2 * queues, Pause, FakeCallKind.Wait);
@@ -115,7 +115,7 @@ public sealed class RoutingTests
     [Fact]
     public void A_call_that_all_nodes_refuse_asks_each_once_and_none_is_avoided()
     {
-        var world = new ClientWorld(SeedWithoutOldNodes, Layout.Listed);
+        var world = new ClientWorld(Seed, Layout.Listed);
         world.Run(async () =>
         {
             Assert.Equal(FakeOutcome.NotDone, (await world.CallAsync(FakeCallKind.Impossible)).Outcome);
@@ -137,7 +137,7 @@ public sealed class RoutingTests
     {
         using var retries = new MetricCollector<long>(null, ToystoreClientSettings.TelemetryName, "toystore.client.retries");
         using var unknown = new MetricCollector<long>(null, ToystoreClientSettings.TelemetryName, "toystore.client.unknown_writes");
-        var world = new ClientWorld(SeedWithoutOldNodes, Layout.Listed);
+        var world = new ClientWorld(Seed, Layout.Listed);
         world.Run(async () =>
         {
             world.Cluster.Members[0].Phase = NodePhase.Hung;
@@ -151,7 +151,7 @@ public sealed class RoutingTests
     [Fact]
     public void A_write_that_is_sent_late_gets_its_whole_timeout()
     {
-        var world = new ClientWorld(SeedWithoutOldNodes, Layout.Name);
+        var world = new ClientWorld(Seed, Layout.Name);
         world.Run(async () =>
         {
             world.Cluster.Members[0].Phase = NodePhase.Down;
@@ -166,7 +166,7 @@ public sealed class RoutingTests
     [Fact]
     public void A_command_that_waits_for_a_node_can_be_cancelled()
     {
-        var world = new ClientWorld(SeedWithoutOldNodes, Layout.Name);
+        var world = new ClientWorld(Seed, Layout.Name);
         world.Run(async () =>
         {
             using var stop = new CancellationTokenSource();
@@ -183,7 +183,7 @@ public sealed class RoutingTests
     [Fact]
     public void Calls_that_a_node_keeps_refusing_for_its_own_trouble_keep_their_connections()
     {
-        var world = new ClientWorld(SeedWithoutOldNodes, Layout.Name, passesUpgrades: false);
+        var world = new ClientWorld(Seed, Layout.Name, passesUpgrades: false);
         world.Run(async () =>
         {
             world.Cluster.Members[0].Phase = NodePhase.Starting;
@@ -198,7 +198,7 @@ public sealed class RoutingTests
     [InlineData(NodePhase.Vanished)]
     public void A_rate_limiter_that_fails_open_does_not_wait_for_nodes_that_are_down(NodePhase first)
     {
-        var world = new ClientWorld(SeedWithoutOldNodes, Layout.Listed);
+        var world = new ClientWorld(Seed, Layout.Listed);
         world.Run(async () =>
         {
             world.Cluster.Members[0].Phase = first;
@@ -218,7 +218,7 @@ public sealed class RoutingTests
     [InlineData(true, 75)]
     public void A_burst_of_reads_opens_few_connections(bool areLarge, int connectionsMax)
     {
-        var world = new ClientWorld(SeedWithoutOldNodes, Layout.Listed, passesUpgrades: true);
+        var world = new ClientWorld(Seed, Layout.Listed, passesUpgrades: true);
         world.Cluster.SendsReadsAlone = areLarge;
         world.Run(async () =>
         {
@@ -231,7 +231,7 @@ public sealed class RoutingTests
     [Fact]
     public void A_listed_node_that_is_down_is_not_drained_at_another_member()
     {
-        var world = new ClientWorld(SeedWithoutOldNodes, Layout.Seeds);
+        var world = new ClientWorld(Seed, Layout.Seeds);
         world.Run(async () =>
         {
             await world.CallAsync(FakeCallKind.Read);
@@ -247,7 +247,7 @@ public sealed class RoutingTests
     [Fact]
     public void Disposing_of_a_client_ends_its_calls_its_probes_and_its_connections()
     {
-        var world = new ClientWorld(SeedWithoutOldNodes, Layout.Seeds, passesUpgrades: true);
+        var world = new ClientWorld(Seed, Layout.Seeds, passesUpgrades: true);
         world.Run(async () =>
         {
             await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => world.CallAsync(FakeCallKind.Read)));

@@ -37,12 +37,9 @@ public sealed class KeyRoutesTests
     }
 
     [Fact]
-    public async Task An_encoding_that_the_cluster_does_not_keep_yet_is_refused()
+    public async Task An_encoding_that_is_too_long_is_refused()
     {
         await using var door = await Door.OpenAsync();
-        door.Store.NextWrite = new WriteOutcome.Invalid("Finish the upgrade.") { NeedsUpgrade = true };
-        var reply = await door.Put("/v1/keys/k", [0x1f], ("Content-Encoding", "gzip"));
-        Assert.Equal((415, "upgrade-unfinished"), (reply.Status, reply.Problem));
         Assert.Equal(400, (await door.Put("/v1/keys/k", [0x1f], ("Content-Encoding", new string('z', 65)))).Status);
     }
 

@@ -375,14 +375,6 @@ public sealed class OpenApiTests
         [
             new("POST", "/", 403, null, null, AForm(), ("Origin", "http://elsewhere")),
             new("POST", "/", 415, null, null, new StringContent("x")),
-            .. ((string[])["PUT", "POST"]).Select(static method => new Scene(
-                method,
-                "/v1/keys/{key}",
-                415,
-                door => door.Store.NextWrite = new WriteOutcome.Invalid("d") { NeedsUpgrade = true },
-                null,
-                new ByteArrayContent([1])
-            )),
             new("GET", "/", 200),
             .. Drains(),
             new("GET", "/v1/keys", 200),

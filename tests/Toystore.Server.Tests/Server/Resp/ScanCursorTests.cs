@@ -8,8 +8,6 @@ namespace Toystore.Tests.Server.Resp;
 /// <summary>The cursors of all four scans. Each test has 300 names, and the key <c>n</c>.</summary>
 public sealed class ScanCursorTests : SingleNodeTests
 {
-    private const ulong LeastLong = 1UL << 32;
-
     private static readonly string[] Names = [.. Enumerable.Range(0, 300).Select(static index => $"m{index}")];
 
     public static TheoryData<string, string, string> Scans =>
@@ -32,21 +30,15 @@ public sealed class ScanCursorTests : SingleNodeTests
         Assert.InRange(pages.Count, 300 / 7, 301 / 7 + 1);
     }
 
-    // The previous release gives out whole positions, and would take a short cursor for the beginning again.
     [Theory]
     [MemberData(nameof(Scans))]
-    public async Task A_scan_that_has_a_long_cursor_goes_on_from_there_with_long_ones(string write, string each, string scan)
+    public async Task A_cursor_of_more_than_32_bits_ends_a_scan(string write, string each, string scan)
     {
         await using var client = await FilledAsync(write, each, Names);
-        var ordered = Names.OrderBy(PositionOf).ToList();
-        var pages = await PagesAsync(client, scan, from: PositionOf(ordered[100]), count: 7);
-        Assert.Equal(ordered[100..].Order(), pages.SelectMany(static page => page.Names).Order());
-        Assert.All(pages[..^1], static page => Assert.InRange(page.Next, LeastLong, (ulong)long.MaxValue));
-
-        ulong PositionOf(string name) =>
-            scan == "SCAN"
-                ? new ScanCursor(LeastLong).Of(Slot.Of((Key)name), StoreOrder.HashOf((Key)name)).Number
-                : Element.Of(((Key)name).Span, default).Cursor;
+        foreach (var cursor in (ulong[])[1UL << 32, 1UL << 33, ulong.MaxValue])
+        {
+            Assert.Empty(Assert.Single(await PagesAsync(client, scan, from: cursor, count: 7)).Names);
+        }
     }
 
     [Theory]
@@ -55,8 +47,8 @@ public sealed class ScanCursorTests : SingleNodeTests
     {
         var twins = Twins(name =>
             scan == "SCAN"
-                ? default(ScanCursor).Of(Slot.Of(name), StoreOrder.HashOf(name))
-                : default(ScanCursor).Of(Element.Of(name.Span, default))
+                ? ScanCursor.Of(Slot.Of(name), StoreOrder.HashOf(name))
+                : ScanCursor.Of(Element.Of(name.Span, default))
         );
         await using var client = await FilledAsync(write, each, [.. Names, .. twins]);
         var pages = await PagesAsync(client, scan, from: 0, count: 1);

@@ -99,10 +99,6 @@ public sealed class ClockTrustTests
         Assert.Equal(Seconds(skew), New.After(Exact(60, 60), 3).After([sample, sample], 3).Skew);
     }
 
-    [Fact]
-    public void The_only_upgraded_member_follows_its_clock_but_is_no_witness() =>
-        Assert.Equal(New, Confirmed.AfterStep(Seconds(60), 3).After([], 3, older: 2));
-
     private static TimeSpan Seconds(int seconds) => TimeSpan.FromSeconds(seconds);
 
     private static ClockSample[] Exact(params int[] samples) =>

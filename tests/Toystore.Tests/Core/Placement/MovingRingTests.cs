@@ -90,16 +90,6 @@ public sealed class MovingRingTests
                 Clusters.Slots().Where(slot => topology.GainingOf(slot).Contains(id) && !topology.OwnersOf(slot).Contains(id)),
                 ring.SlotsGainedBy(id).ToArray()
             );
-            Assert.Equal(
-                Clusters
-                    .Slots()
-                    .Where(slot =>
-                        topology.StageOf(slot) != MoveStage.Settled
-                        && topology.OwnersOf(slot).Contains(id)
-                        && !topology.GainingOf(slot).Contains(id)
-                    ),
-                ring.SlotsLostBy(id).ToArray()
-            );
         }
     }
 
@@ -153,7 +143,7 @@ public sealed class MovingRingTests
                 + (place.StayersMerge ? 1UL : 0);
             sum +=
                 StageTwo.BegunOf(slot, node)
-                + (ulong)(ring.SlotsGainedBy(node).Length + ring.SlotsLostBy(node).Length + ring.AllOwners(slot).Length)
+                + (ulong)(ring.SlotsGainedBy(node).Length + ring.AllOwners(slot).Length)
                 + (ring.IsOwner(slot, node) ? 1UL : 0);
         });
         Assert.NotEqual(0UL, sum);

@@ -51,7 +51,7 @@ public sealed class LevelChangeTests
                 Assert.False(report.Done);
                 Assert.Equal(
                     "The cluster is at level 1, and this release serves only at level 7. n3 runs an older release. "
-                        + "Stop all nodes and start this release on each, or go back to the old release and upgrade through 0.7.0. "
+                        + "Stop all nodes and start this release on each. "
                         + "No answer from n2: the level is raised as soon as all members run. To go on without a member that is gone, run "
                         + "`toystore cluster upgrade --finish --without n3 --without n2`, or set the option UpgradeWithout in an application.",
                     report.Summary
