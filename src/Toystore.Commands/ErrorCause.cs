@@ -1,6 +1,8 @@
 namespace Toystore.Commands;
 
-/// <summary>The causes of errors that the node itself acts on, counts, or reports in another protocol.</summary>
+/// <summary>
+/// The causes of errors that the node itself acts on, counts, or reports in another protocol. Their order is part of the peer protocol.
+/// </summary>
 internal enum ErrorCause : byte
 {
     /// <summary>Too few replicas can be reached. Nothing was done.</summary>

@@ -100,17 +100,20 @@ public abstract record WriteOutcome
     /// <summary>The write was not done, and will not happen later either.</summary>
     public sealed record NotDone(NotDoneReason Reason, string Detail) : WriteOutcome
     {
-        private readonly HiddenFlag _isTransient;
+        /// <summary>The number by which nodes recognize the refusal.</summary>
+        internal RefusalCode Code { get; init; }
 
         /// <summary>
         /// True if the request is unavailable although the owners may be reachable: a node is starting, stopping or overloaded, the owners
         /// have changed, or the request came too late.
         /// </summary>
-        internal bool IsTransient
-        {
-            get => _isTransient.Value;
-            init => _isTransient = new(value);
-        }
+        internal bool IsTransient { get; init; }
+
+        /// <summary>True if the reason and the detail are equal.</summary>
+        public bool Equals(NotDone? other) => other is not null && Reason == other.Reason && Detail == other.Detail;
+
+        /// <inheritdoc/>
+        public override int GetHashCode() => HashCode.Combine(Reason, Detail);
     }
 
     /// <summary>

@@ -11,9 +11,7 @@ internal static partial class SizeErrors
     /// <summary>Returns the error for a sentence that names a limit. <see cref="FromText"/> must recognize the sentence.</summary>
     public static Reply.Error Of(string limit) => new($"ERR {limit}") { Excess = new SizeExcess(limit) };
 
-    /// <summary>
-    /// Returns the error for a text that has come out of a script or from another node, where errors are nothing but text.
-    /// </summary>
+    /// <summary>Returns the error for a text that has come out of a script, where errors are nothing but text.</summary>
     public static Reply.Error FromText(string text)
     {
         if (Pattern().Match(text) is not { Success: true } match)

@@ -192,7 +192,7 @@ internal sealed class CollectionLoader(
                 else
                 {
                     failed++;
-                    overloaded += read.Transient == Refusals.OwnersOverloaded ? 1 : 0;
+                    overloaded += read.Transient.Is(RefusalCode.OwnersOverloaded) ? 1 : 0;
                     left.Enqueue(key);
                     continue;
                 }

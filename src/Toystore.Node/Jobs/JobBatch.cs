@@ -41,5 +41,5 @@ internal sealed record JobBatch(Job[] Jobs, bool IsToFallback)
 
     /// <summary>Returns the reply of a job that its leader refuses. An ordered job outlasts a change of leader.</summary>
     public static Reply RefusalOf(Job job, WriteOutcome.NotDone reason) =>
-        job.IsOrdered && reason == Refusals.NoLeader ? Reply.SendAgain.Instance : Errors.Of(reason);
+        job.IsOrdered && reason.Is(RefusalCode.NoLeader) ? Reply.SendAgain.Instance : Errors.Of(reason);
 }

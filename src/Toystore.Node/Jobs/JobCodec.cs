@@ -34,23 +34,10 @@ internal static class JobCodec
     /// <summary>The error in the place of a reply that does not fit into a frame.</summary>
     public static readonly Reply TooLarge = SizeErrors.Of(
         $"The reply exceeds {BytesMax >> 20} MiB, the limit between nodes; nothing was done. Ask for it in parts."
-    );
+    ) with { Code = RefusalCode.JobTooLarge };
 
-    /// <summary>
-    /// The answer to a batch that cannot be decoded, also for lack of a script. Nothing has run. Its text is part of the peer protocol.
-    /// </summary>
-    public static readonly PeerReply.Failed Unreadable = new("the jobs cannot be read by this release");
-
-    // The causes that are recognized by an error's first word, unless the rest of its text is more specific.
-    private static readonly ErrorCause[] CausesOfWords =
-    [
-        ErrorCause.Unavailable,
-        ErrorCause.Busy,
-        ErrorCause.DiskFull,
-        ErrorCause.ReadOnly,
-        ErrorCause.Unknown,
-        ErrorCause.WrongType,
-    ];
+    /// <summary>The answer to a batch that cannot be decoded, also for lack of a script. Nothing has run.</summary>
+    public static readonly PeerReply.Failed Unreadable = new("the jobs cannot be read by this release") { Code = RefusalCode.UnreadableJobs };
 
     private enum Tag : byte
     {
@@ -72,6 +59,14 @@ internal static class JobCodec
         Stale, // only in answer to a node that has asked for it
         Again,
         Alone,
+        DescribedError, // an error with a cause, a code or an excess
+    }
+
+    private enum ExcessKind : byte
+    {
+        None,
+        Value,
+        Limit,
     }
 
     /// <summary>Encodes jobs. <paramref name="digests"/>: sent instead of script sources (<see cref="ScriptDigests"/>).</summary>
@@ -161,11 +156,6 @@ internal static class JobCodec
     {
         var from = new ByteReader(bytes);
         var replies = ReadReplies(ref from, depth: 0);
-        for (var index = 0; index < replies.Length; index++)
-        {
-            replies[index] = WithCause(replies[index]);
-        }
-
         return from.IsWhole ? replies : null;
     }
 
@@ -178,7 +168,7 @@ internal static class JobCodec
             Reply.Bulk(var bytes) => 6 + bytes.Length,
             Reply.Integer or Reply.Null => 9,
             Reply.Simple(var text) => 6 + (3L * text.Length),
-            Reply.Error(var text) => 6 + (3L * text.Length),
+            Reply.Error(var text) { Excess: var excess } => 19 + (3L * (text.Length + (excess?.Limit?.Length ?? 0) + (excess?.Place.Length ?? 0))),
             Reply.Verbatim(var text) => 6 + (3L * text.Length),
             _ => 9 + SizeBound(ItemsOf(reply) ?? [], each),
         };
@@ -354,7 +344,8 @@ internal static class JobCodec
             Reply.Simple => Tag.Simple,
             Reply.SendAgain => Tag.Again,
             Reply.SendAlone => Tag.Alone,
-            Reply.Error => Tag.Error,
+            Reply.Error { Cause: null, Code: RefusalCode.None, Excess: null } => Tag.Error,
+            Reply.Error => Tag.DescribedError,
             Reply.Verbatim => Tag.Verbatim,
             Reply.Array => Tag.Array,
             Reply.Set => Tag.Set,
@@ -368,7 +359,8 @@ internal static class JobCodec
 
     private static void Write(ByteWriter to, Reply reply)
     {
-        to.U8((byte)TagOf(reply));
+        var tag = TagOf(reply);
+        to.U8((byte)tag);
         switch (reply)
         {
             case Reply.Bulk(var bytes):
@@ -383,11 +375,11 @@ internal static class JobCodec
             case Reply.Boolean(var isTrue):
                 to.Bool(isTrue);
                 break;
+            case Reply.Error error when tag == Tag.DescribedError:
+                WriteDescribed(to, error);
+                break;
             case Reply.Simple or Reply.Error or Reply.Verbatim:
-                Write(
-                    to,
-                    Encoding.UTF8.GetBytes((reply as Reply.Simple)?.Text ?? (reply as Reply.Error)?.Text ?? ((Reply.Verbatim)reply).Text)
-                );
+                WriteText(to, (reply as Reply.Simple)?.Text ?? (reply as Reply.Error)?.Text ?? ((Reply.Verbatim)reply).Text);
                 break;
             case var _ when ItemsOf(reply) is { } items:
                 to.Count(items.Count);
@@ -402,6 +394,30 @@ internal static class JobCodec
         }
     }
 
+    private static void WriteDescribed(ByteWriter to, Reply.Error error)
+    {
+        WriteText(to, error.Text);
+        to.U8((byte)(error.Cause is { } cause ? (int)cause + 1 : 0));
+        to.U8((byte)error.Code);
+        switch (error.Excess)
+        {
+            case null:
+                to.U8((byte)ExcessKind.None);
+                break;
+            case (null, var place):
+                to.U8((byte)ExcessKind.Value);
+                WriteText(to, place);
+                break;
+            case ({ } limit, var place):
+                to.U8((byte)ExcessKind.Limit);
+                WriteText(to, limit);
+                WriteText(to, place);
+                break;
+        }
+    }
+
+    private static void WriteText(ByteWriter to, string text) => Write(to, Encoding.UTF8.GetBytes(text));
+
     private static void Write(ByteWriter to, ReadOnlySpan<byte> bytes)
     {
         to.Count(bytes.Length);
@@ -409,6 +425,8 @@ internal static class JobCodec
     }
 
     private static ReadOnlyMemory<byte> ReadBytes(ref ByteReader from) => from.Memory(from.Count(bytesEach: 1));
+
+    private static string ReadText(ref ByteReader from) => Encoding.UTF8.GetString(ReadBytes(ref from).Span);
 
     private static Reply[] ReadReplies(ref ByteReader from, int depth)
     {
@@ -423,7 +441,7 @@ internal static class JobCodec
     }
 
     private static Reply ReadReply(ref ByteReader from, int depth) =>
-        (Tag)from.U8((int)Tag.Alone) switch
+        (Tag)from.U8((int)Tag.DescribedError) switch
         {
             Tag.Null => Reply.Null.Instance,
             Tag.NullArray => Reply.NullArray.Instance,
@@ -431,48 +449,33 @@ internal static class JobCodec
             Tag.Double => new Reply.Double(BitConverter.UInt64BitsToDouble(from.U64())),
             Tag.Boolean => new Reply.Boolean(from.Bool()),
             Tag.Bulk => new Reply.Bulk(ReadBytes(ref from)),
-            Tag.Simple => new Reply.Simple(Encoding.UTF8.GetString(ReadBytes(ref from).Span)),
-            Tag.Error => SizeErrors.FromText(Encoding.UTF8.GetString(ReadBytes(ref from).Span)),
-            Tag.Verbatim => new Reply.Verbatim(Encoding.UTF8.GetString(ReadBytes(ref from).Span)),
+            Tag.Simple => new Reply.Simple(ReadText(ref from)),
+            Tag.Error => new Reply.Error(ReadText(ref from)),
+            Tag.DescribedError => ReadDescribed(ref from),
+            Tag.Verbatim => new Reply.Verbatim(ReadText(ref from)),
             Tag.Again => Reply.SendAgain.Instance,
             Tag.Alone => Reply.SendAlone.Instance,
             var tag => CompositeOf(tag, ReadReplies(ref from, depth)) ?? Fail(ref from),
         };
 
-    // Errors travel as text, so their causes are parsed here. An error inside an array is a result, and has no cause.
-    private static Reply WithCause(Reply reply) =>
-        reply switch
+    private static Reply.Error ReadDescribed(ref ByteReader from) =>
+        new(ReadText(ref from))
         {
-            Reply.Error { Cause: not null } => reply,
-            Reply.Stale(Reply.Error error) => new Reply.Stale(WithCause(error)),
-            Reply.Error error when Refusals.Find(error.Detail) is { } refusal => Errors.Of(refusal),
-            Reply.Error error when CauseOf(error) is { } cause => new Reply.Error(error.Text) { Cause = cause },
-            _ => reply,
+            Cause = CauseOf(from.U8()),
+            Code = Refusals.ReadCode(ref from),
+            Excess = (ExcessKind)from.U8((int)ExcessKind.Limit) switch
+            {
+                ExcessKind.Value => new SizeExcess(Limit: null, ReadText(ref from)),
+                ExcessKind.Limit => new SizeExcess(ReadText(ref from), ReadText(ref from)),
+                _ => null,
+            },
         };
 
-    private static ErrorCause? CauseOf(Reply.Error error)
-    {
-        // An error that a script has raised ends with the script's digest and line. An error that a script has returned looks like any
-        // other error.
-        if (error.Text.Contains(" script: ", StringComparison.Ordinal))
-        {
-            return null;
-        }
-
-        var word = error.Text.Split(' ', 2)[0];
-        foreach (var cause in CausesOfWords)
-        {
-            if (word == Errors.WordOf(cause))
-            {
-                return cause == ErrorCause.DiskFull && IsAboutMemory(error.Detail) ? ErrorCause.TooLarge : cause;
-            }
-        }
-
-        return null;
-    }
-
-    private static bool IsAboutMemory(string detail) =>
-        detail.StartsWith("A collection ", StringComparison.Ordinal) || detail.StartsWith("A transaction ", StringComparison.Ordinal);
+    // A cause that a later release has added does not prove that nothing was done.
+    private static ErrorCause? CauseOf(int number) =>
+        number == 0 ? null
+        : Enum.IsDefined((ErrorCause)(number - 1)) ? (ErrorCause)(number - 1)
+        : ErrorCause.Unknown;
 
     private static Reply? CompositeOf(Tag tag, Reply[] items) =>
         tag switch

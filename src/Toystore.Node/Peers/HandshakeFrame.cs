@@ -11,7 +11,7 @@ namespace Toystore.Node.Peers;
 internal sealed record HandshakeFrame(FrameHeader Header, ReadOnlySequence<byte> Payload, string? Malformed)
 {
     /// <summary>The reason in the frame, if it is a farewell.</summary>
-    public string? Farewell => FrameDecoder.Farewell(Header, Payload);
+    public ConnectionRefusal? Farewell => FrameDecoder.Farewell(Header, Payload);
 
     /// <summary>Reads the next frame, and leaves the bytes after it.</summary>
     /// <exception cref="IOException">The connection ended first.</exception>

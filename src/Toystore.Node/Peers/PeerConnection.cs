@@ -69,10 +69,13 @@ internal sealed class PeerConnection : IDisposable
 
             var (plain, failure) = await TryAsync(options with { Tls = null });
             plain?.WhyPlain = why;
-            return (
-                plain,
-                failure is null || failure.Problem == why ? failure : failure with { Problem = $"{why} Without TLS: {failure.Problem}" }
-            );
+            if (failure is null || failure.Problem == why)
+            {
+                return (plain, failure);
+            }
+
+            var code = failure.Code == RefusalCode.None ? first.Failure.Code : failure.Code;
+            return (null, failure with { Problem = $"{why} Without TLS: {failure.Problem}", Code = code });
         }
 
         Task<(PeerConnection? Connection, PeerFailure? Failure)> TryAsync(PeerOptions with) =>
@@ -134,7 +137,7 @@ internal sealed class PeerConnection : IDisposable
             }
 
             var isOutdated = handshake.Version > 0 && handshake.Version < mine.VersionMin;
-            failure = new PeerFailure(PeerState.Refusing, problem) { IsOutdated = isOutdated, HadConnected = true };
+            failure = new PeerFailure(PeerState.Refusing, problem.Detail) { Code = problem.Code, IsOutdated = isOutdated, HadConnected = true };
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -205,7 +208,7 @@ internal sealed class PeerConnection : IDisposable
                 {
                     if (header.Type == FrameType.Farewell)
                     {
-                        throw new PeerProtocolException(FrameDecoder.Farewell(header, payload) ?? "a farewell without a reason");
+                        throw new PeerProtocolException(FrameDecoder.Farewell(header, payload)?.Detail ?? "a farewell without a reason");
                     }
 
                     var reply = FrameDecoder.Reply(header, payload)
@@ -241,7 +244,7 @@ internal sealed class PeerConnection : IDisposable
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
         await wire.ConnectAsync(either.Token);
         return wire.Problem(mine.Cluster, mine.Expected) is { } problem
-            ? new Handshake(problem)
+            ? new Handshake(new ConnectionRefusal(problem))
             : await ShakeHandsAsync(wire, mine, options.Keys, time, either.Token);
     }
 
@@ -269,16 +272,16 @@ internal sealed class PeerConnection : IDisposable
         var answer = await HandshakeFrame.ReadAsync(wire.Input, cancellationToken);
         if (answer.Malformed is { } malformed)
         {
-            return new Handshake($"The other side is not a Toystore node: {malformed}.");
+            return new Handshake(new ConnectionRefusal($"The other side is not a Toystore node: {malformed}."));
         }
 
         if (answer.Farewell is { } farewell)
         {
-            return new Handshake($"{mine.Expected} refuses: {farewell}");
+            return new Handshake(farewell with { Detail = $"{mine.Expected} refuses: {farewell.Detail}" });
         }
 
         var isHello = FrameDecoder.TryHello(answer.Header, answer.Payload, out var theirs);
-        var problem = isHello ? Hello.Problem(mine, theirs) : "The other side is not a Toystore node.";
+        var problem = isHello ? Hello.Problem(mine, theirs) : new("The other side is not a Toystore node.");
         var hellos = new HelloPair(sent, theirs);
         var exchangesProofs = problem is null ? hellos.HasProofs : hellos.IsForeignCall;
         KeyProof? proof = null;
@@ -289,7 +292,7 @@ internal sealed class PeerConnection : IDisposable
         }
 
         var keyProblem = keys.Problem(mine.Node, theirs.Node, proof);
-        problem ??= keyProblem;
+        problem ??= ConnectionRefusal.Of(keyProblem);
         if (exchangesProofs && keyProblem is null)
         {
             writer.Proof(KeyProof.Tags(ConnectionSide.Caller, hellos, ring));
@@ -305,7 +308,7 @@ internal sealed class PeerConnection : IDisposable
     }
 
     // The outcome of a handshake: the problem that keeps the two nodes from talking, or their version and the peer's proof.
-    private sealed record Handshake(string? Problem, ushort Version = 0, KeyProof? Proof = null);
+    private sealed record Handshake(ConnectionRefusal? Problem, ushort Version = 0, KeyProof? Proof = null);
 }
 
 /// <summary>The reason why there is no connection.</summary>
@@ -314,6 +317,9 @@ internal sealed class PeerConnection : IDisposable
 /// <param name="Problem">The reason in a sentence.</param>
 internal sealed record PeerFailure(PeerState State, string Problem)
 {
+    /// <summary>The number of the refusal, if the handshake was refused.</summary>
+    public RefusalCode Code { get; init; }
+
     /// <summary>
     /// True if the peer runs a release that is too old for this node. Only an upgrade helps; after that, the peer connects by itself.
     /// </summary>

@@ -104,7 +104,7 @@ internal sealed class PeerNetwork : IPeerNetwork
         }
 
         return arrived.IsCompleted ? IdHolder.ThisProcess
-            : failure?.Problem.Contains(Hello.SameId(self), StringComparison.Ordinal) == true ? IdHolder.AnotherProcess
+            : failure is { Code: RefusalCode.SameId } ? IdHolder.AnotherProcess
             : failure is { State: PeerState.Suspect, HadConnected: true } ? IdHolder.Unidentified
             : IdHolder.Nobody;
     }

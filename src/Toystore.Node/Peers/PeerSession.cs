@@ -197,7 +197,7 @@ internal sealed class PeerSession
 
     private async Task<bool> AdmitAsync(PeerDirectory directory)
     {
-        var problem = TlsProblem();
+        var problem = ConnectionRefusal.Of(TlsProblem());
         if (problem is null)
         {
             problem = await AnswerHelloAsync(directory);
@@ -211,7 +211,7 @@ internal sealed class PeerSession
 
         if (!_server.TryTakeOwnHello(_peer))
         {
-            _server.Refused(_peer.Node, _remote, problem);
+            _server.Refused(_peer.Node, _remote, problem.Detail);
         }
 
         var writer = new FrameWriter();
@@ -221,13 +221,13 @@ internal sealed class PeerSession
     }
 
     // Returns the reason why the peer is refused; null if it is admitted.
-    private async Task<string?> AnswerHelloAsync(PeerDirectory directory)
+    private async Task<ConnectionRefusal?> AnswerHelloAsync(PeerDirectory directory)
     {
         var options = _server.Options;
         var ring = options.Keys.Ring;
         var mine = options.HelloIn(directory, expected: default, _peer.Lane, _peer.Session) with { Nonce = options.Keys.NonceFor(ring) };
         var hellos = new HelloPair(_peer, mine);
-        var problem = Hello.Problem(mine, _peer) ?? (hellos.HasProofs ? null : options.Keys.Problem(options.Self, _peer.Node, proof: null));
+        var problem = Hello.Problem(mine, _peer) ?? ConnectionRefusal.Of(hellos.HasProofs ? null : options.Keys.Problem(options.Self, _peer.Node, proof: null));
         if (problem is not null && !hellos.IsForeignCall)
         {
             return problem;
@@ -243,7 +243,7 @@ internal sealed class PeerSession
 
         await _wire.WriteAsync(writer.Written, _closed.Token);
         var keyProblem = hellos.HasProofs ? await CheckProofAsync(hellos) : null;
-        return problem ?? keyProblem;
+        return problem ?? ConnectionRefusal.Of(keyProblem);
     }
 
     private CallerTrust TrustIn(bool isAdmitted)
@@ -262,7 +262,7 @@ internal sealed class PeerSession
         var frame = await HandshakeFrame.ReadAsync(_wire.Input, either.Token);
         _proof = frame.ProofBy(ConnectionSide.Caller, hellos);
         return _proof is not null ? options.Keys.Problem(options.Self, _peer.Node, _proof)
-            : frame.Farewell is { } farewell ? $"{_peer.Node} says: {farewell}"
+            : frame.Farewell is { } farewell ? $"{_peer.Node} says: {farewell.Detail}"
             : $"{_peer.Node} did not prove the cluster key.";
     }
 
@@ -365,7 +365,7 @@ internal sealed class PeerSession
     {
         if (header.Type == FrameType.Farewell)
         {
-            throw new PeerProtocolException("the peer says: " + (FrameDecoder.Farewell(header, payload) ?? "nothing sensible"));
+            throw new PeerProtocolException("the peer says: " + (FrameDecoder.Farewell(header, payload)?.Detail ?? "nothing sensible"));
         }
 
         if (header.Type is < FrameType.ReadContainer or >= FrameType.Held)

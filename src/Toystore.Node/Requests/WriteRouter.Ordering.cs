@@ -16,7 +16,7 @@ internal sealed partial class WriteRouter
         if (options is { Order: WriteOrder.Preferred, W: null } && snapshot.UsesHolds && !reach.LacksMajority(snapshot, slot))
         {
             var attempt = await ForwardWriteAsync(write with { Options = options with { Order = WriteOrder.Expected } }, refused);
-            if (attempt.Outcome != Refusals.NoMajority || deadline.HasPassed(time))
+            if (!attempt.Outcome.Is(RefusalCode.NoMajority) || deadline.HasPassed(time))
             {
                 return attempt;
             }
@@ -42,7 +42,7 @@ internal sealed partial class WriteRouter
         }
 
         // A leader that is busy, changing or cut off is no reason to fall back. The write starts again, and may find the key free.
-        if (refusal != Refusals.Interrupted && refusal != Refusals.Refilling && !reach.LacksMajority(snapshot, slot))
+        if (!refusal.Is(RefusalCode.Interrupted) && !refusal.Is(RefusalCode.Refilling) && !reach.LacksMajority(snapshot, slot))
         {
             await Task.Delay(UntilNextLeader, time);
             return deadline.HasPassed(time) ? attempt : WriteAttempt.StartAgain;

@@ -26,7 +26,7 @@ internal sealed partial class WriteRouter
             var (attempt, _) = await AskToWriteAsync(voter, write with { Options = strict });
             if (!MayTryAnother(attempt))
             {
-                return attempt.Outcome == Refusals.Held && !options.IsOfRedis ? await WriteHeldAsync(write) : attempt;
+                return attempt.Outcome.Is(RefusalCode.Held) && !options.IsOfRedis ? await WriteHeldAsync(write) : attempt;
             }
         }
 

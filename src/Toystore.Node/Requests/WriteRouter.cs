@@ -67,13 +67,13 @@ internal sealed partial class WriteRouter(
         var attempt = await WriteAtOwnerAsync(write);
         var lacksOwners =
             attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable, IsTransient: false }
-            && attempt.Outcome != Refusals.Held;
+            && !attempt.Outcome.Is(RefusalCode.Held);
         if (lacksOwners && reach.GivesUpVoters(snapshot, slot) && MayWriteInRegion(snapshot, slot, options))
         {
             return await WriteInRegionAsync(write);
         }
 
-        return attempt.Outcome == Refusals.Held && !options.IsOfRedis ? await WriteHeldAsync(write) : attempt;
+        return attempt.Outcome.Is(RefusalCode.Held) && !options.IsOfRedis ? await WriteHeldAsync(write) : attempt;
     }
 
     [AsyncMethodBuilder(typeof(PooledBuilder<>))]
@@ -107,7 +107,7 @@ internal sealed partial class WriteRouter(
     // True if a coordinator has done nothing, and another one may do better.
     private static bool MayTryAnother(WriteAttempt attempt) =>
         IsUnwritable(attempt)
-        || (attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } && attempt.Outcome != Refusals.Held);
+        || (attempt.Outcome is WriteOutcome.NotDone { Reason: NotDoneReason.Unavailable } && !attempt.Outcome.Is(RefusalCode.Held));
 
     private async ValueTask<WriteAttempt> ForwardWriteAsync(RoutedWrite write, WriteOutcome? refused)
     {
@@ -134,7 +134,7 @@ internal sealed partial class WriteRouter(
                 return attempt;
             }
 
-            if (refused != Refusals.NoMajority)
+            if (!refused.Is(RefusalCode.NoMajority))
             {
                 refused = attempt.Outcome;
             }
@@ -176,7 +176,7 @@ internal sealed partial class WriteRouter(
                 return attempt;
             }
 
-            if (refused != Refusals.NoMajority)
+            if (!refused.Is(RefusalCode.NoMajority))
             {
                 refused = attempt.Outcome;
             }
@@ -239,7 +239,7 @@ internal sealed partial class WriteRouter(
     }
 
     private static bool IsResignation(PeerReply reply) =>
-        reply is PeerReply.Written(WriteOutcome.NotDone refusal) && refusal.Detail == LeaderFitness.Resigned.Detail;
+        reply is PeerReply.Written(WriteOutcome.NotDone { Code: RefusalCode.Resigned });
 
     // WasReached: true if the node was sent the request.
     private async ValueTask<(WriteAttempt Attempt, bool WasReached)> AskToWriteAsync(NodeId node, RoutedWrite write)

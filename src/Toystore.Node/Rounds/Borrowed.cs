@@ -68,7 +68,7 @@ internal sealed class Borrowed(AuthorityServices services, ClusterSnapshot clust
         var failed = ClaimOf(slot);
 
         // Refuse instead of redirecting: the owners would only send the job back, and it would delay the fallbacks behind it.
-        if (job.IsAtomic && failed.Refusal == Refusals.Interrupted)
+        if (job.IsAtomic && failed.Refusal.Is(RefusalCode.Interrupted))
         {
             return new Admission.Refused(Refusals.Interrupted);
         }

@@ -28,19 +28,19 @@ internal static class Fallbacks
     /// <param name="self">This node.</param>
     /// <remarks>An atomic operation never falls back, but gets the redirect if another owner may do better.</remarks>
     public static Redirect? RedirectOf(Job job, WriteOutcome.NotDone? refusal, NodeId self) =>
-        refusal == Refusals.SlowOwners ? Redirect.ToOtherOwners(self)
+        refusal.Is(RefusalCode.SlowOwners) ? Redirect.ToOtherOwners(self)
         : OffersFallback(job, refusal) ? Redirect.ToFallback
         : null;
 
     /// <summary>Returns the redirect of a job whose only slot the hub has failed to borrow.</summary>
     /// <remarks>The owners would send a slot with an interrupted transaction back to the hub.</remarks>
     public static Redirect RedirectOfHub(JobRequest request, Job job, WriteOutcome.NotDone? refusal) =>
-        refusal == Refusals.Interrupted && MustBeVoted(request, job) && OffersFallback(job, refusal)
+        refusal.Is(RefusalCode.Interrupted) && MustBeVoted(request, job) && OffersFallback(job, refusal)
             ? Redirect.ToFallback
             : Redirect.ToOwners;
 
     // A job that is not atomic is offered the fallback unless the refusal is transient or for overload. That includes a null refusal, which
     // means that too few owners could answer a read.
     private static bool OffersFallback(Job job, WriteOutcome.NotDone? refusal) =>
-        job.IsAtomic ? refusal == Refusals.TooFewVoters : refusal is not ({ IsTransient: true } or { Reason: NotDoneReason.Overloaded });
+        job.IsAtomic ? refusal.Is(RefusalCode.TooFewVoters) : refusal is not ({ IsTransient: true } or { Reason: NotDoneReason.Overloaded });
 }

@@ -60,7 +60,7 @@ internal sealed class JobRunner(
 
     /// <summary>True for the reply of a job that was refused for its size. Parts of it may fit.</summary>
     public static bool IsTooLarge(Reply reply) =>
-        reply is Reply.Error error && (error.Cause == ErrorCause.TooLarge || reply == JobCodec.TooLarge || reply == MissedKeys.TooMany);
+        reply is Reply.Error { Cause: ErrorCause.TooLarge } or Reply.Error { Code: RefusalCode.JobTooLarge };
 
     /// <summary>
     /// Checks a batch's receipt. Returns false if the batch has already run, if its sender has made it void (cancelled it), or if the
@@ -251,7 +251,7 @@ internal sealed class JobRunner(
     private JobOutcome OutcomeWithoutVote(Job job)
     {
         var refusal = authority.Refusal ?? opened.Transient ?? (MayHaveMetSlowOwners() ? Refusals.SlowOwners : null);
-        if (refusal == Refusals.SlowOwners && authority.Refusal is null && authority.LeadOf(authority.Home) is { } lead)
+        if (refusal.Is(RefusalCode.SlowOwners) && authority.Refusal is null && authority.LeadOf(authority.Home) is { } lead)
         {
             lead.End(); // an election gives the owners more time, and tells why they do not answer
             return JobOutcome.NextRound;
@@ -264,7 +264,7 @@ internal sealed class JobRunner(
             return authority.NeedsOwners ? JobOutcome.NextRound : JobOutcome.Redirected(redirect);
         }
 
-        return refusal != Refusals.NoLeader ? JobOutcome.Replied(opened.NoQuorum)
+        return !refusal.Is(RefusalCode.NoLeader) ? JobOutcome.Replied(opened.NoQuorum)
             : job.NeedsBallot ? JobOutcome.Replied(Reply.SendAgain.Instance)
             : JobOutcome.NextRound;
     }

@@ -82,7 +82,7 @@ internal sealed partial class Leader(
         if (batch.IsWrite && !handover.TryEnter())
         {
             await handover.Over;
-            return new PeerReply.Refused(StoreWrite.Overloaded, Handover.Stopping.Detail);
+            return new PeerReply.Refused(StoreWrite.Overloaded, Handover.Stopping.Detail) { Code = RefusalCode.Stopping };
         }
 
         try

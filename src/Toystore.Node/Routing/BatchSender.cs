@@ -110,7 +110,7 @@ internal sealed partial class BatchSender(
             return [.. Enumerable.Repeat(Reply.SendAlone.Instance, sending.SeparableJobs)];
         }
 
-        if (refusal == Refusals.NoLeader || refusal == Refusals.SlowOwners)
+        if (refusal.Is(RefusalCode.NoLeader) || refusal.Is(RefusalCode.SlowOwners))
         {
             return await MarkRestForResendAsync(sending.Jobs, replies: [], refusal);
         }
@@ -172,7 +172,7 @@ internal sealed partial class BatchSender(
         // A large change is not repeatable: its receipt has no replies, and a new leader could cut it short between its write sets.
         var canBeRepeated = CanBeRepeated(batch) && !(batch.Receipt is not null && LargeChange.HasTime(deadline, time));
         var reply = await search.CallAsync(RequestOf(slot, batch, digests), canBeRepeated, isPoll);
-        if (digests is not null && reply is PeerReply.Failed(var detail) && detail == JobCodec.Unreadable.Detail)
+        if (digests is not null && reply is PeerReply.Failed { Code: RefusalCode.UnreadableJobs })
         {
             // The leader does not know a script by its digest, since it has restarted or evicted it. Send the full text.
             reply = await search.CallAsync(RequestOf(slot, batch, digests: null), canBeRepeated, isPoll);

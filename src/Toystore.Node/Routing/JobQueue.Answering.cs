@@ -113,7 +113,7 @@ internal sealed partial class JobQueue
                 job.ExcuseUntil(now);
             }
         }
-        else if (reply == LargeChange.NeedsTime && !job.IsLarge)
+        else if (reply is Reply.Error { Code: RefusalCode.NeedsTime } && !job.IsLarge)
         {
             job.IsLarge = true;
             job.UnansweredAt ??= now;

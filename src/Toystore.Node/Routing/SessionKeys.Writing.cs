@@ -20,7 +20,7 @@ internal sealed partial class SessionKeys
     {
         var options = client.W is { } w ? Write with { W = w } : OrderedWrite;
         var outcome = value is { } given ? await store.PutAsync(key, given, options) : await store.DeleteAsync(key, options);
-        if (outcome == Refusals.Held)
+        if (outcome.Is(RefusalCode.Held))
         {
             return await RunPartAsync(RequestToWrite(key, value)) as Reply.Error;
         }

@@ -74,7 +74,7 @@ internal sealed partial class LeadClaims
         await RecoverAsync(cluster, claims, deadline);
 
         // A transaction's other slots may only be changing their leaders. That is worth another try, and no reason for a fallback.
-        foreach (var slot in slots.Where(slot => !lacksMajority && claims[slot].Refusal == Refusals.Interrupted))
+        foreach (var slot in slots.Where(slot => !lacksMajority && claims[slot].Refusal.Is(RefusalCode.Interrupted)))
         {
             claims[slot] = Refusals.NoLeader;
         }

@@ -42,7 +42,7 @@ internal sealed partial class LeadClaims
         await RecoverAsync(cluster, claims, deadline);
 
         // A ballot may have ended since the plan was made. That is worth another try, and no reason for a fallback.
-        foreach (var slot in slots.Where(slot => claims[slot].Refusal == Refusals.Interrupted))
+        foreach (var slot in slots.Where(slot => claims[slot].Refusal.Is(RefusalCode.Interrupted)))
         {
             claims[slot] = Refusals.NoLeader;
         }

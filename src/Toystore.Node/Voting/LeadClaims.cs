@@ -96,7 +96,7 @@ internal sealed partial class LeadClaims(
             }
 
             slots.ForEach(slot => claims[slot] = attempt.Claims[slot]);
-            slots = slots.FindAll(slot => claims[slot].Refusal == Refusals.NoLeader && (asHub || cluster.Owns(slot)));
+            slots = slots.FindAll(slot => claims[slot].Refusal.Is(RefusalCode.NoLeader) && (asHub || cluster.Owns(slot)));
             if (slots.Count == 0 || deadline.Remaining(time) < 4 * BetweenElections || !ReferenceEquals(cluster, current.Now))
             {
                 return claims;

@@ -64,7 +64,7 @@ internal sealed class LeadYielding(
             { Redirect: { } redirect } => new SlotAnswer(VoteVerdict.Borrowed) { Leader = redirect.Leader },
             { Refusal.Reason: NotDoneReason.DiskFull } => SlotAnswer.Of(VoteVerdict.Full),
             { Refusal.Reason: NotDoneReason.ReadOnly } => SlotAnswer.Of(VoteVerdict.ReadOnly),
-            _ => SlotAnswer.Of(claim.Refusal == Refusals.NoLeader ? VoteVerdict.Busy : VoteVerdict.Unreachable),
+            _ => SlotAnswer.Of(claim.Refusal.Is(RefusalCode.NoLeader) ? VoteVerdict.Busy : VoteVerdict.Unreachable),
         };
 
     // Returns null if this node gives the slot up. The hub yields to a hub that ranks before it, and an unused loan to an owner. An owner

@@ -372,7 +372,7 @@ internal sealed partial class Proposer(ProposerServices services, ClusterSnapsho
                         calls[proposal.FirstRow + index, position]?.Verdict
                     )
             )
-            .FirstOrDefault(static each => each != Refusals.SlowOwners)
+            .FirstOrDefault(static each => !each.Is(RefusalCode.SlowOwners))
         ?? Refusals.SlowOwners;
 
     // Ends the ballots of a proposal whose vote has failed, or frees them for the next proposal.

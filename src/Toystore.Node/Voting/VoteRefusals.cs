@@ -25,7 +25,7 @@ internal sealed class VoteRefusals(Reach reach)
     )
     {
         var refusal = RefusalOf(verdict);
-        var lacksOwners = refusal == Refusals.TooFewVoters || (refusal == Refusals.Refilling && verdictAt is not null);
+        var lacksOwners = refusal.Is(RefusalCode.TooFewVoters) || (refusal.Is(RefusalCode.Refilling) && verdictAt is not null);
         if (!lacksOwners)
         {
             return refusal;

@@ -150,7 +150,7 @@ internal static class FrameDecoder
             : null;
 
     /// <summary>Returns the reason in a farewell; null if the frame is no farewell.</summary>
-    public static string? Farewell(in FrameHeader header, in ReadOnlySequence<byte> payload)
+    public static ConnectionRefusal? Farewell(in FrameHeader header, in ReadOnlySequence<byte> payload)
     {
         if (header.Type != FrameType.Farewell || payload.Length > FrameFormat.HelloBytesMax)
         {
@@ -158,7 +158,7 @@ internal static class FrameDecoder
         }
 
         var from = new ByteReader(payload.ToArray().AsMemory());
-        var reason = from.Text();
+        var reason = new ConnectionRefusal(from.Text(), from.IsAtEnd ? RefusalCode.None : Refusals.ReadCode(ref from));
         return from.IsWhole ? reason : null;
     }
 

@@ -324,7 +324,7 @@ internal enum FrameType : byte
     /// <summary>The first frame of each side: <see cref="Messages.Hello"/>.</summary>
     Hello = 128,
 
-    /// <summary>The last frame of a side that closes the connection, with the reason in a sentence.</summary>
+    /// <summary>The last frame of a side that closes the connection, with a <see cref="ConnectionRefusal"/>.</summary>
     Farewell = 129,
 
     /// <summary>The second frame of each side, if both have a cluster key: <see cref="KeyProof"/>.</summary>

@@ -109,10 +109,17 @@ internal sealed class FrameWriter : IBufferWriter<byte>
     }
 
     /// <summary>Appends a farewell as one frame, with the reason why the connection is closed.</summary>
-    public void Farewell(string reason)
+    public void Farewell(ConnectionRefusal reason)
     {
         Begin(FrameType.Farewell, requestId: 0, default, microsecondsLeft: 0);
-        Detail(reason);
+        Detail(reason.Detail);
+
+        // Without a number, a peer of any version can read the farewell, and so learns that it is too old.
+        if (reason.Code != RefusalCode.None)
+        {
+            U8((byte)reason.Code);
+        }
+
         End();
     }
 

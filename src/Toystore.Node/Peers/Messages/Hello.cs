@@ -50,50 +50,56 @@ internal readonly record struct Hello(
     /// <summary>Returns the version that two sides use. Check <see cref="Problem"/> first.</summary>
     public static ushort CommonVersion(in Hello one, in Hello other) => Math.Min(one.VersionMax, other.VersionMax);
 
-    /// <summary>Returns the refusal of a hello with the receiver's own id. Nodes look for this text, so it must not change.</summary>
-    public static string SameId(NodeId node) => $"Two nodes call themselves {node}: give each its own id.";
-
     /// <summary>
     /// Returns the reason why two nodes cannot talk, as the sender of <paramref name="mine"/> sees it; null if they can. The reason says
     /// what is wrong and what would be right. A node that is no member may greet, and is a guest (<see cref="Guests"/>).
     /// </summary>
-    public static string? Problem(in Hello mine, in Hello theirs)
+    public static ConnectionRefusal? Problem(in Hello mine, in Hello theirs)
     {
         if (theirs.VersionMin > theirs.VersionMax || CommonVersion(mine, theirs) < Math.Max(mine.VersionMin, theirs.VersionMin))
         {
             if (theirs.VersionMax < mine.VersionMin)
             {
-                return $"{theirs.Node} runs an older release of Toystore than {mine.Node} can work with: upgrade {theirs.Node}. (It speaks versions {theirs.VersionMin} to {theirs.VersionMax} of the peer protocol, and {mine.Node} needs {mine.VersionMin} or later.)";
+                return new($"{theirs.Node} runs an older release of Toystore than {mine.Node} can work with: upgrade {theirs.Node}. (It speaks versions {theirs.VersionMin} to {theirs.VersionMax} of the peer protocol, and {mine.Node} needs {mine.VersionMin} or later.)");
             }
 
-            return $"{theirs.Node} speaks versions {theirs.VersionMin} to {theirs.VersionMax} of the peer protocol, {mine.Node} speaks {mine.VersionMin} to {mine.VersionMax}: upgrade one release at a time.";
+            return new($"{theirs.Node} speaks versions {theirs.VersionMin} to {theirs.VersionMax} of the peer protocol, {mine.Node} speaks {mine.VersionMin} to {mine.VersionMax}: upgrade one release at a time.");
         }
 
         if (theirs.Cluster != mine.Cluster)
         {
-            return $"{theirs.Node} belongs to cluster {theirs.Cluster}, {mine.Node} to {mine.Cluster}: correct the address or the wrong cluster id.";
+            return new($"{theirs.Node} belongs to cluster {theirs.Cluster}, {mine.Node} to {mine.Cluster}: correct the address or the wrong cluster id.");
         }
 
         if (mine.Expected != default && theirs.Node != mine.Expected)
         {
-            return $"{mine.Node} expected {mine.Expected} and found {theirs.Node}: correct the address of {mine.Expected}.";
+            return new($"{mine.Node} expected {mine.Expected} and found {theirs.Node}: correct the address of {mine.Expected}.");
         }
 
         if (theirs.Expected != default && theirs.Expected != mine.Node)
         {
-            return $"{theirs.Node} expected {theirs.Expected} and found {mine.Node}: correct the address of {theirs.Expected}.";
+            return new($"{theirs.Node} expected {theirs.Expected} and found {mine.Node}: correct the address of {theirs.Expected}.");
         }
 
         if (theirs.Node == mine.Node)
         {
-            return SameId(mine.Node);
+            return new($"Two nodes call themselves {mine.Node}: give each its own id.", RefusalCode.SameId);
         }
 
         if (theirs.Epoch == mine.Epoch && theirs.Fingerprint != mine.Fingerprint)
         {
-            return $"{theirs.Node} and {mine.Node} have different topologies under the same epoch {mine.Epoch} (fingerprints {theirs.Fingerprint:x16} and {mine.Fingerprint:x16}). This is a bug: please report it, with the output of `toystore topology history` from both nodes.";
+            return new($"{theirs.Node} and {mine.Node} have different topologies under the same epoch {mine.Epoch} (fingerprints {theirs.Fingerprint:x16} and {mine.Fingerprint:x16}). This is a bug: please report it, with the output of `toystore topology history` from both nodes.");
         }
 
         return null;
     }
+}
+
+/// <summary>The reason why a node refuses or closes a connection. A farewell carries it.</summary>
+/// <param name="Detail">The reason in words.</param>
+/// <param name="Code">The number by which the other node recognizes it.</param>
+internal sealed record ConnectionRefusal(string Detail, RefusalCode Code = RefusalCode.None)
+{
+    /// <summary>Returns the refusal for a problem that has no number; null if there is no problem.</summary>
+    public static ConnectionRefusal? Of(string? problem) => problem is null ? null : new(problem);
 }

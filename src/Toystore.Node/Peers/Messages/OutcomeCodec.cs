@@ -14,6 +14,7 @@ internal static class OutcomeCodec
     private const byte Unavailable = 2;
     private const byte ReadOverloaded = 3;
     private const byte ReadInvalid = 4;
+    private const byte ReadOfCollection = 5;
 
     private const byte Done = 0;
     private const byte PreconditionFailed = 1;
@@ -21,6 +22,7 @@ internal static class OutcomeCodec
     private const byte Unknown = 3;
     private const byte WriteInvalid = 4;
     private const byte UnknownWithContext = 5; // only for keys with the policy `replace`
+    private const byte WriteToCollection = 6;
 
     private const byte Absent = 0;
     private const byte Present = 1;
@@ -203,15 +205,19 @@ internal static class OutcomeCodec
                 WriteOptional(to, context);
                 to.U8((byte)outcome.StandIns);
                 break;
-            case Toystore.ReadOutcome.Unavailable(var needed, var got, var detail):
+            case Toystore.ReadOutcome.Unavailable(var needed, var got, var detail) unavailable:
                 to.U8(Unavailable);
                 to.I32(needed);
                 to.I32(got);
                 to.Detail(detail);
+                to.Bool(unavailable.IsTransient);
                 break;
             case Toystore.ReadOutcome.Overloaded(var retryAfter):
                 to.U8(ReadOverloaded);
                 to.I64(retryAfter.Ticks);
+                break;
+            case Toystore.ReadOutcome.Invalid { IsCollection: true }:
+                to.U8(ReadOfCollection);
                 break;
             case Toystore.ReadOutcome.Invalid(var problem):
                 to.U8(ReadInvalid);
@@ -238,12 +244,11 @@ internal static class OutcomeCodec
             case NotFound:
                 return new Toystore.ReadOutcome.NotFound(OptionalContext(ref from)) { StandIns = from.U8() };
             case Unavailable:
-                var needed = from.I32();
-                var got = from.I32();
-                var detail = from.Text();
-                return new Toystore.ReadOutcome.Unavailable(needed, got, detail) { IsTransient = IsTransient(detail) };
+                return new Toystore.ReadOutcome.Unavailable(from.I32(), from.I32(), from.Text()) { IsTransient = from.Bool() };
             case ReadOverloaded:
                 return new Toystore.ReadOutcome.Overloaded(TimeSpan.FromTicks(from.I64()));
+            case ReadOfCollection:
+                return new Toystore.ReadOutcome.Invalid(Presentation.HoldsCollection);
             case ReadInvalid:
                 return new Toystore.ReadOutcome.Invalid(from.Text());
             default:
@@ -272,10 +277,12 @@ internal static class OutcomeCodec
                 to.U8(PreconditionFailed);
                 WriteOptional(to, context);
                 break;
-            case Toystore.WriteOutcome.NotDone(var reason, var detail):
+            case Toystore.WriteOutcome.NotDone(var reason, var detail) refusal:
                 to.U8(NotDone);
                 to.U8((byte)reason);
                 to.Detail(detail);
+                to.U8((byte)refusal.Code);
+                to.Bool(refusal.IsTransient);
                 break;
             case Toystore.WriteOutcome.Unknown(var needed, var got, var detail) unknown:
                 to.U8(unknown.Context is null ? Unknown : UnknownWithContext);
@@ -287,6 +294,9 @@ internal static class OutcomeCodec
                     Write(to, wentBy);
                 }
 
+                break;
+            case Toystore.WriteOutcome.Invalid { IsCollection: true }:
+                to.U8(WriteToCollection);
                 break;
             case Toystore.WriteOutcome.Invalid(var problem):
                 to.U8(WriteInvalid);
@@ -311,12 +321,13 @@ internal static class OutcomeCodec
                 return new Toystore.WriteOutcome.PreconditionFailed(OptionalContext(ref from));
             case NotDone:
                 var reason = (NotDoneReason)from.U8((int)NotDoneReason.OutOfRange);
-                var detail = from.Text();
-                return new Toystore.WriteOutcome.NotDone(reason, detail) { IsTransient = IsTransient(detail) };
+                return new Toystore.WriteOutcome.NotDone(reason, from.Text()) { Code = Refusals.ReadCode(ref from), IsTransient = from.Bool() };
             case Unknown:
                 return new Toystore.WriteOutcome.Unknown(from.I32(), from.I32(), from.Text());
             case UnknownWithContext:
                 return new Toystore.WriteOutcome.Unknown(from.I32(), from.I32(), from.Text()) { Context = Context(ref from) };
+            case WriteToCollection:
+                return new Toystore.WriteOutcome.Invalid(Presentation.HoldsCollection);
             case WriteInvalid:
                 return new Toystore.WriteOutcome.Invalid(from.Text());
             default:
@@ -360,8 +371,6 @@ internal static class OutcomeCodec
     /// <summary>Returns an upper bound for the encoded size of write options, in bytes.</summary>
     public static long SizeBound(WriteOptions options) =>
         96 + SizeBound(options.Context) + SizeBound((options.Precondition as Toystore.Precondition.Unchanged)?.Since);
-
-    private static bool IsTransient(string detail) => Refusals.Find(detail) is { IsTransient: true };
 
     private static long SizeBound(ContextToken? context) => 8 + (3L * (context?.Text?.Length ?? 0));
 

@@ -47,15 +47,19 @@ internal abstract partial record PeerReply
     /// </summary>
     public sealed record Refused(StoreWrite Reason, string Detail) : PeerReply
     {
+        /// <summary>The number by which the sender recognizes the refusal.</summary>
+        public RefusalCode Code { get; init; }
+
         internal override FrameType Type => FrameType.Refused;
 
         internal override void Write(FrameWriter to)
         {
             to.U8((byte)Reason);
             to.Detail(Detail);
+            to.U8((byte)Code);
         }
 
-        internal static PeerReply Parse(ref ByteReader from) => new Refused((StoreWrite)from.U8((int)StoreWrite.Overloaded), from.Text());
+        internal static PeerReply Parse(ref ByteReader from) => new Refused((StoreWrite)from.U8((int)StoreWrite.Overloaded), from.Text()) { Code = Refusals.ReadCode(ref from) };
     }
 
     /// <summary>The answers to <see cref="PeerRequest.Many"/>, in the order of the requests.</summary>
@@ -146,9 +150,12 @@ internal abstract partial record PeerReply
     /// <summary>The receiver failed while it worked on the request, which may have been carried out.</summary>
     public sealed record Failed(string Detail) : PeerReply
     {
-        internal override void Write(FrameWriter to) => to.Detail(Detail);
+        /// <summary>The number by which the sender recognizes the refusal.</summary>
+        public RefusalCode Code { get; init; }
 
-        internal static PeerReply Parse(ref ByteReader from) => new Failed(from.Text());
+        internal override void Write(FrameWriter to) => WriteFailure(to, Detail, Code);
+
+        internal static PeerReply Parse(ref ByteReader from) => new Failed(from.Text()) { Code = Refusals.ReadCode(ref from) };
     }
 
     /// <summary>The request cannot have arrived. Made by the sender, except for <see cref="LostDisk"/>.</summary>
@@ -159,7 +166,7 @@ internal abstract partial record PeerReply
             "Its disk is new or was rolled back, and it waits for the other nodes to refill it. Start the nodes that are down."
         );
 
-        internal override void Write(FrameWriter to) => to.Detail(Detail);
+        internal override void Write(FrameWriter to) => WriteFailure(to, Detail, RefusalCode.None);
     }
 
     /// <summary>
@@ -167,7 +174,13 @@ internal abstract partial record PeerReply
     /// </summary>
     public sealed record Lost(string Detail) : PeerReply
     {
-        internal override void Write(FrameWriter to) => to.Detail(Detail);
+        internal override void Write(FrameWriter to) => WriteFailure(to, Detail, RefusalCode.None);
+    }
+
+    private static void WriteFailure(FrameWriter to, string detail, RefusalCode code)
+    {
+        to.Detail(detail);
+        to.U8((byte)code);
     }
 
     private static void WriteJson<T>(FrameWriter to, T node, JsonTypeInfo<T> type)

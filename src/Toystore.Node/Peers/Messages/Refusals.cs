@@ -1,9 +1,8 @@
+using Toystore.Core.Bytes;
+
 namespace Toystore.Node.Peers.Messages;
 
-/// <summary>
-/// The refusals whose cause the peer protocol has no field for. The node that receives one recognizes it by its text, also if it comes
-/// from an older release, so these texts are part of the protocol.
-/// </summary>
+/// <summary>The common refusals of requests. Recognize one with <see cref="Is"/>, since another node may word it differently.</summary>
 internal static class Refusals
 {
     /// <summary>The refusal of a node that has not heard from another member since it started.</summary>
@@ -18,34 +17,34 @@ internal static class Refusals
     public static readonly WriteOutcome.NotDone OwnersChanged = Transient("The owners of the key have changed meanwhile.");
 
     /// <summary>The refusal of an atomic operation for which no node could win a ballot in time, although enough owners are up.</summary>
-    public static readonly WriteOutcome.NotDone NoLeader = Transient("The leader of the key's slot is changing; nothing was done.");
+    public static readonly WriteOutcome.NotDone NoLeader = Transient("The leader of the key's slot is changing; nothing was done.", RefusalCode.NoLeader);
 
     /// <summary>The refusal of an atomic operation whose owners do not answer.</summary>
     public static readonly WriteOutcome.NotDone TooFewVoters = new(
         NotDoneReason.Unavailable,
         "An atomic operation needs a majority of the key's owners, and too few can be reached; nothing was done. Try again when more nodes are up."
-    );
+    ) { Code = RefusalCode.TooFewVoters };
 
     /// <summary>The refusal of an atomic operation whose slot has a vote that cannot be recovered yet.</summary>
     public static readonly WriteOutcome.NotDone Interrupted = new(
         NotDoneReason.Unavailable,
         "An interrupted transaction has used the key's slot, and another slot whose owners cannot be reached; nothing was done. Try again when more nodes are up."
-    );
+    ) { Code = RefusalCode.Interrupted };
 
     /// <summary>The refusal of an atomic operation whose slot has too few owners that may vote.</summary>
     public static readonly WriteOutcome.NotDone Refilling = new(
         NotDoneReason.Unavailable,
         "An atomic operation needs a majority of the key's owners, and too many are being refilled; nothing was done. Start the nodes that are down."
-    );
+    ) { Code = RefusalCode.Refilling };
 
     /// <summary>The refusal of a plain request whose key a round holds. The request has to go to the leader.</summary>
-    public static readonly WriteOutcome.NotDone Held = Transient("An atomic operation is using the key; nothing was done.");
+    public static readonly WriteOutcome.NotDone Held = Transient("An atomic operation is using the key; nothing was done.", RefusalCode.Held);
 
     /// <summary>The refusal of a plain write that cannot be ordered, and may not fall back.</summary>
     public static readonly WriteOutcome.NotDone NoMajority = new(
         NotDoneReason.Unavailable,
         "Too few owners of the key have answered; nothing was written. Try again when more nodes are up."
-    );
+    ) { Code = RefusalCode.NoMajority };
 
     /// <summary>The refusal of a write whose deadline passed before its coordinator could store it.</summary>
     public static readonly WriteOutcome.NotDone LateWrite = Transient(
@@ -56,12 +55,11 @@ internal static class Refusals
     public static readonly WriteOutcome.NotDone LateRequest = Transient("The request timed out before it could begin; nothing was done.");
 
     /// <summary>The refusal of a request that missed its quorum only because owners are overloaded.</summary>
-    public static readonly WriteOutcome.NotDone OwnersOverloaded = Transient("The owners of the key are overloaded; nothing was done.");
+    public static readonly WriteOutcome.NotDone OwnersOverloaded = Transient("The owners of the key are overloaded; nothing was done.", RefusalCode.OwnersOverloaded);
 
     /// <summary>The refusal of a request that missed its quorum, although its owners are not known to be out of reach.</summary>
     public static readonly WriteOutcome.NotDone SlowOwners = Transient(
-        "A majority of the key's owners did not answer in time; nothing was done. Try again."
-    );
+        "A majority of the key's owners did not answer in time; nothing was done. Try again.", RefusalCode.SlowOwners);
 
     /// <summary>The refusal of a request that missed its quorum only because its coordinator's own disk was slow.</summary>
     public static readonly WriteOutcome.NotDone SlowDisk = Transient("The node could not read its disk in time; nothing was done.");
@@ -82,34 +80,23 @@ internal static class Refusals
         "The key has too many values that were written without having seen each other. Read it, decide what it should be, and write that with the context of the read."
     );
 
-    private static readonly WriteOutcome.NotDone[] All =
-    [
-        JustStarted,
-        Stopped,
-        OwnersChanged,
-        NoLeader,
-        Held,
-        LateWrite,
-        LateRequest,
-        OwnersOverloaded,
-        SlowOwners,
-        SlowDisk,
-        Superseded,
-        LateValue,
-        TooManySiblings,
-    ];
-
     /// <summary>The outcome of an atomic operation that timed out because plain writes kept changing its key.</summary>
     public static readonly WriteOutcome.NotDone ChangedMeanwhile = new(
         NotDoneReason.Overloaded,
         "Other clients kept changing the key while the new value was being computed."
     );
 
-    /// <summary>Returns the refusal that a peer means by a text; null if it is none of these.</summary>
-    public static WriteOutcome.NotDone? Find(string detail) => Array.Find(All, refusal => refusal.Detail == detail);
+    /// <summary>Returns a transient refusal.</summary>
+    public static WriteOutcome.NotDone Transient(string detail, RefusalCode code = RefusalCode.None) =>
+        new(NotDoneReason.Unavailable, detail) { IsTransient = true, Code = code };
 
-    /// <summary>
-    /// Returns a transient refusal. Only the refusals that this class lists are still transient when another node receives them.
-    /// </summary>
-    public static WriteOutcome.NotDone Transient(string detail) => new(NotDoneReason.Unavailable, detail) { IsTransient = true };
+    /// <summary>True if an outcome is the refusal with this number.</summary>
+    public static bool Is(this WriteOutcome? outcome, RefusalCode code) => outcome is WriteOutcome.NotDone refusal && refusal.Code == code;
+
+    /// <summary>Reads the number of a refusal. One that a later release has added counts as <see cref="RefusalCode.None"/>.</summary>
+    public static RefusalCode ReadCode(ref ByteReader from)
+    {
+        var code = (RefusalCode)from.U8();
+        return Enum.IsDefined(code) ? code : RefusalCode.None;
+    }
 }

@@ -8,10 +8,8 @@ namespace Toystore.Node.Requests;
 /// </summary>
 internal sealed class Handover
 {
-    /// <summary>
-    /// The outcome that tells the sender of an atomic operation to try the next owner. Its text is part of the peer protocol.
-    /// </summary>
-    public static readonly WriteOutcome.NotDone Stopping = new(NotDoneReason.Overloaded, "An owner of the key is stopping.");
+    /// <summary>The outcome that tells the sender of an atomic operation to try the next owner.</summary>
+    public static readonly WriteOutcome.NotDone Stopping = new(NotDoneReason.Overloaded, "An owner of the key is stopping.") { Code = RefusalCode.Stopping };
 
     private readonly TaskCompletionSource _over = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _underway;

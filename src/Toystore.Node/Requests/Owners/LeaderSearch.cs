@@ -72,7 +72,7 @@ internal struct LeaderSearch
         refused switch
         {
             (StoreWrite.Full, var detail) => new(NotDoneReason.DiskFull, detail),
-            (StoreWrite.Overloaded, var detail) => new(NotDoneReason.Overloaded, detail),
+            (StoreWrite.Overloaded, var detail) => new(NotDoneReason.Overloaded, detail) { Code = refused.Code },
             (_, var detail) => new(NotDoneReason.ReadOnly, detail),
         };
 
@@ -136,14 +136,14 @@ internal struct LeaderSearch
             return false;
         }
 
-        if (refusal.Detail == LeaderFitness.Resigned.Detail)
+        if (refusal.Is(RefusalCode.Resigned))
         {
             Skip(CandidateState.Resigned, NoOwner);
             return true;
         }
 
         var state =
-            refusal == Handover.Stopping ? CandidateState.Down
+            refusal.Is(RefusalCode.Stopping) ? CandidateState.Down
             : refusal.Reason == NotDoneReason.DiskFull ? CandidateState.Full
             : CandidateState.Unwritable;
         if (state == CandidateState.Down || refusal.Reason != NotDoneReason.Overloaded)

@@ -46,7 +46,7 @@ internal readonly record struct QuorumReading(Container? Container, int Answers,
 
     /// <summary>Returns the outcome of a failed read, given the number of answers that it needed.</summary>
     public ReadOutcome.Unavailable Failure(int needed) =>
-        new(needed, Answers, Transient?.Detail ?? Detail) { IsTransient = Transient is not null, IsHeld = Transient == Refusals.Held };
+        new(needed, Answers, Transient?.Detail ?? Detail) { IsTransient = Transient is not null, IsHeld = Transient.Is(RefusalCode.Held) };
 }
 
 /// <summary>

@@ -14,31 +14,40 @@ public sealed class ErrorCauseTests
     private const string Started =
         "This node has just started, and takes no write before it has heard from another member; nothing was written.";
 
-    [Theory]
-    [InlineData("CLUSTERDOWN Too few owners.", "CLUSTERDOWN", "Unavailable")]
-    [InlineData("TRYAGAIN n2 is overloaded.", "TRYAGAIN", "Busy")]
-    [InlineData("OOM The disk is full.", "OOM", "DiskFull")]
-    [InlineData("OOM A collection has to fit into 64 MiB.", "OOM", "TooLarge")]
-    [InlineData("OOM A transaction has written more than 64 MiB.", "OOM", "TooLarge")]
-    [InlineData("READONLY The disk takes no writes.", "READONLY", "ReadOnly")]
-    [InlineData("UNKNOWN It may or may not have been done.", "UNKNOWN", "Unknown")]
-    [InlineData("WRONGTYPE The key holds a set.", "WRONGTYPE", "WrongType")]
-    [InlineData($"TRYAGAIN {Started}", "TRYAGAIN", "Transient")]
-    [InlineData($"CLUSTERDOWN {Started}", "TRYAGAIN", "Transient")] // as older nodes send it
-    [InlineData("ERR syntax error", "ERR", "")]
-    [InlineData("UNKNOWNJOB 17", "UNKNOWNJOB", "")]
-    [InlineData("OOM of mine script: e0e1f9fabfc9d4800c877a703b823ac0578ff8db, on @user_script:1.", "OOM", "")]
-    public void The_text_of_a_peer_gets_its_cause_back(string sent, string word, string cause)
+    [Fact]
+    public void An_error_keeps_its_cause_its_code_and_its_limit_whatever_its_text()
     {
-        var received = Assert.IsType<Reply.Error>(Passed(new Reply.Error(sent)));
-        Assert.Equal((word, cause), (WordOf(received), received.Cause.ToString()));
+        ErrorCause?[] causes = [null, .. Enum.GetValues<ErrorCause>()];
+        SizeExcess?[] excesses = [null, SizeExcess.OfValue, new(Limit: null, " (in SET é)"), new("At most 5 €.", " (in GET k)")];
+        var errors =
+            from cause in causes
+            from code in Enum.GetValues<RefusalCode>()
+            from excess in excesses
+            select new Reply.Error("ERR anything") { Cause = cause, Code = code, Excess = excess };
+        Assert.All(errors, static error =>
+        {
+            Assert.Equal(error, Passed(error));
+            Assert.Equal(error, Assert.IsType<Reply.Array>(Passed(new Reply.Array([error]))).Items[0]);
+            Assert.InRange(JobCodec.Encode([error]).Length - 1, 0, JobCodec.SizeBound(error));
+        });
     }
 
+    [Theory]
+    [InlineData("CLUSTERDOWN Too few owners.")]
+    [InlineData("UNKNOWN It may or may not have been done.")]
+    [InlineData("OOM A collection has to fit into 64 MiB.")]
+    [InlineData($"TRYAGAIN {Started}")]
+    public void The_error_of_a_script_gets_no_cause_from_its_text(string text) =>
+        Assert.Equal(new Reply.Error(text), Passed(new Reply.Error(text)));
+
     [Fact]
-    public void An_error_among_results_gets_no_cause()
+    public void A_cause_of_a_later_release_is_an_unknown_outcome_and_its_code_is_none()
     {
-        var results = Assert.IsType<Reply.Array>(Passed(new Reply.Array([new Reply.Error("CLUSTERDOWN of a script")])));
-        Assert.Null(Assert.IsType<Reply.Error>(results.Items[0]).Cause);
+        var bytes = JobCodec.Encode([LargeChange.NeedsTime]).ToArray();
+        bytes[^3] = 200;
+        bytes[^2] = 200;
+        var error = Assert.IsType<Reply.Error>(Assert.Single(JobCodec.DecodeReplies(bytes)!));
+        Assert.Equal((ErrorCause.Unknown, RefusalCode.None), (error.Cause, error.Code));
     }
 
     [Fact]

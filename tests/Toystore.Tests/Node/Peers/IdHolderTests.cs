@@ -40,10 +40,6 @@ public sealed class IdHolderTests
     }
 
     [Fact]
-    public void The_refusal_that_nodes_look_for_is_that_of_earlier_releases() =>
-        Assert.Equal("Two nodes call themselves n1: give each its own id.", Hello.SameId(new NodeId(1)));
-
-    [Fact]
     [Slow]
     public async Task A_process_that_accepts_and_stays_silent_is_unidentified()
     {

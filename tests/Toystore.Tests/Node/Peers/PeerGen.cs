@@ -112,7 +112,8 @@ internal static class PeerGen
         Gen.Select(MaybeValue(Token), Gen.Int[0, 16], (context, standIns) =>
             (ReadOutcome)new ReadOutcome.NotFound(context) { StandIns = standIns }
         ),
-        Gen.Select(Gen.Int, Gen.Int, Text, (needed, got, detail) => (ReadOutcome)new ReadOutcome.Unavailable(needed, got, detail)),
+        Gen.Select(Gen.Int, Gen.Int, Text, Gen.Bool, (needed, got, detail, isTransient) => (ReadOutcome)new ReadOutcome.Unavailable(needed, got, detail) { IsTransient = isTransient }),
+        Gen.Const<ReadOutcome>(new ReadOutcome.Invalid(Presentation.HoldsCollection)),
         Span.Select(after => (ReadOutcome)new ReadOutcome.Overloaded(after)),
         Text.Select(problem => (ReadOutcome)new ReadOutcome.Invalid(problem))
     );
@@ -143,7 +144,8 @@ internal static class PeerGen
             (WriteOutcome)new WriteOutcome.Done(context, 2, WriteDurability.Os) { Update = result }
         ),
         MaybeValue(Token).Select(context => (WriteOutcome)new WriteOutcome.PreconditionFailed(context)),
-        Gen.Select(Gen.Enum<NotDoneReason>(), Text, (reason, detail) => (WriteOutcome)new WriteOutcome.NotDone(reason, detail)),
+        Gen.Select(Gen.Enum<NotDoneReason>(), Text, Gen.Enum<RefusalCode>(), Gen.Bool, (reason, detail, code, isTransient) => (WriteOutcome)new WriteOutcome.NotDone(reason, detail) { Code = code, IsTransient = isTransient }),
+        Gen.Const<WriteOutcome>(new WriteOutcome.Invalid(Presentation.HoldsCollection)),
         Gen.Select(Gen.Int, Gen.Int, Text, (needed, got, detail) => (WriteOutcome)new WriteOutcome.Unknown(needed, got, detail)),
         Text.Select(problem => (WriteOutcome)new WriteOutcome.Invalid(problem))
     );
@@ -294,7 +296,7 @@ internal static class PeerGen
                 }
         ),
         Gen.Const<PeerReply>(PeerReply.Overloaded.Instance),
-        Text.Select(detail => (PeerReply)new PeerReply.Failed(detail))
+        Gen.Select(Text, Gen.Enum<RefusalCode>(), (detail, code) => (PeerReply)new PeerReply.Failed(detail) { Code = code })
     );
 
     public static readonly Gen<PeerRequest> Requests = Gen.OneOf(
@@ -423,7 +425,7 @@ internal static class PeerGen
             (PeerReply)new PeerReply.LastWrite(new Dot(new ActorId(new NodeId(node), 3), new HybridTime(reading)), unknowing)
         ),
         Gen.ULong.Select(higher => (PeerReply)new PeerReply.Stored(new HybridTime(higher))),
-        Gen.Select(Gen.Enum<StoreWrite>(), Text, (reason, detail) => (PeerReply)new PeerReply.Refused(reason, detail)),
+        Gen.Select(Gen.Enum<StoreWrite>(), Text, Gen.Enum<RefusalCode>(), (reason, detail, code) => (PeerReply)new PeerReply.Refused(reason, detail) { Code = code }),
         ReadOutcomes.Select(outcome => (PeerReply)new PeerReply.Read(outcome)),
         WriteOutcomes.Select(outcome => (PeerReply)new PeerReply.Written(outcome)),
         Gen.Select(
@@ -471,7 +473,7 @@ internal static class PeerGen
         ),
         Histories.Select(history => (PeerReply)new PeerReply.History(history)),
         Gen.Select(Gen.Bool, Span, (granted, wait) => (PeerReply)new PeerReply.Room(granted, wait)),
-        Text.Select(detail => (PeerReply)new PeerReply.Failed(detail))
+        Gen.Select(Text, Gen.Enum<RefusalCode>(), (detail, code) => (PeerReply)new PeerReply.Failed(detail) { Code = code })
     );
 
     private static Gen<T?> Maybe<T>(Gen<T> gen)

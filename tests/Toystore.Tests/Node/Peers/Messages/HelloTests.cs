@@ -43,7 +43,7 @@ public sealed class HelloTests
     public void An_answer_from_an_unexpected_node_is_refused() =>
         Assert.Contains(
             "correct the address of n7",
-            Hello.Problem(Mine with { Expected = new NodeId(7) }, Theirs),
+            Hello.Problem(Mine with { Expected = new NodeId(7) }, Theirs)?.Detail,
             StringComparison.Ordinal
         );
 
@@ -58,5 +58,5 @@ public sealed class HelloTests
     public void Different_topologies_under_different_epochs_are_accepted() =>
         Assert.Null(Hello.Problem(Mine, Theirs with { Fingerprint = 98, Epoch = new Epoch(7, 4) }));
 
-    private static void Says(Hello theirs, string what) => Assert.Contains(what, Hello.Problem(Mine, theirs), StringComparison.Ordinal);
+    private static void Says(Hello theirs, string what) => Assert.Contains(what, Hello.Problem(Mine, theirs)?.Detail, StringComparison.Ordinal);
 }
