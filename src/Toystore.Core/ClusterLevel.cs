@@ -15,9 +15,6 @@ public readonly record struct ClusterLevel(int Number, ulong Since)
     /// <summary>The level from which on a value may have a content encoding.</summary>
     public const int OfContentEncodings = 2;
 
-    /// <summary>The level from which on stores keep large values apart from the rest of their records.</summary>
-    public const int OfLargeRecords = 2;
-
     /// <summary>
     /// The level from which on keys may have the policy <see cref="Placement.ConflictPolicy.Replace"/>, and a write whose outcome is
     /// unknown tells what it replaces.
@@ -37,9 +34,6 @@ public readonly record struct ClusterLevel(int Number, ulong Since)
 
     /// <summary>The level from which on all Redis commands share one order, and the topology has settings.</summary>
     public const int OfOneOrder = 7;
-
-    /// <summary>The level from which on a small collection is stored in the record of its key.</summary>
-    public const int OfPackedCollections = 7;
 
     /// <summary>The level from which a cluster may span regions.</summary>
     public const int OfRegions = 7;

@@ -52,7 +52,7 @@ public interface IStore : IAsyncDisposable
     SlotTrees Trees { get; }
 
     /// <summary>The highest cluster level whose formats this store may contain.</summary>
-    int Level => 1;
+    int Level { get; }
 
     /// <summary>
     /// The part of the store that has a slot. A batch for slots of several parts may be written in one of them and refused in another.
@@ -68,7 +68,7 @@ public interface IStore : IAsyncDisposable
     /// Allows the store to contain the formats of a cluster level, for good. Afterwards a program that does not know the level refuses to
     /// open the directory, and says so. Returns false if the disk refused.
     /// </summary>
-    ValueTask<bool> RaiseAsync(int level, CancellationToken cancellationToken) => new(true);
+    ValueTask<bool> RaiseAsync(int level, CancellationToken cancellationToken);
 
     /// <summary>Returns the bytes last written under a key. Completes synchronously if no disk has to be read.</summary>
     ValueTask<StoreRead> GetAsync(StoreKey key, CancellationToken cancellationToken);

@@ -11,8 +11,7 @@ namespace Toystore.Storage;
 /// head: u8 0xC2 | u8 flags | u64 checksum | u32 length of the head | u32 length of the body | u64 XXH3-64 of the body | the container,
 /// with empty values body: u32 length of each value | the values
 /// </code>
-/// The head has the frame of all records (<see cref="RecordFrame"/>). Numbers are little-endian. Stores below <see
-/// cref="Core.ClusterLevel.OfLargeRecords"/> contain no such records.
+/// The head has the frame of all records (<see cref="RecordFrame"/>). Numbers are little-endian.
 /// </summary>
 internal static class LargeRecord
 {

@@ -19,22 +19,18 @@ public static class RecordFormat
 
     private const byte Kind = 0xC1;
 
-    /// <summary>Returns the record of a container. Allocates its array and nothing else.</summary>
-    public static byte[] Encode(StoreKey key, Container container, RecordFlags flags)
+    /// <summary>Returns the record of a container: a <see cref="LargeRecord"/> if its values are large.</summary>
+    public static byte[] Encode(StoreKey key, Container container, RecordFlags flags) =>
+        LargeRecord.Suits(container) ? LargeRecord.Encode(key, container, flags) : EncodeUnsplit(key, container, flags);
+
+    /// <summary>Returns the record of a container with its values in place. Allocates its array and nothing else.</summary>
+    internal static byte[] EncodeUnsplit(StoreKey key, Container container, RecordFlags flags)
     {
         var record = GC.AllocateUninitializedArray<byte>(RecordFrame.HeaderLength + ContainerCodec.SizeOf(container));
         ContainerCodec.Write(container, record.AsSpan(RecordFrame.HeaderLength));
         RecordFrame.Seal(key, Kind, (byte)flags, record);
         return record;
     }
-
-    /// <summary>
-    /// Returns the record of a container for a store of this level (<see cref="IStore.Level"/>), which decides how large values are stored.
-    /// </summary>
-    public static byte[] Encode(StoreKey key, Container container, RecordFlags flags, int level) =>
-        level >= ClusterLevel.OfLargeRecords && LargeRecord.Suits(container)
-            ? LargeRecord.Encode(key, container, flags)
-            : Encode(key, container, flags);
 
     /// <summary>Returns the length of the record of a plain container with a small value.</summary>
     internal static int LengthOf(in PlainContainer container) => RecordFrame.HeaderLength + ContainerCodec.SizeOf(container);

@@ -48,33 +48,8 @@ public sealed class Container
     /// <summary>The live elements of a small collection.</summary>
     internal PackedElements Packed { get; }
 
-    /// <summary>The cluster level that introduced the newest format in this container.</summary>
-    public int Level
-    {
-        get
-        {
-            if (!Packed.IsEmpty)
-            {
-                return ClusterLevel.OfPackedCollections;
-            }
-
-            var level = ClusterLevel.First;
-            foreach (var sibling in _siblings)
-            {
-                if (sibling.Kind > ValueKind.Tombstone)
-                {
-                    return ClusterLevel.OfCollections;
-                }
-
-                if (sibling.ContentEncoding is not null)
-                {
-                    level = ClusterLevel.OfContentEncodings;
-                }
-            }
-
-            return level;
-        }
-    }
+    /// <summary>True if every version is a string or a tombstone, and none belongs to a collection or to a counter that merges.</summary>
+    public bool HasOnlyStrings => Packed.IsEmpty && Array.TrueForAll(_siblings, static sibling => sibling.Kind <= ValueKind.Tombstone);
 
     /// <summary>True if the container is empty: it knows of no write above the floor, and no write below it is live.</summary>
     public bool IsEmpty => _siblings.Length == 0 && Context.Entries.IsEmpty && Packed.IsEmpty;
@@ -252,7 +227,7 @@ public sealed class Container
         }
 
         // Heads and elements of collections merge by rules of their own, whatever the policy of their prefix.
-        lastWriteWins &= Level < ClusterLevel.OfCollections;
+        lastWriteWins &= HasOnlyStrings;
         var kept = new List<Sibling>(_siblings.Length);
         foreach (var sibling in _siblings)
         {

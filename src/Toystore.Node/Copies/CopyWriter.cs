@@ -172,11 +172,8 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
     /// <summary>Prepares the disk for a write with this durability. Returns false if that failed: the write then must not begin.</summary>
     internal virtual ValueTask<bool> MayBeginAsync(Durability durability) => new(true);
 
-    /// <summary>
-    /// Reads a copy for a change that replaces all its values, without their bytes. <paramref name="bytes"/>: the size of the new value.
-    /// Returns false if that is not possible.
-    /// </summary>
-    protected virtual bool TryReadToReplace(StoreKey place, int bytes, out THeld held)
+    /// <summary>Reads a copy for a change that replaces all its values, without their bytes. Returns false if that is not possible.</summary>
+    protected virtual bool TryReadToReplace(StoreKey place, out THeld held)
     {
         held = default;
         return false;
@@ -216,7 +213,7 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
         where TChange : struct, ICopyChange
     {
         held = default;
-        return change.BytesOfOnlyValue is { } bytes && TryReadToReplace(place, bytes, out held) && change.Replaces(held.Container);
+        return change.MayReplaceAll && TryReadToReplace(place, out held) && change.Replaces(held.Container);
     }
 
     // Applies a change to the current record, and hands the result to the store. It must not await: raising the mark waits for every thread

@@ -24,10 +24,10 @@ internal interface ICopyChange
     bool UsesReserve { get; }
 
     /// <summary>
-    /// The size of the new value, if it may become the key's only one; null if the change has to see the old values. With a size, the node
-    /// tries to skip reading the old values' bytes, and asks <see cref="Replaces"/> whether it can do without them.
+    /// True if the new value may become the key's only one. The node then tries to skip reading the old values' bytes, and asks
+    /// <see cref="Replaces"/> whether it can do without them.
     /// </summary>
-    int? BytesOfOnlyValue { get; }
+    bool MayReplaceAll { get; }
 
     /// <summary>True if the change replaces all values of a copy, and does not need their bytes.</summary>
     bool Replaces(Container held);
@@ -94,7 +94,7 @@ internal readonly record struct ClientWrite(Value? Value, VersionVector Seen, Co
 
     bool ICopyChange.UsesReserve => false;
 
-    int? ICopyChange.BytesOfOnlyValue => RequestId is null && Covers != Coverage.Seen ? Value?.Bytes.Length ?? 0 : null;
+    bool ICopyChange.MayReplaceAll => RequestId is null && Covers != Coverage.Seen;
 
     // Coverage.Read replaces all values or is refused. Any other write over a collection needs the bytes of its head (the key's own
     // record), which say which element records the write replaces.
@@ -181,7 +181,7 @@ internal readonly record struct Arrived(Container Container, Arrival Arrival) : 
 
     bool ICopyChange.Completes => Arrival.Completes;
 
-    int? ICopyChange.BytesOfOnlyValue => Container.LastWrite?.Value.Length ?? 0;
+    bool ICopyChange.MayReplaceAll => true;
 
     bool ICopyChange.Replaces(Container held) => ReferenceEquals(held.Merge(Container), Container);
 

@@ -74,11 +74,6 @@ internal sealed partial class KnownSlots
         {
             var hadUnknownSlots = _unknown.Count > 0;
             _unknown.IntersectWith(StillUnknown(refilled));
-            if (!HasBallots)
-            {
-                _missing = _missing.Within(_unknown);
-            }
-
             Publish();
             if (hadUnknownSlots && _unreadable is null)
             {

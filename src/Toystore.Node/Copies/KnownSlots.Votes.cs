@@ -22,8 +22,8 @@ internal sealed partial class KnownSlots
     /// <summary>Raised when this node may have to copy votes.</summary>
     public event Action? LacksVotes;
 
-    /// <summary>The slots whose votes are missing. Below <see cref="ClusterLevel.OfBallots"/> there are no votes.</summary>
-    public MissingVotes Missing => HasBallots ? _missing : MissingVotes.None;
+    /// <summary>The slots whose votes are missing.</summary>
+    public MissingVotes Missing => _missing;
 
     /// <summary>
     /// The number of times that refills were restarted. An anti-entropy run does not count for a slot whose refill restarted during the
@@ -33,8 +33,6 @@ internal sealed partial class KnownSlots
 
     /// <summary>Returns this node's latest vote in a slot.</summary>
     public Func<Slot, SlotVote> VoteOf { get; set; } = static _ => default;
-
-    private bool HasBallots => _ring.Topology.Level.Number >= ClusterLevel.OfBallots;
 
     /// <summary>Notes that this node is about to store the records of a chosen proposal, which it may not have voted for.</summary>
     public void NoteStoring(Slot slot, SlotVote chosen)

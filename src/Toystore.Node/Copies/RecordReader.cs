@@ -145,13 +145,13 @@ internal sealed class RecordReader(IStore store, SlotFloors floors, CurrentClust
 
     /// <summary>True if the record of a key is in memory, and its last write is the head of a collection.</summary>
     public bool HasHead(Key key) =>
-        TryReadToReplace(StoreKey.Data(key), 0, out var held) && held.Container.LastWrite?.Kind == ValueKind.Collection;
+        TryReadToReplace(StoreKey.Data(key), out var held) && held.Container.LastWrite?.Kind == ValueKind.Collection;
 
     /// <summary>Reads a key as <see cref="ReadAsync"/> does, but the values may come without their bytes.</summary>
     public ValueTask<HeldContainer> ReadWithoutValuesAsync(Key key, CancellationToken cancellationToken)
     {
         var slot = Slot.Of(key);
-        return cluster?.SettlingOf(slot) is null && TryReadToReplace(StoreKey.Data(key), 0, out var held)
+        return cluster?.SettlingOf(slot) is null && TryReadToReplace(StoreKey.Data(key), out var held)
             ? new ValueTask<HeldContainer>(held with { Unknowing = held.Unknowing || Known?.Knows(slot) == false })
             : ReadAsync(key, cancellationToken);
     }
@@ -187,19 +187,14 @@ internal sealed class RecordReader(IStore store, SlotFloors floors, CurrentClust
     public HeldContainer Decode(StoreRecord record) => Decode(record.Key, default, new StoreRead(StoreReadStatus.Found, record.Bytes));
 
     /// <summary>
-    /// Reads a copy for a change that replaces all its values, without their bytes. <paramref name="bytes"/>: the size of the new value.
-    /// Returns false if that is not possible.
+    /// Reads a copy for a change that replaces all its values, without their bytes. Returns false if that is not possible, as when the disk
+    /// has to be read.
     /// </summary>
-    /// <remarks>
-    /// Avoids copying the old value, which is assumed to be about as large as the new one. That is not possible if the disk has to be read,
-    /// or if the record may be large and has no head: large records have a separate head only from
-    /// <see cref="ClusterLevel.OfLargeRecords"/> on.
-    /// </remarks>
     [SkipLocalsInit]
-    public bool TryReadToReplace(StoreKey place, int bytes, out HeldContainer held)
+    public bool TryReadToReplace(StoreKey place, out HeldContainer held)
     {
         held = default;
-        if (!MayPeekToReplace(bytes))
+        if (!MayPeekToReplace())
         {
             return false;
         }
@@ -230,10 +225,10 @@ internal sealed class RecordReader(IStore store, SlotFloors floors, CurrentClust
     }
 
     /// <summary>Reads a copy as <see cref="TryReadToReplace"/> does, if it is plain and this node knows all of it.</summary>
-    public bool TryReadPlain(in StoreKey place, int bytes, Span<byte> buffer, out PlainContainer held)
+    public bool TryReadPlain(in StoreKey place, Span<byte> buffer, out PlainContainer held)
     {
         Unsafe.SkipInit(out held);
-        if (!MayPeekToReplace(bytes))
+        if (!MayPeekToReplace())
         {
             return false;
         }
@@ -276,8 +271,7 @@ internal sealed class RecordReader(IStore store, SlotFloors floors, CurrentClust
     private bool NeedsWholeRead(in StoreKey place) =>
         !floors.IsLoaded || cluster?.SettlingOf(place.Slot) is not null || Known?.Knows(place.Slot) == false;
 
-    private bool MayPeekToReplace(int bytes) =>
-        (bytes <= PeekBytesMax || store.Level >= ClusterLevel.OfLargeRecords) && floors.IsLoaded && Spans.Current is null;
+    private bool MayPeekToReplace() => floors.IsLoaded && Spans.Current is null;
 
     private async ValueTask<HeldContainer> ReadLaterAsync(Key key, CancellationToken cancellationToken)
     {

@@ -62,7 +62,7 @@ internal sealed partial class Replica
     {
         var place = StoreKey.Data(key);
         Turns.NoteRotted(place);
-        if (TryReadToReplace(place, 0, out _))
+        if (TryReadToReplace(place, out _))
         {
             Store.Trees.Suspect(place.Slot);
         }

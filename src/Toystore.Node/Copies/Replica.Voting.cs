@@ -37,7 +37,7 @@ internal sealed partial class Replica
         var turn = await Turns.EnterAsync(place);
         try
         {
-            if (Turns.Latest(turn) is not { } held && !TryReadToReplace(place, write.Value?.Bytes.Length ?? 0, out held))
+            if (Turns.Latest(turn) is not { } held && !TryReadToReplace(place, out held))
             {
                 held = await ReadToChangeAsync(place);
             }

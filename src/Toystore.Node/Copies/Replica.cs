@@ -258,7 +258,7 @@ internal sealed partial class Replica(
             || (next.Container.Has(ValueKind.Collection) && held.Container.Has(ValueKind.Collection) && !AddsPacked(before, after));
         byte[]? record = isNothing
             ? default
-            : RecordFormat.Encode(place, next.Container, next.Unknowing ? RecordFlags.Incomplete : RecordFlags.None, Store.Level);
+            : RecordFormat.Encode(place, next.Container, next.Unknowing ? RecordFlags.Incomplete : RecordFlags.None);
         trace = trace with
         {
             Removes = isNothing,

@@ -88,7 +88,7 @@ internal sealed class WriteGroup(
         {
             hasJoined =
                 replica.HintStore?.HasInherited(place.Slot) != true
-                && TryRead(place, write.Value.Length)
+                && TryRead(place)
                 && !_hadHead
                 && rules.TryApply(place, ref _copy, write, _begun!, _now)
                 && Add(
@@ -130,7 +130,7 @@ internal sealed class WriteGroup(
         {
             var packed = incoming.Packed.In(container);
             hasJoined =
-                TryRead(place, incoming.ValueLength)
+                TryRead(place)
                 && (
                     (packed.IsEmpty && _copy.Packed.Length == 0)
                     || PackedElements.AreNext(PackedOfCopy(), packed, incoming.View, incoming.Dot)
@@ -290,11 +290,11 @@ internal sealed class WriteGroup(
     }
 
     // Reads the copy that a write builds on, if it is plain and whole.
-    private bool TryRead(in StoreKey place, int valueBytes)
+    private bool TryRead(in StoreKey place)
     {
         var isPlain =
             _earlier >= 0 ? PlainContainer.TryRead(RecordFormat.ContainerIn(_members[_earlier].Record).Span, out _copy)
-            : _latest is not { } underway ? reader.TryReadPlain(place, valueBytes, _peeked, out _copy)
+            : _latest is not { } underway ? reader.TryReadPlain(place, _peeked, out _copy)
             : underway is { Unknowing: false, Trouble: RecordTrouble.None } && PlainContainer.TryFrom(underway.Container, out _copy);
         isPlain = isPlain && _copy.Kind <= ValueKind.Collection;
         if (isPlain)

@@ -253,7 +253,7 @@ internal sealed class KeyspaceCommands(IToystore store, Func<Reply?>? gone = nul
     // A plain delete covers only the siblings of a string that its coordinator has. A read repairs a copy that lacks some.
     private static async Task<Reply?> DeleteListedAsync(RespSession session, ListOutcome.Page page, int index)
     {
-        if (page.Keys is ListedKeys keys && keys.Listed[index].Container is { Siblings.Length: > 1, Level: < ClusterLevel.OfCollections })
+        if (page.Keys is ListedKeys keys && keys.Listed[index].Container is { Siblings.Length: > 1, HasOnlyStrings: true })
         {
             await session.Keys.GetForWriteAsync(page.Keys[index]);
         }

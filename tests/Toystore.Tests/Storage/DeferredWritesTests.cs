@@ -412,7 +412,7 @@ public sealed class DeferredWritesTests : IDisposable
     {
         var dot = new Dot(new ActorId(new NodeId(1), 2), new HybridTime((ulong)number));
         var container = Container.Empty.Put(new Sibling(dot, new byte[length], "text/plain"), default);
-        return RecordFormat.Encode(StoreKey.Data(key), container, RecordFlags.None, ClusterLevel.Newest);
+        return RecordFormat.Encode(StoreKey.Data(key), container, RecordFlags.None);
     }
 
     private static async Task<int> ReadAsync(RocksDbStore store, string key) =>

@@ -71,13 +71,13 @@ public sealed class LargeRecordTests : IDisposable
     }
 
     [Fact]
-    public async Task A_store_that_was_not_raised_has_no_bodies()
+    public async Task A_large_value_of_level_1_is_read_and_gets_a_body_when_it_is_written_again()
     {
         await using var store = RocksDbStore.Open(
             new RocksDbStoreOptions { Directory = _temporary["store"], Shards = 1 },
             TimeProvider.System
         );
-        await PutAsync(store, A, 1, 1 << 20, store.Level);
+        await PutAsync(store, A, 1, 1 << 20, isSplit: false);
         Assert.Equal(0, await BodiesAsync(store));
         Assert.True(await store.RaiseAsync(2, Cancel));
         Assert.True(RecordFormat.TryDecode(A, (await store.GetAsync(A, Cancel)).Bytes, out _, out _));
@@ -157,18 +157,18 @@ public sealed class LargeRecordTests : IDisposable
         Assert.All(records, record => Assert.True(RecordFormat.TryDecodeWithoutValues(record.Key, record.Bytes.Span, out _, out _)));
     }
 
-    private static byte[] Record(StoreKey key, ulong time, int length, int level = 2)
+    private static byte[] Record(StoreKey key, ulong time, int length, bool isSplit = true)
     {
         var value = new byte[length];
         new Random((int)time).NextBytes(value);
         var container = Container.Empty.Put(new Sibling(new Dot(new ActorId(new NodeId(1), 2), new HybridTime(time)), value), default);
-        return RecordFormat.Encode(key, container, RecordFlags.None, level);
+        return isSplit ? RecordFormat.Encode(key, container, RecordFlags.None) : RecordFormat.EncodeUnsplit(key, container, RecordFlags.None);
     }
 
-    private static async Task PutAsync(RocksDbStore store, StoreKey key, ulong time, int length, int level = 2) =>
+    private static async Task PutAsync(RocksDbStore store, StoreKey key, ulong time, int length, bool isSplit = true) =>
         Assert.Equal(
             StoreWrite.Done,
-            await store.WriteAsync(new StoreBatch().Put(key, Record(key, time, length, level)), Durability.Os, Cancel)
+            await store.WriteAsync(new StoreBatch().Put(key, Record(key, time, length, isSplit)), Durability.Os, Cancel)
         );
 
     private static async Task<int> BodiesAsync(RocksDbStore store) =>

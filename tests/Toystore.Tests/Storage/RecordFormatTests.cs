@@ -102,7 +102,7 @@ public sealed class RecordFormatTests
     [InlineData(RecordFlags.Incomplete)]
     public void A_large_record_round_trips_and_its_head_has_everything_but_the_values(RecordFlags flags)
     {
-        var record = RecordFormat.Encode(Place, Large, flags, level: 2);
+        var record = RecordFormat.Encode(Place, Large, flags);
         Assert.True(RecordFormat.TryDecode(Place, record, out var container, out var read));
         Assert.Equal((flags, Large.Context), (read, container.Context));
         Assert.Equal(Large.Siblings.ToArray().Select(Describe), container.Siblings.ToArray().Select(Describe));
@@ -127,7 +127,7 @@ public sealed class RecordFormatTests
     [Fact]
     public void Any_damage_to_a_large_record_is_noticed()
     {
-        var record = RecordFormat.Encode(Place, Large, RecordFlags.None, level: 2);
+        var record = RecordFormat.Encode(Place, Large, RecordFlags.None);
         var headLength = LargeRecord.HeadLengthOf(record);
         for (var bit = 0; bit < record.Length * 8; bit += bit < (headLength + 20) * 8 ? 1 : 997)
         {
@@ -149,11 +149,8 @@ public sealed class RecordFormatTests
     }
 
     [Fact]
-    public void The_large_record_format_is_not_used_at_level_1_or_for_small_values()
-    {
-        Assert.Equal(RecordFormat.Encode(Place, Large, RecordFlags.None), RecordFormat.Encode(Place, Large, RecordFlags.None, level: 1));
-        Assert.Equal(RecordFormat.Encode(Place, Sample, RecordFlags.None), RecordFormat.Encode(Place, Sample, RecordFlags.None, level: 2));
-    }
+    public void The_large_record_format_is_not_used_for_small_values() =>
+        Assert.Equal(RecordFormat.EncodeUnsplit(Place, Sample, RecordFlags.None), RecordFormat.Encode(Place, Sample, RecordFlags.None));
 
     [Fact]
     public void The_layout_is_fixed_for_ever() =>
@@ -166,7 +163,7 @@ public sealed class RecordFormatTests
     public void The_layout_of_large_records_is_fixed_for_ever()
     {
         var container = Container.Empty.Put(new Sibling(First, new byte[16 << 10], "text/plain"), default);
-        var record = RecordFormat.Encode(Place, container, RecordFlags.None, level: 2);
+        var record = RecordFormat.Encode(Place, container, RecordFlags.None);
         Assert.Equal(
             "c2"
                 + "00"

@@ -28,7 +28,7 @@ public abstract partial class StoreConformance
                 }
 
                 var container = ContainerOf((ulong)((10 * round) + i), random.Next(3) == 0 ? 100 : random.Next(16 << 10, 40 << 10));
-                batch.Put(key, RecordFormat.Encode(key, container, RecordFlags.None, store.Level));
+                batch.Put(key, RecordFormat.Encode(key, container, RecordFlags.None));
                 all.Add(key, container);
             }
 
@@ -67,7 +67,7 @@ public abstract partial class StoreConformance
         {
             var key = KeyIn(0, i);
             await store.WriteAsync(
-                new StoreBatch().Put(key, RecordFormat.Encode(key, ContainerOf((ulong)i + 1, 100_000), RecordFlags.None, store.Level)),
+                new StoreBatch().Put(key, RecordFormat.Encode(key, ContainerOf((ulong)i + 1, 100_000), RecordFlags.None)),
                 Durability.Os,
                 Cancel
             );

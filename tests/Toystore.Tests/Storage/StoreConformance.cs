@@ -214,7 +214,7 @@ public abstract partial class StoreConformance : IAsyncDisposable
         var data = StoreKey.Data("x");
         var vote = data with { Area = StoreArea.Votes };
         Assert.True(await store.RaiseAsync(ClusterLevel.OfBallots, Cancel));
-        var large = RecordFormat.Encode(data, ContainerOf(1, 100_000), RecordFlags.None, store.Level);
+        var large = RecordFormat.Encode(data, ContainerOf(1, 100_000), RecordFlags.None);
         Assert.Equal(StoreWrite.Done, await store.WriteAsync(new StoreBatch().Put(data, large), Durability.Fsync, Cancel));
         await PutAsync(store, vote, 5);
         await store.CheckpointAsync(_temporary["votes"], Cancel);

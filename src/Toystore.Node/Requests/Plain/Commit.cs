@@ -217,7 +217,7 @@ internal sealed partial class Commit(CommitServices services, ClusterSnapshot cl
         }
 
         return container
-            is { Level: ClusterLevel.First, Siblings: [{ Kind: <= ValueKind.Tombstone, Value.Length: <= RequestBatch.ValueBytesMax }] };
+            is { HasOnlyStrings: true, Siblings: [{ ContentEncoding: null, Value.Length: <= RequestBatch.ValueBytesMax }] };
     }
 
     // Returns false if the set has to wait for more answers.

@@ -146,7 +146,7 @@ public sealed class SidesTests
             var store = cluster.Nodes[owners[1]].Store.Kept;
             await cluster.StopAsync(owners[1]);
             var container = Container.Empty.Put(head, default);
-            var record = RecordFormat.Encode(place, container, RecordFlags.None, ClusterLevel.Newest);
+            var record = RecordFormat.Encode(place, container, RecordFlags.None);
             var tree = TreeChange.Of(place.Slot, StoreOrder.HashOf(place.Key), Container.Empty, container);
             await store.WriteAsync(new StoreBatch().Put(place, record, tree), Durability.Fsync, default);
             await cluster.StartAsync(owners[1]);

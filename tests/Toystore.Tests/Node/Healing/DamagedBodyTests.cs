@@ -80,7 +80,6 @@ public sealed class DamagedBodyTests
     {
         foreach (var node in cluster.Nodes)
         {
-            Assert.True(await node.Store.RaiseAsync(ClusterLevel.OfLargeRecords, default));
         }
 
         await cluster.PutAsync(0, K, Large);
