@@ -37,7 +37,7 @@ internal static class SetCommands
         (elements ?? []).Select(static element => (Reply)new Reply.Bulk(element.Name));
 
     /// <summary>Removes the elements that a request names after its key, and returns how many there were.</summary>
-    private static Reply Remove(Collection? collection, Words request) =>
+    public static Reply Remove(Collection? collection, Words request) =>
         Reply.Of(Enumerable.Range(2, request.Count - 2).Count(index => collection?.Remove(request.Word(index)) == true));
 
     private static Collection? Find(Keyspace keys, Words request) => keys.Find(request.Key(1), KeyType.Set);

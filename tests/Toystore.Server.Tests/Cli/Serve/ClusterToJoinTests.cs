@@ -1,4 +1,5 @@
 using Toystore.Cli;
+using Toystore.Cli.Serve;
 using Toystore.Tests.Client;
 
 namespace Toystore.Tests.Cli.Serve;
@@ -13,6 +14,17 @@ public sealed class ClusterToJoinTests : IDisposable
     private readonly string _directory = Directory.CreateTempSubdirectory("toystore-join-").FullName;
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
+
+    [Fact]
+    public void A_new_node_inherits_which_master_Redis_clients_see()
+    {
+        var node = new NodeStatus("v", 1, 1, 1, 1, 1, 0, 0, 0, 0, 0, 0, 0, 0, "os", null)
+        {
+            Settings = new Dictionary<string, string> { ["redis-master"] = "hub" },
+        };
+        InheritedSettings.Write(_directory, [new MemberStatus("n1", "a", 1, "127.0.0.1:1", null, null, 100, true, null, node)], redis: null);
+        Assert.Equal("hub", Assert.Single(InheritedSettings.Read(_directory).Find("redis-master")).Text);
+    }
 
     [Theory]
     [InlineData(200, ExitCode.Done, "")]

@@ -78,10 +78,6 @@ public sealed class DamagedBodyTests
     // At all owners, and older than the floors.
     private static async Task StoreAsync(TestCluster cluster)
     {
-        foreach (var node in cluster.Nodes)
-        {
-        }
-
         await cluster.PutAsync(0, K, Large);
         await cluster.PassAsync(1000);
         var written = HybridTime.At(UnixTime.From(cluster.Time.GetUtcNow()));
