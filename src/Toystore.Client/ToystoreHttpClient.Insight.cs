@@ -18,10 +18,7 @@ public sealed partial class ToystoreHttpClient
     /// <exception cref="ClusterUnreachableException">The request was refused, or no node answers.</exception>
     internal async Task<BigReport> BigAsync(byte[] prefix, int rows, Action<BigReport> progress, CancellationToken cancellationToken)
     {
-        var call = new StreamCall<BigReport>(_sender, (node, _) => RequestTo(node), ReadEvent)
-        {
-            WaitsForCluster = false,
-        };
+        var call = new StreamCall<BigReport>(_sender, (node, _) => RequestTo(node), ReadEvent) { WaitsForCluster = false };
         try
         {
             return await call.RunAsync(cancellationToken).FirstAsync(IsLast, cancellationToken);

@@ -172,7 +172,9 @@ internal abstract partial class CopyWriter<THeld, TTrace>(IStore store, DotMint 
     /// <summary>Prepares the disk for a write with this durability. Returns false if that failed: the write then must not begin.</summary>
     internal virtual ValueTask<bool> MayBeginAsync(Durability durability) => new(true);
 
-    /// <summary>Reads a copy for a change that replaces all its values, without their bytes. Returns false if that is not possible.</summary>
+    /// <summary>
+    /// Reads a copy for a change that replaces all its values, without their bytes. Returns false if that is not possible.
+    /// </summary>
     protected virtual bool TryReadToReplace(StoreKey place, out THeld held)
     {
         held = default;

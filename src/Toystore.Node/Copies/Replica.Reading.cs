@@ -46,8 +46,7 @@ internal sealed partial class Replica
     public HeldContainer Decode(StoreRecord record) => _reader.Decode(record);
 
     /// <inheritdoc/>
-    protected override bool TryReadToReplace(StoreKey place, out HeldContainer held) =>
-        _reader.TryReadToReplace(place, out held);
+    protected override bool TryReadToReplace(StoreKey place, out HeldContainer held) => _reader.TryReadToReplace(place, out held);
 
     /// <inheritdoc/>
     protected override async ValueTask<HeldContainer> ReadToChangeAsync(StoreKey place)

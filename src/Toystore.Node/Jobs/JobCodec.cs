@@ -34,10 +34,16 @@ internal static class JobCodec
     /// <summary>The error in the place of a reply that does not fit into a frame.</summary>
     public static readonly Reply TooLarge = SizeErrors.Of(
         $"The reply exceeds {BytesMax >> 20} MiB, the limit between nodes; nothing was done. Ask for it in parts."
-    ) with { Code = RefusalCode.JobTooLarge };
+    ) with
+    {
+        Code = RefusalCode.JobTooLarge,
+    };
 
     /// <summary>The answer to a batch that cannot be decoded, also for lack of a script. Nothing has run.</summary>
-    public static readonly PeerReply.Failed Unreadable = new("the jobs cannot be read by this release") { Code = RefusalCode.UnreadableJobs };
+    public static readonly PeerReply.Failed Unreadable = new("the jobs cannot be read by this release")
+    {
+        Code = RefusalCode.UnreadableJobs,
+    };
 
     private enum Tag : byte
     {
@@ -168,7 +174,8 @@ internal static class JobCodec
             Reply.Bulk(var bytes) => 6 + bytes.Length,
             Reply.Integer or Reply.Null => 9,
             Reply.Simple(var text) => 6 + (3L * text.Length),
-            Reply.Error(var text) { Excess: var excess } => 19 + (3L * (text.Length + (excess?.Limit?.Length ?? 0) + (excess?.Place.Length ?? 0))),
+            Reply.Error(var text) { Excess: var excess } => 19
+                + (3L * (text.Length + (excess?.Limit?.Length ?? 0) + (excess?.Place.Length ?? 0))),
             Reply.Verbatim(var text) => 6 + (3L * text.Length),
             _ => 9 + SizeBound(ItemsOf(reply) ?? [], each),
         };

@@ -16,7 +16,13 @@ internal static class LargeChange
     public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(4);
 
     /// <summary>The reply that asks the sender for more time.</summary>
-    public static readonly Reply NeedsTime = Errors.Of(ErrorCause.Busy, "The command changes too much for its timeout; nothing was done.") with { Code = RefusalCode.NeedsTime };
+    public static readonly Reply NeedsTime = Errors.Of(
+        ErrorCause.Busy,
+        "The command changes too much for its timeout; nothing was done."
+    ) with
+    {
+        Code = RefusalCode.NeedsTime,
+    };
 
     /// <summary>True if a job that has just run has to come again with more time.</summary>
     /// <param name="job">The job.</param>

@@ -137,7 +137,12 @@ internal sealed class PeerConnection : IDisposable
             }
 
             var isOutdated = handshake.Version > 0 && handshake.Version < mine.VersionMin;
-            failure = new PeerFailure(PeerState.Refusing, problem.Detail) { Code = problem.Code, IsOutdated = isOutdated, HadConnected = true };
+            failure = new PeerFailure(PeerState.Refusing, problem.Detail)
+            {
+                Code = problem.Code,
+                IsOutdated = isOutdated,
+                HadConnected = true,
+            };
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

@@ -227,7 +227,8 @@ internal sealed class PeerSession
         var ring = options.Keys.Ring;
         var mine = options.HelloIn(directory, expected: default, _peer.Lane, _peer.Session) with { Nonce = options.Keys.NonceFor(ring) };
         var hellos = new HelloPair(_peer, mine);
-        var problem = Hello.Problem(mine, _peer) ?? ConnectionRefusal.Of(hellos.HasProofs ? null : options.Keys.Problem(options.Self, _peer.Node, proof: null));
+        var problem = Hello.Problem(mine, _peer)
+            ?? ConnectionRefusal.Of(hellos.HasProofs ? null : options.Keys.Problem(options.Self, _peer.Node, proof: null));
         if (problem is not null && !hellos.IsForeignCall)
         {
             return problem;

@@ -238,8 +238,7 @@ internal sealed partial class WriteRouter(
         return search.Refusal;
     }
 
-    private static bool IsResignation(PeerReply reply) =>
-        reply is PeerReply.Written(WriteOutcome.NotDone { Code: RefusalCode.Resigned });
+    private static bool IsResignation(PeerReply reply) => reply is PeerReply.Written(WriteOutcome.NotDone { Code: RefusalCode.Resigned });
 
     // WasReached: true if the node was sent the request.
     private async ValueTask<(WriteAttempt Attempt, bool WasReached)> AskToWriteAsync(NodeId node, RoutedWrite write)

@@ -42,5 +42,7 @@ internal static class Fallbacks
     // A job that is not atomic is offered the fallback unless the refusal is transient or for overload. That includes a null refusal, which
     // means that too few owners could answer a read.
     private static bool OffersFallback(Job job, WriteOutcome.NotDone? refusal) =>
-        job.IsAtomic ? refusal.Is(RefusalCode.TooFewVoters) : refusal is not ({ IsTransient: true } or { Reason: NotDoneReason.Overloaded });
+        job.IsAtomic
+            ? refusal.Is(RefusalCode.TooFewVoters)
+            : refusal is not ({ IsTransient: true } or { Reason: NotDoneReason.Overloaded });
 }

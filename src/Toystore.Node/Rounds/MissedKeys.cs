@@ -27,7 +27,10 @@ internal sealed class MissedKeys(
     /// <summary>The reply of a job that still misses keys when its time is up.</summary>
     public static readonly Reply TooMany = new Reply.Error(
         "ERR The command uses more keys than could be read in time; nothing was done. Split it, or name a script's keys in KEYS."
-    ) { Code = RefusalCode.JobTooLarge };
+    )
+    {
+        Code = RefusalCode.JobTooLarge,
+    };
 
     private const int RunsInAnyCase = 4; // so that a stall of the machine is not taken for a job that never has its keys
 

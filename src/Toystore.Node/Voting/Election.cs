@@ -213,7 +213,9 @@ internal sealed class Election(ElectionServices services, ClusterSnapshot cluste
         slots.ForEach(each => Conclude(calls, each));
         if (isHurried && deadline.HasPassed(services.Time))
         {
-            slots.FindAll(static each => each.Claim.Refusal.Is(RefusalCode.SlowOwners)).ForEach(static each => each.Claim = Refusals.NoLeader);
+            slots
+                .FindAll(static each => each.Claim.Refusal.Is(RefusalCode.SlowOwners))
+                .ForEach(static each => each.Claim = Refusals.NoLeader);
         }
     }
 

@@ -162,7 +162,9 @@ public sealed class LargeRecordTests : IDisposable
         var value = new byte[length];
         new Random((int)time).NextBytes(value);
         var container = Container.Empty.Put(new Sibling(new Dot(new ActorId(new NodeId(1), 2), new HybridTime(time)), value), default);
-        return isSplit ? RecordFormat.Encode(key, container, RecordFlags.None) : RecordFormat.EncodeUnsplit(key, container, RecordFlags.None);
+        return isSplit
+            ? RecordFormat.Encode(key, container, RecordFlags.None)
+            : RecordFormat.EncodeUnsplit(key, container, RecordFlags.None);
     }
 
     private static async Task PutAsync(RocksDbStore store, StoreKey key, ulong time, int length, bool isSplit = true) =>

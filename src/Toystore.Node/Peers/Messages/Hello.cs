@@ -60,15 +60,21 @@ internal readonly record struct Hello(
         {
             if (theirs.VersionMax < mine.VersionMin)
             {
-                return new($"{theirs.Node} runs an older release of Toystore than {mine.Node} can work with: upgrade {theirs.Node}. (It speaks versions {theirs.VersionMin} to {theirs.VersionMax} of the peer protocol, and {mine.Node} needs {mine.VersionMin} or later.)");
+                return new(
+                    $"{theirs.Node} runs an older release of Toystore than {mine.Node} can work with: upgrade {theirs.Node}. (It speaks versions {theirs.VersionMin} to {theirs.VersionMax} of the peer protocol, and {mine.Node} needs {mine.VersionMin} or later.)"
+                );
             }
 
-            return new($"{theirs.Node} speaks versions {theirs.VersionMin} to {theirs.VersionMax} of the peer protocol, {mine.Node} speaks {mine.VersionMin} to {mine.VersionMax}: upgrade one release at a time.");
+            return new(
+                $"{theirs.Node} speaks versions {theirs.VersionMin} to {theirs.VersionMax} of the peer protocol, {mine.Node} speaks {mine.VersionMin} to {mine.VersionMax}: upgrade one release at a time."
+            );
         }
 
         if (theirs.Cluster != mine.Cluster)
         {
-            return new($"{theirs.Node} belongs to cluster {theirs.Cluster}, {mine.Node} to {mine.Cluster}: correct the address or the wrong cluster id.");
+            return new(
+                $"{theirs.Node} belongs to cluster {theirs.Cluster}, {mine.Node} to {mine.Cluster}: correct the address or the wrong cluster id."
+            );
         }
 
         if (mine.Expected != default && theirs.Node != mine.Expected)
@@ -88,7 +94,9 @@ internal readonly record struct Hello(
 
         if (theirs.Epoch == mine.Epoch && theirs.Fingerprint != mine.Fingerprint)
         {
-            return new($"{theirs.Node} and {mine.Node} have different topologies under the same epoch {mine.Epoch} (fingerprints {theirs.Fingerprint:x16} and {mine.Fingerprint:x16}). This is a bug: please report it, with the output of `toystore topology history` from both nodes.");
+            return new(
+                $"{theirs.Node} and {mine.Node} have different topologies under the same epoch {mine.Epoch} (fingerprints {theirs.Fingerprint:x16} and {mine.Fingerprint:x16}). This is a bug: please report it, with the output of `toystore topology history` from both nodes."
+            );
         }
 
         return null;

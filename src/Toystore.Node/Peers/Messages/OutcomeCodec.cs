@@ -321,7 +321,11 @@ internal static class OutcomeCodec
                 return new Toystore.WriteOutcome.PreconditionFailed(OptionalContext(ref from));
             case NotDone:
                 var reason = (NotDoneReason)from.U8((int)NotDoneReason.OutOfRange);
-                return new Toystore.WriteOutcome.NotDone(reason, from.Text()) { Code = Refusals.ReadCode(ref from), IsTransient = from.Bool() };
+                return new Toystore.WriteOutcome.NotDone(reason, from.Text())
+                {
+                    Code = Refusals.ReadCode(ref from),
+                    IsTransient = from.Bool(),
+                };
             case Unknown:
                 return new Toystore.WriteOutcome.Unknown(from.I32(), from.I32(), from.Text());
             case UnknownWithContext:

@@ -59,7 +59,8 @@ internal abstract partial record PeerReply
             to.U8((byte)Code);
         }
 
-        internal static PeerReply Parse(ref ByteReader from) => new Refused((StoreWrite)from.U8((int)StoreWrite.Overloaded), from.Text()) { Code = Refusals.ReadCode(ref from) };
+        internal static PeerReply Parse(ref ByteReader from) =>
+            new Refused((StoreWrite)from.U8((int)StoreWrite.Overloaded), from.Text()) { Code = Refusals.ReadCode(ref from) };
     }
 
     /// <summary>The answers to <see cref="PeerRequest.Many"/>, in the order of the requests.</summary>

@@ -17,34 +17,52 @@ internal static class Refusals
     public static readonly WriteOutcome.NotDone OwnersChanged = Transient("The owners of the key have changed meanwhile.");
 
     /// <summary>The refusal of an atomic operation for which no node could win a ballot in time, although enough owners are up.</summary>
-    public static readonly WriteOutcome.NotDone NoLeader = Transient("The leader of the key's slot is changing; nothing was done.", RefusalCode.NoLeader);
+    public static readonly WriteOutcome.NotDone NoLeader = Transient(
+        "The leader of the key's slot is changing; nothing was done.",
+        RefusalCode.NoLeader
+    );
 
     /// <summary>The refusal of an atomic operation whose owners do not answer.</summary>
     public static readonly WriteOutcome.NotDone TooFewVoters = new(
         NotDoneReason.Unavailable,
         "An atomic operation needs a majority of the key's owners, and too few can be reached; nothing was done. Try again when more nodes are up."
-    ) { Code = RefusalCode.TooFewVoters };
+    )
+    {
+        Code = RefusalCode.TooFewVoters,
+    };
 
     /// <summary>The refusal of an atomic operation whose slot has a vote that cannot be recovered yet.</summary>
     public static readonly WriteOutcome.NotDone Interrupted = new(
         NotDoneReason.Unavailable,
         "An interrupted transaction has used the key's slot, and another slot whose owners cannot be reached; nothing was done. Try again when more nodes are up."
-    ) { Code = RefusalCode.Interrupted };
+    )
+    {
+        Code = RefusalCode.Interrupted,
+    };
 
     /// <summary>The refusal of an atomic operation whose slot has too few owners that may vote.</summary>
     public static readonly WriteOutcome.NotDone Refilling = new(
         NotDoneReason.Unavailable,
         "An atomic operation needs a majority of the key's owners, and too many are being refilled; nothing was done. Start the nodes that are down."
-    ) { Code = RefusalCode.Refilling };
+    )
+    {
+        Code = RefusalCode.Refilling,
+    };
 
     /// <summary>The refusal of a plain request whose key a round holds. The request has to go to the leader.</summary>
-    public static readonly WriteOutcome.NotDone Held = Transient("An atomic operation is using the key; nothing was done.", RefusalCode.Held);
+    public static readonly WriteOutcome.NotDone Held = Transient(
+        "An atomic operation is using the key; nothing was done.",
+        RefusalCode.Held
+    );
 
     /// <summary>The refusal of a plain write that cannot be ordered, and may not fall back.</summary>
     public static readonly WriteOutcome.NotDone NoMajority = new(
         NotDoneReason.Unavailable,
         "Too few owners of the key have answered; nothing was written. Try again when more nodes are up."
-    ) { Code = RefusalCode.NoMajority };
+    )
+    {
+        Code = RefusalCode.NoMajority,
+    };
 
     /// <summary>The refusal of a write whose deadline passed before its coordinator could store it.</summary>
     public static readonly WriteOutcome.NotDone LateWrite = Transient(
@@ -55,11 +73,16 @@ internal static class Refusals
     public static readonly WriteOutcome.NotDone LateRequest = Transient("The request timed out before it could begin; nothing was done.");
 
     /// <summary>The refusal of a request that missed its quorum only because owners are overloaded.</summary>
-    public static readonly WriteOutcome.NotDone OwnersOverloaded = Transient("The owners of the key are overloaded; nothing was done.", RefusalCode.OwnersOverloaded);
+    public static readonly WriteOutcome.NotDone OwnersOverloaded = Transient(
+        "The owners of the key are overloaded; nothing was done.",
+        RefusalCode.OwnersOverloaded
+    );
 
     /// <summary>The refusal of a request that missed its quorum, although its owners are not known to be out of reach.</summary>
     public static readonly WriteOutcome.NotDone SlowOwners = Transient(
-        "A majority of the key's owners did not answer in time; nothing was done. Try again.", RefusalCode.SlowOwners);
+        "A majority of the key's owners did not answer in time; nothing was done. Try again.",
+        RefusalCode.SlowOwners
+    );
 
     /// <summary>The refusal of a request that missed its quorum only because its coordinator's own disk was slow.</summary>
     public static readonly WriteOutcome.NotDone SlowDisk = Transient("The node could not read its disk in time; nothing was done.");

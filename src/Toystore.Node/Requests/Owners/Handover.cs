@@ -9,7 +9,10 @@ namespace Toystore.Node.Requests;
 internal sealed class Handover
 {
     /// <summary>The outcome that tells the sender of an atomic operation to try the next owner.</summary>
-    public static readonly WriteOutcome.NotDone Stopping = new(NotDoneReason.Overloaded, "An owner of the key is stopping.") { Code = RefusalCode.Stopping };
+    public static readonly WriteOutcome.NotDone Stopping = new(NotDoneReason.Overloaded, "An owner of the key is stopping.")
+    {
+        Code = RefusalCode.Stopping,
+    };
 
     private readonly TaskCompletionSource _over = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _underway;

@@ -21,7 +21,10 @@ namespace Toystore.Node.Requests;
 internal sealed class LeaderFitness(IStore store, LeaderCalls leaders, CurrentCluster cluster, ClusterClock time)
 {
     /// <summary>The refusal of a node that has given up leading, but still leads as a last resort.</summary>
-    public static readonly PeerReply.Refused Resigned = new(StoreWrite.Overloaded, "The node has given up leading the key's slot.") { Code = RefusalCode.Resigned };
+    public static readonly PeerReply.Refused Resigned = new(StoreWrite.Overloaded, "The node has given up leading the key's slot.")
+    {
+        Code = RefusalCode.Resigned,
+    };
 
     // A disk near its reserve flips between full and writable, and leadership must not move each time.
     private static readonly TimeSpan Probation = TimeSpan.FromSeconds(10);

@@ -22,7 +22,11 @@ public sealed class ClusterToJoinTests : IDisposable
         {
             Settings = new Dictionary<string, string> { ["redis-master"] = "hub" },
         };
-        InheritedSettings.Write(_directory, [new MemberStatus("n1", "a", 1, "127.0.0.1:1", null, null, 100, true, null, node)], redis: null);
+        InheritedSettings.Write(
+            _directory,
+            [new MemberStatus("n1", "a", 1, "127.0.0.1:1", null, null, 100, true, null, node)],
+            redis: null
+        );
         Assert.Equal("hub", Assert.Single(InheritedSettings.Read(_directory).Find("redis-master")).Text);
     }
 

@@ -46,9 +46,7 @@ public sealed class ScanCursorTests : SingleNodeTests
     public async Task Names_that_share_a_cursor_are_on_one_page(string write, string each, string scan)
     {
         var twins = Twins(name =>
-            scan == "SCAN"
-                ? ScanCursor.Of(Slot.Of(name), StoreOrder.HashOf(name))
-                : ScanCursor.Of(Element.Of(name.Span, default))
+            scan == "SCAN" ? ScanCursor.Of(Slot.Of(name), StoreOrder.HashOf(name)) : ScanCursor.Of(Element.Of(name.Span, default))
         );
         await using var client = await FilledAsync(write, each, [.. Names, .. twins]);
         var pages = await PagesAsync(client, scan, from: 0, count: 1);

@@ -41,13 +41,15 @@ public sealed class ProgressTests
         next = next.Step(next.Nothing(), limits)!;
         var ring = new Ring(next);
         Assert.Equal(50, LostBy(Moving.Id(6)));
-        Assert.All(next.Members.ToArray(), member =>
-            Assert.InRange(ring.SlotsGainedBy(member.Id).Length + LostBy(member.Id), 0, 50)
-        );
+        Assert.All(next.Members.ToArray(), member => Assert.InRange(ring.SlotsGainedBy(member.Id).Length + LostBy(member.Id), 0, 50));
         Assert.Null(next.Step(next.Nothing(), limits));
 
         int LostBy(NodeId id) =>
-            Clusters.Slots().Count(slot => next.StageOf(slot) != MoveStage.Settled && next.OwnersOf(slot).Contains(id) && !next.GainingOf(slot).Contains(id));
+            Clusters
+                .Slots()
+                .Count(slot =>
+                    next.StageOf(slot) != MoveStage.Settled && next.OwnersOf(slot).Contains(id) && !next.GainingOf(slot).Contains(id)
+                );
     }
 
     [Fact]

@@ -23,7 +23,12 @@ public sealed class ErrorCauseTests
             from cause in causes
             from code in Enum.GetValues<RefusalCode>()
             from excess in excesses
-            select new Reply.Error("ERR anything") { Cause = cause, Code = code, Excess = excess };
+            select new Reply.Error("ERR anything")
+            {
+                Cause = cause,
+                Code = code,
+                Excess = excess,
+            };
         Assert.All(errors, static error =>
         {
             Assert.Equal(error, Passed(error));

@@ -112,7 +112,9 @@ internal static class PeerGen
         Gen.Select(MaybeValue(Token), Gen.Int[0, 16], (context, standIns) =>
             (ReadOutcome)new ReadOutcome.NotFound(context) { StandIns = standIns }
         ),
-        Gen.Select(Gen.Int, Gen.Int, Text, Gen.Bool, (needed, got, detail, isTransient) => (ReadOutcome)new ReadOutcome.Unavailable(needed, got, detail) { IsTransient = isTransient }),
+        Gen.Select(Gen.Int, Gen.Int, Text, Gen.Bool, (needed, got, detail, isTransient) =>
+            (ReadOutcome)new ReadOutcome.Unavailable(needed, got, detail) { IsTransient = isTransient }
+        ),
         Gen.Const<ReadOutcome>(new ReadOutcome.Invalid(Presentation.HoldsCollection)),
         Span.Select(after => (ReadOutcome)new ReadOutcome.Overloaded(after)),
         Text.Select(problem => (ReadOutcome)new ReadOutcome.Invalid(problem))
@@ -144,7 +146,9 @@ internal static class PeerGen
             (WriteOutcome)new WriteOutcome.Done(context, 2, WriteDurability.Os) { Update = result }
         ),
         MaybeValue(Token).Select(context => (WriteOutcome)new WriteOutcome.PreconditionFailed(context)),
-        Gen.Select(Gen.Enum<NotDoneReason>(), Text, Gen.Enum<RefusalCode>(), Gen.Bool, (reason, detail, code, isTransient) => (WriteOutcome)new WriteOutcome.NotDone(reason, detail) { Code = code, IsTransient = isTransient }),
+        Gen.Select(Gen.Enum<NotDoneReason>(), Text, Gen.Enum<RefusalCode>(), Gen.Bool, (reason, detail, code, isTransient) =>
+            (WriteOutcome)new WriteOutcome.NotDone(reason, detail) { Code = code, IsTransient = isTransient }
+        ),
         Gen.Const<WriteOutcome>(new WriteOutcome.Invalid(Presentation.HoldsCollection)),
         Gen.Select(Gen.Int, Gen.Int, Text, (needed, got, detail) => (WriteOutcome)new WriteOutcome.Unknown(needed, got, detail)),
         Text.Select(problem => (WriteOutcome)new WriteOutcome.Invalid(problem))
@@ -425,7 +429,9 @@ internal static class PeerGen
             (PeerReply)new PeerReply.LastWrite(new Dot(new ActorId(new NodeId(node), 3), new HybridTime(reading)), unknowing)
         ),
         Gen.ULong.Select(higher => (PeerReply)new PeerReply.Stored(new HybridTime(higher))),
-        Gen.Select(Gen.Enum<StoreWrite>(), Text, Gen.Enum<RefusalCode>(), (reason, detail, code) => (PeerReply)new PeerReply.Refused(reason, detail) { Code = code }),
+        Gen.Select(Gen.Enum<StoreWrite>(), Text, Gen.Enum<RefusalCode>(), (reason, detail, code) =>
+            (PeerReply)new PeerReply.Refused(reason, detail) { Code = code }
+        ),
         ReadOutcomes.Select(outcome => (PeerReply)new PeerReply.Read(outcome)),
         WriteOutcomes.Select(outcome => (PeerReply)new PeerReply.Written(outcome)),
         Gen.Select(

@@ -58,5 +58,6 @@ public sealed class HelloTests
     public void Different_topologies_under_different_epochs_are_accepted() =>
         Assert.Null(Hello.Problem(Mine, Theirs with { Fingerprint = 98, Epoch = new Epoch(7, 4) }));
 
-    private static void Says(Hello theirs, string what) => Assert.Contains(what, Hello.Problem(Mine, theirs)?.Detail, StringComparison.Ordinal);
+    private static void Says(Hello theirs, string what) =>
+        Assert.Contains(what, Hello.Problem(Mine, theirs)?.Detail, StringComparison.Ordinal);
 }
