@@ -94,23 +94,26 @@ public abstract record WriteOutcome
     }
 
     /// <summary>The write was not done: the key does not meet the precondition.</summary>
-    /// <param name="Context">The present versions of the key; null from releases that return no context for a key without values.</param>
+    /// <param name="Context">The present versions of the key; null if the store gives none.</param>
     public sealed record PreconditionFailed(ContextToken? Context) : WriteOutcome;
 
     /// <summary>The write was not done, and will not happen later either.</summary>
     public sealed record NotDone(NotDoneReason Reason, string Detail) : WriteOutcome
     {
-        private readonly HiddenFlag _isTransient;
+        /// <summary>The number by which nodes recognize the refusal.</summary>
+        internal RefusalCode Code { get; init; }
 
         /// <summary>
         /// True if the request is unavailable although the owners may be reachable: a node is starting, stopping or overloaded, the owners
         /// have changed, or the request came too late.
         /// </summary>
-        internal bool IsTransient
-        {
-            get => _isTransient.Value;
-            init => _isTransient = new(value);
-        }
+        internal bool IsTransient { get; init; }
+
+        /// <summary>True if the reason and the detail are equal.</summary>
+        public bool Equals(NotDone? other) => other is not null && Reason == other.Reason && Detail == other.Detail;
+
+        /// <inheritdoc/>
+        public override int GetHashCode() => HashCode.Combine(Reason, Detail);
     }
 
     /// <summary>
@@ -130,9 +133,6 @@ public abstract record WriteOutcome
     /// <summary>The write was not done: the request is invalid; <paramref name="Problem"/> says why, and what would be valid.</summary>
     public sealed record Invalid(string Problem) : WriteOutcome
     {
-        /// <summary>True if the cluster can store this once its upgrade is finished (<c>toystore cluster upgrade</c>).</summary>
-        public bool NeedsUpgrade { get; init; }
-
         /// <summary>True if the key holds a collection, which has no single value to update.</summary>
         public bool IsCollection => Problem == RequestRules.HoldsCollection;
 

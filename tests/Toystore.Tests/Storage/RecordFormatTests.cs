@@ -102,7 +102,7 @@ public sealed class RecordFormatTests
     [InlineData(RecordFlags.Incomplete)]
     internal void A_large_record_round_trips_and_its_head_has_everything_but_the_values(RecordFlags flags)
     {
-        var record = RecordFormat.Encode(Place, Large, flags, level: 2);
+        var record = RecordFormat.Encode(Place, Large, flags);
         Assert.True(RecordFormat.TryDecode(Place, record, out var container, out var read));
         Assert.Equal((flags, Large.Context), (read, container.Context));
         Assert.Equal(Large.Siblings.ToArray().Select(Describe), container.Siblings.ToArray().Select(Describe));
@@ -114,7 +114,7 @@ public sealed class RecordFormatTests
         {
             Assert.True(RecordFormat.TryDecodeWithoutValues(Place, part.Span, out container, out read));
             Assert.Equal((flags, Large.Context, Large.Digest), (read, container.Context, container.Digest));
-            Assert.True(RecordFormat.TryDigest(Place, part.Span, out var digest, out read));
+            Assert.True(RecordFormat.TryReadLast(Place, part.Span, out _, out var digest, out read));
             Assert.Equal((flags, Large.Digest), (read, digest));
             Assert.True(RecordFormat.TryGlance(Place.Place, Place.Key.Span, default, part.Span, out var glance, out read));
             Assert.Equal((flags, true), (read, glance.IsSplit));
@@ -127,7 +127,7 @@ public sealed class RecordFormatTests
     [Fact]
     public void Any_damage_to_a_large_record_is_noticed()
     {
-        var record = RecordFormat.Encode(Place, Large, RecordFlags.None, level: 2);
+        var record = RecordFormat.Encode(Place, Large, RecordFlags.None);
         var headLength = LargeRecord.HeadLengthOf(record);
         for (var bit = 0; bit < record.Length * 8; bit += bit < (headLength + 20) * 8 ? 1 : 997)
         {
@@ -140,7 +140,7 @@ public sealed class RecordFormatTests
         for (var length = 0; length < record.Length; length += length < headLength + 20 ? 1 : 997)
         {
             Assert.False(RecordFormat.TryDecode(Place, record.AsMemory(0, length), out _, out _));
-            Assert.Equal(length == headLength, RecordFormat.TryDigest(Place, record.AsSpan(0, length), out _, out _));
+            Assert.Equal(length == headLength, RecordFormat.TryReadLast(Place, record.AsSpan(0, length), out _, out _, out _));
         }
 
         Assert.False(RecordFormat.TryDecode(Place, record.Append((byte)0).ToArray(), out _, out _));
@@ -149,11 +149,8 @@ public sealed class RecordFormatTests
     }
 
     [Fact]
-    public void The_large_record_format_is_not_used_at_level_1_or_for_small_values()
-    {
-        Assert.Equal(RecordFormat.Encode(Place, Large, RecordFlags.None), RecordFormat.Encode(Place, Large, RecordFlags.None, level: 1));
-        Assert.Equal(RecordFormat.Encode(Place, Sample, RecordFlags.None), RecordFormat.Encode(Place, Sample, RecordFlags.None, level: 2));
-    }
+    public void The_large_record_format_is_not_used_for_small_values() =>
+        Assert.Equal(RecordFormat.EncodeUnsplit(Place, Sample, RecordFlags.None), RecordFormat.Encode(Place, Sample, RecordFlags.None));
 
     [Fact]
     public void The_layout_is_fixed_for_ever() =>
@@ -166,7 +163,7 @@ public sealed class RecordFormatTests
     public void The_layout_of_large_records_is_fixed_for_ever()
     {
         var container = Container.Empty.Put(new Sibling(First, new byte[16 << 10], "text/plain"), default);
-        var record = RecordFormat.Encode(Place, container, RecordFlags.None, level: 2);
+        var record = RecordFormat.Encode(Place, container, RecordFlags.None);
         Assert.Equal(
             "c2"
                 + "00"

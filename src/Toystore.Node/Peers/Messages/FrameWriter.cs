@@ -30,9 +30,8 @@ internal sealed class FrameWriter : IBufferWriter<byte>
     public ReadOnlyMemory<byte> Written => _buffer.AsMemory(0, _length);
 
     /// <summary>
-    /// Appends a request as one frame. <paramref name="trace"/>: the span of the request; null if none is recorded, or if the receiver does
-    /// not know spans. <paramref name="sent"/>: this node's monotonic clock in µs when <paramref name="microsecondsLeft"/> were left; null
-    /// if the receiver does not know this field.
+    /// Appends a request as one frame. <paramref name="trace"/>: the span of the request; null if none is recorded.
+    /// <paramref name="sent"/>: this node's monotonic clock in µs when <paramref name="microsecondsLeft"/> were left; null to omit it.
     /// </summary>
     public void Request(
         ulong requestId,
@@ -110,10 +109,17 @@ internal sealed class FrameWriter : IBufferWriter<byte>
     }
 
     /// <summary>Appends a farewell as one frame, with the reason why the connection is closed.</summary>
-    public void Farewell(string reason)
+    public void Farewell(ConnectionRefusal reason)
     {
         Begin(FrameType.Farewell, requestId: 0, default, microsecondsLeft: 0);
-        Detail(reason);
+        Detail(reason.Detail);
+
+        // Without a number, a peer of any version can read the farewell, and so learns that it is too old.
+        if (reason.Code != RefusalCode.None)
+        {
+            U8((byte)reason.Code);
+        }
+
         End();
     }
 

@@ -1,4 +1,5 @@
 using Toystore.Cli;
+using Toystore.Cli.Serve;
 using Toystore.Tests.Client;
 
 namespace Toystore.Tests.Cli.Serve;
@@ -14,10 +15,25 @@ public sealed class ClusterToJoinTests : IDisposable
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
+    [Fact]
+    public void A_new_node_inherits_which_master_Redis_clients_see()
+    {
+        var node = new NodeStatus("v", 1, 1, 1, 1, 1, 0, 0, 0, 0, 0, 0, 0, 0, "os", null)
+        {
+            Settings = new Dictionary<string, string> { ["redis-master"] = "hub" },
+        };
+        InheritedSettings.Write(
+            _directory,
+            [new MemberStatus("n1", "a", 1, "127.0.0.1:1", null, null, 100, true, null, node)],
+            redis: null
+        );
+        Assert.Equal("hub", Assert.Single(InheritedSettings.Read(_directory).Find("redis-master")).Text);
+    }
+
     [Theory]
     [InlineData(200, ExitCode.Done, "")]
     [InlineData(403, ExitCode.Usage, "TOYSTORE_USER and TOYSTORE_SECRET of an admin")]
-    [InlineData(404, ExitCode.Usage, "upgrade the members first")]
+    [InlineData(404, ExitCode.Usage, "did not say whether the cluster has a key")]
     public async Task A_new_node_joins_only_if_a_member_gives_it_the_keys(int status, int exitCode, string advice)
     {
         const string Status = """

@@ -78,11 +78,6 @@ public sealed class DamagedBodyTests
     // At all owners, and older than the floors.
     private static async Task StoreAsync(TestCluster cluster)
     {
-        foreach (var node in cluster.Nodes)
-        {
-            Assert.True(await node.Store.RaiseAsync(ClusterLevel.OfLargeRecords, default));
-        }
-
         await cluster.PutAsync(0, K, Large);
         await cluster.PassAsync(1000);
         var written = HybridTime.At(UnixTime.From(cluster.Time.GetUtcNow()));
