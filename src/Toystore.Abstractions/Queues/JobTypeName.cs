@@ -7,7 +7,7 @@ namespace Toystore.Queues;
 /// The names of a type of job. A job records the first two. Those of a generic type or an array are made of the names of its parts, as in
 /// <c>Shop.Envelope`1[refund]</c>.
 /// </summary>
-/// <param name="Class">The full name of the class, which is all that workers of 0.8.0 read.</param>
+/// <param name="Class">The full name of the class.</param>
 /// <param name="Stable">The name that a <see cref="JobTypeAttribute"/> gives it; empty without one.</param>
 internal sealed record JobTypeName(string Class, string Stable = "")
 {

@@ -5,23 +5,23 @@ namespace Toystore.Queues;
 /// <content>The calls by which hosts make themselves known, and those by which operators see and change a queue.</content>
 internal sealed partial class QueueCommands
 {
-    private Key[] HostKeys => [keys.Types, keys.Hosts];
+    private (string, Key)[] HostKeys => [("types", keys.Types), ("hosts", keys.Hosts)];
 
     /// <summary>Registers the types of a host, and notes that it is live. Returns the jobs that no live host can run.</summary>
     public async Task<List<StrandedJobs>> AnnounceAsync(string id, ReadOnlyMemory<byte> consumers, CancellationToken cancellationToken)
     {
-        var command = ToystoreTransactions.EvalOf(QueueScripts.Announce, [.. WideKeys(), .. HostKeys], [id, HostName, consumers]);
+        var command = QueueScripts.Announce.With([.. WideKeys(), .. HostKeys], ("hostId", id), ("hostName", HostName), ("consumersJson", consumers));
         return ByType(StrandedOf(await RunAsync("Registering job types", command, cancellationToken)));
     }
 
     /// <summary>Notes that a host has stopped.</summary>
     public async Task LeaveAsync(string id, CancellationToken cancellationToken) =>
-        await RunAsync("Removing a host", ToystoreTransactions.EvalOf(QueueScripts.Leave, [keys.Hosts], [id]), cancellationToken);
+        await RunAsync("Removing a host", QueueScripts.Leave.With([("hosts", keys.Hosts)], ("hostId", id)), cancellationToken);
 
     /// <summary>Returns the state of the queue, its hosts and its types. Read rights are enough.</summary>
     public async Task<QueueReport> DescribeAsync(CancellationToken cancellationToken)
     {
-        var reply = Items(await ReadAsync("Reading hosts", QueueScripts.Describe, [.. WideKeys(), .. HostKeys], [], cancellationToken));
+        var reply = Items(await ReadAsync("Reading hosts", QueueScripts.Describe.With([.. WideKeys(), .. HostKeys]), cancellationToken));
         var hosts = Items(reply[5]).Select(Items).Select(static host => new HostReport($"{host[0]}", TimeOf(host[1]), NamesOf(host[2])));
         var search = Items(reply[7]);
         return new QueueReport(
@@ -44,10 +44,10 @@ internal sealed partial class QueueCommands
     /// <summary>Returns a report with the stranded jobs of the whole backlog. That takes a call for each further 1,000 due jobs.</summary>
     public async Task<QueueReport> FinishSearchAsync(QueueReport report, CancellationToken cancellationToken)
     {
-        Key[] scriptKeys = [.. WideKeys(), .. HostKeys];
         while (report.SearchedTo is var (score, id))
         {
-            var reply = Items(await ReadAsync("Searching jobs", QueueScripts.FindStranded, scriptKeys, [score, id], cancellationToken));
+            var command = QueueScripts.FindStranded.With([.. WideKeys(), .. HostKeys], ("cursorScore", score), ("cursorId", id));
+            var reply = Items(await ReadAsync("Searching jobs", command, cancellationToken));
             report = report with { Stranded = ByType(report.Stranded.Concat(StrandedOf(reply[0]))), SearchedTo = CursorOf(reply[1]) };
         }
 
@@ -73,15 +73,13 @@ internal sealed partial class QueueCommands
 
     /// <summary>Pauses or resumes the queue.</summary>
     public Task SetPausedAsync(bool isPaused, CancellationToken cancellationToken) =>
-        WriteAsync("Changing the pause", isPaused ? QueueScripts.Pause : QueueScripts.Resume, WideKeys(), [], cancellationToken);
+        WriteAsync("Changing the pause", (isPaused ? QueueScripts.Pause : QueueScripts.Resume).With(WideKeys()), cancellationToken);
 
     /// <summary>Takes a type that no live host has off the queue's list. Its jobs stay.</summary>
     public async Task<ChangeOutcome> ForgetTypeAsync(string type, CancellationToken cancellationToken)
     {
-        Key[] scriptKeys = [.. WideKeys(NewId()), .. HostKeys];
-        return (ChangeOutcome)Number(
-            await WriteAsync($"Forgetting {type}", QueueScripts.ForgetType, scriptKeys, [type], cancellationToken)
-        );
+        var command = QueueScripts.ForgetType.With([.. WideKeys(NewId()), .. HostKeys], ("typeName", type));
+        return (ChangeOutcome)Number(await WriteAsync($"Forgetting {type}", command, cancellationToken));
     }
 
     private static List<string> NamesOf(CommandOutcome reply) =>

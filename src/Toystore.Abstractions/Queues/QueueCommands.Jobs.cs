@@ -21,7 +21,8 @@ internal sealed partial class QueueCommands
     public async ValueTask<JobReport?> FindAsync(string id, int payloadBytesMax, CancellationToken cancellationToken)
     {
         ArgumentException.ThrowIfNullOrEmpty(id);
-        var reply = await ReadAsync($"Looking for job {id}", QueueScripts.FindJob, WideKeys(), [id, payloadBytesMax], cancellationToken);
+        var command = QueueScripts.FindJob.With(WideKeys(), ("id", id), ("payloadBytesMax", payloadBytesMax));
+        var reply = await ReadAsync($"Looking for job {id}", command, cancellationToken);
         return Items(reply) is [] ? null : JobOf(Items(reply));
     }
 
@@ -72,9 +73,15 @@ internal sealed partial class QueueCommands
         IReadOnlyList<CommandOutcome>? first = null;
         do
         {
-            var size = Math.Min(count - jobs.Count, ListedAtOnce - 1) + 1;
-            object[] arguments = [state.ToString(), isAscending ? 1 : 0, cursor?.Score ?? "", cursor?.Id ?? "", size];
-            var reply = Items(await ReadAsync("Listing jobs", QueueScripts.ListJobs, WideKeys(), arguments, cancellationToken));
+            var command = QueueScripts.ListJobs.With(
+                WideKeys(),
+                ("wanted", state.ToString()),
+                ("ascending", isAscending ? 1 : 0),
+                ("cursorScore", cursor?.Score ?? ""),
+                ("cursorId", cursor?.Id ?? ""),
+                ("pageSize", Math.Min(count - jobs.Count, ListedAtOnce - 1) + 1)
+            );
+            var reply = Items(await ReadAsync("Listing jobs", command, cancellationToken));
             first ??= reply;
             jobs.AddRange(Items(reply[2]).Select(Items).Select(static row => JobOf(Items(row[1])) with { Score = $"{row[0]}" }));
             cursor = CursorOf(reply[3]);

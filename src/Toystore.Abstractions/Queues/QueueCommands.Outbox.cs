@@ -25,7 +25,7 @@ internal sealed partial class QueueCommands
     public async Task<DateTimeOffset> ReadTimeAsync(CancellationToken cancellationToken)
     {
         // A read could be answered by another node, or from a minority.
-        var command = ToystoreTransactions.EvalOf(QueueScripts.ReadTime, [keys.Jobs], []);
+        var command = QueueScripts.ReadTime.With([("jobs", keys.Jobs)]);
         return TimeOf(await RunAsync("Reading the time", command, cancellationToken));
     }
 
@@ -34,14 +34,22 @@ internal sealed partial class QueueCommands
     /// </summary>
     public async Task<int?> EnqueueFromOutboxAsync(List<OutboxJob> jobs, DateTimeOffset deadline, CancellationToken cancellationToken)
     {
-        List<object> arguments = [deadline.ToUnixTimeMilliseconds(), options.Capacity];
+        List<(string, object)> arguments = [("deadline", deadline.ToUnixTimeMilliseconds()), ("capacity", options.Capacity)];
         foreach (var job in jobs)
         {
-            arguments.AddRange(job.Id, job.Payload, job.Type.Class, job.Type.Stable, job.DueMilliseconds, job.TraceParent, job.TraceState);
+            arguments.AddRange(
+                ("id", job.Id),
+                ("payload", job.Payload),
+                ("class", job.Type.Class),
+                ("stableName", job.Type.Stable),
+                ("due", job.DueMilliseconds),
+                ("traceParent", job.TraceParent),
+                ("traceState", job.TraceState)
+            );
         }
 
-        Key[] scriptKeys = [.. _keys, .. jobs.Select(job => OutboxReceiptOf(job.RowId))];
-        var command = ToystoreTransactions.EvalOf(QueueScripts.EnqueueFromOutbox, scriptKeys, arguments);
+        var receipts = jobs.Select(job => ("rowReceipt", OutboxReceiptOf(job.RowId)));
+        var command = QueueScripts.EnqueueFromOutbox.With([.. _keys, .. receipts], [.. arguments]);
         try
         {
             var reply = await RunAsync("Enqueueing jobs of an outbox", command, cancellationToken);
@@ -57,21 +65,21 @@ internal sealed partial class QueueCommands
     /// <summary>Keeps all relays from enqueueing some rows. Returns false if they have enqueued all of them.</summary>
     public async Task<bool> WithdrawOutboxRowsAsync(List<string> rowIds, CancellationToken cancellationToken)
     {
-        Key[] receipts = [.. rowIds.Select(OutboxReceiptOf)];
-        return IsTrue(await WriteAsync("Withdrawing a job", QueueScripts.WithdrawOutboxRows, receipts, [], cancellationToken));
+        var command = QueueScripts.WithdrawOutboxRows.With(OutboxReceiptsOf(rowIds));
+        return IsTrue(await WriteAsync("Withdrawing a job", command, cancellationToken));
     }
 
     /// <summary>Returns true if a row has been enqueued or withdrawn.</summary>
     public async Task<bool> HasOutboxReceiptAsync(string rowId, CancellationToken cancellationToken)
     {
-        var command = ToystoreTransactions.EvalOf(QueueScripts.HasOutboxReceipt, [OutboxReceiptOf(rowId)], []);
+        var command = QueueScripts.HasOutboxReceipt.With(OutboxReceiptsOf([rowId]));
         return IsTrue(await RunAsync("Reading a receipt", command, cancellationToken));
     }
 
     /// <summary>Lets the receipts of rows expire soon, once those are deleted.</summary>
     public async Task ShortenOutboxReceiptsAsync(List<string> rowIds, CancellationToken cancellationToken)
     {
-        var command = ToystoreTransactions.EvalOf(QueueScripts.ShortenOutboxReceipts, rowIds.ConvertAll(OutboxReceiptOf), []);
+        var command = QueueScripts.ShortenOutboxReceipts.With(OutboxReceiptsOf(rowIds));
         await RunAsync("Shortening receipts", command, cancellationToken);
     }
 
@@ -85,6 +93,8 @@ internal sealed partial class QueueCommands
 
     [GeneratedRegex("A collection has to fit into ([0-9]+) MiB")]
     private static partial Regex CollectionLimit();
+
+    private (string, Key)[] OutboxReceiptsOf(List<string> rowIds) => [.. rowIds.Select(id => ("receipt", OutboxReceiptOf(id)))];
 
     private Key OutboxReceiptOf(string rowId) => keys.ReceiptOf($"outbox:{rowId}");
 }

@@ -13,13 +13,18 @@ internal sealed record ScheduleTimes(DateTimeOffset Now, List<DateTimeOffset> St
 /// <content>The calls about recurring jobs.</content>
 internal sealed partial class QueueCommands
 {
-    private Key[] ScheduleKeys => [keys.Recurring, keys.Schedules, keys.Triggers];
+    private (string, Key)[] ScheduleKeys => [("recurring", keys.Recurring), ("schedules", keys.Schedules), ("triggers", keys.Triggers)];
 
     /// <summary>Notes that this host has some schedules, and returns their state.</summary>
     public async Task<ScheduleTimes> ReadSchedulesAsync(IEnumerable<Schedule> schedules, CancellationToken cancellationToken)
     {
-        object[] arguments = [.. schedules.SelectMany(static each => (string[])[each.Name, each.Cron.Expression, each.Cron.Zone])];
-        var command = ToystoreTransactions.EvalOf(QueueScripts.ReadSchedules, ScheduleKeys, arguments);
+        List<(string, object)> arguments = [];
+        foreach (var schedule in schedules)
+        {
+            arguments.AddRange(("name", schedule.Name), ("cron", schedule.Cron.Expression), ("zone", schedule.Cron.Zone));
+        }
+
+        var command = QueueScripts.ReadSchedules.With(ScheduleKeys, [.. arguments]);
         var reply = Items(await RunAsync("Reading schedules", command, cancellationToken));
         var triggers = Items(reply[2])
             .Chunk(2)
@@ -33,15 +38,23 @@ internal sealed partial class QueueCommands
     /// <summary>Enqueues the occurrences that no other host has. Returns how many it has dealt with before the queue was full.</summary>
     public async Task<int> EnqueueOccurrencesAsync(IEnumerable<Occurrence> occurrences, CancellationToken cancellationToken)
     {
-        List<object> arguments = [];
+        List<(string, object)> arguments = [];
         foreach (var occurrence in occurrences)
         {
             var (schedule, due, job) = occurrence;
-            arguments.AddRange(schedule.Name, due.ToUnixTimeMilliseconds(), occurrence.IsTriggered ? 1 : 0);
-            arguments.AddRange(job.Id, job.Payload, job.Type.Class, job.Type.Stable, schedule.Queue.Capacity);
+            arguments.AddRange(
+                ("name", schedule.Name),
+                ("due", due.ToUnixTimeMilliseconds()),
+                ("triggered", occurrence.IsTriggered ? 1 : 0),
+                ("id", job.Id),
+                ("payload", job.Payload),
+                ("class", job.Type.Class),
+                ("stableName", job.Type.Stable),
+                ("capacity", schedule.Queue.Capacity)
+            );
         }
 
-        var command = ToystoreTransactions.EvalOf(QueueScripts.EnqueueOccurrences, [.. _keys, .. ScheduleKeys], arguments);
+        var command = QueueScripts.EnqueueOccurrences.With([.. _keys, .. ScheduleKeys], [.. arguments]);
         return (int)Number(await RunAsync("Enqueueing recurring jobs", command, cancellationToken));
     }
 
@@ -51,7 +64,8 @@ internal sealed partial class QueueCommands
         var cursor = "0";
         do
         {
-            var reply = Items(await ReadAsync("Listing schedules", QueueScripts.ListSchedules, ScheduleKeys, [cursor], cancellationToken));
+            var command = QueueScripts.ListSchedules.With(ScheduleKeys, ("cursor", cursor));
+            var reply = Items(await ReadAsync("Listing schedules", command, cancellationToken));
             cursor = $"{reply[1]}";
             foreach (var schedule in Items(reply[2]).Select(Items))
             {
@@ -63,16 +77,8 @@ internal sealed partial class QueueCommands
     /// <summary>Pauses, resumes, triggers or removes a schedule.</summary>
     public async Task<ChangeOutcome> ChangeScheduleAsync(string name, ScheduleAction action, CancellationToken cancellationToken)
     {
-        Key[] scriptKeys = [keys.ReceiptOf(NewId()), .. ScheduleKeys];
-        object[] arguments = [name, action.ToString()];
-        var reply = await WriteAsync(
-            $"Changing the schedule {name}",
-            QueueScripts.ChangeSchedule,
-            scriptKeys,
-            arguments,
-            cancellationToken
-        );
-        return (ChangeOutcome)Number(reply);
+        var command = QueueScripts.ChangeSchedule.With([ReceiptOf(NewId()), .. ScheduleKeys], ("name", name), ("action", action.ToString()));
+        return (ChangeOutcome)Number(await WriteAsync($"Changing the schedule {name}", command, cancellationToken));
     }
 
     private static ScheduleReport ScheduleOf(IReadOnlyList<CommandOutcome> schedule, DateTimeOffset now)

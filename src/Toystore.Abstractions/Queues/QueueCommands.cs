@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Toystore.Core;
 
@@ -18,8 +19,19 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
 
     private static readonly string HostName = FormattableString.Invariant($"{Environment.MachineName}:{Environment.ProcessId}");
 
-    private readonly Key[] _keys = [keys.Jobs, keys.States, keys.Waiting, keys.Leased, keys.Dead, keys.Completed, keys.Signal, keys.Clock];
-    private readonly Key[] _moreKeys = [keys.Index, keys.Control];
+    // Producers pass only these keys, since each key that is passed costs a read.
+    private readonly (string, Key)[] _keys =
+    [
+        ("jobs", keys.Jobs),
+        ("states", keys.States),
+        ("waiting", keys.Waiting),
+        ("leased", keys.Leased),
+        ("dead", keys.Dead),
+        ("completed", keys.Completed),
+        ("signal", keys.Signal),
+        ("clock", keys.Clock),
+    ];
+    private readonly (string, Key)[] _moreKeys = [("index", keys.Index), ("control", keys.Control)];
 
     /// <summary>The name of the queue.</summary>
     public string Name => keys.Name;
@@ -65,38 +77,21 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
     /// </summary>
     public async Task<bool> EnqueueAsync(NewJob job, bool keepsReceipt, CancellationToken cancellationToken)
     {
-        var scriptKeys = keepsReceipt ? [.. _keys, keys.ReceiptOf(NewId())] : _keys;
-        return IsTrue(await WriteAsync($"Enqueueing job {job.Id}", QueueScripts.Enqueue, scriptKeys, ArgumentsOf(job), cancellationToken));
+        var command = EnqueueOf(keepsReceipt ? [.. _keys, ReceiptOf(NewId())] : _keys, job);
+        return IsTrue(await WriteAsync($"Enqueueing job {job.Id}", command, cancellationToken));
     }
 
     /// <summary>Adds a job as part of a transaction.</summary>
     public ToystoreTransaction EnqueueIn(ToystoreTransaction transaction, NewJob job)
     {
         transaction.RequireStoreOf(store);
-        return transaction.Evaluate(QueueScripts.Enqueue, _keys, ArgumentsOf(job));
+        return transaction.Append(EnqueueOf(_keys, job));
     }
 
     /// <summary>Sends a receiver's request once. It cannot be cancelled, because the reply may hold jobs.</summary>
     public async Task<SyncReply> SyncAsync(SyncRequest request)
     {
-        List<object> arguments = [HostName, request.Token, request.Sequence, request.Answered, request.Isolates ? 1 : 0, request.Consumers];
-        arguments.AddRange(request.Wanted.Cast<object>());
-        arguments.Add(request.Settlements.Count);
-        foreach (var settlement in request.Settlements)
-        {
-            var (job, action, error) = settlement;
-            var detail = settlement.KeepsDetail ? ErrorText.Cut(error, ErrorText.DetailBytesMax) : [];
-            arguments.AddRange(job.Id, job.Token, action.ToString(), ErrorText.Cut(error, ErrorText.BriefBytesMax), detail);
-        }
-
-        arguments.Add(request.Renewals.Count);
-        foreach (var job in request.Renewals)
-        {
-            arguments.AddRange(job.Id, job.Token);
-        }
-
-        var command = ToystoreTransactions.EvalOf(QueueScripts.Sync, WideKeys(request.Receiver), arguments);
-        var reply = await RunAsync("Receiving or settling jobs", command, CancellationToken.None);
+        var reply = await RunAsync("Receiving or settling jobs", SyncOf(request), CancellationToken.None);
         if (
             reply is not CommandOutcome.Many([var settled, var renewed, var received, var deadLettered, var wait, var counts, var parkings])
         )
@@ -123,7 +118,7 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
 
     /// <summary>Counts the jobs.</summary>
     public async ValueTask<WorkQueueCounts> CountAsync(CancellationToken cancellationToken) =>
-        CountsOf(await ReadAsync("Counting jobs", QueueScripts.Count, _keys, [], cancellationToken));
+        CountsOf(await ReadAsync("Counting jobs", QueueScripts.Count.With(_keys), cancellationToken));
 
     /// <summary>Returns the present dead letters, without their values. A job that fails again meanwhile is not repeated.</summary>
     public async IAsyncEnumerable<DeadLetter<T>> DeadLettersAsync<T>([EnumeratorCancellation] CancellationToken cancellationToken)
@@ -132,9 +127,8 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
         string? to = null;
         while (true)
         {
-            var reply = Items(
-                await ReadAsync("Reading dead letters", QueueScripts.ReadDeadLetters, WideKeys(), [from, to ?? "+inf"], cancellationToken)
-            );
+            var command = QueueScripts.ReadDeadLetters.With(WideKeys(), ("from", from), ("to", to ?? "+inf"));
+            var reply = Items(await ReadAsync("Reading dead letters", command, cancellationToken));
             to ??= $"{reply[0]}";
             var page = Items(reply[1]);
             if (page.Count == 0)
@@ -155,14 +149,14 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
     }
 
     /// <summary>Runs a script that retries, runs, deletes or cancels a job. Returns false if it finds none with this id.</summary>
-    public async ValueTask<bool> TakeAsync(string script, string id, CancellationToken cancellationToken)
+    public async ValueTask<bool> TakeAsync(QueueScript script, string id, CancellationToken cancellationToken)
     {
         ArgumentException.ThrowIfNullOrEmpty(id);
-        return IsTrue(await WriteAsync($"Changing job {id}", script, WideKeys(NewId()), [id], cancellationToken));
+        return IsTrue(await WriteAsync($"Changing job {id}", script.With(WideKeys(NewId()), ("id", id)), cancellationToken));
     }
 
     /// <summary>Runs the script that retries or deletes a dead letter on all that are there now. Returns their number.</summary>
-    public async Task<long> TakeDeadLettersAsync(string script, CancellationToken cancellationToken)
+    public async Task<long> TakeDeadLettersAsync(QueueScript script, CancellationToken cancellationToken)
     {
         var taken = 0L;
         await foreach (var ids in DeadLettersAsync<object>(cancellationToken).Select(static letter => letter.Id).Chunk(TakenAtOnce))
@@ -175,15 +169,8 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
     }
 
     // A refusal is thrown at once, as by other typed calls. An unknown outcome is resolved by repeating the script.
-    private async Task<CommandOutcome> WriteAsync(
-        string operation,
-        string script,
-        Key[] scriptKeys,
-        object[] arguments,
-        CancellationToken cancellationToken
-    )
+    private async Task<CommandOutcome> WriteAsync(string operation, ToystoreCommand command, CancellationToken cancellationToken)
     {
-        var command = ToystoreTransactions.EvalOf(script, scriptKeys, arguments);
         var began = Time.GetTimestamp();
         var mayBeDone = false;
         while (true)
@@ -212,13 +199,8 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
         }
     }
 
-    private ValueTask<CommandOutcome> ReadAsync(
-        string operation,
-        string script,
-        Key[] scriptKeys,
-        object[] arguments,
-        CancellationToken cancellationToken
-    ) => RunAsync(operation, ToystoreTransactions.EvalOf(script, scriptKeys, arguments) with { Name = "EVAL_RO" }, cancellationToken);
+    private ValueTask<CommandOutcome> ReadAsync(string operation, ToystoreCommand command, CancellationToken cancellationToken) =>
+        RunAsync(operation, command with { Name = "EVAL_RO" }, cancellationToken);
 
     private ValueTask<CommandOutcome> RunAsync(string operation, ToystoreCommand command, CancellationToken cancellationToken) =>
         store.RequireReplyAsync($"{operation} in the queue {Name}", new([command]) { IsRepeatable = true }, cancellationToken);
@@ -230,22 +212,59 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
         return await store.ReplyAsync(command, CancellationToken.None) is CommandOutcome.Text;
     }
 
-    private Key[] WideKeys() => [.. _keys, .. _moreKeys];
+    private (string, Key)[] WideKeys() => [.. _keys, .. _moreKeys];
 
-    private Key[] WideKeys(string caller) => [.. _keys, .. _moreKeys, keys.ReceiptOf(caller)];
+    private (string, Key)[] WideKeys(string caller) => [.. _keys, .. _moreKeys, ReceiptOf(caller)];
 
-    private object[] ArgumentsOf(NewJob job) =>
+    private (string, Key) ReceiptOf(string caller) => ("receipt", keys.ReceiptOf(caller));
+
+    private ToystoreCommand EnqueueOf((string, Key)[] scriptKeys, NewJob job) =>
+        QueueScripts.Enqueue.With(
+            scriptKeys,
+            ("id", job.Id),
+            ("payload", job.Payload),
+            ("delay", Milliseconds(job.Delay)),
+            ("dueTime", job.DueAt is { } due ? Milliseconds(due - DateTimeOffset.UnixEpoch) : ""),
+            ("capacity", options.Capacity),
+            ("class", job.Type.Class),
+            ("stableName", job.Type.Stable),
+            ("traceParent", Activity.Current?.Id ?? ""),
+            ("traceState", Activity.Current?.TraceStateString ?? "")
+        );
+
+    private ToystoreCommand SyncOf(SyncRequest request)
+    {
+        List<(string, object)> arguments =
         [
-            job.Id,
-            job.Payload,
-            Milliseconds(job.Delay),
-            Activity.Current?.Id ?? "",
-            Activity.Current?.TraceStateString ?? "",
-            options.Capacity,
-            job.Type.Class,
-            job.Type.Stable,
-            job.DueAt is { } due ? Milliseconds(due - DateTimeOffset.UnixEpoch) : "",
+            ("host", HostName),
+            ("token", request.Token),
+            ("sequence", request.Sequence),
+            ("answered", request.Answered),
+            ("isolates", request.Isolates ? 1 : 0),
+            ("consumersJson", request.Consumers),
+            ("settlements", request.Settlements.Count),
+            ("renewals", request.Renewals.Count),
         ];
+        foreach (var wanted in request.Wanted)
+        {
+            arguments.Add(("wanted", wanted));
+        }
+
+        foreach (var settlement in request.Settlements)
+        {
+            var (job, action, error) = settlement;
+            var problem = ErrorText.Cut(error, ErrorText.BriefBytesMax);
+            var detail = settlement.KeepsDetail ? ErrorText.Cut(error, ErrorText.DetailBytesMax) : [];
+            arguments.AddRange(("id", job.Id), ("holder", job.Token), ("action", action.ToString()), ("problem", problem), ("detail", detail));
+        }
+
+        foreach (var job in request.Renewals)
+        {
+            arguments.AddRange(("id", job.Id), ("holder", job.Token));
+        }
+
+        return QueueScripts.Sync.With(WideKeys(request.Receiver), CollectionsMarshal.AsSpan(arguments));
+    }
 
     private static Delivery DeliveryOf(IReadOnlyList<CommandOutcome> job, string token) =>
         new($"{job[0]}", token, Bytes(job[1]), (int)Number(job[2]), TimeSpan.FromMilliseconds(Number(job[3])), $"{job[4]}", $"{job[5]}")

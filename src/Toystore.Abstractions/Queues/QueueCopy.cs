@@ -48,7 +48,7 @@ internal sealed class QueueCopy(StoredQueue queue)
             .SelectMany(static part => part.Value.Elements.Select(element => new Row(part.Key, element, part.Value.ExpiresAt)))
             .ToLookup(static row => row.Part < QueuePart.Completed);
         var jobs = rows[true].GroupBy(static row => Encoding.Latin1.GetString(row.Element.Name.Span));
-        var batch = new List<byte[]>();
+        var batch = new List<MergedElement>();
         var groups = 0;
         var bytes = 0L;
         foreach (var group in rows[false].Chunk(1).Concat(jobs.Select(job => Repaired([.. job])).Where(static job => job.Length > 0)))
@@ -62,7 +62,7 @@ internal sealed class QueueCopy(StoredQueue queue)
                 bytes = 0;
             }
 
-            batch.AddRange(group.SelectMany(ArgumentsOf));
+            batch.AddRange(group.Select(MergedOf));
             groups++;
             bytes += size;
         }
@@ -73,20 +73,14 @@ internal sealed class QueueCopy(StoredQueue queue)
         }
     }
 
-    private static IEnumerable<byte[]> ArgumentsOf(Row row)
-    {
-        var isHash = StoredQueue.TypeOf(row.Part) == CollectionType.Hash;
-        object[] arguments =
-        [
-            (int)row.Part + 1,
-            isHash ? "hash" : "zset",
+    private static MergedElement MergedOf(Row row) =>
+        new(
+            row.Part,
             row.Element.Name,
-            isHash ? row.Element.Value : row.Element.Score,
+            StoredQueue.TypeOf(row.Part) == CollectionType.Hash ? row.Element.Value : KeyCommand.BytesOf(row.Element.Score),
             row.ExpiresAt?.ToUnixTimeMilliseconds() ?? 0,
-            row.Element.ExpiresAt?.ToUnixTimeMilliseconds() ?? 0,
-        ];
-        return arguments.Select(static argument => KeyCommand.BytesOf(argument).ToArray());
-    }
+            row.Element.ExpiresAt?.ToUnixTimeMilliseconds() ?? 0
+        );
 
     // An export reads the keys of a running queue one by one. A job that was added or finished meanwhile may lack its payload or state,
     // and one that moved may be in two sorted sets, and would run twice. Keys without a clock are another program's, and stay as they are.

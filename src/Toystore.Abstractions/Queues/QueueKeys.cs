@@ -60,13 +60,14 @@ internal sealed class QueueKeys
     public Key Clock => KeyOf(ClockPart);
 
     /// <summary>
-    /// A sorted set of the waiting jobs that a host has passed over, by type. It is named like a receipt, because nodes of 0.8.0 let only
-    /// those and the keys above use the reserve of a full disk.
+    /// A sorted set of the waiting jobs that a host has passed over, by type. Stored queues have it under the name of a receipt, which
+    /// also lets it use the reserve of a full disk.
     /// </summary>
     public Key Index => ReceiptOf("index");
 
     /// <summary>
     /// A hash with the field <c>paused</c> while the queue is, and <c>parkings</c>, which goes up when the index gets jobs of another type.
+    /// The field <c>reindexed</c> says that a host has dropped the index once.
     /// </summary>
     /// <remarks>Named like a receipt, as <see cref="Index"/> is.</remarks>
     public Key Control => ReceiptOf("control");

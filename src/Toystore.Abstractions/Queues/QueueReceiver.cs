@@ -358,7 +358,7 @@ internal sealed class QueueReceiver(QueueCommands commands, IReadOnlyList<Consum
         }
     }
 
-    // The queue is checked even if no signal has come, since workers of 0.8.0 may have cleared it.
+    // The queue is checked even if no signal has come, since the wait may have failed, or another receiver may have cleared it.
     private async Task WatchSignalAsync()
     {
         await WaitOrPauseAsync(commands.WaitForSignalAsync());

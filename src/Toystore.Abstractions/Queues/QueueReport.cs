@@ -6,7 +6,7 @@ namespace Toystore.Queues;
 /// <param name="IsPaused">True if it hands out no jobs.</param>
 /// <param name="Completed">A counter of completed jobs, for rates. It begins again at 0 after the queue has been idle.</param>
 /// <param name="LongestWait">The time for which the oldest job has been due, or its lease expired; zero if there is none.</param>
-/// <param name="Hosts">The hosts that have announced themselves within the last 45 s. Those of 0.8.0 never do.</param>
+/// <param name="Hosts">The hosts that have announced themselves within the last 45 s.</param>
 /// <param name="Types">The registered types, also those that no live host has.</param>
 /// <param name="Stranded">The due jobs that no live host can run, as far as <see cref="SearchedTo"/>.</param>
 internal sealed record QueueReport(
@@ -30,7 +30,7 @@ internal sealed record QueueReport(
     public long Schedules { get; init; }
 
     /// <summary>
-    /// True if jobs have waited for a minute, and nothing suggests that anybody works on the queue. Workers of 0.8.0 and callers of
+    /// True if jobs have waited for a minute, and nothing suggests that anybody works on the queue. Callers of
     /// <see cref="WorkQueue{T}.ReceiveAsync"/> show only by their leases.
     /// </summary>
     public bool IsUnattended =>

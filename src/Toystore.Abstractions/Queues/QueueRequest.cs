@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Toystore.Core;
 
 namespace Toystore.Queues;
@@ -5,39 +6,61 @@ namespace Toystore.Queues;
 /// <summary>One atomic operation of a restore or an import on a work queue. It is safe to repeat.</summary>
 /// <param name="Queue">The queue.</param>
 /// <param name="Step">The operation.</param>
-/// <param name="Arguments">The arguments of its script.</param>
-internal sealed record QueueRequest(StoredQueue Queue, QueueStep Step, byte[][] Arguments)
+/// <param name="Elements">The elements to merge.</param>
+internal sealed record QueueRequest(StoredQueue Queue, QueueStep Step, MergedElement[] Elements)
 {
     /// <summary>True if the request, which may come from a socket, can be run.</summary>
     public bool IsValid() =>
         Queue.Database is >= 0 and < Databases.Count
         && QueueKeys.IsValid(Queue.Name)
         && Enum.IsDefined(Step)
-        && Array.TrueForAll(Arguments, static bytes => bytes is not null);
+        && Array.TrueForAll(Elements, static element => element is not null && Enum.IsDefined(element.Part));
 
     /// <summary>Returns the command, which is to run in the queue's database.</summary>
     public ToystoreCommand ToCommand() =>
-        ToystoreTransactions.EvalOf(
-            Step switch
-            {
-                QueueStep.Find => QueueScripts.Find,
-                QueueStep.Delete => QueueScripts.DeleteQueue,
-                QueueStep.Merge => QueueScripts.Merge,
-                _ => throw new InvalidOperationException($"unknown step {Step}"),
-            },
-            [.. Enum.GetValues<QueuePart>().Select(Queue.KeyOf), new QueueKeys(Queue.Name).Signal],
-            Arguments
-        );
+        Step switch
+        {
+            QueueStep.Find => QueueScripts.FindQueue.With([Signal(), .. Parts(static _ => "part")], Kinds()),
+            QueueStep.Delete => QueueScripts.DeleteQueue.With(Parts(static _ => "part"), Kinds()),
+            QueueStep.Merge => QueueScripts.Merge.With([.. Parts(NameOf), Signal()], [.. Elements.SelectMany(ArgumentsOf)]),
+            _ => throw new InvalidOperationException($"unknown step {Step}"),
+        };
 
     /// <summary>Returns the request that asks whether a queue exists.</summary>
-    public static QueueRequest ToFind(StoredQueue queue) => new(queue, QueueStep.Find, Types());
+    public static QueueRequest ToFind(StoredQueue queue) => new(queue, QueueStep.Find, []);
 
     /// <summary>Returns the request that deletes a queue.</summary>
-    public static QueueRequest ToDelete(StoredQueue queue) => new(queue, QueueStep.Delete, Types());
+    public static QueueRequest ToDelete(StoredQueue queue) => new(queue, QueueStep.Delete, []);
 
-    private static byte[][] Types() =>
-        [.. Enum.GetValues<QueuePart>().Select(static part => KeyCommand.BytesOf(StoredQueue.TypeOf(part).JsonName()).ToArray())];
+    private (string, Key) Signal() => ("signal", new QueueKeys(Queue.Name).Signal);
+
+    private (string, Key)[] Parts(Func<QueuePart, string> nameOf) =>
+        [.. Enum.GetValues<QueuePart>().Select(part => (nameOf(part), Queue.KeyOf(part)))];
+
+    private (string, object)[] ArgumentsOf(MergedElement element) =>
+        [
+            ("key", Queue.KeyOf(element.Part)),
+            ("kind", KindOf(element.Part)),
+            ("name", element.Name),
+            ("value", element.Value),
+            ("keyExpiry", element.KeyExpiry),
+            ("expiry", element.Expiry),
+        ];
+
+    private static (string, object)[] Kinds() => [.. Enum.GetValues<QueuePart>().Select(static part => ("kind", (object)KindOf(part)))];
+
+    private static string KindOf(QueuePart part) => StoredQueue.TypeOf(part).JsonName();
+
+    private static string NameOf(QueuePart part) => JsonNamingPolicy.CamelCase.ConvertName(part.ToString());
 }
+
+/// <summary>An element that is to be added to a part of a queue.</summary>
+/// <param name="Part">The part.</param>
+/// <param name="Name">The field or member.</param>
+/// <param name="Value">The value, or the score as text.</param>
+/// <param name="KeyExpiry">The Unix time in milliseconds at which the part expires, or 0.</param>
+/// <param name="Expiry">The Unix time in milliseconds at which the element expires, or 0.</param>
+internal sealed record MergedElement(QueuePart Part, ReadOnlyMemory<byte> Name, ReadOnlyMemory<byte> Value, long KeyExpiry, long Expiry);
 
 /// <summary>The kind of a <see cref="QueueRequest"/>.</summary>
 internal enum QueueStep

@@ -286,7 +286,8 @@ public sealed class ToystoreTransaction
         return Append(ToystoreCommand.Of("SET", [key, value.Bytes, .. options]) with { ContentType = value.ContentType });
     }
 
-    private ToystoreTransaction Append(ToystoreCommand command)
+    /// <summary>Adds a command.</summary>
+    internal ToystoreTransaction Append(ToystoreCommand command)
     {
         _commands.Add(command);
         return this;

@@ -52,7 +52,7 @@ internal static class DeadLetterCommands
     public static Command Delete(SharedOptions shared, Terminal terminal) =>
         Take(new("delete", "Delete dead letters, with their payloads."), QueueScripts.DeleteDeadLetter, "Deleted", shared, terminal);
 
-    private static Command Take(Command command, string script, string verb, SharedOptions shared, Terminal terminal)
+    private static Command Take(Command command, QueueScript script, string verb, SharedOptions shared, Terminal terminal)
     {
         var choice = new QueueChoice(command);
         var id = new Argument<string?>("ID") { Description = "The id of one dead letter.", Arity = ArgumentArity.ZeroOrOne };

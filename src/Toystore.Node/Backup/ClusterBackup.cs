@@ -133,7 +133,8 @@ internal sealed class ClusterBackup(
         if (batch.Queue is { } request)
         {
             var (result, refusal) = await RestoreScripts.RunAsync(commands, request, batch.IsDryRun);
-            await SpendAsync(CostOfWrite + request.Arguments.Sum(static bytes => (long)CostOfRead + bytes.Length), cancellationToken);
+            var cost = request.Elements.Sum(static element => (long)CostOfRead + element.Name.Length + element.Value.Length);
+            await SpendAsync(CostOfWrite + cost, cancellationToken);
             return new RestoreAnswer([(byte)result], refusal is null ? [] : new() { [0] = refusal });
         }
 

@@ -25,7 +25,7 @@ internal sealed class QueueAccess(Visitor visitor, ISnackbar snackbar, QueueAddr
         );
 
     /// <summary>Runs a script on one job, and shows the sentence <paramref name="done"/> or the reason why not.</summary>
-    public Task TakeAsync(string script, string id, string done) =>
+    public Task TakeAsync(QueueScript script, string id, string done) =>
         ShowAsync(async queue =>
             await queue.TakeAsync(script, id, CancellationToken.None)
                 ? (done, Severity.Success)
@@ -33,7 +33,7 @@ internal sealed class QueueAccess(Visitor visitor, ISnackbar snackbar, QueueAddr
         );
 
     /// <summary>Runs a script on all dead letters, and shows their number after <paramref name="verb"/>.</summary>
-    public Task TakeDeadLettersAsync(string script, string verb) =>
+    public Task TakeDeadLettersAsync(QueueScript script, string verb) =>
         ShowAsync(async queue =>
         {
             var count = await queue.TakeDeadLettersAsync(script, CancellationToken.None);

@@ -132,7 +132,7 @@ public sealed class JobTypeTests
     }
 
     [Fact]
-    public async Task A_job_with_a_stable_name_keeps_its_class_for_earlier_workers()
+    public async Task A_job_with_a_stable_name_records_its_class_too()
     {
         await EnqueueAsync("a", new Notice("ann"));
         var state = JsonElement.Parse($"{await _store.CallAsync("HGET", ["queue:{q}:states", "a"], Cancel)}");

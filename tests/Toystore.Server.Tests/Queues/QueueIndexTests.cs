@@ -39,26 +39,12 @@ public sealed class QueueIndexTests
         Assert.Equal(0, await ParkedAsync());
     }
 
-    [Fact]
-    public async Task The_index_stays_while_an_earlier_worker_takes_jobs_from_the_front()
-    {
-        await EnqueueAsync("Refund", [.. Enumerable.Range(0, 1000).Select(static number => $"{number}")]);
-        await ReceiveAsync(Mails);
-        for (var round = 1; round <= 3; round++)
-        {
-            await _store.CallAsync("ZPOPMIN", ["queue:{q}:waiting", 20], Cancel);
-            Assert.True((await SyncAsync(Mails)).Wait > TimeSpan.Zero);
-            Assert.Equal(1000 - (20 * round), await ParkedAsync());
-        }
-    }
-
-    // These are the changes that workers and producers of 0.8.0 make.
+    // Jobs are moved by hand.
     [Theory]
     [InlineData(null, true)]
     [InlineData("a", false)]
     [InlineData("a", true)]
     [InlineData("b", false)]
-    [InlineData("b", true)]
     public async Task A_mail_is_found_after_jobs_were_taken_or_put_back_without_the_index(string? taken, bool isPutBackInFront)
     {
         await EnqueueAsync("Refund", "a", "b", "c", "d");
@@ -70,13 +56,34 @@ public sealed class QueueIndexTests
             await _store.CallAsync("ZADD", ["queue:{q}:waiting", 1, "mail"], Cancel);
         }
 
-        // Only an announcement notices one job more and one less behind the head.
-        if (taken == "b" && isPutBackInFront)
-        {
-            await _queue.AnnounceAsync("id", Mails, Cancel);
-        }
-
         Assert.Equal(["mail"], await ReceiveAsync(Mails));
+    }
+
+    // A worker of 0.8.0 has taken one job behind the head and put another back, which no receiver notices.
+    [Fact]
+    public async Task A_stored_index_that_is_wrong_in_its_middle_is_dropped_by_the_first_announcement_only()
+    {
+        await EnqueueAsync("Refund", "a", "b", "c", "d");
+        await ReceiveAsync(Mails);
+        await EnqueueAsync("Mail", "mail");
+        await _store.CallAsync("ZREM", ["queue:{q}:waiting", "b"], Cancel);
+        await _store.CallAsync("ZADD", ["queue:{q}:waiting", 1, "mail"], Cancel);
+        Assert.Empty(await ReceiveAsync(Mails));
+
+        await _queue.AnnounceAsync("first", Mails, Cancel);
+        Assert.True(await _store.ExistsAsync("queue:{q}:signal", Cancel));
+        Assert.Equal(["mail"], await ReceiveAsync(Mails));
+
+        Assert.Equal([new("Refund", 3)], await _queue.AnnounceAsync("second", Mails, Cancel));
+        Assert.Equal(3, await ParkedAsync());
+    }
+
+    [Fact]
+    public async Task An_announcement_stores_no_mark_in_a_queue_without_an_index()
+    {
+        await EnqueueAsync("Mail", "mail");
+        await _queue.AnnounceAsync("id", Mails, Cancel);
+        Assert.False(await _store.ExistsAsync(new QueueKeys("q").Control, Cancel));
     }
 
     private static ReadOnlyMemory<byte> ConsumerOf(string type) => Consumer.ToJson([new Consumer(new(type), new())]);

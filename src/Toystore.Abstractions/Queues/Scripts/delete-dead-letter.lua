@@ -1,0 +1,8 @@
+-- Deletes the dead letter `id`. Returns 1 if it was there, and otherwise 0.
+
+local jobs, states, waiting, leased, dead, completed, signal, clock, index, control, receipt = unpack(KEYS)
+local id = unpack(ARGV)
+
+-- #include deleting.lua
+
+return delete(dead, id)
