@@ -3,7 +3,7 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>All mutations. Each breaks a safeguard that no other one breaks.</summary>
 internal static class Catalogue
 {
-    /// <summary>Those that are planted.</summary>
+    /// <summary>The mutations of all files.</summary>
     public static IReadOnlyList<Mutation> All { get; } =
     [
         .. new[]
@@ -28,7 +28,6 @@ internal static class Catalogue
             PlainMutations.All,
             BatchMutations.All,
             CollectionMutations.All,
-            AfterFallbackMutations.All,
             PackingMutations.All,
             CounterMutations.All,
             BackupMutations.All,
@@ -40,25 +39,14 @@ internal static class Catalogue
             OrderMutations.All,
             PipelineMutations.All,
             WatchMutations.All,
-            RegionClientMutations.All,
             ClockMutations.All,
             RegionLayoutMutations.All,
             RegionLocalMutations.All,
-            RegionCommandMutations.All,
             RegionRemovalMutations.All,
             RegionFallbackMutations.All,
             RegionRefillMutations.All,
         }
             .SelectMany(all => all)
             .Select(FoundLate.Aim),
-    ];
-
-    /// <summary>Those that will be planted when the code for them is there.</summary>
-    public static IReadOnlyList<LaterMutation> Later { get; } =
-    [
-        new(
-            "Owners with the same values are taken to know the same, also where one has not seen a replacement.",
-            "contexts that are stripped: until then who holds a value holds the context that it was written under"
-        ),
     ];
 }

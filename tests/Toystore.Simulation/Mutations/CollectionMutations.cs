@@ -40,14 +40,6 @@ internal static class CollectionMutations
                 new Edit(Cache, "if (ElementKeys.TryGetCollection(record,", "if (!IsPlanted && ElementKeys.TryGetCollection(record,")
             ),
             new(
-                "load-forgets-own-writes",
-                "A round's own writes count as known, although their collection was loaded before the disk showed them.",
-                new Edit(Loader, "cached.Loads++;", "cached.Loads += IsPlanted ? 0 : 1;")
-            )
-            {
-                MayEscape = "a fallback has to load an element between two of its writes to a slow disk; FailingDiskTests has the case",
-            },
-            new(
                 "load-goes-without-own-copy",
                 "An element counts as read although the other owners have answered before this node's disk, which has more.",
                 new Edit(Loader, "if (read.LacksOwnCopy)", "if (!IsPlanted && read.LacksOwnCopy)")
@@ -66,14 +58,6 @@ internal static class CollectionMutations
                     "public void Revert(Keyspace keys, bool mayBeStored) { if (IsPlanted) { return; }"
                 )
             ),
-            new(
-                "empty-head-dropped",
-                "The head of a collection that looks empty is deleted, although elements of it are awaited.",
-                new Edit(Plan, "&& isWhole && !awaits)", "&& (IsPlanted || (isWhole && !awaits)))")
-            )
-            {
-                MayEscape = "a head has to arrive long before its element, and the list be emptied in between: MergingTests has the case",
-            },
             new(
                 "delete-hides-concurrent-head",
                 "A delete ends a collection for the other side of a partition too, if it is the later write.",

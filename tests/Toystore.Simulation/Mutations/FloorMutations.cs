@@ -62,18 +62,6 @@ internal static class FloorMutations
             )
         ),
         new(
-            "floor-by-one-row",
-            "A floor is what this owner has settled with the others, whether or not they have with each other.",
-            new Edit(
-                Rounds,
-                "                floors.Lower(shared, _rows[other]);",
-                "                floors.Lower(IsPlanted ? new SlotSet() : shared, _rows[other]);"
-            )
-        )
-        {
-            MayEscape = "over two hundred seeds have to pass; FloorRoundsTests has the case",
-        },
-        new(
             "floor-before-objects",
             "An owner adopts the floors of another one when they begin to compare, before it has what is below them.",
             new Edit(

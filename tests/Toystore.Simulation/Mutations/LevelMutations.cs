@@ -63,18 +63,6 @@ internal static class LevelMutations
                     "level.TryRaiseAsync(IsPlanted ? [] : without,"
                 )
             ),
-            new(
-                "cancel-decides-nothing",
-                "An operator who cancels hears that every node can go back, and nobody has made sure of it.",
-                new Edit(
-                    Change,
-                    ": await StayAsync(now, cancellationToken);",
-                    ": IsPlanted ? Report(true, \"Every node can still go back.\") : await StayAsync(now, cancellationToken);"
-                )
-            )
-            {
-                MayEscape = "a raise has to be under way just when it is cancelled; LevelChangeTests has the case",
-            },
         }.Select(static mutation => mutation with { From = (int)Shape.FirstRaised + 500_000 }),
     ];
 }

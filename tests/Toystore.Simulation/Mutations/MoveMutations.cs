@@ -6,15 +6,12 @@ namespace Toystore.Simulation.Mutations;
 internal static class MoveMutations
 {
     private const int From = 1_000_000;
-    private const string Escaped = "160 seeds that move slots do not find it, and each takes seconds";
     private const string Known = "src/Toystore.Node/Copies/KnownSlots.cs";
     private const string Refilling = "src/Toystore.Core/Healing/Refilling.cs";
     private const string Rounds = "src/Toystore.Node/Healing/RepairService.cs";
     private const string Needed = "src/Toystore.Node/Requests/Owners/OwnersNeeded.cs";
     private const string Progress = "src/Toystore.Core/Placement/Progress.cs";
-    private const string Current = "src/Toystore.Node/Cluster/CurrentCluster.cs";
     private const string Former = "src/Toystore.Node/Healing/FormerCopies.cs";
-    private const string Reader = "src/Toystore.Node/Requests/QuorumCalls/QuorumReader.cs";
     private const string Floors = "src/Toystore.Core/Healing/FloorRounds.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
@@ -72,45 +69,6 @@ internal static class MoveMutations
                 )
             ),
             new(
-                "since-not-compared",
-                "A replica takes whatever comes, under whichever topology it was sent.",
-                new Edit(
-                    Current,
-                    "since == 0 || _now.Topology.SinceOf(slot) == since;",
-                    "since == 0 || IsPlanted || _now.Topology.SinceOf(slot) == since;"
-                )
-            )
-            {
-                MayEscape = $"{Escaped}; MovingSlotTests has the case",
-                Rarity = 4,
-            },
-            new(
-                "known-for-the-next-ownership",
-                "Who slept while it lost a slot and gained it again takes it for known.",
-                new Edit(
-                    Known,
-                    "slot => _ring.Topology.BegunOf(slot, _self) > document",
-                    "slot => !IsPlanted && _ring.Topology.BegunOf(slot, _self) > document"
-                )
-            )
-            {
-                MayEscape = $"{Escaped}; KnownSlotsMovesTests has the case",
-                Rarity = 4,
-            },
-            new(
-                "loser-drops-at-once",
-                "Who loses a slot drops it without waiting until the owners have confirmed that they have it.",
-                new Edit(
-                    Former,
-                    "return HasEnough(placement.Old, placement.OldQuorums.Writes) && HasEnough(placement.New, placement.NewQuorums.Writes);",
-                    "return IsPlanted || (HasEnough(placement.Old, placement.OldQuorums.Writes) && HasEnough(placement.New, placement.NewQuorums.Writes));"
-                )
-            )
-            {
-                MayEscape = $"{Escaped}; MovingSlotTests has the case",
-                Rarity = 4,
-            },
-            new(
                 "actor-outlives-data",
                 "A node that has dropped a slot goes on minting there under the actor that it had.",
                 new Edit(Former, "mint.Forget(given);", "if (!IsPlanted)\n        {\n            mint.Forget(given);\n        }\n")
@@ -124,37 +82,6 @@ internal static class MoveMutations
                     "shared[other] = members[other] == _self ? null : own.OwnedToo(ring, members[other]);\n            if (IsPlanted)\n            {\n                foreach (var gained in ring.SlotsGainedBy(members[other]))\n                {\n                    shared[other]?.Remove(gained);\n                }\n            }\n"
                 )
             ),
-            new(
-                "moving-read-is-not-spread",
-                "What a read of a moving slot shows need not be with W of both sets first.",
-                new Edit(
-                    Reader,
-                    "return cluster.Ring.StageOf(slot) == MoveStage.Settled || IsOnOldAndNewQuorums(cluster, slot, quorumCall.Fold(), needed)",
-                    "return IsPlanted || cluster.Ring.StageOf(slot) == MoveStage.Settled || IsOnOldAndNewQuorums(cluster, slot, quorumCall.Fold(), needed)"
-                )
-            )
-            {
-                MayEscape =
-                    "seed 1000014 found it until moves became faster, and seven minutes of seeds did not since. MovingSlotTests has the case",
-            },
-            new(
-                "dropped-while-written",
-                "Keys of a slot that is dropped are changed meanwhile: what is acknowledged as being there goes with it.",
-                new Edit(
-                    "src/Toystore.Node/Copies/KeyTurns.cs",
-                    "_bar is { } bar && bar.Covers(place) ? bar : null",
-                    "!IsPlanted && _bar is { } bar && bar.Covers(place) ? bar : null"
-                ),
-                new Edit(
-                    "src/Toystore.Node/Copies/KeyTurns.cs",
-                    "if (_bar is { } bar && !IsAnyUnder(bar))",
-                    "if (_bar is { } bar && (IsPlanted || !IsAnyUnder(bar)))"
-                )
-            )
-            {
-                MayEscape = $"{Escaped}; KeyTurnsTests has the case",
-                Rarity = 4,
-            },
         }.Select(mutation => mutation with { From = From }),
     ];
 }

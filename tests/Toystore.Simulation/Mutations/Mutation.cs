@@ -13,9 +13,6 @@ internal sealed record Mutation(string Name, string Sentence, params IReadOnlyLi
 {
     private const int VariantsMax = 100;
 
-    /// <summary>Why it need not be found: it is hunted when it is named, and for the table. Null for all that must be.</summary>
-    public string? MayEscape { get; init; }
-
     /// <summary>The multiplier for its number of seeds, for bugs that need a rare coincidence.</summary>
     public int Rarity { get; init; } = 1;
 
@@ -43,8 +40,3 @@ internal sealed record Mutation(string Name, string Sentence, params IReadOnlyLi
 /// <param name="Planted">What takes its place. <see cref="Planting.Switch"/> in it is true while the mutation is chosen; while it is not,
 /// this must do what the original did.</param>
 internal sealed record Edit(string File, string Original, string Planted);
-
-/// <summary>A mistake that nobody can make yet.</summary>
-/// <param name="Sentence">What the code would do wrong.</param>
-/// <param name="Missing">What is not there yet.</param>
-internal sealed record LaterMutation(string Sentence, string Missing);

@@ -8,9 +8,7 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>What a campaign does.</summary>
 internal sealed record CampaignOptions
 {
-    /// <summary>
-    /// The mutations to plant and hunt; empty for all that must be found, and for the table for those that need not as well.
-    /// </summary>
+    /// <summary>The mutations to plant and hunt; empty for all.</summary>
     public IReadOnlyList<string> Names { get; init; } = [];
 
     /// <summary>Seeds that each is given; some more, by their <see cref="Mutation.Rarity"/>.</summary>
@@ -52,7 +50,7 @@ internal sealed class MutationCampaign(TextWriter output)
     {
         try
         {
-            var mutations = Choose(options.Names, andThoseThatMayEscape: options.Names.Count > 0 || options.Markdown is not null);
+            var mutations = Choose(options.Names);
             output.WriteLine($"{mutations.Count} mutations are planted in a copy of the sources, which is built.");
             using var tree = await MutatedTree.MakeAsync(MutatedTree.FindRoot(), mutations, cancellationToken);
             using var hunter = new Hunter(tree.Program, WaitTimeout);
@@ -100,12 +98,7 @@ internal sealed class MutationCampaign(TextWriter output)
             await File.WriteAllTextAsync(path, Table(hunted), cancellationToken);
         }
 
-        var missed = hunted.Count(one => one is { Found: null, Mutation.MayEscape: null });
-        foreach (var one in hunted.Where(one => one is { Found: null, Mutation.MayEscape: not null }))
-        {
-            output.WriteLine($"{one.Mutation.Name} does not count: {one.Mutation.MayEscape}");
-        }
-
+        var missed = hunted.Count(one => one.Found is null);
         if (hunted.Where(static one => one is { Found: not null, Seeds: > SeedsFew }).ToList() is { Count: > 0 } late)
         {
             output.WriteLine("These took many seeds. To keep the check short, enter them in Mutations/FoundLate.cs:");
@@ -130,23 +123,18 @@ internal sealed class MutationCampaign(TextWriter output)
             }
 
             table.Append(
-                $"| `{one.Mutation.Name}` | {one.Mutation.Sentence} | {seeds} | {one.Found?.Kind ?? one.Mutation.MayEscape} | {one.Found?.Oracle} |\n"
+                $"| `{one.Mutation.Name}` | {one.Mutation.Sentence} | {seeds} | {one.Found?.Kind} | {one.Found?.Oracle} |\n"
             );
         }
 
         return table.ToString();
     }
 
-    private static IReadOnlyList<Mutation> Choose(IReadOnlyList<string> names, bool andThoseThatMayEscape)
+    private static IReadOnlyList<Mutation> Choose(IReadOnlyList<string> names)
     {
         var unknown = names.FirstOrDefault(name => Catalogue.All.All(mutation => mutation.Name != name));
         return unknown is null
-            ?
-            [
-                .. Catalogue.All.Where(mutation =>
-                    (names.Count == 0 || names.Contains(mutation.Name)) && (andThoseThatMayEscape || mutation.MayEscape is null)
-                ),
-            ]
+            ? [.. Catalogue.All.Where(mutation => names.Count == 0 || names.Contains(mutation.Name))]
             : throw new PlantingException(
                 $"There is no mutation {unknown}. There are: {string.Join(", ", Catalogue.All.Select(mutation => mutation.Name))}."
             );

@@ -8,7 +8,6 @@ internal static class PackingMutations
     private const int First = (int)(Shape.FirstPacking + Shape.FirstBatched);
 
     private const string Container = "src/Toystore.Core/Versions/Container.cs";
-    private const string Element = "src/Toystore.Core/Versions/PackedElement.cs";
     private const string Write = "src/Toystore.Core/Versions/PackedWrite.cs";
     private const string Packer = "src/Toystore.Node/Collections/Packer.cs";
     private const string Plan = "src/Toystore.Node/Rounds/CommitPlan.cs";
@@ -44,28 +43,6 @@ internal static class PackingMutations
             From = First + 3,
         },
         new(
-            "write-drops-unread-elements",
-            "A write drops the packed elements that have reached its node since it read the key.",
-            new Edit(
-                Container,
-                "written.Merge(seen, Packed, Context)",
-                "written.Merge(IsPlanted ? seen.Join(Context) : seen, Packed, Context)"
-            )
-        )
-        {
-            From = First,
-            MayEscape = "an element has to arrive between a read and its write without a vote; PackedElementsTests has the case",
-        },
-        new(
-            "digests-ignore-elements",
-            "Digests and trees cover the heads of a record, but not its packed elements.",
-            new Edit(Element, "Hash => SplitMix", "Hash => IsPlanted ? 0 : SplitMix")
-        )
-        {
-            From = First,
-            MayEscape = "a plain delete has to cover a head but not what that removed; PackedElementsTests has the case",
-        },
-        new(
             "growth-moves-elements",
             "A collection that outgrows its record moves its packed elements into records.",
             new Edit(
@@ -90,28 +67,6 @@ internal static class PackingMutations
         )
         {
             From = First + 7,
-        },
-        new(
-            "records-share-generation",
-            "The first element record takes the generation of its collection, which deleted records may have too.",
-            new Edit(
-                Plan,
-                "BeginRecords(key, collection, [random.Next()])",
-                "BeginRecords(key, collection, IsPlanted ? head.Generations[..1] : [random.Next()])"
-            )
-        )
-        {
-            From = First,
-            MayEscape = "the oracles allow a concurrent write to bring records back after a plain delete; PackingTests has the case",
-        },
-        new(
-            "unpacked-in-one-commit",
-            "A write without a vote drops a packed element before the record that replaces it is stored.",
-            new Edit(Plan, "drops[index++] &= !waits;", "drops[index++] &= IsPlanted || !waits;")
-        )
-        {
-            From = First,
-            MayEscape = "a stand-in has to fail between two records of one write; PackingTests has the case",
         },
         new(
             "elements-outlast-head",

@@ -6,8 +6,6 @@ namespace Toystore.Simulation.Mutations;
 internal static class PipelineMutations
 {
     private const string Runs = "src/Toystore.Node/Routing/ConnectionRuns.cs";
-    private const string Answering = "src/Toystore.Node/Routing/JobQueue.Answering.cs";
-    private const string Router = "src/Toystore.Node/Routing/JobRouter.cs";
     private const string OtherTrack = "|| MeetsOtherTrack(request, track)";
     private const int BySlot = (int)(Shape.FirstOrderedBySlot + Shape.FirstBatched);
     private const int Wholly = (int)(Shape.FirstOrderedWholly + Shape.FirstBatched);
@@ -45,24 +43,6 @@ internal static class PipelineMutations
         )
         {
             From = Wholly,
-        },
-        new(
-            "hub-refusal-is-final",
-            "A job fails because another slot of its batch has no majority.",
-            new Edit(Answering, "(isRefusedByHub && job.Home", "(!IsPlanted && isRefusedByHub && job.Home")
-        )
-        {
-            From = Wholly,
-            MayEscape = "the oracles allow a refusal during faults; JobQueueTests has the case",
-        },
-        new(
-            "follow-up-loses-place",
-            "Later jobs overtake a script that names no key, while it goes on at another leader.",
-            new Edit(Router, "Client: not { OrdersAllSlots: true } })", "} && (IsPlanted || job.Client is not { OrdersAllSlots: true }))")
-        )
-        {
-            From = Wholly,
-            MayEscape = "the scripts of the workloads name their keys; PipelineOrderTests has the case",
         },
     ];
 }

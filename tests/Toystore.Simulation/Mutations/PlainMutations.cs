@@ -5,11 +5,8 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>Mistakes in ordering plain reads and writes with rounds (docs/protocols/holds.md).</summary>
 internal static class PlainMutations
 {
-    private const string Scripted = "a write has to be delayed past a whole round; PlainOrderTests has the case";
     private const string Order = "src/Toystore.Node/Requests/QuorumCalls/PlainOrder.cs";
-    private const string Ordered = "src/Toystore.Node/Requests/QuorumCalls/OrderedWrite.cs";
     private const string Batch = "src/Toystore.Node/Requests/Plain/RequestBatch.cs";
-    private const string Reader = "src/Toystore.Node/Requests/QuorumCalls/QuorumReader.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
     [
@@ -44,22 +41,6 @@ internal static class PlainMutations
                 "A copy counts although a round may have missed its write.",
                 new Edit(Order, "verdict == CopyCounts.Yes ||", "IsPlanted || verdict == CopyCounts.Yes ||")
             ),
-            new(
-                "every-write-back-counts",
-                "A read shows a value that it has written back behind a round.",
-                new Edit(Reader, "promised && orderedSince is", "!IsPlanted && promised && orderedSince is")
-            )
-            {
-                MayEscape = Scripted,
-            },
-            new(
-                "late-notice-counts",
-                "A notice counts although the write got its dot without that owner's answer.",
-                new Edit(Ordered, "Noticed.Has(position)", "(IsPlanted || Noticed.Has(position))")
-            )
-            {
-                MayEscape = Scripted,
-            },
             new(
                 "unordered-write-minted-again",
                 "A write of which too few copies count goes to the leader, and happens twice.",

@@ -8,7 +8,6 @@ internal static class ReadMutations
     private const string Reader = "src/Toystore.Node/Requests/QuorumCalls/QuorumReader.cs";
     private const string ReadCall = "src/Toystore.Node/Requests/QuorumCalls/QuorumReadCall.cs";
     private const string Presentation = "src/Toystore.Abstractions/Rules/Presentation.cs";
-    private const string Healing = "src/Toystore.Node/Requests/QuorumCalls/RecordHealing.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
     [
@@ -30,30 +29,10 @@ internal static class ReadMutations
             From = (int)Shape.FirstFilling,
         },
         new(
-            "read-shows-late-answers",
-            "An answer that comes after a read is decided is shown with it, and is written back to nobody.",
-            new Edit(ReadCall, "case PeerReply when _decided:", "case PeerReply when _decided && !IsPlanted:")
-        )
-        {
-            MayEscape = "the answer has to come between two statements, and a world has one thread; ReadTests has the case",
-        },
-        new(
             "unknowing-counts",
             "The answer of an owner that does not know counts towards R.",
             new Edit(ReadCall, "        if (unknowing)", "        if (unknowing && !IsPlanted)")
         ),
-        new(
-            "heals-from-too-few",
-            "An owner that lost a record is given it back from N - W others.",
-            new Edit(
-                Healing,
-                "var others = quorums.Copies - quorums.Writes + 1;",
-                "var others = quorums.Copies - quorums.Writes + (IsPlanted && quorums.Copies > quorums.Writes ? 0 : 1);"
-            )
-        )
-        {
-            MayEscape = "over five hundred seeds have to pass; UnknowingTests has the case",
-        },
         new(
             "lww-shows-what-was-deleted",
             "Where the last write is a delete, the last value is shown.",

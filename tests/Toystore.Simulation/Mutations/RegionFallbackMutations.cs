@@ -28,19 +28,6 @@ internal static class RegionFallbackMutations
             From = Plain,
         },
         new(
-            "region-round-passes-as-strict",
-            "A round takes the answers of its region's owners for those of a strict quorum.",
-            new Edit(
-                "src/Toystore.Node/Rounds/KeyReader.cs",
-                "&& reading.Certainty > Certainty.InRegion",
-                "&& !IsPlanted && reading.Certainty > Certainty.InRegion"
-            )
-        )
-        {
-            From = Ordered,
-            MayEscape = "few seeds run rounds in a cut-off region; RegionFallbackTests has the case",
-        },
-        new(
             "region-write-passes-as-strict",
             "A write of a global key in a region reports no stand-ins.",
             new Edit(

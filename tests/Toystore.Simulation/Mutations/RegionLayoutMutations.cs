@@ -2,7 +2,7 @@ using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Mutations;
 
-/// <summary>Mistakes in the topology's rules for regions (docs/protocols/regions.md, rules 10, 11 and 13).</summary>
+/// <summary>Mistakes in the topology's rules for regions (docs/protocols/regions.md, rules 11 and 13).</summary>
 internal static class RegionLayoutMutations
 {
     private const string Placement = "src/Toystore.Core/Placement/";
@@ -11,18 +11,6 @@ internal static class RegionLayoutMutations
     [
         .. new Mutation[]
         {
-            new(
-                "new-voter-not-awaited",
-                "An owner begins to vote before it has merged from the old voters.",
-                new Edit(
-                    Placement + "Progress.cs",
-                    "stayersMerge : _last.Owners.Owners(slot).Contains(gainer)",
-                    "stayersMerge : !IsPlanted && _last.Owners.Owners(slot).Contains(gainer)"
-                )
-            )
-            {
-                MayEscape = "new voters have to lack a write throughout their move; RegionTopologyTests has the case",
-            },
             new(
                 "home-has-most-voters",
                 "Two voting regions have 2 + 1 voters, so that a quorum fits into the home.",

@@ -4,7 +4,6 @@ namespace Toystore.Simulation.Mutations;
 internal static class ReplaceMutations
 {
     private const int From = 7_000_000;
-    private const string Escaped = "not in forty seeds from 7000000 on: ReplaceTests has the case";
 
     public static IReadOnlyList<Mutation> All { get; } =
     [
@@ -19,30 +18,6 @@ internal static class ReplaceMutations
                     "await reader.AskAsync(cluster, request.Key, IsPlanted ? 1 : covering,"
                 )
             ),
-            new(
-                "replace-looks-again",
-                "A write that is minted again replaces what has come since its first try, although others may have read that.",
-                new Edit(
-                    "src/Toystore.Node/Requests/Plain/WriteSpreader.cs",
-                    "Seen = local.Seen, Covers = Coverage.Seen",
-                    "Seen = local.Seen, Covers = IsPlanted ? Coverage.Held : Coverage.Seen"
-                )
-            )
-            {
-                MayEscape = Escaped,
-            },
-            new(
-                "replace-hears-digests-only",
-                "Where too few owners answer, what the others hold is not asked for.",
-                new Edit(
-                    "src/Toystore.Node/Requests/QuorumCalls/QuorumReader.cs",
-                    "if (isWhole || newer.IsThere",
-                    "if (IsPlanted || isWhole || newer.IsThere"
-                )
-            )
-            {
-                MayEscape = Escaped,
-            },
         }.Select(mutation => mutation with { From = From }),
     ];
 }

@@ -59,15 +59,6 @@ internal static class ReplicationMutations
             )
         ),
         new(
-            "garbled-keeps-actor",
-            "A node that has lost a record with its own dots goes on under the same actor.",
-            new Edit(Reading, "if (held.Trouble == RecordTrouble.Garbled)", "if (held.Trouble == RecordTrouble.Garbled && !IsPlanted)")
-        )
-        {
-            MayEscape =
-                "whoever finds the record damaged for the first time, or again, gives up the actor as well; ReplicaTests has the case",
-        },
-        new(
             "failed-write-keeps-actor",
             "A node whose own copy of a write could not be stored goes on under the same actor, also when another shows it that write.",
             new Edit(
@@ -95,14 +86,6 @@ internal static class ReplicationMutations
                 "        if (IsPlanted && held.Trouble == RecordTrouble.Unreadable)\n        {\n            Mint.Abandon(Mint.Actor, \"a record that may have held dots of ours could not be read\");\n        }\n\n        return held;\n"
             )
         ),
-        new(
-            "retried-last-write-not-minted-anew",
-            "A last write that is sent again and is there is acknowledged as it is, although another one outdoes it.",
-            new Edit(Rules, "(write.Covers != Coverage.All || (", "(IsPlanted || write.Covers != Coverage.All || (")
-        )
-        {
-            MayEscape = "a retry has to be overtaken on a path that few writes take; ReplicaTests has the case",
-        },
         new(
             "repeat-not-synced",
             "A write that changes nothing is acknowledged as synced, although what it repeats is not.",

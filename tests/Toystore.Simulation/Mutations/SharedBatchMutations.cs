@@ -8,7 +8,6 @@ internal static class SharedBatchMutations
     private const string Skipped = "src/Toystore.Node/Rounds/SkippedJobs.cs";
     private const string Work = "src/Toystore.Node/Rounds/CommandWork.cs";
     private const string Proposal = "src/Toystore.Node/Voting/Proposal.cs";
-    private const string Claims = "src/Toystore.Node/Voting/ClaimQueue.cs";
     private const string Lead = "src/Toystore.Core/Voting/SlotLead.cs";
     private const string Acceptor = "src/Toystore.Core/Voting/SlotAcceptor.cs";
     private const string Tally = "src/Toystore.Core/Voting/ProposalTally.cs";
@@ -17,26 +16,6 @@ internal static class SharedBatchMutations
     [
         .. new Mutation[]
         {
-            new(
-                "shares-with-other-owners",
-                "A leader puts slots with different owners into one proposal.",
-                new Edit(
-                    "src/Toystore.Node/Voting/Leads.cs",
-                    "&& HaveSameOwners(cluster, first, slot)",
-                    "&& (IsPlanted || HaveSameOwners(cluster, first, slot))"
-                )
-            )
-            {
-                MayEscape = "it only costs availability; SharedBatchTests has the case",
-            },
-            new(
-                "job-passes-skipped-slot",
-                "A job overtakes a skipped job of its slot.",
-                new Edit(Skipped, "|| NamesKeyIn(job, _slots)", "|| (!IsPlanted && NamesKeyIn(job, _slots))")
-            )
-            {
-                MayEscape = "a job has to be long, or wait for a load, in a slot that can run the next; SharedBatchTests has the case",
-            },
             new(
                 "job-passes-skipped-client",
                 "A job overtakes a skipped job of its client in another slot.",
@@ -90,43 +69,10 @@ internal static class SharedBatchMutations
                 )
             ),
             new(
-                "block-has-one-verdict",
-                "An owner's verdict for the first slot of a message counts for all.",
-                new Edit(
-                    "src/Toystore.Node/Voting/SlotCalls.cs",
-                    "votes?.Each[index] ??",
-                    "votes?.Each[IsPlanted && _shown is null ? 0 : index] ??"
-                )
-            )
-            {
-                MayEscape =
-                    "a rival has to take one slot of a block at two owners, and its leader die right after; BlockVerdictTests has the case",
-            },
-            new(
                 "slot-stored-in-part",
                 "An owner stores only the first record of a slot's vote.",
                 new Edit("src/Toystore.Node/Voting/Voter.Storing.cs", "records.Count == 1", "(IsPlanted || records.Count == 1)")
             ),
-            new(
-                "draft-misses-plain-write",
-                "The leader never checks its own copy again when it mints.",
-                new Edit(
-                    "src/Toystore.Node/Copies/Replica.Voting.cs",
-                    "return Turns.IsUntouchedSince(",
-                    "return IsPlanted || Turns.IsUntouchedSince("
-                )
-            )
-            {
-                MayEscape = "a write has to pass the round's hold between its read and its draft; ReplicaTests has the case",
-            },
-            new(
-                "elections-without-bound",
-                "Any number of elections run at a time.",
-                new Edit(Claims, "if (_running == attemptsMax)", "if (!IsPlanted && _running == attemptsMax)")
-            )
-            {
-                MayEscape = "it only costs time, and needs more slots than a run uses; ManySlotsTests has the case",
-            },
         }.Select(static mutation => mutation with { From = (int)Shape.FirstOrderedWholly + 1 }),
     ];
 }

@@ -36,18 +36,6 @@ internal static class VersionMutations
             )
         ),
         new(
-            "digest-skips-tombstones",
-            "The digest of a read leaves tombstones out, so that deleted and never written look the same.",
-            new Edit(
-                Container,
-                "digest ^= DotHash.Of(sibling.Dot);",
-                "digest ^= IsPlanted && sibling.Kind == ValueKind.Tombstone ? 0 : DotHash.Of(sibling.Dot);"
-            )
-        )
-        {
-            MayEscape = "over a thousand seeds have to pass; ContainerTests finds it at once",
-        },
-        new(
             "clock-stands-still",
             "Two writes in one millisecond get the same reading.",
             new Edit(

@@ -2,44 +2,19 @@ using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Mutations;
 
-/// <summary>
-/// Mistakes about ballots and votes, one for each rule of docs/protocols/atomic.md. They are hunted where there is a bank.
-/// </summary>
+/// <summary>Mistakes about ballots and votes (docs/protocols/atomic.md). They are hunted where there is a bank.</summary>
 internal static class VotingMutations
 {
     private const string Acceptor = "src/Toystore.Core/Voting/SlotAcceptor.cs";
     private const string Lead = "src/Toystore.Core/Voting/SlotLead.cs";
     private const string Tally = "src/Toystore.Core/Voting/ProposalTally.cs";
-    private const string Log = "src/Toystore.Node/Copies/VoteLog.cs";
     private const string Voter = "src/Toystore.Node/Voting/Voter.cs";
-    private const string VoterStoring = "src/Toystore.Node/Voting/Voter.Storing.cs";
     private const string Proposer = "src/Toystore.Node/Voting/Proposer.cs";
     private const string Storing = "src/Toystore.Node/Voting/Proposer.Storing.cs";
     private const string Needed = "src/Toystore.Node/Requests/Owners/OwnersNeeded.cs";
-    private const string Refill = "src/Toystore.Node/Voting/VoteRefill.cs";
     private const string Authority = "src/Toystore.Node/Rounds/Authority.cs";
     private const string Commit = "src/Toystore.Node/Rounds/PendingCommit.cs";
-    private const string Runner = "src/Toystore.Node/Rounds/JobRunner.cs";
     private const string Snapshots = "src/Toystore.Node/Rounds/SlotSnapshots.cs";
-    private const string Rounds = "src/Toystore.Node/Healing/RepairService.cs";
-
-    // Several faults have to meet within milliseconds for these, which a seed seldom draws. A scripted test fails with each.
-    private static readonly Dictionary<string, string> Scripted = new()
-    {
-        ["promise-not-on-disk"] = "LeaderChangeTests",
-        ["numbers-not-compared"] = "SlotAcceptorTests",
-        ["dropped-when-stored-here"] = "VoteRefillTests",
-        ["no-empty-proposal"] = "LeaderChangeTests",
-        ["ahead-without-recovery"] = "ManySlotsTests",
-        ["old-ballot-is-evidence"] = "SlotLeadTests",
-        ["floors-ignore-votes"] = "VoteRefillTests",
-        ["votes-ignore-marks"] = "VoteRefillTests",
-        ["floors-ignore-lost-votes"] = "VoteRefillTests",
-        ["refill-without-votes"] = "VoteRefillTests",
-        ["gain-without-votes"] = "VoteRefillTests",
-        ["refill-without-fence"] = "VoteRefillTests",
-        ["void-batch-runs"] = "ReceiptTests",
-    };
 
     public static IReadOnlyList<Mutation> All { get; } =
     [
@@ -53,20 +28,6 @@ internal static class VotingMutations
                     "ballot >= Promise && ballot.Number > fence",
                     "(IsPlanted || ballot >= Promise) && ballot.Number > fence"
                 )
-            ),
-            new(
-                "promise-not-on-disk",
-                "A promise is not written to the disk.",
-                new Edit(
-                    Log,
-                    "PutPromise(batch, slot, entry); promised.Add(index);",
-                    "if (!IsPlanted) { PutPromise(batch, slot, entry); } promised.Add(index);"
-                )
-            ),
-            new(
-                "numbers-not-compared",
-                "A late proposal replaces the vote for a later one of the same ballot.",
-                new Edit(Acceptor, "Vote.Number > vote.Number)", "Vote.Number > vote.Number && !IsPlanted)")
             ),
             new(
                 "votes-are-data",
@@ -87,41 +48,9 @@ internal static class VotingMutations
                 )
             ),
             new(
-                "dropped-when-stored-here",
-                "An owner drops its vote when it has stored the records itself.",
-                new Edit(
-                    VoterStoring,
-                    "Release(request.Each, answers);",
-                    "Release(request.Each, answers); if (IsPlanted) { log.Finish(request.Each, cluster); }"
-                )
-            ),
-            new(
                 "no-recovery",
                 "A new leader ignores the open vote that its promises show.",
                 new Edit(Lead, "if (Found?.Open is not { Name: > 0 } open)", "if (Found?.Open is not { Name: > 0 } open || IsPlanted)")
-            ),
-            new(
-                "ahead-without-recovery",
-                "An owner takes a ballot ahead of its use, and does not recover the slot.",
-                new Edit(
-                    "src/Toystore.Node/Voting/BallotsAhead.cs",
-                    "using var hold = queues.TryHold(slots);",
-                    "using var hold = queues.TryHold(slots); if (IsPlanted) { var election = leadClaims.PlantedElection(cluster, hold.Slots,  Deadline.After(leadClaims.ClaimTimeout, time)); await election.RunAsync(); foreach (var (won, claim) in election.Claims) { claim.Lead?.Finish(0); leads.Replace(won, claim.Lead); } }"
-                ),
-                new Edit(
-                    "src/Toystore.Node/Voting/LeadClaims.cs",
-                    "private Election ElectionFor(",
-                    "public Election PlantedElection(ClusterSnapshot cluster, IEnumerable<Slot> slots, Deadline deadline) => ElectionFor(cluster, slots, cluster.Self, isForHub: !IsPlanted, deadline); private Election ElectionFor("
-                )
-            ),
-            new(
-                "no-empty-proposal",
-                "A new leader that finds no open vote begins without an empty proposal.",
-                new Edit(
-                    Proposer,
-                    "Keep(_open, this, static (proposal, self) => self.TryBegin(proposal));",
-                    "Keep(_open, this, static (proposal, self) => self.TryBegin(proposal)); foreach (var empty in _open.FindAll(each => IsPlanted && each is { IsRecovery: true, Name: 0 })) { _open.Remove(empty); empty.Parts[0].Lead.Finish(0); End(empty, WriteAttempt.StartAgain); }"
-                )
             ),
             new(
                 "voted-ballot-forgotten",
@@ -177,45 +106,6 @@ internal static class VotingMutations
                 )
             ),
             new(
-                "old-ballot-is-evidence",
-                "A ballot from before a proposal for several slots is taken to show what became of it.",
-                new Edit(Lead, "|| lead.Ballot <= proposedUnder)", "|| (lead.Ballot <= proposedUnder && !IsPlanted))")
-            ),
-            new(
-                "floors-ignore-votes",
-                "A floor rises past an open vote.",
-                new Edit(Log, "record.Lowest <= mark", "!IsPlanted && record.Lowest <= mark")
-            ),
-            new(
-                "votes-ignore-marks",
-                "An owner votes for a new record below its mark.",
-                new Edit(Log, "question.Vote.Lowest <= marks.Mark", "!IsPlanted && question.Vote.Lowest <= marks.Mark")
-            ),
-            new(
-                "floors-ignore-lost-votes",
-                "A floor rises while an owner has yet to copy the votes of the slot.",
-                new Edit(Rounds, "slots.UnionWith(_known.Missing.All);", "slots.UnionWith(IsPlanted ? new SlotSet() : _known.Missing.All);")
-            ),
-            new(
-                "refill-without-votes",
-                "An owner with a new disk copies no votes.",
-                new Edit(Refill, "votes.Add((slot, latest));", "if (!IsPlanted || !lost.Contains(slot)) { votes.Add((slot, latest)); }")
-            ),
-            new(
-                "gain-without-votes",
-                "An owner that gains a slot copies no votes.",
-                new Edit(
-                    Refill,
-                    "latest = SlotVote.Later(latest, answer.Vote);",
-                    "latest = IsPlanted && !isLost ? latest : SlotVote.Later(latest, answer.Vote);"
-                )
-            ),
-            new(
-                "refill-without-fence",
-                "The ballots from before the loss of a disk stay valid.",
-                new Edit(Refill, "var fence = lost.Count > 0 ?", "var fence = !IsPlanted && lost.Count > 0 ?")
-            ),
-            new(
                 "old-owners-only",
                 "While a slot moves, only its old owners have to vote and store.",
                 new Edit(
@@ -244,23 +134,10 @@ internal static class VotingMutations
                 new Edit(Commit, "if (authority.CommitsAtomically &&", "if (!IsPlanted && authority.CommitsAtomically &&")
             ),
             new(
-                "void-batch-runs",
-                "A leader runs a batch that its sender has given up, and sent again.",
-                new Edit(Runner, "(open.Admits(receipt) ||", "(IsPlanted || open.Admits(receipt) ||")
-            ),
-            new(
                 "snapshot-without-images",
                 "A leader changes a key without keeping its image for a backup.",
                 new Edit(Snapshots, "each.Number <= begun", "!IsPlanted && each.Number <= begun")
             ),
-        }.Select(static mutation =>
-            mutation with
-            {
-                From = (int)Shape.FirstBanking + 1,
-                MayEscape = Scripted.TryGetValue(mutation.Name, out var tests)
-                    ? $"several faults have to meet; {tests} has the case"
-                    : null,
-            }
-        ),
+        }.Select(static mutation => mutation with { From = (int)Shape.FirstBanking + 1 }),
     ];
 }

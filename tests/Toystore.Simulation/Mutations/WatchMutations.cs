@@ -2,13 +2,12 @@ using Toystore.Simulation.Worlds;
 
 namespace Toystore.Simulation.Mutations;
 
-/// <summary>Mistakes about watches, one for each marked rule of docs/protocols/watch.md.</summary>
+/// <summary>Mistakes about watches (docs/protocols/watch.md).</summary>
 internal static class WatchMutations
 {
     private const string Keys = "src/Toystore.Node/Watching/FeedKeys.cs";
     private const string Announced = "src/Toystore.Node/Watching/AnnouncedExpiries.cs";
     private const string Expiries = "src/Toystore.Node/Watching/Expiries.cs";
-    private const string Polling = "src/Toystore.Node/Watching/Feed.Polling.cs";
     private const string Local = "src/Toystore.Node/Watching/LocalChanges.cs";
     private const string Scanning = "src/Toystore.Node/Watching/Watch.Scanning.cs";
     private const string Watch = "src/Toystore.Node/Watching/Watch.cs";
@@ -41,27 +40,10 @@ internal static class WatchMutations
                 )
             ),
             new(
-                "floor-overtakes-observations",
-                "A floor counts before the observations ahead of it have been reported.",
-                new Edit(Polling, "&& serial < Keys.OldestOpen", "&& (IsPlanted || serial < Keys.OldestOpen)")
-            )
-            {
-                MayEscape =
-                    "a floor has to pass a write whose observation is short of W, and the watcher has to leave just then; WatchTests finds it at once",
-            },
-            new(
                 "gap-not-scanned",
                 "A slot that has lost its stream gets another one without a scan.",
                 new Edit(Scanning, "_unscanned.UnionWith(taken);", "_unscanned.UnionWith(IsPlanted ? new SlotSet() : taken);")
             ),
-            new(
-                "no-reset-after-purge",
-                "A scan from below the horizon counts as complete.",
-                new Edit(Local, ": scan.Since is not null &&", ": !IsPlanted && scan.Since is not null &&")
-            )
-            {
-                MayEscape = "the owner that scans has to restart after the purge; WatchTests finds it at once",
-            },
             new(
                 "purged-keys-left-out",
                 "A scan leaves out the keys that were purged after its cursor.",

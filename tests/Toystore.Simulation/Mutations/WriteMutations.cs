@@ -63,19 +63,6 @@ internal static class WriteMutations
             )
         ),
         new(
-            "read-write-minted-again",
-            "A last write is minted again above a higher dot that an owner has got since, although somebody may have read it.",
-            new Edit(
-                "src/Toystore.Node/Requests/Plain/WriteCoordinator.cs",
-                "OwnerMayHaveHigherDot = !last.IsCovering",
-                "OwnerMayHaveHigherDot = IsPlanted || !last.IsCovering"
-            ),
-            new Edit(Service, "&& !IsReplaced(write.Newest, local.Result);", "&& (IsPlanted || !IsReplaced(write.Newest, local.Result));")
-        )
-        {
-            MayEscape = "only writes outside the one order, such as those of local keys, reach the line",
-        },
-        new(
             "delete-reads-nothing",
             "A delete without a context deletes what its coordinator holds, not what a quorum does.",
             new Edit(

@@ -42,15 +42,6 @@ public sealed class MutationCampaignTests : IDisposable
     }
 
     [Fact]
-    public async Task A_mutation_that_may_escape_prints_its_reason_and_does_not_fail_the_campaign()
-    {
-        var code = await RunAsync([Early, Never with { MayEscape = "it is nowhere" }], Scripted);
-
-        Assert.Equal(MutationCampaign.AllFound, code);
-        Assert.Contains("found-never does not count: it is nowhere\n", Output, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task A_mutation_can_set_its_first_seed_and_get_more_seeds()
     {
         var given = new ConcurrentDictionary<string, (ulong First, int Seeds)>();
