@@ -10,7 +10,12 @@ internal sealed partial class QueueCommands
     /// <summary>Registers the types of a host, and notes that it is live. Returns the jobs that no live host can run.</summary>
     public async Task<List<StrandedJobs>> AnnounceAsync(string id, ReadOnlyMemory<byte> consumers, CancellationToken cancellationToken)
     {
-        var command = QueueScripts.Announce.With([.. WideKeys(), .. HostKeys], ("hostId", id), ("hostName", HostName), ("consumersJson", consumers));
+        var command = QueueScripts.Announce.With(
+            [.. WideKeys(), .. HostKeys],
+            ("hostId", id),
+            ("hostName", HostName),
+            ("consumersJson", consumers)
+        );
         return ByType(StrandedOf(await RunAsync("Registering job types", command, cancellationToken)));
     }
 

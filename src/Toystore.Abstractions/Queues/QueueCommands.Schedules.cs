@@ -77,7 +77,11 @@ internal sealed partial class QueueCommands
     /// <summary>Pauses, resumes, triggers or removes a schedule.</summary>
     public async Task<ChangeOutcome> ChangeScheduleAsync(string name, ScheduleAction action, CancellationToken cancellationToken)
     {
-        var command = QueueScripts.ChangeSchedule.With([ReceiptOf(NewId()), .. ScheduleKeys], ("name", name), ("action", action.ToString()));
+        var command = QueueScripts.ChangeSchedule.With(
+            [ReceiptOf(NewId()), .. ScheduleKeys],
+            ("name", name),
+            ("action", action.ToString())
+        );
         return (ChangeOutcome)Number(await WriteAsync($"Changing the schedule {name}", command, cancellationToken));
     }
 

@@ -255,7 +255,13 @@ internal sealed partial class QueueCommands(IToystore store, QueueKeys keys, Wor
             var (job, action, error) = settlement;
             var problem = ErrorText.Cut(error, ErrorText.BriefBytesMax);
             var detail = settlement.KeepsDetail ? ErrorText.Cut(error, ErrorText.DetailBytesMax) : [];
-            arguments.AddRange(("id", job.Id), ("holder", job.Token), ("action", action.ToString()), ("problem", problem), ("detail", detail));
+            arguments.AddRange(
+                ("id", job.Id),
+                ("holder", job.Token),
+                ("action", action.ToString()),
+                ("problem", problem),
+                ("detail", detail)
+            );
         }
 
         foreach (var job in request.Renewals)

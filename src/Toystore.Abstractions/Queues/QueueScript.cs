@@ -83,7 +83,9 @@ internal sealed partial class QueueScript(string file)
     private static Loaded Load(string file)
     {
         var source = string.Join('\n', LinesOf(file, included: []).Prepend(QueueScripts.Constants));
-        var declarations = Declaration().Matches(source).ToLookup(static match => match.Groups["keys"].Success, match => GroupOf(file, match));
+        var declarations = Declaration()
+            .Matches(source)
+            .ToLookup(static match => match.Groups["keys"].Success, match => GroupOf(file, match));
         return new Loaded(Encoding.UTF8.GetBytes(source), [.. declarations[true]], [.. declarations[false]]);
     }
 

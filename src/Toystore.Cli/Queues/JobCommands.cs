@@ -79,7 +79,14 @@ internal static class JobCommands
         return Change(command, QueueScripts.CancelEvenIfRunning, "waiting or running", "is cancelled", shared, terminal);
     }
 
-    private static Command Change(Command command, QueueScript script, string states, string result, SharedOptions shared, Terminal terminal)
+    private static Command Change(
+        Command command,
+        QueueScript script,
+        string states,
+        string result,
+        SharedOptions shared,
+        Terminal terminal
+    )
     {
         var choice = new QueueChoice(command);
         var id = new Argument<string>("ID") { Description = "The id of the job, as `toystore queue jobs` shows it." };

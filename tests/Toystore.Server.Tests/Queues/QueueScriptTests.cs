@@ -32,7 +32,9 @@ public sealed partial class QueueScriptTests
     [Theory]
     [MemberData(nameof(Files))]
     public void A_script_reads_keys_and_arguments_only_in_declarations(string file) =>
-        Assert.All(SourceOf(file).Split('\n').Where(static line => Reading().IsMatch(line)), static line => Assert.Matches(Allowed(), line));
+        Assert.All(SourceOf(file).Split('\n').Where(static line => Reading().IsMatch(line)), static line =>
+            Assert.Matches(Allowed(), line)
+        );
 
     [Fact]
     public void Every_file_is_a_script_or_is_included()
@@ -102,7 +104,7 @@ public sealed partial class QueueScriptTests
     private static partial Regex Name();
 
     // Strings, comments, fields after a dot, and the names of fields in a table's constructor.
-    [GeneratedRegex(@"'[^']*'|--.*|(?<!\.)\.\w+|(?<=\{([^{}]*, )?)\w+ =(?!=)")]
+    [GeneratedRegex(@"'[^']*'|--.*|(?<!\.)\.\w+|(?<=\{(.*, )?)\w+ =(?!=)")]
     private static partial Regex StringsAndFields();
 
     [GeneratedRegex(@"local function (?<names>\w+\([^)]*\))|function[ \w]*\((?<names>[^)]*)\)|\b(local|for) (?<names>\w+(,\s\w+)*)")]

@@ -122,9 +122,7 @@ internal sealed class MutationCampaign(TextWriter output)
                 seeds = $"{seeds}, from {first} on";
             }
 
-            table.Append(
-                $"| `{one.Mutation.Name}` | {one.Mutation.Sentence} | {seeds} | {one.Found?.Kind} | {one.Found?.Oracle} |\n"
-            );
+            table.Append($"| `{one.Mutation.Name}` | {one.Mutation.Sentence} | {seeds} | {one.Found?.Kind} | {one.Found?.Oracle} |\n");
         }
 
         return table.ToString();
