@@ -5,7 +5,7 @@ namespace Toystore.Collections;
 
 /// <summary>
 /// A list that is used first in, first out. An item is dequeued at most once: one whose dequeue has an unknown outcome, or whose worker
-/// dies, is lost. For jobs that must not be lost, use <see cref="Queues.WorkQueue{T}"/>.
+/// dies, is lost. For jobs that must not be lost, use a work queue.
 /// </summary>
 /// <remarks>
 /// A worker waits with a command that removes nothing (<c>BLMOVE</c> from the head of the list to its head), and then pops. So if its node

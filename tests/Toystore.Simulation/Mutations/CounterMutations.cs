@@ -5,7 +5,7 @@ namespace Toystore.Simulation.Mutations;
 /// <summary>Mistakes about counters that merge. They are hunted where clients work on these.</summary>
 internal static class CounterMutations
 {
-    private const string Counter = "src/Toystore.Abstractions/Rules/MergingCounter.cs";
+    private const string Counter = "src/Toystore.Core/Versions/MergingCounter.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
     [

@@ -7,7 +7,7 @@ internal static class ReadMutations
 {
     private const string Reader = "src/Toystore.Node/Requests/QuorumCalls/QuorumReader.cs";
     private const string ReadCall = "src/Toystore.Node/Requests/QuorumCalls/QuorumReadCall.cs";
-    private const string Presentation = "src/Toystore.Abstractions/Rules/Presentation.cs";
+    private const string Presentation = "src/Toystore.Core/Versions/Presentation.cs";
 
     public static IReadOnlyList<Mutation> All { get; } =
     [

@@ -98,7 +98,7 @@ internal static class ReplicationMutations
         new(
             "siblings-without-bound",
             "A key may have any number of concurrent values.",
-            new Edit("src/Toystore.Abstractions/Rules/SiblingLimits.cs", "return siblings == 1 ||", "return IsPlanted || siblings == 1 ||")
+            new Edit("src/Toystore.Core/Versions/SiblingLimits.cs", "return siblings == 1 ||", "return IsPlanted || siblings == 1 ||")
         ),
     ];
 }
