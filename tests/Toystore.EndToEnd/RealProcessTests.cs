@@ -90,18 +90,11 @@ public abstract class RealProcessTests : IAsyncDisposable
         return cluster;
     }
 
-    /// <summary>A cluster that an earlier release has founded, and runs.</summary>
-    internal async Task<RealCluster> StartEarlierAsync(string release, ClusterShape shape)
+    /// <summary>The cluster that a directory has, with its <c>cluster.json</c>. It is not started yet.</summary>
+    internal RealCluster OpenCluster(string directory)
     {
-        var cluster = NewCluster(shape);
-        var program = await EarlierBuild.ToystoreDllAsync(release, Cancel);
-        foreach (var node in cluster.Nodes)
-        {
-            node.Program = program;
-        }
-
-        await cluster.StartAsync(Cancel);
-        return cluster;
+        _clusters.Add(RealCluster.Open(directory));
+        return _clusters[^1];
     }
 
     /// <summary>An empty cluster that outlives the test. The class must be in the collection <see cref="SharedClusters"/>.</summary>

@@ -5,7 +5,10 @@ using Toystore.EndToEnd.Processes;
 
 namespace Toystore.EndToEnd.Docs;
 
-/// <summary>Each C# block of the README and the manual compiles, as a program of its own. PackageTests has those of the packages.</summary>
+/// <summary>
+/// Each C# block of the README and the manual compiles, as a program of its own, and so do those of the last release. PackageTests has
+/// those of the packages.
+/// </summary>
 public sealed partial class SnippetTests
 {
     // The namespaces that an editor would offer. Toystore's methods for registration must need none of them.
@@ -39,6 +42,12 @@ public sealed partial class SnippetTests
         }
         """;
 
+    // The examples of the last release that do not compile on purpose, each with the step that CHANGELOG.md gives for it.
+    private static readonly Dictionary<string, string> BrokenExamples = [];
+
+    private static readonly string ReleasedExamples = Path.Combine(Dotnet.Repository, "tests", "Released", "examples.txt");
+
+    // All that this project references, directly or not, so a new package is included.
     private static readonly Lazy<CSharpCompilation> Libraries = new(static () =>
     {
         var ours = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator);
@@ -57,13 +66,30 @@ public sealed partial class SnippetTests
     [Fact]
     public void Every_snippet_compiles()
     {
-        var snippets = (
-            from page in Dotnet.Pages()
-            from Match block in Block().Matches(File.ReadAllText(Path.Combine(Dotnet.Repository, page)))
-            select (Page: page, Code: block.Groups[1].Value)
-        ).ToList();
+        var snippets = SnippetsOfToday();
         Assert.InRange(snippets.Count, 25, 1000);
-        Assert.Empty(snippets.SelectMany(static snippet => ErrorsOf(snippet.Code).Select(error => $"{snippet.Page}: {error}")));
+        Assert.Empty(snippets.SelectMany(static snippet => ErrorsOf(snippet.Code).Select(error => $"{snippet.Name}: {error}")));
+    }
+
+    [Fact]
+    public void The_examples_of_the_last_release_still_compile()
+    {
+        if (Environment.GetEnvironmentVariable("TOYSTORE_RELEASE") == "1")
+        {
+            File.WriteAllText(ReleasedExamples, string.Concat(SnippetsOfToday().Select(static each => $"==> {each.Name}\n{each.Code}")));
+        }
+
+        var errors = Example()
+            .Matches(File.ReadAllText(ReleasedExamples))
+            .ToDictionary(static example => example.Groups[1].Value, static example => ErrorsOf(example.Groups[2].Value).ToList());
+        Assert.InRange(errors.Count, 25, 1000);
+        Assert.Empty(
+            from example in errors
+            where !BrokenExamples.ContainsKey(example.Key)
+            from error in example.Value
+            select $"{example.Key}: {error}"
+        );
+        Assert.All(BrokenExamples.Keys, name => Assert.True(errors.GetValueOrDefault(name) is [_, ..], $"{name} needs no exception."));
     }
 
     [Theory]
@@ -91,6 +117,13 @@ public sealed partial class SnippetTests
             )
         );
 
+    private static List<(string Name, string Code)> SnippetsOfToday() =>
+        [
+            .. from page in Dotnet.Pages()
+            from block in Block().Matches(File.ReadAllText(Path.Combine(Dotnet.Repository, page))).Index()
+            select ($"{page} {block.Index + 1}", block.Item.Groups[1].Value.TrimEnd(' ')),
+        ];
+
     private static IEnumerable<string> ErrorsOf(string code) => Errors(Libraries.Value, code);
 
     private static IEnumerable<string> Errors(CSharpCompilation libraries, string code) =>
@@ -102,4 +135,7 @@ public sealed partial class SnippetTests
 
     [GeneratedRegex(@"(?<!<!-- not tested: [^\n]*\n *)```csharp\n(.*?)```", RegexOptions.Singleline)]
     private static partial Regex Block();
+
+    [GeneratedRegex(@"^==> ([^\r\n]+)(.*?)(?=^==> |\z)", RegexOptions.Singleline | RegexOptions.Multiline)]
+    private static partial Regex Example();
 }

@@ -19,6 +19,12 @@ internal sealed record ClusterShape(int Nodes)
     /// <summary>What a write without a context does to all keys.</summary>
     public string Policy { get; init; } = "siblings";
 
+    /// <summary>The first value of the setting <c>order</c>; null for the default.</summary>
+    public string? InitialOrder { get; init; }
+
+    /// <summary>The first of its nodes' ports; null for any that are free.</summary>
+    public int? FirstPort { get; init; }
+
     /// <summary>True if its nodes are told to be single Redis servers, as in any new cluster, and answer as Sentinels.</summary>
     public bool IsStandalone { get; init; }
 
@@ -44,6 +50,7 @@ internal sealed record ClusterShape(int Nodes)
                 durability = Durability,
                 valueLimit = ValueLimit,
                 logLevel = LogLevel,
+                initialOrder = InitialOrder,
                 redisMode = IsRedisCluster ? "cluster" : null,
                 policies = new[] { new { prefix = "", policy = Policy } },
                 members = members.Select(node => new

@@ -31,9 +31,6 @@ internal static class Dotnet
     /// <summary>The worker that records which jobs it holds.</summary>
     public static string QueueHostDll { get; } = Built("QueueHostDll");
 
-    /// <summary>The application that was compiled against the first release.</summary>
-    public static string ReleasedApplicationDll { get; } = Built("ReleasedApplicationDll");
-
     /// <summary>The sample app host.</summary>
     public static string AppHostDll { get; } = Built("AppHostDll");
 

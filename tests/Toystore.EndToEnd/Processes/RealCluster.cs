@@ -1,3 +1,5 @@
+using System.Net;
+using System.Text.Json.Nodes;
 using Toystore.Client;
 
 namespace Toystore.EndToEnd.Processes;
@@ -5,30 +7,19 @@ namespace Toystore.EndToEnd.Processes;
 /// <summary>A cluster of real processes on this machine, with ports and a directory of its own.</summary>
 internal sealed class RealCluster : IAsyncDisposable
 {
-    private readonly string _directory;
     private readonly List<RealNode> _nodes;
 
-    private RealCluster(string directory, ClusterShape shape)
+    private RealCluster(string directory, Guid id, IEnumerable<RealNode> nodes)
     {
-        _directory = directory;
-        Directory.CreateDirectory(directory);
-        var ports = FreePorts.Take(RealNode.Ports * shape.Nodes).Chunk(RealNode.Ports).ToList();
-        _nodes =
-        [
-            .. Enumerable
-                .Range(0, shape.Nodes)
-                .Select(i => new RealNode($"n{i + 1:x}", shape.PlaceOf(i + 1), ports[i], directory)
-                {
-                    Token = shape.Token,
-                    IsStandalone = shape.IsStandalone,
-                    HasManyProcessors = shape.HasManyProcessors,
-                }),
-        ];
-        Id = Guid.NewGuid();
-        File.WriteAllText(Path.Combine(directory, "cluster.json"), shape.ToJson(Id, Nodes));
+        Folder = directory;
+        Id = id;
+        _nodes = [.. nodes];
     }
 
     public Guid Id { get; }
+
+    /// <summary>The directory with its <c>cluster.json</c> and its nodes' data.</summary>
+    public string Folder { get; }
 
     /// <summary>n1, n2 and so on.</summary>
     public IReadOnlyList<RealNode> Nodes => _nodes;
@@ -37,7 +28,34 @@ internal sealed class RealCluster : IAsyncDisposable
     public RealNode this[int number] => Nodes[number - 1];
 
     /// <summary>A cluster that is not started yet.</summary>
-    public static RealCluster New(string directory, ClusterShape shape) => new(directory, shape);
+    public static RealCluster New(string directory, ClusterShape shape)
+    {
+        var count = RealNode.Ports * shape.Nodes;
+        var ports = shape.FirstPort is { } first ? Enumerable.Range(first, count) : FreePorts.Take(count);
+        var nodes = ports
+            .Chunk(RealNode.Ports)
+            .Select((own, i) => new RealNode($"n{i + 1:x}", shape.PlaceOf(i + 1), own, directory)
+            {
+                Token = shape.Token,
+                IsStandalone = shape.IsStandalone,
+                HasManyProcessors = shape.HasManyProcessors,
+            });
+        var cluster = new RealCluster(directory, Guid.NewGuid(), nodes);
+        Directory.CreateDirectory(directory);
+        File.WriteAllText(Path.Combine(directory, "cluster.json"), shape.ToJson(cluster.Id, cluster.Nodes));
+        return cluster;
+    }
+
+    /// <summary>The cluster on loopback that the <c>cluster.json</c> of a directory describes. It is not started yet.</summary>
+    public static RealCluster Open(string directory)
+    {
+        var file = JsonNode.Parse(File.ReadAllText(Path.Combine(directory, "cluster.json")))!;
+        var nodes =
+            from member in file["members"]!.AsArray()
+            let ports = ((string[])["http", "peer", "redis"]).Select(name => IPEndPoint.Parse((string)member[name]!).Port)
+            select new RealNode((string)member["id"]!, NodePlace.Loopback, [.. ports], directory);
+        return new RealCluster(directory, (Guid)file["clusterId"]!, nodes);
+    }
 
     /// <summary>Starts all nodes and waits until each takes requests and finds all others well.</summary>
     public async Task StartAsync(CancellationToken cancellationToken)
@@ -64,7 +82,7 @@ internal sealed class RealCluster : IAsyncDisposable
     /// </summary>
     public RealNode NewNode(RealNode by, bool isNamed = false)
     {
-        var node = new RealNode($"n{_nodes.Count + 1:x}", NodePlace.Loopback, FreePorts.Take(RealNode.Ports), _directory)
+        var node = new RealNode($"n{_nodes.Count + 1:x}", NodePlace.Loopback, FreePorts.Take(RealNode.Ports), Folder)
         {
             Joins = by,
             IsNamed = isNamed,

@@ -25,6 +25,7 @@ public sealed partial class ShellScriptTests : RealProcessTests
         "pack",
         ".ci/run",
         "tests/install-tools",
+        "tests/Released/interrupt",
         "tests/Released/record",
         "tests/Released/sample",
     ];

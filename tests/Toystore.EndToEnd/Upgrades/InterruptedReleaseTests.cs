@@ -5,45 +5,159 @@ using Toystore.EndToEnd.Workloads;
 namespace Toystore.EndToEnd.Upgrades;
 
 /// <summary>
-/// All nodes of an earlier release are killed in the middle of their work, and this build is started on their directories. Nobody does
-/// anything else. A stopped node keeps a move or a refill from ending before the kill, however fast the machine is.
+/// All nodes of a release were killed in the middle of their work, and this build is started on their directories. Nobody does anything
+/// else. During the recording, a stopped node keeps the move or the refill from ending before the kill, however fast the machine is.
 /// </summary>
-[Collection(nameof(EarlierBuild))]
-public sealed class InterruptedReleaseTests : RealProcessTests
+public sealed class InterruptedReleaseTests : KilledClusterTests
 {
     private const int KeysBefore = 300;
-    private const int AttemptsMax = 3;
+    private const int AttemptsMax = 10;
+
+    private static (StepKind, bool)[] ClientsOf(int level) => level switch //TEMP
+    { //TEMP
+        < ClusterLevel.OfCollections => [(StepKind.Increments, false), (StepKind.Increments, false)], //TEMP
+        < ClusterLevel.OfBallots => [(StepKind.Increments, false), (StepKind.PushesAndPops, false), (StepKind.Transfers, true)], //TEMP
+        _ => Clients, //TEMP
+    }; //TEMP
+    private static readonly (StepKind, bool)[] Clients =
+    [
+        (StepKind.Increments, false),
+        (StepKind.PushesAndPops, false),
+        .. Enumerable.Repeat((StepKind.Transfers, false), 3),
+    ];
+
+    /// <summary>The releases, and the level at which each founds a cluster.</summary>
+    public static TheoryData<string, int> Releases =>
+        new()
+        {
+            { "5999143", 1 },
+            { "056d2e3", 5 },
+            { "f0b1760", 6 },
+            { "cecd115", 7 },
+            { "0.9.0", 7 },
+        };
 
     [Theory]
-    [MemberData(nameof(EarlierBuild.Releases), MemberType = typeof(EarlierBuild))]
+    [MemberData(nameof(Releases))]
     public async Task Transactions_are_whole_hints_arrive_and_the_move_ends(string release, int level)
     {
-        // Votes are open unless all clients happen to pause before the kill. Every attempt has to pass all other checks.
-        for (var attempt = 1; ; attempt++)
+        var archive = new ReleasedArchive(release, "move");
+        if (archive.AwaitsRecording)
         {
-            var hasRecovered = await InterruptTransactionsAndMoveAsync(release, level);
-            if (hasRecovered || level < ClusterLevel.OfBallots)
-            {
-                return;
-            }
-
-            Assert.True(attempt < AttemptsMax, $"No vote of {release} was recovered in {attempt} attempts.");
+            await RecordMoveAsync(archive);
         }
+
+        var cluster = await UnpackAsync(archive, level);
+        var acknowledged = Acknowledgements.Read(cluster);
+        RealNode[] staying = [cluster[1], cluster[2], cluster[4]];
+        await StartThisBuildAsync(cluster, staying);
+        using var client = cluster[1].Connect();
+        await Polling.UntilAsync(
+            "n3 has left, and nothing moves",
+            async () =>
+                await client.MovesAsync(Cancel) is { Settled: true } moves
+                && moves.Members.Select(static member => member.Id).SequenceEqual(staying.Select(static node => node.Id)),
+            Cancel
+        );
+        await ExpectWholeAsync(staying, acknowledged);
+
+        // This build has run no write so far, so a vote that it recovers is one of the release.
+        if (level >= ClusterLevel.OfBallots)
+        {
+            Assert.Contains(
+                cluster.Nodes,
+                static node => node.Process.Text.Contains("Recovering an interrupted atomic operation", StringComparison.Ordinal)
+            );
+        }
+
+        await acknowledged.DeleteStepsAsync(cluster[4]);
     }
 
     [Theory]
-    [MemberData(nameof(EarlierBuild.Releases), MemberType = typeof(EarlierBuild))]
+    [MemberData(nameof(Releases))]
     public async Task The_refill_of_a_wiped_node_ends(string release, int level)
     {
+        var archive = new ReleasedArchive(release, "refill");
+        if (archive.AwaitsRecording)
+        {
+            await RecordRefillAsync(archive);
+        }
+
+        var cluster = await UnpackAsync(archive, level);
+        var acknowledged = Acknowledgements.Read(cluster);
+        await StartThisBuildAsync(cluster, cluster.Nodes);
+        await RealCluster.UntilStatusAsync(
+            cluster[1],
+            "all nodes have all their slots",
+            static status => status.Members.All(static member => member.Node is { SlotsUnknown: 0 }),
+            Cancel
+        );
+        await ExpectWholeAsync(cluster.Nodes, acknowledged);
+        await acknowledged.DeleteStepsAsync(cluster[4]);
+    }
+
+    private static async Task ExpectWholeAsync(IReadOnlyList<RealNode> nodes, Acknowledgements acknowledged)
+    {
+        await Copies.UntilNoHintsAsync(nodes[0]);
+        await Copies.UntilEqualAsync(nodes[0]);
+        foreach (var node in nodes)
+        {
+            await acknowledged.CheckValuesAsync(node, r: 1);
+            await acknowledged.ReadStepsAsync(node);
+        }
+    }
+
+    private async Task RecordMoveAsync(ReleasedArchive archive)
+    {
+        for (var attempt = 1; attempt <= AttemptsMax; attempt++)
+        {
+            var history = new WriteHistory();
+            var cluster = await StartRecordedAsync(new ClusterShape(4));
+            var leaving = cluster[3];
+            var stopped = cluster[4];
+            using var client = cluster[1].Connect();
+            await stopped.StopAsync(Cancel);
+            await Copies.WriteAsync(cluster[1], history, KeysBefore, longest: 500);
+
+            // n1 and n2 begin to copy their shares of n3's slots, and n4 cannot.
+            (await cluster[1].RunAsync("cluster", "leave", leaving.Id, "--timeout", "60s")).Expect(0);
+            var steps = new StepLoad([cluster[1], cluster[2], leaving], ClientsOf(leaving.Level));
+            await Polling.UntilAsync(
+                "slots move, and hints wait for n4",
+                async () =>
+                    await client.MovesAsync(Cancel) is { SlotsMoving: > 0 }
+                    && (await client.HintsAsync(Cancel)).Kept.Any(kept => kept.Target == stopped.Id),
+                Cancel
+            );
+            await steps.UntilBusyAsync();
+            await cluster.KillAllAsync();
+
+            // Votes are open unless all clients happen to be between two steps.
+            var acknowledged = new Acknowledgements(history.Remaining(), await steps.UntilEndedAsync());
+            if (
+                leaving.Level < ClusterLevel.OfBallots || //TEMP
+                (await OpenTransaction.FindAsync(cluster, acknowledged.Steps)).Any(static open => open.Payer.Votes >= 2))
+            {
+                acknowledged.Write(cluster);
+                await archive.WriteAsync(cluster.Folder);
+                return;
+            }
+        }
+
+        Assert.Fail($"None of {AttemptsMax} kills left open votes.");
+    }
+
+    private async Task RecordRefillAsync(ReleasedArchive archive)
+    {
         var history = new WriteHistory();
-        var cluster = await StartEarlierAsync(release, new ClusterShape(4));
+        var cluster = await StartRecordedAsync(new ClusterShape(4));
         var stopped = cluster[3];
         var wiped = cluster[4];
         await Copies.WriteAsync(cluster[1], history, KeysBefore, longest: 500);
-        var steps = new StepLoad([wiped], level);
+        var steps = new StepLoad([wiped], ClientsOf(wiped.Level));
         await steps.UntilBusyAsync();
         await wiped.StopAsync(Cancel);
-        await steps.UntilEndedAsync();
+        var acknowledged = new Acknowledgements(history.Remaining(), await steps.UntilEndedAsync());
         await stopped.StopAsync(Cancel);
         Directory.Delete(wiped.DataDirectory, recursive: true);
 
@@ -58,87 +172,7 @@ public sealed class InterruptedReleaseTests : RealProcessTests
             Cancel
         );
         await cluster.KillAllAsync();
-
-        await StartThisBuildAsync(cluster, level, cluster.Nodes);
-        await RealCluster.UntilStatusAsync(
-            cluster[1],
-            "all nodes have all their slots",
-            static status => status.Members.All(static member => member.Node is { SlotsUnknown: 0 }),
-            Cancel
-        );
-        await ExpectWholeAsync(cluster.Nodes, history, steps);
-        await steps.DeleteAsync(wiped);
-    }
-
-    // Returns true if this build has recovered a vote.
-    private async Task<bool> InterruptTransactionsAndMoveAsync(string release, int level)
-    {
-        var history = new WriteHistory();
-        var cluster = await StartEarlierAsync(release, new ClusterShape(4));
-        var leaving = cluster[3];
-        var stopped = cluster[4];
-        using var client = cluster[1].Connect();
-        await stopped.StopAsync(Cancel);
-        await Copies.WriteAsync(cluster[1], history, KeysBefore, longest: 500);
-
-        // n1 and n2 begin to copy their shares of n3's slots, and n4 cannot.
-        (await cluster[1].RunAsync("cluster", "leave", leaving.Id, "--timeout", "60s")).Expect(0);
-        var steps = new StepLoad([cluster[1], cluster[2], leaving], level);
-        await Polling.UntilAsync(
-            "slots move, and hints wait for n4",
-            async () =>
-                await client.MovesAsync(Cancel) is { SlotsMoving: > 0 }
-                && (await client.HintsAsync(Cancel)).Kept.Any(kept => kept.Target == stopped.Id),
-            Cancel
-        );
-        await steps.UntilBusyAsync();
-        await cluster.KillAllAsync();
-        await steps.UntilEndedAsync();
-
-        RealNode[] staying = [cluster[1], cluster[2], stopped];
-        await StartThisBuildAsync(cluster, level, staying);
-        await Polling.UntilAsync(
-            "n3 has left, and nothing moves",
-            async () =>
-                await client.MovesAsync(Cancel) is { Settled: true } moves
-                && moves.Members.Select(static member => member.Id).SequenceEqual(staying.Select(static node => node.Id)),
-            Cancel
-        );
-        await ExpectWholeAsync(staying, history, steps);
-
-        // This build has run no write so far, so a vote that it recovers is one of the earlier release.
-        var hasRecovered = cluster.Nodes.Any(static node =>
-            node.Process.Text.Contains("Recovering an interrupted atomic operation", StringComparison.Ordinal)
-        );
-        await steps.DeleteAsync(stopped);
-        await cluster.KillAllAsync();
-        return hasRecovered;
-    }
-
-    private static async Task StartThisBuildAsync(RealCluster cluster, int level, IEnumerable<RealNode> staying)
-    {
-        foreach (var node in cluster.Nodes)
-        {
-            Assert.Equal(level, node.Level);
-            node.Program = Dotnet.ToystoreDll;
-            node.Start();
-        }
-
-        foreach (var node in staying)
-        {
-            await node.ReadyAsync(Cancel);
-            Assert.Equal(ClusterLevel.Newest, node.Level);
-        }
-    }
-
-    private static async Task ExpectWholeAsync(IReadOnlyList<RealNode> nodes, WriteHistory history, StepLoad steps)
-    {
-        await Copies.UntilNoHintsAsync(nodes[0]);
-        await Copies.UntilEqualAsync(nodes[0]);
-        foreach (var node in nodes)
-        {
-            await Copies.CheckAsync(node, history);
-            await steps.CheckAsync(node);
-        }
+        acknowledged.Write(cluster);
+        await archive.WriteAsync(cluster.Folder);
     }
 }

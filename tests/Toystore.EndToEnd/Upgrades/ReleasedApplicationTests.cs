@@ -1,42 +1,72 @@
+using System.Text;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Toystore.Core;
 using Toystore.EndToEnd.Processes;
+using Toystore.Node;
 
 namespace Toystore.EndToEnd.Upgrades;
 
-/// <summary>An application that embeds a node, and whose packages are updated: <c>tests/Released/Application</c>.</summary>
-[Collection(nameof(EarlierBuild))]
+/// <summary>An application that embeds a node, and whose packages are updated. Its run <c>old</c> has left the archived directory.</summary>
 public sealed class ReleasedApplicationTests : RealProcessTests
 {
-    private readonly string _peer = $"127.0.0.1:{FreePorts.Take(1)[0]}";
+    private const string Peer = "127.0.0.1:11999"; // part of the stored topology
 
     private string DataDirectory => Path.Combine(Root, "data");
 
     [Theory]
-    [MemberData(nameof(EarlierBuild.Releases), MemberType = typeof(EarlierBuild))]
+    [InlineData("5999143", 1)]
+    [InlineData("056d2e3", 5)]
+    [InlineData("f0b1760", 6)]
+    [InlineData("cecd115", 7)]
+    [InlineData("0.9.0", 7)]
     public async Task An_application_runs_on_its_old_directory_from_its_first_call_on(string release, int level)
     {
-        Assert.Equal("no earlier runs\nrun 1\n", await RunAsync("old", await EarlierBuild.ToystoreDllAsync(release, Cancel)));
-        Assert.Equal(level, RealNode.LevelOf(DataDirectory));
-
-        Assert.Equal("earlier runs: old\nrun 2\n", await RunAsync("updated", Dotnet.ToystoreDll));
-        Assert.Equal(ClusterLevel.Newest, RealNode.LevelOf(DataDirectory));
-        Assert.Equal("earlier runs: old, updated\nrun 3\n", await RunAsync("again", Dotnet.ToystoreDll));
-    }
-
-    // The folder of a release's command line has all its libraries, and the two files that tell .NET how to load them.
-    private async Task<string> RunAsync(string run, string toystoreDll)
-    {
-        var folder = Directory.CreateDirectory(Path.Combine(Root, run)).FullName;
-        foreach (var entry in Directory.EnumerateFileSystemEntries(Path.GetDirectoryName(toystoreDll)!))
+        var archive = new ReleasedArchive(release, "application");
+        if (archive.AwaitsRecording)
         {
-            File.CreateSymbolicLink(Path.Combine(folder, Path.GetFileName(entry)), entry);
+            Assert.Equal(Dotnet.ToystoreDll, ReleasedArchive.RecordedProgram); // the node runs in this process
+            Assert.Equal(("", "1"), await RunAsync("old"));
+            await archive.WriteAsync(DataDirectory);
+            Directory.Delete(DataDirectory, recursive: true);
         }
 
-        var application = Path.Combine(folder, Path.GetFileName(Dotnet.ReleasedApplicationDll));
-        File.Copy(Dotnet.ReleasedApplicationDll, application);
-        File.Copy(Path.ChangeExtension(toystoreDll, "deps.json"), Path.ChangeExtension(application, "deps.json"));
-        File.Copy(Path.ChangeExtension(toystoreDll, "runtimeconfig.json"), Path.ChangeExtension(application, "runtimeconfig.json"));
-        var process = Keep(RunningProcess.Start(Dotnet.Host, [application, DataDirectory, _peer, run], directory: folder));
-        return (await process.EndAsync(Cancel)).Expect(0).Output;
+        await archive.ExtractAsync(DataDirectory);
+        Assert.Equal(level, RealNode.LevelOf(DataDirectory));
+
+        Assert.Equal(("old", "2"), await RunAsync("updated"));
+        Assert.Equal(ClusterLevel.Newest, RealNode.LevelOf(DataDirectory));
+        Assert.Equal(("old, updated", "3"), await RunAsync("again"));
+    }
+
+    private static string TextOf(Value value) => Encoding.UTF8.GetString(value.Bytes.Span);
+
+    // Returns the names of the earlier runs, and the number of this one.
+    private async Task<(string Earlier, string Number)> RunAsync(string run)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddToystore(options =>
+        {
+            options.ClusterId = "5f0c0b1e-6d0a-4c57-9d43-2d8b2a3c9e12";
+            options.NodeId = "n1";
+            options.DataDirectory = DataDirectory;
+            options.Members.Add(new MemberOptions { Id = "n1", Peer = Peer });
+            options.Policies.Add(new PolicyOptions { Prefix = "count:", Policy = "lww" });
+            options.Timeout = TimeSpan.FromSeconds(30);
+        });
+        using var host = builder.Build();
+        await host.StartAsync(Cancel);
+
+        var store = host.Services.GetRequiredService<IToystore>();
+        var earlier = await store.GetAsync("runs", cancellationToken: Cancel) switch
+        {
+            ReadOutcome.Found found => string.Join(", ", found.Values.Select(TextOf).Order()),
+            ReadOutcome.NotFound => "",
+            var failure => $"The first call failed: {failure}",
+        };
+        Expect.Done(await store.PutAsync("runs", new Value(Encoding.UTF8.GetBytes(run)), cancellationToken: Cancel));
+        var count = Expect.Done(await store.UpdateAsync("count:runs", new Update.Add(1), cancellationToken: Cancel)).Update;
+        await host.StopAsync(Cancel);
+        return (earlier, count is { Value: { } number } ? TextOf(number) : "no count");
     }
 }

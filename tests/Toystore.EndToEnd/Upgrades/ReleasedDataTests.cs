@@ -1,5 +1,3 @@
-using System.Formats.Tar;
-using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
 using Toystore.Client;
@@ -87,7 +85,7 @@ public sealed class ReleasedDataTests : RealProcessTests
     [InlineData("0.9.0", 7, "b2bc7d3f8b652d2ec96865b68ad8f80e22cca174abe1aed7889e242a747d590f")]
     public async Task Data_of_a_release_opens_whole_and_its_backup_restores(string release, int level, string bigSha256)
     {
-        await ExtractAsync(release, "data.tgz");
+        await new ReleasedArchive(release, "data").ExtractAsync(Root);
         var dev = Keep(RunningProcess.Toystore("dev", "--data", Path.Combine(Root, "data"), "--port-offset", $"{PortOffset}"));
         await Polling.UntilAsync(
             "the nodes have started",
@@ -111,6 +109,41 @@ public sealed class ReleasedDataTests : RealProcessTests
         (await dev.EndAsync(Cancel)).Expect(0);
     }
 
+    [Theory]
+    [InlineData("5999143", 1, "f4c129578b54677b5b9a80d78380fa0ac2e3bc4c97bcbaca791e45749ef26a2b")]
+    [InlineData("f0b1760", 6, "36ba69a2252d7a869d4b038dbd22d139c3e503089e1fee2bfacecba677091b26")]
+    public async Task Data_waits_for_a_missing_member_until_one_command_opens_it_without(string release, int level, string bigSha256)
+    {
+        await new ReleasedArchive(release, "data").ExtractAsync(Root);
+        var cluster = OpenCluster(Path.Combine(Root, "data"));
+        RealNode[] present = [cluster[1], cluster[2]];
+        Array.ForEach(present, static node => node.Start());
+        foreach (var node in present)
+        {
+            await RealCluster.UntilStatusAsync(
+                node,
+                "it waits for n3",
+                static status => status.Summary.Contains("toystore cluster upgrade --finish --without n3", StringComparison.Ordinal),
+                Cancel
+            );
+            Assert.False(await node.IsReadyAsync(Cancel));
+            using var redis = await RawRedis.ConnectAsync(node.RedisPort, Cancel);
+            Assert.Contains($"The cluster is at level {level}", redis.Ask("SET", "plain/1", "refused"), StringComparison.Ordinal);
+            Assert.Equal(level, node.Level);
+        }
+
+        await Polling.UntilAsync(
+            "the level is raised without n3",
+            async () => (await cluster[1].RunAsync("cluster", "upgrade", "--finish", "--without", "n3")).ExitCode == 0,
+            Cancel
+        );
+        await Task.WhenAll(present.Select(static node => node.ReadyAsync(Cancel))); // without n3, each read needs both
+        await ExpectAllAsync(1, level, bigSha256);
+
+        await cluster[3].StartAsync(Cancel);
+        await ExpectAllAsync(3, level, bigSha256);
+    }
+
     private async Task DeleteAndRestoreAsync(string release, int level)
     {
         using var redis = await RawRedis.ConnectAsync(7101 + PortOffset, Cancel);
@@ -122,7 +155,7 @@ public sealed class ReleasedDataTests : RealProcessTests
             Assert.Equal(":2\r\n", redis.Ask("DEL", "d:string", "d:hash"));
         }
 
-        await ExtractAsync(release, "backup.tgz");
+        await new ReleasedArchive(release, "backup").ExtractAsync(Root);
         (await ToystoreAsync("restore", Path.Combine(Root, "backup"), "--node", $"127.0.0.1:{8101 + PortOffset}")).Expect(0);
     }
 
@@ -158,11 +191,4 @@ public sealed class ReleasedDataTests : RealProcessTests
         Assert
             .IsType<ReadOutcome.Found>(await client.GetAsync(key, cancellationToken: Cancel))
             .Values.Select(value => value.Bytes.ToArray());
-
-    private async Task ExtractAsync(string release, string archive)
-    {
-        await using var file = File.OpenRead(Path.Combine(Dotnet.Repository, "tests", "Released", release, archive));
-        await using var tar = new GZipStream(file, CompressionMode.Decompress);
-        await TarFile.ExtractToDirectoryAsync(tar, Root, overwriteFiles: false, Cancel);
-    }
 }

@@ -5,7 +5,10 @@ using Toystore.Client;
 using Toystore.Core.Placement;
 using Toystore.EndToEnd.Processes;
 using Toystore.Simulation.Linearizability;
+using Answer = Toystore.Simulation.Linearizability.Answer;
+using Call = Toystore.Simulation.Linearizability.Call;
 using Request = Toystore.Simulation.Linearizability.Request;
+using Verdict = Toystore.Simulation.Linearizability.Verdict;
 
 namespace Toystore.EndToEnd.Workloads;
 

@@ -1,143 +1,91 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
-using Toystore.Core;
 using Toystore.EndToEnd.Processes;
 using Toystore.EndToEnd.Redis;
 
 namespace Toystore.EndToEnd.Workloads;
 
 /// <summary>
-/// Redis clients that run increments, pushes, pops and transactions without a pause, until their node dies. Each has keys of its own, and
-/// takes new ones after a failure. So a set of keys must show exactly its acknowledged steps, or these and the whole next one.
+/// Redis clients that each run a <see cref="StepSequence"/> until their node dies, and begin a new one after a failure. After their first
+/// steps they wait for <see cref="UntilBusyAsync"/>, so that the nodes' logs stay small.
 /// </summary>
 internal sealed class StepLoad
 {
-    private const int StepsMin = 20;
+    private const int FirstSteps = 3;
+    private const int StepsMin = 5;
 
-    private readonly ConcurrentQueue<Sequence> _sequences = [];
+    private readonly ConcurrentQueue<StepSequence> _sequences = [];
+    private readonly TaskCompletionSource _goOn = new();
     private readonly Task[] _clients;
 
-    /// <summary>Starts clients of the nodes, with the commands that a cluster of this level has.</summary>
-    public StepLoad(IReadOnlyList<RealNode> nodes, int level)
-    {
-        Func<string, Sequence>[] kinds = level switch
-        {
-            < ClusterLevel.OfCollections => [Increments, Increments],
-            < ClusterLevel.OfBallots => [Increments, PushesAndPops, static name => Transactions($"{{{name}}}")],
-            _ => [Increments, PushesAndPops, Transactions, Transactions, Transactions],
-        };
+    /// <summary>Starts a client for each kind. It keeps its keys in one slot, or spreads them over several.</summary>
+    public StepLoad(IReadOnlyList<RealNode> nodes, IEnumerable<(StepKind Kind, bool IsOneSlot)> clients) =>
         _clients =
         [
-            .. kinds.Select(
-                (kind, client) =>
+            .. clients.Select(
+                (client, number) =>
                     Task.Factory.StartNew(
-                        () => Run(nodes[client % nodes.Count], client, kind),
+                        () => Run(nodes[number % nodes.Count], number, client.Kind, client.IsOneSlot),
                         Cancel,
                         TaskCreationOptions.LongRunning,
                         TaskScheduler.Default
                     )
             ),
         ];
-    }
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    /// <summary>Waits until every client is getting its answers.</summary>
-    public Task UntilBusyAsync() =>
-        Polling.UntilAsync(
-            "all clients get their answers",
-            () =>
-            {
-                Assert.All(_clients, static client => Assert.False(client.IsCompleted, $"A client has ended. {client.Exception}"));
-                return _sequences.Count(static sequence => sequence is { HasFailed: false, Acknowledged: >= StepsMin }) == _clients.Length;
-            },
-            Cancel
-        );
-
-    /// <summary>Waits until all clients have lost their nodes.</summary>
-    public Task UntilEndedAsync() => Task.WhenAll(_clients).WaitAsync(Polling.Limit, Cancel);
-
-    /// <summary>Reads all keys through a node.</summary>
-    public async Task CheckAsync(RealNode node)
+    /// <summary>Lets the clients run without a pause, and waits until each is getting its answers.</summary>
+    public async Task UntilBusyAsync()
     {
-        using var redis = await RawRedis.ConnectAsync(node.RedisPort, Cancel);
-        foreach (var sequence in _sequences)
-        {
-            var shown = RawRedis.Words(await redis.AskUntilAnsweredAsync(sequence.Read, Cancel));
-            Assert.True(
-                shown == sequence.After(sequence.Acknowledged) || shown == sequence.After(sequence.Acknowledged + 1),
-                $"{string.Join(' ', sequence.Read)} shows '{shown}' through {node.Id}, after {sequence.Acknowledged} acknowledged steps."
-            );
-        }
+        await UntilAllHaveAsync(FirstSteps);
+        _goOn.SetResult();
+        await UntilAllHaveAsync(StepsMin);
     }
 
-    /// <summary>Deletes each set of keys in one atomic operation, which shows that none of their slots is left blocked.</summary>
-    public async Task DeleteAsync(RealNode node)
+    /// <summary>Waits until all clients have lost their nodes, and returns what they did.</summary>
+    public async Task<IReadOnlyList<StepSequence>> UntilEndedAsync()
     {
-        using var redis = await RawRedis.ConnectAsync(node.RedisPort, Cancel);
-        foreach (var sequence in _sequences)
-        {
-            await redis.AskUntilAnsweredAsync(
-                ["EVAL", "redis.call('del', unpack(KEYS))", $"{sequence.Keys.Length}", .. sequence.Keys],
-                Cancel
-            );
-            Assert.Equal("", RawRedis.Words(await redis.AskUntilAnsweredAsync(sequence.Read, Cancel)));
-        }
+        await Task.WhenAll(_clients).WaitAsync(Polling.Limit, Cancel);
+        return [.. _sequences];
     }
 
-    private static Sequence Increments(string name) =>
-        new(
-            _ =>
-                [
-                    ["INCR", name],
-                ],
-            ["GET", name],
-            static steps => steps == 0 ? "" : $"{steps}"
-        );
-
-    // Pushes 0 and 1, pops 0, pushes 2 and 3, pops 1, and so on.
-    private static Sequence PushesAndPops(string name) =>
-        new(
-            step => [step % 2 == 0 ? ["RPUSH", name, $"{step}", $"{step + 1}"] : ["LPOP", name]],
-            ["LRANGE", name, "0", "-1"],
-            static steps => string.Join(' ', Enumerable.Range(0, (steps + 1) / 2 * 2).Skip(steps / 2))
-        );
-
-    // The keys are in different slots, unless the name is a hash tag.
-    private static Sequence Transactions(string name) =>
-        new(
-            _ =>
-                [
-                    ["MULTI"],
-                    ["DECR", $"{name}/payer"],
-                    ["INCR", $"{name}/payee"],
-                    ["INCR", $"{name}/transfers"],
-                    ["EXEC"],
-                ],
-            ["MGET", $"{name}/payer", $"{name}/payee", $"{name}/transfers"],
-            static steps => steps == 0 ? "" : $"{-steps} {steps} {steps}"
-        );
-
-    private static bool TryStep(RawRedis redis, Sequence sequence)
+    private static bool TryStep(RawRedis redis, StepSequence sequence)
     {
-        var commands = sequence.Step(sequence.Acknowledged);
+        var commands = sequence.NextStep();
         redis.Send(string.Concat(commands.Select(RawRedis.Request)));
         var replies = Array.ConvertAll(commands, _ => redis.Reply());
         return replies[^1].EndsWith('\n') ? replies[^1][0] != '-' : throw new IOException("The node has closed the connection.");
     }
 
-    private void Run(RealNode node, int client, Func<string, Sequence> kind)
+    private Task UntilAllHaveAsync(int steps) =>
+        Polling.UntilAsync(
+            $"all clients have the answers to {steps} steps",
+            () =>
+            {
+                Assert.All(_clients, static client => Assert.False(client.IsCompleted, $"A client has ended. {client.Exception}"));
+                return _sequences.Count(sequence => !sequence.HasFailed && sequence.Acknowledged >= steps) == _clients.Length;
+            },
+            Cancel
+        );
+
+    private void Run(RealNode node, int client, StepKind kind, bool isOneSlot)
     {
         try
         {
             using var redis = RawRedis.ConnectAsync(node.RedisPort, Cancel).GetAwaiter().GetResult();
             for (var attempt = 0; ; attempt++)
             {
-                var sequence = kind($"steps{client}.{attempt}");
+                var name = $"steps{client}.{attempt}";
+                var sequence = new StepSequence(kind, isOneSlot ? $"{{{name}}}" : name);
                 _sequences.Enqueue(sequence);
                 while (TryStep(redis, sequence))
                 {
                     sequence.Acknowledged++;
+                    if (sequence.Acknowledged == FirstSteps)
+                    {
+                        _goOn.Task.Wait(Cancel);
+                    }
                 }
 
                 sequence.HasFailed = true;
@@ -148,18 +96,5 @@ internal sealed class StepLoad
         {
             // The node has died.
         }
-    }
-
-    /// <summary>The steps of one client with one set of keys.</summary>
-    /// <param name="Step">Returns the commands of a step, counted from 0.</param>
-    /// <param name="Read">The command that reads the keys.</param>
-    /// <param name="After">Returns the words of its reply after so many steps.</param>
-    private sealed record Sequence(Func<int, string[][]> Step, string[] Read, Func<int, string> After)
-    {
-        public string[] Keys => Read is ["MGET", .. var keys] ? keys : [Read[1]];
-
-        public int Acknowledged { get; set; }
-
-        public bool HasFailed { get; set; }
     }
 }

@@ -56,6 +56,22 @@ internal sealed class WriteHistory
         }
     }
 
+    /// <summary>Returns the values that each key must show. All writes must have been acknowledged.</summary>
+    public Dictionary<string, string[]> Remaining()
+    {
+        lock (_lock)
+        {
+            return _attempts.ToDictionary(static each => each.Key, static each => RemainingOf(each.Value));
+        }
+
+        static string[] RemainingOf(Dictionary<string, Attempt> attempts)
+        {
+            Assert.All(attempts.Values, static attempt => Assert.True(attempt.IsAcknowledged));
+            var replaced = attempts.Keys.SelectMany(value => Replaced(attempts, value));
+            return [.. attempts.Keys.Where(value => !attempts[value].IsDelete).Except(replaced)];
+        }
+    }
+
     /// <summary>What is wrong with showing these values; null if nothing is.</summary>
     public string? Explain(string key, IReadOnlySet<string> shown)
     {

@@ -23,7 +23,7 @@ internal static class ReleasedList
             $"""
             The product does not take what people use (tests/Released/{file}):
               {string.Join("\n  ", missing)}
-            Keep the old name beside the new one. If it must go, because its result was wrong, delete its line and tell users in CHANGELOG.md.
+            Keep it, or delete its line. If the manual of the last release shows it, tell users in CHANGELOG.md what to do instead.
             """
         );
         if (IsRecording)

@@ -1,51 +1,88 @@
 using System.Text.Json.Serialization;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Toystore.Queues;
 using Toystore.Tests.Queues;
 using Toystore.Tests.Storage.Redis;
+using Toystore.Tests.Tidy;
 using Run = System.Func<string, object[], System.Threading.Tasks.Task<object?>>;
 
 namespace Toystore.Tests.Released;
 
-/// <summary>The packages of earlier releases and of today share a queue.</summary>
+/// <summary>Today's packages read the queue that each release writes, and share one with the last release.</summary>
+[Slow]
 public sealed class ReleasedQueueTests
 {
     private readonly InMemoryToystore _store = new();
 
+    /// <summary>An application with the libraries of a release: <c>tests/Released/Programs/Queues.cs</c>.</summary>
+    public interface IApplication
+    {
+        Task EnqueueAsync<T>(Run run, T job, string id);
+
+        Task<string> RejectNextAsync(Run run);
+
+        Task LeaseNextAsync(Run run);
+
+        Task<IHost> StartWorkerAsync<T>(Run run);
+    }
+
+    private static IApplication Last => ApplicationOf(ReleasedLibraries.Last);
+
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    [Fact]
-    public async Task Each_release_runs_the_jobs_of_the_other_and_the_type_outlasts_an_attempt_of_the_earlier_one()
+    [Theory]
+    [InlineData("cecd115", "")]
+    [InlineData("0.8.0", "System.String")]
+    [InlineData("0.9.0", "System.String")]
+    public async Task The_dead_leased_and_ready_jobs_of_a_release_all_run(string release, string type)
     {
-        var old = new ReleasedLibraries("cecd115");
-        await Calls.EnqueueAsync(RunAsync, "new");
-        await old.Bind(Calls.EnqueueAsync)(RunAsync, "old");
-        Assert.Equal("new", await old.Bind(Calls.RejectNextAsync)(RunAsync));
-        Assert.Equal("old", await Calls.RejectNextAsync(RunAsync));
+        var time = new FakeTimeProvider();
+        var store = new InMemoryToystore(time);
+        var old = ApplicationOf(release);
+        await old.EnqueueAsync(RunOn(store), "dead", "dead");
+        Assert.Equal("dead", await old.RejectNextAsync(RunOn(store)));
+        await old.EnqueueAsync(RunOn(store), "leased", "leased");
+        await old.LeaseNextAsync(RunOn(store));
+        await old.EnqueueAsync(RunOn(store), "ready", "ready");
 
+        var queue = store.GetWorkQueue<string>("q");
+        Assert.Equal(new WorkQueueCounts(1, 0, 1, 1), await queue.GetCountsAsync(Cancel));
+        Assert.Equal([type], await queue.DeadLettersAsync(Cancel).Select(static letter => letter.Type).ToListAsync(Cancel));
+        Assert.True(await queue.RetryDeadLetterAsync("dead", Cancel));
+        time.Advance(TimeSpan.FromMinutes(1));
+        using var host = await new QueueHost(store).On<string>().StartAsync();
+        Assert.Equal(["dead", "leased", "ready"], ((string[])[await host.NextAsync(), await host.NextAsync(), await host.NextAsync()]).Order());
+    }
+
+    [Fact]
+    public async Task The_last_release_and_today_each_take_the_jobs_of_the_other_and_keep_their_type()
+    {
         var queue = _store.GetWorkQueue<string>("q");
-        Assert.Equal(["System.String", ""], await queue.DeadLettersAsync(Cancel).Select(static letter => letter.Type).ToListAsync(Cancel));
+        await queue.EnqueueAsync("new", new() { Id = "new" }, Cancel);
+        Assert.Equal("new", await Last.RejectNextAsync(RunAsync));
+        await Last.EnqueueAsync(RunAsync, "old", "old");
+        var job = await queue.ReceiveAsync(Cancel);
+        Assert.Equal("old", job.Value);
+        await job.DeadLetterAsync("Rejected.", Cancel);
+
+        var types = await queue.DeadLettersAsync(Cancel).Select(static letter => letter.Type).ToListAsync(Cancel);
+        Assert.Equal(["System.String", "System.String"], types);
         Assert.True(await queue.RetryDeadLetterAsync("old", Cancel));
         Assert.Equal([new("old", "old", 1)], await queue.DrainAsync());
     }
 
-    [Theory]
-    [InlineData("cecd115")]
-    [InlineData("0.8.0")]
-    [InlineData("0.9.0")]
-    public async Task An_earlier_release_takes_and_adds_jobs_among_those_that_a_host_has_parked(string release)
+    [Fact]
+    public async Task The_last_release_takes_and_adds_jobs_among_those_that_a_host_has_parked()
     {
-        var old = new ReleasedLibraries(release);
         var queue = _store.GetWorkQueue<object>("q");
         using var host = await new QueueHost(_store).On<string>().On<Uri>().StartAsync();
         await queue.EnqueueAsync(1, cancellationToken: Cancel);
         await queue.EnqueueAsync(2, cancellationToken: Cancel);
-        await old.Bind(Calls.EnqueueAsync)(RunAsync, "first");
+        await Last.EnqueueAsync(RunAsync, "first", "first");
         Assert.Equal("first", await host.NextAsync());
 
-        Assert.Equal("1", await old.Bind(Calls.RejectNextAsync)(RunAsync));
-        await old.Bind(Calls.EnqueueAsync)(RunAsync, "second");
+        Assert.Equal("1", await Last.RejectNextAsync(RunAsync));
+        await Last.EnqueueAsync(RunAsync, "second", "second");
         Assert.Equal("second", await host.NextAsync());
         using var numbers = await new QueueHost(_store).On<int>().StartAsync();
         await numbers.NextAsync();
@@ -54,16 +91,15 @@ public sealed class ReleasedQueueTests
     [Fact]
     public async Task Hosts_of_the_last_release_and_of_today_share_a_queue_and_each_runs_what_the_other_has_passed_over()
     {
-        var old = new ReleasedLibraries("0.9.0");
         var events = _store.GetWorkQueue<OrderEvent>("q");
-        await old.Bind(Calls.EnqueueEventAsync)(RunAsync, "old event");
+        await Last.EnqueueAsync<OrderEvent>(RunAsync, new Placed("18", 1), "old event");
         await events.EnqueueAsync(new Placed("17", 3), new() { Id = "new event" }, Cancel);
         await _store.GetWorkQueue<Mail>("q").EnqueueAsync(new("ann"), new() { Id = "mail", DueAt = DateTimeOffset.UnixEpoch }, Cancel);
         using var bystander = await new QueueHost(_store).On<Uri>().StartAsync();
         await UntilAsync(static report => report.Stranded.Sum(static jobs => jobs.Count) == 3);
 
         // The only handler of that release declines the events, and marks them.
-        using var mailer = await old.Bind(Calls.StartForMailsAsync)(RunAsync);
+        using var mailer = await Last.StartWorkerAsync<Mail>(RunAsync);
         await UntilAsync(static report => report is { Counts: (2, 0, 0, 0), Hosts.Count: 2 });
         Assert.Equal(JobState.Completed, (await events.FindAsync("mail", Cancel))?.State);
 
@@ -78,7 +114,7 @@ public sealed class ReleasedQueueTests
     {
         var events = _store.GetWorkQueue<OrderEvent>("q");
         var id = await events.EnqueueAsync(new Placed("17", 3), cancellationToken: Cancel);
-        using var host = await new ReleasedLibraries("0.9.0").Bind(Calls.StartForEventsAsync)(RunAsync);
+        using var host = await Last.StartWorkerAsync<OrderEvent>(RunAsync);
         await RedisServer.UntilAsync("the job is completed", async () =>
             await events.FindAsync(id, Cancel) is { State: JobState.Completed }
         );
@@ -97,12 +133,15 @@ public sealed class ReleasedQueueTests
         Assert.NotNull((await queue.Commands.FindAsync("job", 0, Cancel))?.Host);
 
         time.Advance(TimeSpan.FromMinutes(1));
-        await new ReleasedLibraries("0.9.0").Bind(Calls.LeaseNextAsync)(
-            async (name, arguments) => PlainOf(await store.CallAsync(name, arguments, CancellationToken.None))
-        );
+        await Last.LeaseNextAsync(RunOn(store));
         var job = Assert.Single((await queue.Commands.ListJobsAsync(JobState.Running, null, 10, Cancel)).Jobs);
         Assert.True(job is { Attempts: 2, Host: null, StartedAt: null }, $"{job}");
     }
+
+    private static IApplication ApplicationOf(string release) => ReleasedLibraries.Create<IApplication>(Sources.Root, release, "Queues");
+
+    private static Run RunOn(IToystore store) =>
+        async (name, arguments) => PlainOf(await store.CallAsync(name, arguments, CancellationToken.None));
 
     private static object? PlainOf(CommandOutcome reply) =>
         reply switch
@@ -113,8 +152,7 @@ public sealed class ReleasedQueueTests
             _ => null,
         };
 
-    private async Task<object?> RunAsync(string name, object[] arguments) =>
-        PlainOf(await _store.CallAsync(name, arguments, CancellationToken.None));
+    private Task<object?> RunAsync(string name, object[] arguments) => RunOn(_store)(name, arguments);
 
     private Task UntilAsync(Func<QueueReport, bool> holds) =>
         RedisServer.UntilAsync("the queue has that state", async () =>
@@ -127,57 +165,4 @@ public sealed class ReleasedQueueTests
     private abstract record OrderEvent(string Order);
 
     private sealed record Placed(string Order, int Items) : OrderEvent(Order);
-
-    private sealed class Handler<T> : IJobHandler<T>
-    {
-        public Task HandleAsync(Job<T> job, CancellationToken cancellationToken) => Task.CompletedTask;
-    }
-
-    /// <summary>The calls of an application, which run with either set of libraries.</summary>
-    private static class Calls
-    {
-        public static async Task EnqueueAsync(Run run, string id) =>
-            await new Bridge(run).GetWorkQueue<string>("q").EnqueueAsync(id, new() { Id = id });
-
-        public static async Task<string> RejectNextAsync(Run run)
-        {
-            var job = await new Bridge(run).GetWorkQueue<string>("q").ReceiveAsync();
-            await job.DeadLetterAsync("Rejected.");
-            return job.Value;
-        }
-
-        public static async Task LeaseNextAsync(Run run) => await new Bridge(run).GetWorkQueue<string>("q").ReceiveAsync();
-
-        public static async Task EnqueueEventAsync(Run run, string id) =>
-            await new Bridge(run).GetWorkQueue<OrderEvent>("q").EnqueueAsync(new Placed("18", 1), new() { Id = id });
-
-        public static Task<IHost> StartForMailsAsync(Run run) => StartAsync<Mail>(run);
-
-        public static Task<IHost> StartForEventsAsync(Run run) => StartAsync<OrderEvent>(run);
-
-        private static async Task<IHost> StartAsync<T>(Run run)
-        {
-            var builder = Host.CreateEmptyApplicationBuilder(null);
-            builder.Services.AddSingleton<IToystore>(new Bridge(run)).AddToystoreWorker<T, Handler<T>>("q");
-            var host = builder.Build();
-            await host.StartAsync();
-            return host;
-        }
-    }
-
-    /// <summary>A store of either release that has its scripts run by today's.</summary>
-    private sealed class Bridge(Run run) : DelegatingToystore(new InMemoryToystore())
-    {
-        public override async ValueTask<CommandOutcome> RunAsync(CommandRequest request, CancellationToken cancellationToken = default) =>
-            OutcomeOf(await run(request.Commands[0].Name, [.. request.Commands[0].Arguments.Cast<object>()]));
-
-        private static CommandOutcome OutcomeOf(object? reply) =>
-            reply switch
-            {
-                long number => new CommandOutcome.Number(number),
-                ReadOnlyMemory<byte> bytes => new CommandOutcome.Text(bytes),
-                object?[] items => new CommandOutcome.Many([.. items.Select(OutcomeOf)]),
-                _ => new CommandOutcome.Nothing(),
-            };
-    }
 }

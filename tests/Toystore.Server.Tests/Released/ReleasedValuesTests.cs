@@ -1,29 +1,47 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.Caching.Distributed;
-using Microsoft.Extensions.Options;
-using Toystore.Caching;
-using Toystore.Core;
+using Microsoft.Extensions.DependencyInjection;
+using Toystore.Tests.Tidy;
 using StoredForm = (string Hex, string? ContentType);
 
 namespace Toystore.Tests.Released;
 
-/// <summary>Values that one release's libraries write and another's read. The typed calls first came with 056d2e3.</summary>
+/// <summary>
+/// Today's libraries read the values that each release writes, and the last release reads theirs. The typed calls first came with 056d2e3.
+/// </summary>
+[Slow]
 public sealed class ReleasedValuesTests
 {
     private static readonly JsonSerializerOptions Hiding = new(JsonSerializerOptions.Web) { Converters = { new HidingConverter() } };
+    private static readonly byte[] Entry = [0, 1, 255];
+    private static readonly DistributedCacheEntryOptions EntryOptions = new()
+    {
+        SlidingExpiration = TimeSpan.FromHours(1),
+        AbsoluteExpiration = DateTimeOffset.UnixEpoch.AddYears(200),
+    };
 
-    private static CancellationToken Cancel => CancellationToken.None;
+    /// <summary>An application with the libraries of a release: <c>tests/Released/Programs/Values.cs</c>.</summary>
+    public interface IApplication
+    {
+        Task<StoredForm> SetAsync<T>(T value, JsonTypeInfo<T> type);
+
+        Task<T?> GetAsync<T>(StoredForm stored, JsonTypeInfo<T> type);
+
+        Task<StoredForm> SetEntryAsync(byte[] bytes, DistributedCacheEntryOptions options);
+
+        Task<byte[]?> GetEntryAsync(StoredForm stored);
+    }
+
+    public static TheoryData<string> Releases => ["056d2e3", "f0b1760", "cecd115", "0.8.0", "0.9.0"];
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData("056d2e3", true)]
-    [InlineData("f0b1760", false)]
-    [InlineData("cecd115", false)]
-    [InlineData("0.8.0", false)]
-    [InlineData("0.9.0", false)]
-    public async Task Values_are_stored_as_a_release_stores_them_and_both_read_them(string release, bool stringsAsJson)
+    [MemberData(nameof(Releases))]
+    public async Task Values_of_a_release_are_read_and_stored_as_it_stores_them(string release)
     {
-        var old = new ReleasedLibraries(release);
+        var old = ApplicationOf(release);
         foreach (var text in (string?[])["", "é <b>", "\"quoted\"", "null", "17", null])
         {
             await CheckAsync(text);
@@ -38,131 +56,96 @@ public sealed class ReleasedValuesTests
         async Task CheckAsync<T>(T value)
         {
             var type = TypeOf<T>(JsonSerializerOptions.Web);
-            var theirs = await old.Bind(Calls.SetAsync<T>)(value, type);
-            var ours = new OneValue();
-            var store = stringsAsJson ? ours.WithStringsAsJson() : ours;
+            var theirs = await old.SetAsync(value, type);
+            Assert.Equal(value, await (await StoreWithAsync("k", theirs)).GetAsync("k", type, Cancel));
+
+            var ours = new InMemoryToystore();
+            var store = release == "056d2e3" ? ours.WithStringsAsJson() : ours;
             await store.SetAsync("k", value, type, null, Cancel);
-            Assert.Equal(theirs, ours.Stored);
+            Assert.Equal(theirs, await StoredAsync(ours, "k"));
             Assert.Equal(value, await store.UpdateAsync<T>("k", static same => same!, type, null, Cancel));
-            Assert.Equal(theirs, ours.Stored);
-            Assert.Equal(value, await old.Bind(Calls.GetAsync<T>)(ours.Stored, type));
-            Assert.Equal(value, await Calls.GetAsync(theirs, type));
+            Assert.Equal(theirs, await StoredAsync(ours, "k"));
+            if (release == ReleasedLibraries.Last)
+            {
+                Assert.Equal(value, await old.GetAsync(await StoredAsync(ours, "k"), type));
+            }
         }
     }
 
     [Theory]
-    [InlineData("056d2e3")]
-    [InlineData("f0b1760")]
-    [InlineData("cecd115")]
-    [InlineData("0.8.0")]
-    [InlineData("0.9.0")]
-    public async Task Strings_with_a_converter_are_read_in_both_directions(string release)
+    [MemberData(nameof(Releases))]
+    public async Task Strings_that_a_release_has_stored_with_a_converter_are_read(string release)
     {
-        var old = new ReleasedLibraries(release);
+        var old = ApplicationOf(release);
         var type = TypeOf<string>(Hiding);
-        var ours = await Calls.SetAsync("4111", type);
-        var theirs = await old.Bind(Calls.SetAsync<string>)("4111", type);
+        var theirs = await old.SetAsync("4111", type);
+        Assert.Equal("4111", await (await StoreWithAsync("k", theirs)).GetAsync("k", type, Cancel));
+
+        var store = new InMemoryToystore();
+        await store.SetAsync("k", "4111", type, null, Cancel);
+        var ours = await StoredAsync(store, "k");
         Assert.Equal(release != "f0b1760", ours == theirs); // f0b1760 skips the converter when it writes
-        Assert.Equal("4111", await old.Bind(Calls.GetAsync<string>)(ours, type));
-        Assert.Equal("4111", await Calls.GetAsync(theirs, type));
+        if (release == ReleasedLibraries.Last)
+        {
+            Assert.Equal("4111", await old.GetAsync(ours, type));
+        }
     }
 
     [Fact]
-    public async Task Strings_as_json_ignores_the_content_type_and_rejects_raw_text_as_056d2e3_does()
+    public async Task Strings_as_json_ignores_the_content_type_and_rejects_raw_text()
     {
-        var get = new ReleasedLibraries("056d2e3").Bind(Calls.GetAsync<string>);
         var type = TypeOf<string>(JsonSerializerOptions.Web);
-        var store = new OneValue();
+        var store = new InMemoryToystore();
         await store.SetAsync("k", "\"a\"", null, Cancel);
-        Assert.Equal(("a", "a"), (await get(store.Stored, type), await store.WithStringsAsJson().GetAsync("k", type, Cancel)));
+        Assert.Equal("a", await store.WithStringsAsJson().GetAsync("k", type, Cancel));
         await store.SetAsync("k", "a", null, Cancel);
-        Assert.Equal(nameof(ToystoreException), (await Record.ExceptionAsync(() => get(store.Stored, type)))?.GetType().Name);
         await Assert.ThrowsAsync<ToystoreException>(() => store.WithStringsAsJson().GetAsync("k", type, Cancel).AsTask());
     }
 
     [Theory]
-    [InlineData("5999143")]
-    [InlineData("056d2e3")]
-    [InlineData("f0b1760")]
-    [InlineData("cecd115")]
-    [InlineData("0.8.0")]
-    [InlineData("0.9.0")]
-    public void Cache_entries_are_read_in_both_directions(string release)
+    [MemberData(nameof(Releases))]
+    public async Task Cache_entries_of_a_release_are_read_and_stored_as_it_stores_them(string release)
     {
-        var old = new ReleasedLibraries(release);
-        byte[] bytes = [0, 1, 255];
-        Assert.Equal(Calls.SetEntry(bytes), old.Bind(Calls.SetEntry)(bytes));
-        Assert.Equal(bytes, old.Bind(Calls.GetEntry)(Calls.SetEntry(bytes)));
-        Assert.Equal(bytes, Calls.GetEntry(old.Bind(Calls.SetEntry)(bytes)));
+        var old = ApplicationOf(release);
+        var ours = await CheckEntryAsync(await old.SetEntryAsync(Entry, EntryOptions));
+        if (release == ReleasedLibraries.Last)
+        {
+            Assert.Equal(Entry, await old.GetEntryAsync(ours));
+        }
     }
+
+    // That release has no store in memory to run the program on, so these are the bytes that it wrote.
+    [Fact]
+    public Task A_cache_entry_of_the_first_release_is_read() => CheckEntryAsync(("010068C46108000000004039711DBA7F090001FF", null));
+
+    // Returns the entry as today's cache stores it.
+    private static async Task<StoredForm> CheckEntryAsync(StoredForm theirs)
+    {
+        Assert.Equal(Entry, await CacheOn(await StoreWithAsync("cache:k", theirs)).GetAsync("k", Cancel));
+        var store = new InMemoryToystore();
+        await CacheOn(store).SetAsync("k", Entry, EntryOptions, Cancel);
+        var ours = await StoredAsync(store, "cache:k");
+        Assert.Equal(theirs, ours);
+        return ours;
+    }
+
+    private static IApplication ApplicationOf(string release) => ReleasedLibraries.Create<IApplication>(Sources.Root, release, "Values");
 
     private static JsonTypeInfo<T> TypeOf<T>(JsonSerializerOptions options) => (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
 
-    /// <summary>The calls of an application, which run with either set of libraries.</summary>
-    private static class Calls
+    private static IDistributedCache CacheOn(IToystore store) =>
+        new ServiceCollection().AddSingleton(store).AddToystoreDistributedCache().BuildServiceProvider().GetRequiredService<IDistributedCache>();
+
+    private static async Task<InMemoryToystore> StoreWithAsync(string key, StoredForm stored)
     {
-        public static async Task<StoredForm> SetAsync<T>(T value, JsonTypeInfo<T> type)
-        {
-            var store = new OneValue();
-            await store.SetAsync("k", value, type);
-            return store.Stored;
-        }
-
-        public static async Task<T?> GetAsync<T>(StoredForm stored, JsonTypeInfo<T> type) =>
-            await new OneValue { Stored = stored }.GetAsync("k", type);
-
-        public static StoredForm SetEntry(byte[] bytes)
-        {
-            var store = new OneValue();
-            CacheOn(store)
-                .Set(
-                    "k",
-                    bytes,
-                    new DistributedCacheEntryOptions
-                    {
-                        SlidingExpiration = TimeSpan.FromHours(1),
-                        AbsoluteExpiration = DateTimeOffset.UnixEpoch.AddYears(200),
-                    }
-                );
-            return store.Stored;
-        }
-
-        public static byte[]? GetEntry(StoredForm stored) => CacheOn(new OneValue { Stored = stored }).Get("k");
-
-        private static ToystoreDistributedCache CacheOn(OneValue store) =>
-            new(store, Options.Create(new ToystoreCacheOptions()), TimeProvider.System);
+        var store = new InMemoryToystore();
+        await store.PutAsync(key, new Value(Convert.FromHexString(stored.Hex), stored.ContentType), cancellationToken: Cancel);
+        return store;
     }
 
-    /// <summary>A store of one value, which uses only what the first release has.</summary>
-    private sealed class OneValue : IToystore
+    private static async Task<StoredForm> StoredAsync(InMemoryToystore store, string key)
     {
-        public StoredForm Stored { get; set; }
-
-        public ValueTask<ReadOutcome> GetAsync(Key key, ReadOptions? options = null, CancellationToken cancellationToken = default) =>
-            new(new ReadOutcome.Found([new Value(Convert.FromHexString(Stored.Hex), Stored.ContentType)], default));
-
-        public ValueTask<WriteOutcome> PutAsync(
-            Key key,
-            Value value,
-            WriteOptions? options = null,
-            CancellationToken cancellationToken = default
-        )
-        {
-            Stored = (Convert.ToHexString(value.Bytes.Span), value.ContentType);
-            return new(new WriteOutcome.Done(default, 1, WriteDurability.Os));
-        }
-
-        public ValueTask<WriteOutcome> DeleteAsync(Key key, WriteOptions? options = null, CancellationToken cancellationToken = default) =>
-            throw new NotSupportedException();
-
-        public ValueTask<WriteOutcome> UpdateAsync(
-            Key key,
-            Update update,
-            WriteOptions? options = null,
-            CancellationToken cancellationToken = default
-        ) => throw new NotSupportedException();
-
-        public ValueTask<ListOutcome> ListAsync(ListOptions? options = null, CancellationToken cancellationToken = default) =>
-            throw new NotSupportedException();
+        var value = Assert.Single(Assert.IsType<ReadOutcome.Found>(await store.GetAsync(key, cancellationToken: Cancel)).Values);
+        return (Convert.ToHexString(value.Bytes.Span), value.ContentType);
     }
 }

@@ -1,13 +1,10 @@
 using StackExchange.Redis;
 using Toystore.EndToEnd.Processes;
 
-namespace Toystore.EndToEnd.Upgrades;
+namespace Toystore.EndToEnd.Backup;
 
-/// <summary>
-/// Fresh tombstones and votes are only in a node's memory and in its log. Backups and the last release get them all the same.
-/// </summary>
-[Collection(nameof(EarlierBuild))]
-public sealed class TombstoneDowngradeTests : RealProcessTests
+/// <summary>Fresh tombstones are only in a node's memory and in its log. Backups get them all the same.</summary>
+public sealed class FreshTombstoneTests : RealProcessTests
 {
     private const int Jobs = 2000;
     private const int KeptEvery = 100;
@@ -18,13 +15,9 @@ public sealed class TombstoneDowngradeTests : RealProcessTests
         """;
 
     [Fact]
-    public async Task Deleted_keys_stay_deleted_in_a_backup_and_after_a_crash_and_a_rollback_to_the_last_release()
+    public async Task Deleted_keys_stay_deleted_in_a_backup_and_after_a_crash()
     {
-        var lastRelease = await EarlierBuild.ToystoreDllAsync(EarlierBuild.LastRelease, Cancel);
-
-        // Only a cluster that the last release has founded can go back: it cannot read the settings of a new one.
-        var cluster = await StartEarlierAsync(EarlierBuild.LastRelease, new ClusterShape(3));
-        await RestartAsync(cluster, Dotnet.ToystoreDll);
+        var cluster = await StartClusterAsync(new ClusterShape(3));
         await using (var redis = await ConnectAsync(cluster[1]))
         {
             var database = redis.GetDatabase();
@@ -41,24 +34,14 @@ public sealed class TombstoneDowngradeTests : RealProcessTests
         await cluster[3].KillAsync();
         var place = Path.Combine(Root, "backups");
         (await ToystoreAsync("backup", place, "--node", cluster[1].HttpAddress)).Expect(0);
-        await RestartAsync(cluster, lastRelease);
+        await cluster.KillAllAsync();
+        await cluster.StartAsync(Cancel);
         await ExpectKeptJobsAsync(cluster[3]);
         await cluster.KillAllAsync();
 
         var other = await StartClusterAsync(new ClusterShape(1) { N = 1 });
         (await ToystoreAsync("restore", place, "--node", other[1].HttpAddress)).Expect(0);
         await ExpectKeptJobsAsync(other[1]);
-    }
-
-    private static async Task RestartAsync(RealCluster cluster, string program)
-    {
-        await cluster.KillAllAsync();
-        foreach (var node in cluster.Nodes)
-        {
-            node.Program = program;
-        }
-
-        await cluster.StartAsync(Cancel);
     }
 
     private static RedisKey KeyOf(int job) => $"{{q}}job:{job}";
